@@ -27,8 +27,7 @@ ACTIONS = (
     IDENTITY, SPEC, SURVEY, TOKEN, INSTANCES, GREET, LIMITS, PREFLIGHT, ELASTICS, DISKS, ALLOCATION,
     REACH, HOLDERS, NAMES, APPLY, STEP, TAKE_SPEC, REBOOT, FENCE, FENCED, START, NOTICES,
 )  # fmt: skip
-FIRST_RETRY = 1.0  # seconds; doubles with each failure in a row
-LAST_RETRY = 15.0
+BACK_OFF = (0.0, 1.0, 2.0, 4.0, 8.0, 15.0)  # seconds, by failures in a row; the last for any more
 
 
 def agenda(state: NodeState) -> tuple[Action, ...]:
@@ -75,5 +74,5 @@ def _ripe_at(state: NodeState, action: Action) -> float:
     attempt = state.attempts.get(action.topic)
     if attempt is None:
         return 0.0
-    back_off = min(LAST_RETRY, FIRST_RETRY * 2.0 ** (attempt.failures - 1))
-    return attempt.began + max(action.every, back_off if attempt.failures else 0.0)
+    back_off = BACK_OFF[min(attempt.failures, len(BACK_OFF) - 1)]
+    return attempt.began + max(action.every, back_off)

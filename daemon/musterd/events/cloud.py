@@ -8,6 +8,7 @@ from muster_common.model.cluster import Read
 from muster_common.spec.schema import Spec
 from musterd.events.event import Event
 from musterd.lifecycle import discovery, next_step
+from musterd.state import cluster_peers
 from musterd.state.evolve import evolve
 from musterd.state.node_state import FloatingIp, Limits, NodeState, SharedDisks
 
@@ -34,7 +35,18 @@ class InstancesRead(Event):
         before = state.candidates
         found = discovery.candidates(self.instances, self.spec, state.own_id, before)
         reads = (*state.reads, Read(found.roster, state.now))[-KEPT_READS:]
-        return evolve(state, candidates=replace(found, untagged=self.untagged), reads=reads)
+        state = evolve(state, candidates=replace(found, untagged=self.untagged), reads=reads)
+        return _without_terminated(state) if state.formed else state
+
+
+def _without_terminated(state: NodeState) -> NodeState:
+    """Forget the hellos of terminated instances outside the cluster: they would count for ever.
+
+    Not before the cluster is formed: then such a hello may be all that shows that there was one.
+    """
+    ended = state.candidates.gone - {node.instance_id for node in cluster_peers.everybody(state)}
+    hellos = {peer: hello for peer, hello in state.hellos.items() if peer not in ended}
+    return evolve(state, hellos=hellos)
 
 
 @dataclass(frozen=True)

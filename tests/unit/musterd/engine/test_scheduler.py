@@ -136,12 +136,10 @@ def test_later_instances_of_a_launch_put_their_first_read_off() -> None:
 
 def test_what_failed_is_tried_again_later_and_later_but_never_given_up() -> None:
     waits = []
-    for failures in range(1, 12):
+    for failures in (*range(1, 7), 1_000_000):
         state = begun(replace(founder(), token=None), "token", failures=failures)
         waits.append(next(n / 2 for n in range(200) if "token" in due(state, NOW + n / 2)))
-    assert waits == sorted(waits)
-    assert waits[0] == scheduler.FIRST_RETRY
-    assert waits[-1] == scheduler.LAST_RETRY
+    assert waits == [1, 2, 4, 8, 15, 15, 15]
 
 
 def test_an_action_can_be_made_due_at_once_whatever_its_back_off() -> None:

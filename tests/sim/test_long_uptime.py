@@ -1,0 +1,37 @@
+"""What only shows after hours: failures that go on, and instances that have come and gone."""
+
+import asyncio
+
+from muster_common.model.cloud import InstanceState
+from muster_sim.members import whole
+from muster_sim.stage import Simulate
+from musterd.actions.observe import READ_FORMED
+
+HOUR = 3600.0
+
+
+async def test_a_founder_that_is_started_an_evening_later_is_still_awaited(
+    simulate: Simulate,
+) -> None:
+    region = simulate(1, 2)
+    early, late = region.nodes
+    late.becomes(InstanceState.STOPPED)
+    early.boot()
+    await asyncio.sleep(5 * HOUR)
+    assert early.counts.hellos > 1024  # two to this power is too much for a float
+    region.start(late.instance_id)
+    await whole(region)
+
+
+async def test_an_instance_terminated_while_it_asked_to_join_is_forgotten(boot: Simulate) -> None:
+    region = boot(1, 2)
+    await whole(region)
+    members, newcomer = tuple(region.nodes), region.launch(2000.0)
+    newcomer.boot()
+    assert await region.until(lambda: region.phases()[-1] == "joining", 60.0)
+    await asyncio.sleep(0.25)  # until the members have heard that
+    newcomer.terminate()
+    await asyncio.sleep(READ_FORMED)
+    before = [member.counts.reads for member in members]
+    await asyncio.sleep(2 * READ_FORMED)
+    assert all(one.counts.reads - reads <= 2 for one, reads in zip(members, before, strict=True))
