@@ -9,6 +9,7 @@ decide.
 import re
 import shlex
 from collections.abc import Iterable
+from functools import lru_cache
 from typing import Any
 
 HIDDEN = "(hidden)"
@@ -63,7 +64,12 @@ _PASSWORD_OF_URL = re.compile(r"""(://[^\s/:@]{0,64}:)[^\s'"`]{1,512}@""")
 
 def is_secret(name: str) -> bool:
     """Return True if what goes by this name is a secret."""
-    words = [word.lower() for word in _WORDS.findall(name[-_LONGEST:])]
+    return _ends_as_secret(name[-_LONGEST:])
+
+
+@lru_cache(maxsize=128)  # each line of the log has the same few names
+def _ends_as_secret(name: str) -> bool:
+    words = [word.lower() for word in _WORDS.findall(name)]
     while words and words[-1] in _AFTER:
         words.pop()
     return _SECRET.fullmatch("_".join(words)) is not None

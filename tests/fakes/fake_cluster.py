@@ -1,7 +1,6 @@
 """Corosync and Pacemaker of several fake hosts, as their daemons meet them."""
 
 from collections.abc import Callable
-from dataclasses import replace
 
 from fake_host import FakeHost
 from fake_remotes import FakeRemotes
@@ -179,6 +178,5 @@ class FakeCluster:
         if configured is None:
             return ()
         started = quorate and self.now() - configured >= AGENTS
-        one = ClusterResource("", "agent", "", ResourceState.STARTED, node)
-        stopped = replace(one, state=ResourceState.STOPPED, node="")
-        return tuple(replace(one if started else stopped, id=name) for name in self.wanted)
+        where = (ResourceState.STARTED, node) if started else (ResourceState.STOPPED, "")
+        return tuple(ClusterResource(name, "agent", "", *where) for name in self.wanted)

@@ -53,6 +53,7 @@ from musterd.lifecycle.discovery import READ_EVERY
 from musterd.lifecycle.readiness import CLIMB_EVERY, REACH
 from musterd.security import cluster_token
 from musterd.security.tls import Tls
+from musterd.state.node_state import Topic
 
 if TYPE_CHECKING:
     from tests.security.conftest import MakeCaller
@@ -279,7 +280,7 @@ async def test_tokens_are_exchanged_on_a_formed_cluster_without_a_restart(
 async def taken_up(daemon: Daemon, reads: int) -> None:
     """Wait until the source was read that often, and its tokens are in use."""
     async with asyncio.timeout(30):
-        reading = Action(observe.TOKEN)
+        reading = Action(observe.TOKEN, Topic("token"), 0.0)
         while daemon.around.secret_reads < reads or reading in daemon.engine._under_way:
             await daemon.engine.ping()
             await asyncio.sleep(0)

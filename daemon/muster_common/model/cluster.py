@@ -73,7 +73,7 @@ class Membership:
     members: tuple[Member, ...]
     spec_digest: str
 
-    @property
+    @cached_property
     def roster(self) -> tuple[str, ...]:
         """Return the members' instance ids, founders first."""
         return tuple(member.instance_id for member in self.members)

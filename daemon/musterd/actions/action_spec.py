@@ -1,9 +1,9 @@
 """The one record of a kind of action: when it is due, what it does, what is reported of it."""
 
 from collections.abc import Awaitable, Callable, Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from enum import IntEnum
-from functools import cached_property
+from typing import NamedTuple
 
 from muster_common.messages.message import Message
 from muster_common.messages.phases import ACTION_DONE
@@ -33,7 +33,7 @@ class Needs(IntEnum):
         return Needs.SPEC if state.token is None else Needs.TOKEN
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class ActionSpec:
     """A kind of action.
 
@@ -64,15 +64,14 @@ class ActionSpec:
     on_failure: Change = lambda state: state
 
 
-@dataclass(frozen=True)
-class Action:
+class Action(NamedTuple):
     """Something there is to do: its kind, its target, and the seconds between two attempts."""
 
     spec: ActionSpec
-    target: str = ""
-    every: float = field(default=0.0, compare=False)
+    topic: Topic  # what its attempts and troubles are kept under
+    every: float
 
-    @cached_property
-    def topic(self) -> Topic:
-        """Return what its attempts and troubles are kept under."""
-        return Topic(self.spec.kind, self.target)
+    @property
+    def target(self) -> str:
+        """Return what it is done to, "" for an action without a target."""
+        return self.topic.target

@@ -20,7 +20,7 @@ from musterd.actions.observe import (
 from musterd.actions.plan_apply import APPLY
 from musterd.actions.provision import DISKS, ELASTICS
 from musterd.actions.steps import REBOOT, STEP, TAKE_SPEC
-from musterd.state.node_state import NodeState
+from musterd.state.node_state import NodeState, Topic
 
 # In this order the helper serves those that need it.
 ACTIONS = (
@@ -34,7 +34,7 @@ def agenda(state: NodeState) -> tuple[Action, ...]:
     """Return everything there is to do by now, due or not."""
     known = Needs.met_by(state)
     return tuple(
-        Action(spec, target, every)
+        Action(spec, Topic(spec.kind, target), every)
         for spec in ACTIONS
         if spec.needs <= known
         for target, every in spec.when_due(state)

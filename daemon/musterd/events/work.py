@@ -34,13 +34,13 @@ def begun(state: NodeState, keys: Iterable[Topic]) -> NodeState:
 
 def succeeded(state: NodeState, key: Topic) -> NodeState:
     """Return the state after an action has succeeded."""
-    attempt = replace(state.attempts[key], failures=0)
+    attempt = Attempt(state.attempts[key].began)
     return evolve(mended(state, {key}), attempts={**state.attempts, key: attempt})
 
 
 def failed(state: NodeState, key: Topic) -> NodeState:
     """Return the state after an action has failed."""
-    attempt = replace(state.attempts[key], failures=state.attempts[key].failures + 1)
+    attempt = Attempt(state.attempts[key].began, state.attempts[key].failures + 1)
     return evolve(state, attempts={**state.attempts, key: attempt})
 
 

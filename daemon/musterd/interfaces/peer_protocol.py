@@ -95,14 +95,10 @@ class Hello:
     remotes: Many[WireMember] = ()  # the cluster's remote nodes; only members send them
 
 
-_HELLO_FIELDS = tuple(part.name for part in fields(Hello))
-
-
 def differ(one: Hello, other: Hello, but: tuple[str, ...]) -> bool:
     """Return True if two hellos differ in other fields than these."""
-    return any(
-        getattr(one, name) != getattr(other, name) for name in _HELLO_FIELDS if name not in but
-    )
+    ignored = dict.fromkeys(but)
+    return vars(one) | ignored != vars(other) | ignored
 
 
 @dataclass(frozen=True)

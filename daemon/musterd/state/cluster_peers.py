@@ -27,6 +27,7 @@ def speaker(state: NodeState) -> Hello | None:
     return latest.hello if latest is not None else None
 
 
+@once
 def reported_membership(state: NodeState) -> Membership | None:
     """Return the formed cluster as its members report it."""
     hello = speaker(state)
@@ -38,8 +39,8 @@ def reported_membership(state: NodeState) -> Membership | None:
 
 def lists_this_node(state: NodeState) -> bool:
     """Return True if the members of the formed cluster count this node among them."""
-    cluster = reported_membership(state)
-    return cluster is not None and state.own_id in cluster.roster
+    hello = speaker(state)
+    return hello is not None and state.own_id in {each.instance_id for each in hello.members}
 
 
 def conductor_hello(state: NodeState) -> Hello | None:
@@ -144,6 +145,7 @@ def callers(state: NodeState) -> tuple[str, ...]:
     )
 
 
+@once
 def leaving_members(state: NodeState) -> frozenset[str]:
     """Return the nodes that are to leave: root has marked them so in the cluster itself.
 
@@ -175,6 +177,7 @@ def _formed_roster(state: NodeState) -> tuple[str, ...]:
 # --- remote nodes: they run resources, have no vote, and know the members from their hellos ------
 
 
+@once
 def is_remote(state: NodeState) -> bool:
     """Return True if this node belongs to the formed cluster without being a member."""
     members = state.membership.roster if state.membership is not None else ()

@@ -12,9 +12,10 @@ else:
 
     def evolve(value, /, **changes):
         """Return a frozen dataclass with some fields changed, without answers it has kept."""
-        after = object.__new__(type(value))
-        after.__dict__.update(value.__dict__, **changes)
-        after.__dict__.pop("answers", None)
+        after, fields = object.__new__(type(value)), value.__dict__ | changes
+        if "answers" in fields:
+            fields["answers"] = {}
+        object.__setattr__(after, "__dict__", fields)
         return after
 
 

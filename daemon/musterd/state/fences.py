@@ -67,7 +67,7 @@ def to_start(state: NodeState) -> Iterator[str]:
     """
     if state.removed or state.settings is None or cluster_peers.is_remote(state):
         return
-    if state.settings.spec.fencing.agent != AWS_AGENT:
+    if not state.fences or state.settings.spec.fencing.agent != AWS_AGENT:
         return
     spared = {state.own_id, *cluster_peers.leaving_members(state), *state.candidates.gone}
     shown = state.cluster

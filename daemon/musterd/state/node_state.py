@@ -5,7 +5,7 @@ Pure code asks it; `musterd.events` makes the next one; the engine alone holds t
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from functools import cached_property, wraps
+from functools import wraps
 from typing import Any, NamedTuple, TypeVar
 
 from muster_common.errors import (
@@ -309,10 +309,8 @@ class NodeState:
     outlook: Outlook = Outlook(Phase.STARTING, (phases.STARTED(),))
     phase_since: float = 0.0  # wall time the phase was entered
 
-    @cached_property
-    def answers(self) -> dict[object, Any]:
-        """Answers to questions that are asked `once`."""
-        return {}
+    # To questions that are asked `once`; each new state begins without.
+    answers: dict[object, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
 
     @property
     def now(self) -> float:

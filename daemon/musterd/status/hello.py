@@ -1,6 +1,5 @@
 """The hello: what this node reports to its peers."""
 
-from dataclasses import replace
 from functools import lru_cache
 
 from muster_common.model.cluster import Member
@@ -11,6 +10,7 @@ from musterd.interfaces.peer_protocol import Hello
 from musterd.lifecycle import next_step
 from musterd.operations import fence_verification
 from musterd.state import cluster_peers, fencing_proofs
+from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState, once
 
 
@@ -60,7 +60,7 @@ def hello_at(state: NodeState, now: float) -> Hello | None:
     hello = hello_of(state)
     if hello is None or not state.reads:
         return hello
-    return replace(hello, roster_age=round(now - state.reads[-1].at, 1))
+    return evolve(hello, roster_age=round(now - state.reads[-1].at, 1))
 
 
 @lru_cache(maxsize=4)  # part of every hello

@@ -1,7 +1,5 @@
 """The nodes, as the public status lists them."""
 
-from dataclasses import replace
-
 from muster_api.constants import REMOTE
 from muster_api.models import NodeStatus
 from muster_common.messages import phases
@@ -10,6 +8,7 @@ from muster_common.model.cloud import Instance
 from muster_common.model.cluster import ClusterNode, Member
 from musterd.interfaces.peer_protocol import Hello
 from musterd.state import cluster_peers
+from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState, Topic
 from musterd.status.timestamps import rfc3339
 
@@ -46,8 +45,8 @@ def _seen_by_pacemaker(state: NodeState) -> dict[str, ClusterNode]:
 def _in_cluster(node: NodeStatus, seen: ClusterNode | None, role: str) -> NodeStatus:
     """Add what a node is in the formed cluster; most of thousands are nothing there."""
     if seen is not None:
-        node = replace(node, state=seen.state, standby=seen.standby, maintenance=seen.maintenance)
-    return replace(node, role=role) if role else node
+        node = evolve(node, state=seen.state, standby=seen.standby, maintenance=seen.maintenance)
+    return evolve(node, role=role) if role else node
 
 
 def _node(

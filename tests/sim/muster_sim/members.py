@@ -34,10 +34,10 @@ def lists(node: SimNode, ids: set[str]) -> bool:
     decided = node.record.durable.decided if node.record is not None else None
     return (
         node.engine is not None
-        and node.engine.status().phase == "formed"
         and decided is not None
         and set(decided.roster) == ids == set(node.host.disk.members)
         and set(node.host.disk.trusted) >= ids
+        and node.engine.status().phase == "formed"
     )
 
 

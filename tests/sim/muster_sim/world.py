@@ -29,6 +29,7 @@ from musterd.engine.engine import Engine
 from musterd.interfaces.peer_protocol import Hello, Probe, Probed
 from musterd.interfaces.ports import Ports, Record
 from musterd.lifecycle.discovery import READ_EVERY, STALE_AFTER
+from musterd.state.evolve import evolve
 
 LARGEST = 16  # founders a spec may ask for; simulated spaces may have more
 TOKEN = "mst1_AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8_Yw3NKW"
@@ -340,7 +341,7 @@ class SimNode(Permissions):
 
 def _on_the_wire(hello: Hello) -> Hello:
     """Return the hello as it arrives: what its sender may still change is a copy."""
-    return replace(hello, proofs=dict(hello.proofs))
+    return evolve(hello, proofs=dict(hello.proofs))
 
 
 class SimRegion:
