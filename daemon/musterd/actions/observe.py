@@ -122,7 +122,7 @@ def _survey_due(state: NodeState) -> Due:
     idle = state.step is None and (state.facts_assumed and next_step.of(state).step is None)
     if state.facts is None or state.facts_stale or (idle and not _works_on(state)):
         yield "", 0.0
-    else:
+    elif not (queries.founding(state) and next_step.of(state).step):  # a slow node needs no delay
         # Without Pacemaker only the files show whether this node still is a member, and whether an
         # offline one has been marked as leaving.
         whole = state.cluster is not None and not state.cluster.offline

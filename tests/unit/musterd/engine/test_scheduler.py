@@ -165,6 +165,11 @@ def test_the_helper_does_one_thing_at_a_time() -> None:
     assert "step" in due(surveyed)
 
 
+def test_a_routine_survey_does_not_delay_a_step_of_the_founding() -> None:
+    state = begun(founder(DECIDED), "survey", at=NOW - observe.SURVEY_EVERY)
+    assert "step" in due(state)
+
+
 def test_an_unprepared_node_is_prepared_before_anything_is_decided() -> None:
     state = begun(replace(founder(), facts=replace(facts(), prepared=False)), "survey")
     assert "step" in due(state)
