@@ -142,7 +142,7 @@ class _Collector:
                 self.all.append(Happening(event.at, WORK, cause=work, by=by, started=[target]))
 
     def _see_lost(self, node: str, event: Event) -> None:
-        """Note how a node was lost; on a busy machine its fence, or a failover, is told before."""
+        """Note how a node was lost; on a busy machine its fence or a failover comes first."""
         state, loss = text(event.fields, "state"), self._losses.get(node)
         if loss is None or loss.cause or loss.back is not None or event.at - loss.at > SAME:
             loss = self._lose(node, event.at, LOST if state == UNCLEAN else STOPPED)
