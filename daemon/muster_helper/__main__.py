@@ -9,6 +9,7 @@ takes a third of a second of a processor, and a founding has a dozen requests fo
 """
 
 import fcntl
+import gc
 import os
 import signal
 import sys
@@ -17,6 +18,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from types import FrameType
+from typing import NoReturn
 
 from muster_common.errors import HelperError, MusterError
 from muster_common.messages.host import FILE_NOT_CHANGED, HELPER_BUSY
@@ -40,14 +42,21 @@ def main() -> None:
     """Serve the caller until it leaves, or a request fails."""
     os.umask(0o077)
     caller, status = Caller(0, 1), 0
+    gc.freeze()  # or a fork's collector would touch, and so copy, every page of the program
     while status == 0 and caller.asks(_IDLE):
         sys.stderr.flush()
         child = os.fork()
         if child == 0:
-            sys.exit(serve(caller, Paths(), more=True))
+            _exit(serve(caller, Paths(), more=True))
         _, ended = os.waitpid(child, 0)
         status = os.waitstatus_to_exitcode(ended)
-    sys.exit(min(abs(status), 1))
+    _exit(min(abs(status), 1))
+
+
+def _exit(status: int) -> NoReturn:
+    """Exit without freeing each object: that takes longer than most requests."""
+    sys.stderr.flush()
+    os._exit(status)
 
 
 def serve(caller: Caller, paths: Paths, *, more: bool = False) -> int:

@@ -8,6 +8,7 @@ own, with the modules already loaded. It writes its process id, then its exit st
 Only the standard library may be imported: the interpreter is pcs's.
 """
 
+import gc
 import json
 import os
 import runpy
@@ -28,12 +29,15 @@ def main() -> None:
     # Python puts our folder first, and our `systemd` would stand in for the distribution's.
     sys.path[:] = [folder for folder in sys.path if folder != os.path.dirname(__file__)]
     wire = socket.socket(fileno=os.dup(0))
+    gc.disable()  # imports leave no garbage, and a fork copies each page that the collector touches
     load_pcs()
+    gc.freeze()
+    gc.enable()
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # the forks are not waited for
     while True:
         message, descriptors, _, _ = socket.recv_fds(wire, LONGEST, 4)
         if not message:
-            return
+            os._exit(0)  # without freeing each object of pcs
         if os.fork() == 0:
             wire.close()
             request = json.loads(message)
