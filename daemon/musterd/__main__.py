@@ -1,6 +1,7 @@
 """argv to boot; nothing else."""
 
 import argparse
+import gc
 import mimetypes
 import sys
 
@@ -27,6 +28,10 @@ def main() -> int:
     from musterd.adapters.node import systemd
     from musterd.app import run
 
+    # Python looks at old objects only when they have grown by a quarter. While the modules count
+    # among them, closed connections and failed calls stay in memory for hours.
+    gc.freeze()
+    gc.collect()
     logging_setup.configure(debug=options.debug, send=systemd.journal() or logging_setup.to_stderr)
     try:
         run()

@@ -296,7 +296,8 @@ def problem_detail(content: bytes) -> str:
 
 def _plain(data: bytes) -> object:
     try:
-        return from_json(data, allow_inf_nan=False)
+        # By default the parser keeps the last 16,384 strings, and each envelope has a new id.
+        return from_json(data, allow_inf_nan=False, cache_strings="keys")
     except ValueError as error:
         raise ValueError("not JSON") from error
 
