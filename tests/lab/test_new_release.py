@@ -5,7 +5,7 @@ from collections.abc import Iterator
 import pytest
 
 from grown import Grown, assert_one_cluster
-from muster_common.messages.cluster.membership import PACEMAKER_TOO_OLD
+from muster_common.messages.cluster.membership import PACEMAKER_TOO_OLD, PACEMAKERS_DIFFER
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.image import Image, newest_package
 from observe import ids, own_lab, said, spec_as_user_data, status, tags, until, wait_for
@@ -32,6 +32,17 @@ def grown() -> Iterator[Grown]:
 def image_of(suite: str) -> Image:
     one = Lab(suite=suite)
     return one.prepare(package=newest_package(CHECKOUT, one.suite))
+
+
+def test_founders_of_two_releases_form_no_cluster_and_say_why() -> None:
+    with own_lab("mixed", suite="bookworm") as lab:
+        founders = lab.launch(1, tags=tags("web", 2))
+        founders += lab.launch(1, tags=tags("web", 2), built=image_of("trixie"))
+        for node in ids(founders):
+            found = until(lab, node, lambda now: now.get("code") == PACEMAKERS_DIFFER.code)
+            assert not found["cluster"]["uuid"]
+            assert all(each.hostname in found["reason"] for each in founders)
+            print(found["reason"])
 
 
 def test_nodes_of_the_new_release_replace_the_old_ones(grown: Grown) -> None:
