@@ -52,4 +52,4 @@ def test_rpm_installs_and_verifies_it(sources: Checkout, target: Target, tmp_pat
     python = target.distribution.python
     for program in ("/usr/bin/muster", "/usr/sbin/musterd", f"{tree.STARTED}/muster-helper"):
         text = (tmp_path / program.removeprefix("/")).read_text(encoding="utf-8")
-        assert text.startswith(f"#!{python} -I\n")
+        assert text.startswith(f"#!{python} -IS\n")
