@@ -142,3 +142,12 @@ async def test_those_who_ask_at_once_share_one_look(region: SimRegion) -> None:
     before = first.counts.reads
     await asyncio.gather(*(examined(first) for _ in range(5)))
     assert first.counts.reads - before <= 2
+
+
+async def test_a_waiting_founder_reads_ec2_every_ten_seconds_its_checks_included(
+    simulate: Simulate,
+) -> None:
+    waiting = simulate(1, 2).nodes[0]
+    waiting.boot()
+    await asyncio.sleep(300.0)
+    assert waiting.counts.reads <= 30

@@ -354,7 +354,16 @@ def _preflight_due(state: NodeState) -> Due:
 
 
 async def _preflight(tools: Tools, state: NodeState, _target: str, _: Progress) -> PreflightDone:
-    return PreflightDone(await tools.examiner.checks(state))
+    return PreflightDone(await tools.examiner.checks(state, _just_listed(state)))
+
+
+def _just_listed(state: NodeState) -> tuple[Instance, ...]:
+    """Return EC2's latest list while this node reads it all the time, else nothing."""
+    static = queries.spec_of(state).discovery.source is DiscoverySource.STATIC
+    failing = Topic(INSTANCES.kind) in state.troubles
+    if static or failing or not membership_inputs.needs_frequent_reads(state):
+        return ()
+    return state.candidates.instances
 
 
 PREFLIGHT = ActionSpec("preflight", _preflight_due, _preflight)

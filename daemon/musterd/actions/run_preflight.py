@@ -53,13 +53,19 @@ class Examiner:
         self._zones = zones
         self._looking: asyncio.Task[Observations] | None = None
 
-    async def checks(self, state: NodeState) -> tuple[Check, ...]:
+    async def checks(
+        self, state: NodeState, listed: tuple[Instance, ...] = ()
+    ) -> tuple[Check, ...]:
         """Observe and check everything; nothing is changed.
 
         Concurrent callers share one run.
+
+        Args:
+            state: what the node knows.
+            listed: instances that EC2 has just described; it is not asked for these again.
         """
         if self._looking is None:
-            self._looking = asyncio.create_task(self._observe(state))
+            self._looking = asyncio.create_task(self._observe(state, listed))
             self._looking.add_done_callback(self._looked)
         return preflight.checks(await asyncio.shield(self._looking))
 
@@ -87,12 +93,12 @@ class Examiner:
         told = {str(port): contact for port, contact in tcp.items()}
         return Probed(told, heard, asked_at, self._ports.clock.wall())
 
-    async def _observe(self, state: NodeState) -> Observations:
+    async def _observe(self, state: NodeState, listed: tuple[Instance, ...]) -> Observations:
         founders = state.candidates.roster or ((state.own_id,) if state.own_id else ())
         spec = state.settings.spec if state.settings is not None else None
         others = {peer: at for peer, at in queries.peers(state).items() if peer in founders}
         seen, connectivity, device, token, permissions = await asyncio.gather(
-            self._instances(state, founders),
+            self._instances(state, founders, listed),
             asyncio.gather(*(self._connectivity(state, peer, at) for peer, at in others.items())),
             self._device(spec),
             self._token(state, spec),
@@ -138,7 +144,7 @@ class Examiner:
     # --- EC2 --------------------------------------------------------------------------------
 
     async def _instances(
-        self, state: NodeState, founders: tuple[str, ...]
+        self, state: NodeState, founders: tuple[str, ...], listed: tuple[Instance, ...]
     ) -> tuple[
         tuple[Instance, ...],
         Mapping[str, tuple[GroupRule, ...]],
@@ -150,7 +156,8 @@ class Examiner:
             unknown = IDENTITY_UNKNOWN()
             return (), {}, unknown, unknown
         cloud = self._cloud(state.node)
-        instances, cloud_answer = await _tried(cloud.described(founders), "ec2:DescribeInstances")
+        asking = _described(cloud, founders, listed)
+        instances, cloud_answer = await _tried(asking, "ec2:DescribeInstances")
         if instances is None:
             return (), {}, cloud_answer, cloud_answer
         groups = tuple(sorted({group for one in instances for group in one.groups}))
@@ -310,6 +317,14 @@ async def limits_of(cloud: Cloud, spec: Spec, instances: tuple[Instance, ...]) -
         if count > left:
             found = (*found, ELASTIC_IPS_EXHAUSTED(count=count, left=left))
     return found
+
+
+async def _described(
+    cloud: Cloud, wanted: tuple[str, ...], listed: tuple[Instance, ...]
+) -> tuple[Instance, ...]:
+    """Return the instances with these ids, from a list if it has them all. Raises CloudError."""
+    known = tuple(one for one in listed if one.instance_id in wanted)
+    return known if len(known) == len(wanted) else await cloud.described(wanted)
 
 
 def _tag(spec: Spec) -> str:
