@@ -100,7 +100,7 @@ def simulate(calls: Calls, size: int, clusters: int, seed: int = 1) -> Outcome:
         at, action = mine[number]
         if not _admitted(buckets, action, now, min(size, NAMED[action]) if action in NAMED else 0):
             refused[action] += 1
-            wait = chance.uniform(0.0, min(LAST_WAIT, FIRST_WAIT * 2**tries))
+            wait = chance.uniform(0.0, min(LAST_WAIT, FIRST_WAIT * 2 ** min(tries, 10)))
             heapq.heappush(due, (now + wait, node, number, tries + 1))
             continue
         answered[action] += 1
