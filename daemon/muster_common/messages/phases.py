@@ -283,14 +283,12 @@ MEMBER_FENCED = Message(
     "{member} ({instance}) was fenced and is off",
     fix="nothing to do: musterd starts it again; `stonith_admin --history {member}` says why it was"
     " fenced",
-    severity=Severity.WARNING,
 )
 MEMBER_BOOTS = Message(
     "member-boots",
     "{member} ({instance}) was fenced, and was started again",
     fix="wait until it has booted; `aws ec2 get-console-output --instance-id {instance} --latest`"
     " shows how far it is",
-    severity=Severity.WARNING,
 )
 MEMBER_STOPPED = Message(
     "member-stopped",

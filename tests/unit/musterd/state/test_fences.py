@@ -147,6 +147,17 @@ def test_a_started_member_is_as_ec2_describes_it_after_the_start(
     assert absence(seen_since.reduce(state, state.now), MEMBERS[2]).code == said
 
 
+def test_no_cluster_is_healthy_until_its_fenced_member_is_back(member: NodeState) -> None:
+    """Scripts and `muster image roll` take the next node away as soon as no error is listed."""
+    off = seen(member, after_fence())
+    boots = FencedSeen(FENCED, off.fences[FENCED], started=True).reduce(off, off.now)
+    found = [absence(state, MEMBERS[2]) for state in (off, boots)]
+    assert [(one.code, one.severity) for one in found] == [
+        ("member-fenced", "error"),
+        ("member-boots", "error"),
+    ]
+
+
 def test_an_answer_about_an_earlier_fence_does_not_count(member: NodeState) -> None:
     before = seen(member, after_fence())
     again = seen(before, replace(after_fence(), fenced={NAMES[2]: AT + 90}))
