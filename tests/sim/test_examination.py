@@ -144,6 +144,19 @@ async def test_those_who_ask_at_once_share_one_look(region: SimRegion) -> None:
     assert first.counts.reads - before <= 2
 
 
+@pytest.mark.parametrize("earlier", [1, 3])
+async def test_an_answer_is_never_older_than_its_question(region: SimRegion, earlier: int) -> None:
+    """The administrator opens a port and asks again, while other looks are under way."""
+    await asyncio.sleep(10.0)
+    second = region.nodes[1]
+    async with asyncio.TaskGroup() as others:
+        for _ in range(earlier):
+            others.create_task(examined(second))
+            await asyncio.sleep(0.5)
+        region.faults.cut = set()
+        assert errors(await examined(second), "ports") == []
+
+
 async def test_a_waiting_founder_reads_ec2_every_ten_seconds_its_checks_included(
     simulate: Simulate,
 ) -> None:

@@ -74,6 +74,7 @@ _THROTTLED = {
     "TooManyRequestsException",
 }
 _SERVER_ERROR = 500
+_THREADS = 4  # one is free if a call hangs for the daemon and for two runs of the checks
 ROLE_SECONDS = 3600  # the most that AWS allows where one role assumes another
 _NAMES = {"ec2": "EC2", "route53": "Route 53", "secretsmanager": "Secrets Manager", "sts": "STS"}
 
@@ -90,7 +91,7 @@ class Aws:
     def __init__(self, region: str, *, deadline: float = 20.0) -> None:
         self._region = region
         self._deadline = deadline
-        self._executor = ThreadPoolExecutor(max_workers=2, thread_name_prefix="aws")
+        self._executor = ThreadPoolExecutor(max_workers=_THREADS, thread_name_prefix="aws")
         self._session = Session()
         self._making = threading.Lock()  # botocore's clients may be shared by threads, not this
         # Defaults are one attempt of one second, which an early boot can miss.
@@ -100,7 +101,7 @@ class Aws:
             connect_timeout=3,
             read_timeout=8,
             retries={"mode": "standard", "total_max_attempts": 2},
-            max_pool_connections=2,
+            max_pool_connections=_THREADS,
             user_agent_extra="muster",
         )
 
