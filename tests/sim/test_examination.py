@@ -11,6 +11,8 @@ from muster_common.messages.aws import VOLUME_KEY_UNPROVEN
 from muster_common.messages.host import PACKAGE_MISSING
 from muster_common.messages.message import Problem
 from muster_common.messages.peers import PORT_BLOCKED
+from muster_common.model.steps import Verb
+from muster_sim.members import whole
 from muster_sim.stage import Simulate
 from muster_sim.world import SimNode, SimRegion
 from musterd.actions.observe import PREFLIGHT_AFTER, PREFLIGHT_EVERY
@@ -164,3 +166,17 @@ async def test_a_waiting_founder_reads_ec2_every_ten_seconds_its_checks_included
     waiting.boot()
     await asyncio.sleep(300.0)
     assert waiting.counts.reads <= 30
+
+
+async def test_a_plan_is_never_older_than_its_question(boot: Simulate) -> None:
+    """Somebody changes the cluster with pcs and asks, while another comparison is under way."""
+    region = boot(1)
+    await whole(region)
+    node = region.nodes[0]
+    assert node.engine is not None
+    node.host.durations = {**node.host.durations, Verb.COMPARE: 10.0}
+    earlier = asyncio.create_task(node.engine.plan())
+    await asyncio.sleep(5.0)
+    asked = node.monotonic()
+    await asyncio.gather(earlier, *(node.engine.plan() for _ in range(5)))
+    assert node.monotonic() - asked == pytest.approx(5.0 + 10.0, abs=1.0)

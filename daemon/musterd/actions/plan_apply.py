@@ -1,6 +1,5 @@
 """Compare the running cluster with the spec on disk, and carry a plan out."""
 
-import asyncio
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -26,20 +25,18 @@ from musterd.state.node_state import ApplyRequest, NodeState
 async def plan(tools: Tools, state: NodeState) -> tuple[Plan, SpecCompared]:
     """Compare the running cluster with the spec on disk.
 
-    Several callers share one comparison of the same spec: it takes seconds of the root helper, and
-    all of group muster may ask.
+    Callers share comparisons: one takes seconds of the root helper, and all of group muster may
+    ask.
 
     Raises:
         MusterError: there is no cluster to look at, or the spec cannot be used.
     """
-    settings = _settings(tools, state)
-    comparing = tools.comparisons.get(settings.digest)
-    if comparing is None:
-        comparing = asyncio.create_task(tools.ports.helper.compare(_params(state, settings)))
-        tools.comparisons[settings.digest] = comparing
-        comparing.add_done_callback(lambda _: tools.comparisons.pop(settings.digest))
-    # Shielded: a caller that leaves does not end it for the others.
-    found = await asyncio.shield(comparing)
+
+    async def compare() -> tuple[Settings, Comparison]:
+        settings = _settings(tools, state)
+        return settings, await tools.ports.helper.compare(_params(state, settings))
+
+    settings, found = await tools.comparisons.ask(compare)
     return _public(found), _compared(tools, settings, found)
 
 

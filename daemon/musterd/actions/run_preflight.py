@@ -38,7 +38,6 @@ from musterd.state.node_state import NodeState
 _LONGEST = 12.0  # seconds that any one part of an examination may take
 _ASKED = 2.0  # seconds that the asked side exchanges datagrams; the asking side until the answer
 _ARRIVING = 1.0  # seconds for the last datagrams to arrive
-_RUNS = 2  # at a time: musterd's own does not delay the administrator's
 
 Found = TypeVar("Found")
 
@@ -46,46 +45,23 @@ Found = TypeVar("Found")
 class Examiner:
     """Observes what the cluster needs; `cloud` is EC2 in a node's region, `zones` Route 53."""
 
-    _asked: tuple[NodeState, tuple[Instance, ...]]  # by the latest caller of `checks`
-
     def __init__(
         self, ports: Ports, cloud: Callable[[Node], Cloud], zones: Callable[[Node], HostedZones]
     ) -> None:
         self._ports = ports
         self._cloud = cloud
         self._zones = zones
-        self._runs: set[asyncio.Task[Observations]] = set()
-        self._next: asyncio.Task[Observations] | None = None  # the run that has not begun yet
-        self._turns = asyncio.Semaphore(_RUNS)
 
     async def checks(
         self, state: NodeState, listed: tuple[Instance, ...] = ()
     ) -> tuple[Check, ...]:
         """Observe and check everything; nothing is changed.
 
-        Callers share a run only until it begins: later it may have seen what they have changed
-        since.
-
         Args:
             state: what the node knows.
             listed: instances that EC2 has just described; it is not asked for these again.
         """
-        self._asked = state, listed
-        if self._next is None:
-            self._next = asyncio.create_task(self._run())
-            self._runs.add(self._next)
-            self._next.add_done_callback(self._runs.discard)
-        return preflight.checks(await asyncio.shield(self._next))
-
-    def close(self) -> None:
-        """End the runs that are under way."""
-        for run in self._runs:
-            run.cancel()
-
-    async def _run(self) -> Observations:
-        async with self._turns:
-            self._next = None
-            return await self._observe(*self._asked)
+        return preflight.checks(await self._observe(state, listed))
 
     async def answer(self, state: NodeState, sender: str, probe: Probe) -> Probed:
         """Try the ports of the member that asks for it.

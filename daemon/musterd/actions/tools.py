@@ -1,27 +1,73 @@
 """What actions work with: the ports, and what is kept between two actions."""
 
 import asyncio
+from collections.abc import Awaitable, Callable
+from typing import Generic, TypeVar
 
 from muster_common.model.cloud import Node
 from muster_common.model.config_diff import Comparison
+from muster_common.spec.loader import Settings
 from muster_common.spec.schema import Spec
 from musterd.actions.run_preflight import Examiner
 from musterd.interfaces.ports import Cloud, HostedZones, Ports
+from musterd.preflight.observations import Check
+
+Answer = TypeVar("Answer")
+
+
+class SharedRuns(Generic[Answer]):
+    """Runs few looks at a time. Callers that wait for a turn share the next one.
+
+    Nobody joins a look that has begun: it may have missed what the caller has just changed.
+    """
+
+    _latest: Callable[[], Awaitable[Answer]]
+
+    def __init__(self, at_once: int) -> None:
+        self._turns = asyncio.Semaphore(at_once)
+        self._runs: set[asyncio.Task[Answer]] = set()
+        self._next: asyncio.Task[Answer] | None = None  # the run that waits for its turn
+
+    async def ask(self, look: Callable[[], Awaitable[Answer]]) -> Answer:
+        """Return what this look finds, or that of a later caller; raise what it raises."""
+        self._latest = look
+        if self._next is None:
+            self._next = asyncio.create_task(self._run())
+            self._runs.add(self._next)
+            self._next.add_done_callback(self._runs.discard)
+        return await asyncio.shield(self._next)  # a caller that leaves ends it for nobody else
+
+    def close(self) -> None:
+        """End all looks."""
+        for run in self._runs:
+            run.cancel()
+
+    async def _run(self) -> Answer:
+        async with self._turns:
+            self._next = None
+            return await self._latest()
 
 
 class Tools:
     """The ports and some caches; nothing here is part of the node's state.
 
     Attributes:
-        comparisons: those under way, by the digest of the spec.
+        comparisons: of the running cluster with the spec on disk.
+        examinations: two at a time, so that musterd's own does not delay the administrator's.
     """
 
     def __init__(self, ports: Ports) -> None:
         self.ports = ports
-        self.comparisons: dict[str, asyncio.Task[Comparison]] = {}
+        self.comparisons = SharedRuns[tuple[Settings, Comparison]](at_once=1)
+        self.examinations = SharedRuns[tuple[Check, ...]](at_once=2)
         self.examiner = Examiner(ports, self.cloud, self.zones)
         self._cloud: Cloud | None = None
         self._zones: HostedZones | None = None
+
+    def close(self) -> None:
+        """End the looks that are under way."""
+        self.comparisons.close()
+        self.examinations.close()
 
     def cloud(self, node: Node) -> Cloud:
         """Return EC2 in the node's region."""

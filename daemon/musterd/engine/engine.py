@@ -115,7 +115,8 @@ class Engine(Loop):
         """Check everything that the cluster needs, now."""
         began = self._now()
         await self._survey()
-        checks = await self._tools.examiner.checks(self._state)
+        examiner = self._tools.examiner
+        checks = await self._tools.examinations.ask(lambda: examiner.checks(self._state))
         return preflight_of(checks, self._now() - began)
 
     async def members(self) -> tuple[MemberStatus, ...]:

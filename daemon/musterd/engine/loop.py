@@ -119,7 +119,7 @@ class Loop:
         finally:
             for task in (watch, *self._under_way.values(), *self._sending):
                 task.cancel()
-            self._tools.examiner.close()
+            self._tools.close()
             self.journal.close()
 
     # --- the state --------------------------------------------------------------------------
