@@ -129,7 +129,18 @@ def _survey_due(state: NodeState) -> Due:
         settled = state.formed and whole and not cluster_peers.is_behind(state)
         settled = settled and not state.facts.moves  # they end without anything else to see
         seldom = SURVEY_DEVICE if state.facts.device.algorithm else SURVEY_FORMED
-        yield "", seldom if settled else SURVEY_EVERY
+        often = SURVEY_EVERY * (queries.sharing(state) if _founds_well(state) else 1.0)
+        yield "", seldom if settled else often
+
+
+def _founds_well(state: NodeState) -> bool:
+    """Return True while a cluster forms that has quorum and all its nodes.
+
+    A larger one takes longer from there, and to look for obstacles would only slow it down.
+    """
+    cluster = state.cluster
+    whole = cluster is not None and cluster.quorate and not cluster.offline
+    return whole and queries.founding(state)
 
 
 def _works_on(state: NodeState) -> bool:
@@ -347,14 +358,15 @@ def _preflight_due(state: NodeState) -> Due:
     if state.formed or state.token is None:
         return
     patience = PREFLIGHT_AFTER if state.membership is None else PREFLIGHT_LATE
-    if not provisioned.reads_for_all(state):
+    if _founds_well(state) or not provisioned.reads_for_all(state):
         patience *= queries.sharing(state)  # each tries the ways to all others
     if state.moment.passed(state.token.read_at, patience):
         yield "", PREFLIGHT_EVERY
 
 
 async def _preflight(tools: Tools, state: NodeState, _target: str, _: Progress) -> PreflightDone:
-    return PreflightDone(await tools.examiner.checks(state, _just_listed(state)))
+    listed = _just_listed(state)
+    return PreflightDone(await tools.examinations.ask(lambda: tools.examiner.checks(state, listed)))
 
 
 def _just_listed(state: NodeState) -> tuple[Instance, ...]:

@@ -38,7 +38,7 @@ from musterd.engine.event_log import Journal
 from musterd.events import cluster_news, work
 from musterd.events.event import Event
 from musterd.events.peers import ClusterSeen, HelloReceived
-from musterd.interfaces.peer_protocol import Hello, differ
+from musterd.interfaces.peer_protocol import Hello
 from musterd.interfaces.ports import Ports, Store
 from musterd.lifecycle import completion, follow_cluster, identity, readiness
 from musterd.operations import applied_spec, fence_verification, reboots, spec_offer
@@ -47,12 +47,11 @@ from musterd.state import fencing_proofs, queries
 from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState, Topic, Trouble
 from musterd.status import phase
-from musterd.status.hello import hello_of
+from musterd.status.hello import hello_of, is_urgent
 from musterd.status.public_status import status_of
 
 PUBLISH_EVERY = 1.0  # seconds between writes of the status, unless the phase changes
 LONGEST = 60.0  # seconds the engine sleeps at most
-_NO_NEWS = ("roster_age", "reason", "code")  # fields of a hello that can wait for the next one
 SHORTEST = 0.02  # seconds the engine sleeps at least, unless something happens
 
 log = structlog.get_logger("musterd")
@@ -263,7 +262,7 @@ class Loop:
         if entered:
             self._published = -inf
         last, self._last_hello = self._last_hello, hello_of(self._state)
-        if last and self._last_hello and differ(last, self._last_hello, _NO_NEWS):
+        if last and self._last_hello and is_urgent(last, self._last_hello):
             greetings = {Topic("greet", peer) for peer in queries.greeted(self._state)}
             self._become(work.at_once(self._state, greetings - begun))
 

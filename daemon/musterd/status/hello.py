@@ -6,12 +6,14 @@ from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import WireMember
 from muster_common.spec.bounds import SENTENCE
 from musterd.election import machine
-from musterd.interfaces.peer_protocol import Hello
+from musterd.interfaces.peer_protocol import Hello, differ
 from musterd.lifecycle import next_step
 from musterd.operations import fence_verification
 from musterd.state import cluster_peers, fencing_proofs
 from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState, once
+
+_CAN_WAIT = ("roster_age", "reason", "code", "online")  # for the next regular hello
 
 
 @once
@@ -61,6 +63,15 @@ def hello_at(state: NodeState, now: float) -> Hello | None:
     if hello is None or not state.reads:
         return hello
     return evolve(hello, roster_age=round(now - state.reads[-1].at, 1))
+
+
+def is_urgent(last: Hello, hello: Hello) -> bool:
+    """Return True if the peers are to hear at once what has changed since the last hello.
+
+    Each sees for itself who else is online: n nodes that start would tell each other n³ times.
+    """
+    was, now = ((bool(one.online), one.name in one.online) for one in (last, hello))
+    return was != now or differ(last, hello, _CAN_WAIT)
 
 
 @lru_cache(maxsize=4)  # part of every hello

@@ -13,7 +13,7 @@ from muster_common.errors import MetadataError, PeerError, TagsOffError
 from muster_common.messages.message import Problem
 from muster_common.spec.loader import load
 from musterd.actions.action_spec import ActionSpec
-from musterd.actions.observe import GREET, SPEC, TOKEN
+from musterd.actions.observe import GREET, PREFLIGHT, SPEC, TOKEN
 from musterd.actions.tools import Tools
 from musterd.election import machine
 from musterd.election.messages import Durable
@@ -156,3 +156,18 @@ async def test_a_peer_that_answers_with_an_address_of_another_is_not_heard(
     else:
         with pytest.raises(PeerError, match=r"10\.0\.0\.99"):
             await greeting
+
+
+@pytest.mark.parametrize(
+    ("online", "seconds", "looks"), [(2, 130.0, True), (3, 130.0, False), (3, 700.0, True)]
+)
+def test_a_large_founding_is_examined_early_only_if_a_node_is_missing(
+    online: int, seconds: float, looks: bool
+) -> None:
+    """The checks of sixteen founders call EC2 as often as their whole founding does."""
+    state = samples.founder(Durable(1, NODE.instance_id, None, samples.decision()))
+    assert state.settings is not None
+    spec = state.settings.spec
+    large = replace(state.settings, spec=replace(spec, cluster=replace(spec.cluster, size=16)))
+    state = replace(state, settings=large, cluster=samples.cluster(*samples.NAMES[:online]))
+    assert bool(list(PREFLIGHT.when_due(state.at(seconds)))) == looks
