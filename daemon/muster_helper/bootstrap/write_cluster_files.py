@@ -32,12 +32,11 @@ from muster_helper.checks.guards import (
     unless_ours,
     unless_wanted,
 )
-from muster_helper.checks.snapshot import Snapshot
+from muster_helper.checks.snapshot import Snapshot, judge
 from muster_helper.cluster import cib, pcs_tokens
 from muster_helper.cluster.corosync_conf import (
     BrokenConfigError,
     difference,
-    judge,
     nodes,
     parse,
     with_uuid,

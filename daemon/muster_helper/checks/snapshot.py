@@ -23,6 +23,41 @@ SHORTEST_KEY = 128  # bytes that Corosync takes (KNET_MIN_KEY_LEN, libknet.h); p
 
 
 @dataclass(frozen=True)
+class Verdict:
+    """What a corosync.conf is, and for FOREIGN and BROKEN what was found, in words."""
+
+    kind: CorosyncConfig
+    detail: str = ""
+    name: str = ""  # of the cluster, for OURS
+
+
+def judge(text: str | None, identity: Identity | None) -> Verdict:
+    """Return what the file is to a cluster of this identity (None: none is decided yet).
+
+    The uuid alone says whose it is: its members change in the life of a cluster.
+
+    Args:
+        text: the file's content, None when there is no file.
+        identity: the cluster this node should belong to.
+    """
+    if text is None:
+        return Verdict(CorosyncConfig.ABSENT)
+    try:
+        conf = corosync_conf.parse(text)
+    except corosync_conf.BrokenConfigError as broken:
+        return Verdict(CorosyncConfig.BROKEN, str(broken))
+    if corosync_conf.is_stub(conf):
+        return Verdict(CorosyncConfig.STUB)
+    name, uuid = conf.get("totem", "cluster_name"), conf.get("totem", "cluster_uuid")
+    told = f"cluster {name!r} with {len(corosync_conf.nodes(conf))} nodes, " + (
+        f"uuid {uuid}" if uuid else "without a uuid"
+    )
+    if identity is None or uuid != identity.uuid:
+        return Verdict(CorosyncConfig.FOREIGN, told)
+    return Verdict(CorosyncConfig.OURS, name=name)
+
+
+@dataclass(frozen=True)
 class Snapshot:
     """The node as it was; a verb that has changed it goes on with `again`.
 
@@ -45,9 +80,9 @@ class Snapshot:
         return self.host.read(self.host.paths.corosync_conf)
 
     @cached_property
-    def verdict(self) -> corosync_conf.Verdict:
+    def verdict(self) -> Verdict:
         """Whose corosync.conf it is."""
-        return corosync_conf.judge(self._text, self.identity)
+        return judge(self._text, self.identity)
 
     @property
     def kind(self) -> CorosyncConfig:

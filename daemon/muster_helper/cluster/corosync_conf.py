@@ -3,9 +3,10 @@
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
 
-from muster_common.model.helper_protocol import Identity
-from muster_common.model.node_facts import CorosyncConfig
+if TYPE_CHECKING:  # it loads pydantic, and Corosync waits for muster-rejoin
+    from muster_common.model.helper_protocol import Identity
 
 
 class BrokenConfigError(ValueError):
@@ -27,15 +28,6 @@ class Section:
         """Return a value of the last such section, "" when there is none."""
         found = [part.values[key] for part in self.all(section) if key in part.values]
         return found[-1] if found else ""
-
-
-@dataclass(frozen=True)
-class Verdict:
-    """What a corosync.conf is, and for FOREIGN and BROKEN what was found, in words."""
-
-    kind: CorosyncConfig
-    detail: str = ""
-    name: str = ""  # of the cluster, for OURS
 
 
 def parse(text: str) -> Section:
@@ -108,33 +100,7 @@ def is_stub(conf: Section) -> bool:
     )
 
 
-def judge(text: str | None, identity: Identity | None) -> Verdict:
-    """Return what the file is to a cluster of this identity (None: none is decided yet).
-
-    The uuid alone says whose it is: its members change in the life of a cluster.
-
-    Args:
-        text: the file's content, None when there is no file.
-        identity: the cluster this node should belong to.
-    """
-    if text is None:
-        return Verdict(CorosyncConfig.ABSENT)
-    try:
-        conf = parse(text)
-    except BrokenConfigError as broken:
-        return Verdict(CorosyncConfig.BROKEN, str(broken))
-    if is_stub(conf):
-        return Verdict(CorosyncConfig.STUB)
-    name, uuid = conf.get("totem", "cluster_name"), conf.get("totem", "cluster_uuid")
-    told = f"cluster {name!r} with {len(nodes(conf))} nodes, " + (
-        f"uuid {uuid}" if uuid else "without a uuid"
-    )
-    if identity is None or uuid != identity.uuid:
-        return Verdict(CorosyncConfig.FOREIGN, told)
-    return Verdict(CorosyncConfig.OURS, name=name)
-
-
-def difference(listed: Mapping[str, str], identity: Identity) -> str:
+def difference(listed: Mapping[str, str], identity: "Identity") -> str:
     """Return in words how listed nodes (name -> address) differ from the members, "" if not."""
     wanted = {(member.name, str(member.address)) for member in identity.members}
     there = set(listed.items())

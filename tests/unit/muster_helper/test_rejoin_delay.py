@@ -1,5 +1,7 @@
 """A node that fell silent does not return before its peers have given it up."""
 
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -61,3 +63,8 @@ def test_without_a_usable_file_corosync_is_left_to_complain(
 
 def test_this_machine_began_in_the_past() -> None:
     assert awake() > 0
+
+
+def test_corosync_does_not_wait_for_pydantic_to_load() -> None:
+    program = "import sys, muster_helper.rejoin_delay; print(*sys.modules)"
+    assert "pydantic" not in subprocess.check_output([sys.executable, "-c", program], text=True)

@@ -5,10 +5,10 @@ import pytest
 from fake_node import IDENTITY, STUB, corosync_conf_of_pcs
 from muster_common.model.helper_protocol import Identity
 from muster_common.model.node_facts import CorosyncConfig
+from muster_helper.checks.snapshot import judge
 from muster_helper.cluster.corosync_conf import (
     BrokenConfigError,
     difference,
-    judge,
     nodes,
     parse,
     with_uuid,
