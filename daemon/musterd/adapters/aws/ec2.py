@@ -1,7 +1,6 @@
 """Reads of EC2 (instances, addresses, routes, security groups) and DryRun calls."""
 
 from collections.abc import Iterable, Iterator, Mapping
-from time import monotonic
 from typing import TYPE_CHECKING
 
 from botocore.exceptions import ClientError
@@ -20,7 +19,7 @@ from muster_common.model.cloud import (
 from muster_common.spec.schema import NewVolume
 from musterd.adapters.aws import ec2_limits
 from musterd.adapters.aws.ec2_provisioning import tagged
-from musterd.adapters.aws.session import ROLE_SECONDS, Aws, error_code
+from musterd.adapters.aws.session import Aws, error_code
 from musterd.interfaces.ports import REHEARSED, SMALLEST, Cloud
 
 if TYPE_CHECKING:
@@ -56,7 +55,6 @@ class Ec2(Cloud):
     def __init__(self, aws: Aws, *, vpc_id: str) -> None:
         self._aws = aws
         self._vpc_id = vpc_id
-        self._kept: dict[str, tuple[EC2Client, float]] = {}  # by role; when made (monotonic)
         self._types: dict[str, InstanceType] = {}  # what a type can have never changes
 
     @override
@@ -71,7 +69,7 @@ class Ec2(Cloud):
     async def _listed(self, filter_name: str, values: tuple[str, ...]) -> tuple[Instance, ...]:
         def describe() -> tuple[Instance, ...]:
             pages = (
-                self._client()
+                self._aws.ec2()
                 .get_paginator("describe_instances")
                 .paginate(
                     Filters=[{"Name": filter_name, "Values": list(values)}],
@@ -93,7 +91,7 @@ class Ec2(Cloud):
             return {}
 
         def describe() -> dict[str, tuple[GroupRule, ...]]:
-            answer = self._client().describe_security_groups(GroupIds=list(group_ids))
+            answer = self._aws.ec2().describe_security_groups(GroupIds=list(group_ids))
             return {
                 group["GroupId"]: (
                     *(parse_rule(rule, egress=False) for rule in group.get("IpPermissions", [])),
@@ -107,7 +105,7 @@ class Ec2(Cloud):
     @override
     async def allocation(self, elastic_ip: str) -> str:
         def describe() -> list[str]:
-            answer = self._client().describe_addresses(
+            answer = self._aws.ec2().describe_addresses(
                 Filters=[{"Name": "public-ip", "Values": [elastic_ip]}]
             )
             return [each["AllocationId"] for each in answer["Addresses"] if "AllocationId" in each]
@@ -124,7 +122,7 @@ class Ec2(Cloud):
 
         def describe() -> dict[str, str]:
             pages = (
-                self._client()
+                self._aws.ec2()
                 .get_paginator("describe_network_interfaces")
                 .paginate(
                     Filters=[
@@ -153,7 +151,7 @@ class Ec2(Cloud):
             return {}
 
         def describe() -> dict[str, str]:
-            answer = self._client().describe_addresses(
+            answer = self._aws.ec2().describe_addresses(
                 Filters=[{"Name": "public-ip", "Values": list(addresses)}]
             )
             return {
@@ -175,7 +173,7 @@ class Ec2(Cloud):
         blocks = {f"{address}/32": address for address in addresses}
 
         def describe() -> dict[tuple[str, str], str]:
-            answer = self._client(role).describe_route_tables(RouteTableIds=list(tables))
+            answer = self._aws.ec2(role).describe_route_tables(RouteTableIds=list(tables))
             return {
                 (table["RouteTableId"], blocks[route["DestinationCidrBlock"]]): (
                     route.get("InstanceId")
@@ -201,7 +199,7 @@ class Ec2(Cloud):
             return {}
 
         def describe() -> dict[str, str]:
-            answer = self._client().describe_network_interfaces(
+            answer = self._aws.ec2().describe_network_interfaces(
                 Filters=[{"Name": "network-interface-id", "Values": interfaces}]
             )
             return {
@@ -231,7 +229,7 @@ class Ec2(Cloud):
 
         def rehearse() -> None:
             try:
-                _attempt(self._client(role), action, about, where, volume)
+                _attempt(self._aws.ec2(role), action, about, where, volume)
             except ClientError as error:
                 if error_code(error) != "DryRunOperation":  # that one means: it would have
                     raise
@@ -243,43 +241,36 @@ class Ec2(Cloud):
         unknown = tuple(sorted({name for name in names if name} - self._types.keys()))
         if unknown:
             self._types |= await self._aws.run(
-                lambda: ec2_limits.types(self._client(), unknown), "ec2:DescribeInstanceTypes"
+                lambda: ec2_limits.types(self._aws.ec2(), unknown), "ec2:DescribeInstanceTypes"
             )
         return {name: self._types[name] for name in names if name in self._types}
 
     @override
     async def attributes(self, instances: tuple[Instance, ...]) -> Mapping[str, Attributes]:
         return await self._aws.run(
-            lambda: ec2_limits.attributes(self._client(), instances),
+            lambda: ec2_limits.attributes(self._aws.ec2(), instances),
             "ec2:DescribeInstanceAttribute",
         )
 
     @override
     async def ending(self, instance_ids: tuple[str, ...]) -> frozenset[str]:
         return await self._aws.run(
-            lambda: ec2_limits.ending(self._client(), instance_ids),
+            lambda: ec2_limits.ending(self._aws.ec2(), instance_ids),
             "ec2:DescribeInstanceAttribute",
         )
 
     @override
     async def volume_keys(self, instance_ids: tuple[str, ...]) -> Mapping[str, str]:
         return await self._aws.run(
-            lambda: ec2_limits.volume_keys(self._client(), instance_ids), "ec2:DescribeVolumes"
+            lambda: ec2_limits.volume_keys(self._aws.ec2(), instance_ids), "ec2:DescribeVolumes"
         )
 
     @override
     async def elastic_room(self, wanted: tuple[Mapping[str, str], ...]) -> tuple[int, int]:
         return await self._aws.run(
-            lambda: ec2_limits.elastic_room(self._client(), wanted),
+            lambda: ec2_limits.elastic_room(self._aws.ec2(), wanted),
             "ec2:DescribeAccountAttributes",
         )
-
-    def _client(self, role: str = "") -> "EC2Client":
-        # Two threads may both make one: the second wins, which does no harm.
-        made = self._kept.get(role)
-        if made is None or (role and monotonic() - made[1] > ROLE_SECONDS / 2):
-            made = self._kept[role] = self._aws.ec2(role), monotonic()
-        return made[0]
 
 
 def _holder(interface: "NetworkInterfaceTypeDef") -> str:

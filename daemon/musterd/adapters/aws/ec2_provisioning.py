@@ -13,7 +13,6 @@ from musterd.adapters.aws.session import Aws, error_code
 from musterd.interfaces.ports import Provision
 
 if TYPE_CHECKING:
-    from mypy_boto3_ec2 import EC2Client
     from mypy_boto3_ec2.type_defs import (
         FilterTypeDef,
         TagSpecificationTypeDef,
@@ -35,12 +34,11 @@ class Ec2Provision(Provision):
 
     def __init__(self, aws: Aws) -> None:
         self._aws = aws
-        self._kept: EC2Client | None = None
 
     @override
     async def elastics(self, tags: Mapping[str, str]) -> tuple[tuple[str, str], ...]:
         def describe() -> tuple[tuple[str, str], ...]:
-            answer = self._client().describe_addresses(Filters=_filters(tags))
+            answer = self._aws.ec2().describe_addresses(Filters=_filters(tags))
             return tuple(
                 sorted((each["PublicIp"], each["AllocationId"]) for each in answer["Addresses"])
             )
@@ -50,7 +48,7 @@ class Ec2Provision(Provision):
     @override
     async def allocate(self, tags: Mapping[str, str]) -> tuple[str, str]:
         def allocate() -> tuple[str, str]:
-            answer = self._client().allocate_address(
+            answer = self._aws.ec2().allocate_address(
                 Domain="vpc", TagSpecifications=[tagged("elastic-ip", tags)]
             )
             return answer["PublicIp"], answer["AllocationId"]
@@ -70,7 +68,7 @@ class Ec2Provision(Provision):
 
     async def _listed(self, filters: "list[FilterTypeDef]") -> tuple[Volume, ...]:
         def describe() -> tuple[Volume, ...]:
-            pages = self._client().get_paginator("describe_volumes").paginate(Filters=filters)
+            pages = self._aws.ec2().get_paginator("describe_volumes").paginate(Filters=filters)
             return tuple(_volume(each) for page in pages for each in page["Volumes"])
 
         return await self._aws.run(describe, "ec2:DescribeVolumes")
@@ -82,7 +80,7 @@ class Ec2Provision(Provision):
         def create(attempt: int = 0) -> Volume:
             try:
                 return _volume(
-                    self._client().create_volume(
+                    self._aws.ec2().create_volume(
                         AvailabilityZone=zone,
                         Size=wanted.size,
                         Iops=wanted.iops,
@@ -103,7 +101,7 @@ class Ec2Provision(Provision):
     @override
     async def attach(self, volume_id: str, instance_id: str, device: str) -> None:
         def attach() -> None:
-            client = self._client()
+            client = self._aws.ec2()
             try:
                 client.attach_volume(VolumeId=volume_id, InstanceId=instance_id, Device=device)
             except ClientError as error:
@@ -119,14 +117,9 @@ class Ec2Provision(Provision):
     @override
     async def start(self, instance_id: str) -> None:
         def start() -> None:
-            self._client().start_instances(InstanceIds=[instance_id])
+            self._aws.ec2().start_instances(InstanceIds=[instance_id])
 
         await self._aws.run(start, "ec2:StartInstances")
-
-    def _client(self) -> "EC2Client":
-        if self._kept is None:
-            self._kept = self._aws.ec2()
-        return self._kept
 
 
 def _nth(token: str, attempt: int) -> str:

@@ -9,7 +9,9 @@ import re
 import threading
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from typing import TYPE_CHECKING, TypeVar, cast
+from pathlib import Path
+from time import monotonic
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from botocore.config import Config
 from botocore.exceptions import (
@@ -23,8 +25,11 @@ from botocore.exceptions import (
 from botocore.exceptions import (
     ConnectionError as BotocoreConnectionError,
 )
+from botocore.loaders import JSONFileLoader
 from botocore.parsers import ResponseParserError
 from botocore.session import Session
+from pydantic_core import from_json
+from typing_extensions import override
 
 from muster_common.errors import CloudError, CloudErrorKind
 from muster_common.messages import aws as messages
@@ -79,6 +84,17 @@ ROLE_SECONDS = 3600  # the most that AWS allows where one role assumes another
 _NAMES = {"ec2": "EC2", "route53": "Route 53", "secretsmanager": "Secrets Manager", "sts": "STS"}
 
 
+class _LeanModels(JSONFileLoader):
+    """Keeps botocore's descriptions of services in less memory: plain dicts, each word once."""
+
+    @override
+    def load_file(self, file_path: str) -> Any:
+        plain = Path(f"{file_path}.json")
+        if not plain.is_file():
+            return super().load_file(file_path)
+        return from_json(plain.read_bytes())
+
+
 class Aws:
     """A session of one region. Calls run in threads of their own and are bounded in time.
 
@@ -93,6 +109,8 @@ class Aws:
         self._deadline = deadline
         self._executor = ThreadPoolExecutor(max_workers=_THREADS, thread_name_prefix="aws")
         self._session = Session()
+        self._session.get_component("data_loader").file_loader = _LeanModels()
+        self._ec2: dict[str, tuple[EC2Client, float]] = {}  # by role; when made (monotonic)
         self._making = threading.Lock()  # botocore's clients may be shared by threads, not this
         # Defaults are one attempt of one second, which an early boot can miss.
         self._session.set_config_variable("metadata_service_timeout", 2)
@@ -106,16 +124,22 @@ class Aws:
         )
 
     def ec2(self, role: str = "") -> "EC2Client":
-        """Make an EC2 client (tenths of a second: in a thread).
+        """Return the EC2 client of a role (the first time tenths of a second: in a thread).
 
         Args:
-            role: ARN of a role whose credentials it uses for at most `ROLE_SECONDS`, "" for the
-                instance's own.
+            role: ARN of a role whose credentials it uses, "" for the instance's own.
 
         Raises:
             ClientError: the instance's role may not assume that one.
             NoCredentialsError: there are none yet. A client made now would never have any.
         """
+        # Two threads may both make one: the second wins, which does no harm.
+        made = self._ec2.get(role)
+        if made is None or (role and monotonic() - made[1] > ROLE_SECONDS / 2):
+            made = self._ec2[role] = self._new_ec2(role), monotonic()
+        return made[0]
+
+    def _new_ec2(self, role: str) -> "EC2Client":
         with self._making:
             if self._session.get_credentials() is None:
                 raise NoCredentialsError
