@@ -32,6 +32,7 @@ def main() -> int:
     # among them, closed connections and failed calls stay in memory for hours.
     gc.freeze()
     gc.collect()
+    gc.set_threshold(700, 3, 3)  # few are left to look at, and failed calls hold large buffers
     logging_setup.configure(debug=options.debug, send=systemd.journal() or logging_setup.to_stderr)
     try:
         run()

@@ -21,7 +21,7 @@ from musterd.adapters.aws.imds import Imds
 from musterd.adapters.aws.route53 import Route53
 from musterd.adapters.aws.session import Aws
 from musterd.adapters.aws.token_source import token_source
-from musterd.adapters.node import systemd
+from musterd.adapters.node import heap, systemd
 from musterd.adapters.node.clock import SystemClock, SystemRandom
 from musterd.adapters.node.crm_mon import CrmMonFile
 from musterd.adapters.node.helper_client import SocketHelper
@@ -37,6 +37,8 @@ from musterd.api.server import PeerListener, calm_aiohttp, serve_control
 from musterd.engine.engine import Engine
 from musterd.interfaces.ports import Cloud, HostedZones, Ports, Provision, Secrets
 from musterd.security.tls import Tls, shrink_buffers
+
+_RELEASE_EVERY = 300.0  # seconds
 
 log = structlog.get_logger("musterd")
 
@@ -180,15 +182,23 @@ async def _until_told_to_stop(engine: Engine) -> None:
         loop.add_signal_handler(number, stop.set)
     running = asyncio.create_task(engine.run())
     dog = asyncio.create_task(_watchdog(engine))
+    tidy = asyncio.create_task(_release_memory())
     told = asyncio.create_task(stop.wait())
     systemd.notify("READY=1")
     done, _ = await asyncio.wait({running, dog, told}, return_when=asyncio.FIRST_COMPLETED)
     systemd.notify("STOPPING=1")
     told.cancel()
+    tidy.cancel()
     for task in (running, dog):
         task.cancel()
         if task in done:
             task.result()  # an engine that ended by itself is a bug: its traceback must be seen
+
+
+async def _release_memory() -> None:
+    while True:
+        await asyncio.sleep(_RELEASE_EVERY)
+        heap.release()
 
 
 async def _watchdog(engine: Engine) -> None:

@@ -27,3 +27,26 @@ def test_a_resting_daemon_has_not_loaded_cryptography() -> None:
     names = loaded.stdout.split()
     assert "musterd.app" in names
     assert not [name for name in names if name.startswith(("cryptography", "OpenSSL"))]
+
+
+# Connections that have failed, between things that stay; it prints the MiB that it gives back.
+BUSY_TIME = """
+import gc, os
+from musterd.adapters.node import heap
+def resident():
+    return int(open("/proc/self/statm").read().split()[1]) * os.sysconf("SC_PAGESIZE") / 2**20
+gc.disable()
+stays = []
+for _ in range(320):
+    failed = [b"x" * 65_536]
+    failed.append(failed)
+    stays.append(b"x" * 16_384)
+before = resident()
+heap.release()
+print(before - resident())
+"""
+
+
+def test_memory_of_a_busy_time_goes_back_to_the_kernel() -> None:
+    given_back = subprocess.check_output([sys.executable, "-c", BUSY_TIME], text=True)
+    assert float(given_back) > 15  # of 20
