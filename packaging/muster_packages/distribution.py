@@ -66,7 +66,8 @@ RHEL_8 = Distribution(
     python_version="3.11",
     needs=("python3.11", "python3.11-pyyaml"),
     units="/usr/lib/systemd/system",
-    certificates="/etc/pki/tls/certs/ca-bundle.crt",
+    # Every release has this one (update-ca-trust(8)); RHEL 10 began to drop the links to it.
+    certificates="/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
     scripts="/usr/lib/python3.11/site-packages",
     zsh="/usr/share/zsh/site-functions/_muster",
     stand_ins=("rpm/systemd",),

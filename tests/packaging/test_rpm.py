@@ -145,7 +145,7 @@ def test_files_are_where_red_hat_has_them(unpacked: Unpacked) -> None:
         assert (units / f"{service}.service.d/muster.conf").exists()
     assert not unpacked.at("/lib").exists()
     certificates = unpacked.at(f"{tree.LIBRARIES}/botocore/cacert.pem").readlink()
-    assert str(certificates) == "/etc/pki/tls/certs/ca-bundle.crt"
+    assert str(certificates) == "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem"
     listed = asked(unpacked.package, "--list")
     assert "/usr/share/man/man1/muster.1.gz" in listed
     for shared in ("/usr/bin", "/usr/lib/systemd/system", "/usr/lib", "/usr/share/man"):
