@@ -49,9 +49,9 @@ def test_outages_are_compared_for_each_pace_of_ec2() -> None:
         Outage("muster", "own", "move", 5.0, {}, 2.0),
     ]
     quick, own = failover_table.table(found).split("\n\nEC2 stops an instance in 20 s")
-    assert "| crashes | 15.0: **0.75** | 20.0 |" in quick
+    assert "| crashes (1x) | 15.0: **0.75** | 20.0 |" in quick
     assert "| crashes | 8.0, 4.0, 3.0 | 8.0, 9.0, 3.0 |" in quick
-    assert "| is put on standby by an administrator | 5.0 |" in own
+    assert "| is put on standby by an administrator (1x) | 5.0 |" in own
 
 
 def test_an_address_that_stayed_away_has_no_ratio() -> None:
@@ -60,7 +60,7 @@ def test_an_address_that_stayed_away_has_no_ratio() -> None:
         Outage("guide", "quick", "terminate", inf),
     ]
     table = failover_table.table(found)
-    assert "| is terminated | 11.0 | more than five minutes |" in table
+    assert "| is terminated (1x) | 11.0 | more than five minutes |" in table
 
 
 def test_a_single_round_has_no_spread() -> None:

@@ -50,7 +50,8 @@ def _pace(words: str, found: Sequence["Outage"]) -> str:
         if not any(seen.values()):
             continue
         shown = [_shown(seen[side], seen.get("guide", [])) for side in sides]
-        outages.append(f"| {happened} | {' | '.join(shown)} |")
+        rounds = min(len(each) for each in seen.values() if each)
+        outages.append(f"| {happened} ({rounds}x) | {' | '.join(shown)} |")
         if any(one.parts for each in seen.values() for one in each):
             parts.append(f"| {happened} | {' | '.join(_parts(seen[side]) for side in sides)} |")
     columns = f"{' | '.join(SIDES[side] for side in sides)} |\n|{'---|' * (len(sides) + 1)}"
