@@ -23,7 +23,7 @@ FOLDERS = ("daemon", "client", "packaging", "tests", "tools")
 # not those in its own line; the modules of one package may import each other.
 LAYERS = {
     "muster_common": """
-        redaction
+        redaction shapes
         messages
         errors atomic_files corosync_timeouts interruption
         spec
@@ -104,7 +104,7 @@ COMPOSITION = {"app", "__main__"}
 # No I/O, no clock, no chance: layers, and modules of layers that are not pure as a whole.
 PURE = (
     "muster_common.redaction", "muster_common.messages", "muster_common.errors",
-    "muster_common.spec", "muster_common.model",
+    "muster_common.shapes", "muster_common.spec", "muster_common.model",
     "muster_common.pacemaker_config", "musterd.election", "musterd.preflight",
     "musterd.security.cluster_token", "musterd.security.cluster_keys",
     "musterd.security.certificates", "musterd.state", "musterd.lifecycle", "musterd.operations",

@@ -4,10 +4,9 @@ import json
 import re
 from collections.abc import Callable
 from dataclasses import asdict, dataclass
-from functools import cache
 from typing import Any
 
-from pydantic import TypeAdapter, ValidationError
+from pydantic import ValidationError
 
 from muster_common.model.cluster_export import ClusterExport
 from muster_common.model.config_diff import Comparison
@@ -36,6 +35,7 @@ from muster_common.model.helper_protocol import (
 )
 from muster_common.model.node_facts import NodeFacts
 from muster_common.model.steps import Verb
+from muster_common.shapes import adapter
 from muster_helper.bootstrap.authorize_pcs import trust
 from muster_helper.bootstrap.build_cib import build
 from muster_helper.bootstrap.push_cib import configure
@@ -115,12 +115,6 @@ class Request:
         return result
 
 
-@cache
-def _shape(verb: Verb) -> TypeAdapter[Any]:
-    """Return the validator of the verb's parameters; making one takes longer than the check."""
-    return TypeAdapter(VERBS[verb].params)
-
-
 def validate(request: object) -> Request:
     """Return the request if verb, keys and every value fit `helper_protocol`.
 
@@ -136,7 +130,7 @@ def validate(request: object) -> Request:
     try:
         # As JSON, because only there strict means: an array is a tuple, "1" is no number.
         given = json.dumps(request["params"])
-        params = _shape(verb).validate_json(given, strict=True)
+        params = adapter(VERBS[verb].params).validate_json(given, strict=True)
     except ValidationError as invalid:
         first = invalid.errors(include_input=False, include_url=False, include_context=False)[0]
         key = ".".join(_ODD.sub("?", str(part)[:40]) for part in first["loc"])

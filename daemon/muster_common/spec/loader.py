@@ -14,13 +14,14 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, cast
 
-from pydantic import TypeAdapter, ValidationError
+from pydantic import ValidationError
 
 from muster_common import redaction
 from muster_common.errors import NoClusterError, SettingsError
 from muster_common.messages import host
 from muster_common.messages import spec as messages
 from muster_common.messages.message import Message
+from muster_common.shapes import adapter
 from muster_common.spec import mistakes
 from muster_common.spec.digest import beyond_defaults
 from muster_common.spec.schema import ALLOCATE, DiscoverySource, SecretSource, Spec, Tags
@@ -31,8 +32,7 @@ CLUSTER_TAG = "muster:cluster"
 SIZE_TAG = "muster:size"
 DEFAULT_SIZE = 3
 
-_SPEC: TypeAdapter[Spec] = TypeAdapter(Spec)
-_TAGS = TypeAdapter(Tags)
+_SPEC, _TAGS = adapter(Spec), adapter(Tags)  # at once: every fork of the helper needs them
 _UNSHOWN = {"secret.token"}  # neither printed nor compared by value
 DEFAULT = "default"  # the origin of a value that no source gives
 _SHOWN = 200  # characters of a wrong value

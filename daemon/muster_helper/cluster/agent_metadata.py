@@ -11,12 +11,13 @@ from dataclasses import asdict
 from pathlib import Path
 from xml.etree import ElementTree
 
-from pydantic import TypeAdapter, ValidationError
+from pydantic import ValidationError
 
 from muster_common import atomic_files
 from muster_common.errors import HelperError
 from muster_common.messages.host import AGENT_METADATA_INVALID, AGENT_METADATA_MISSING
 from muster_common.pacemaker_config.agent_checks import UNIT, Metadata
+from muster_common.shapes import adapter
 from muster_helper.system.node import Host
 from muster_helper.system.paths import Paths
 from muster_helper.system.subprocesses import Ran, must
@@ -24,9 +25,6 @@ from muster_helper.system.subprocesses import Ran, must
 OCF = "/usr/lib/ocf"
 _TIMEOUT = 30.0  # seconds; a script prints a page, a fence agent loads its library first
 _SEARCH = ("/usr/sbin", "/usr/bin")
-
-
-_KEPT = TypeAdapter(Metadata)
 
 
 def of_resource(host: Host, agent: str) -> Metadata | None:
@@ -96,7 +94,7 @@ def _asked(
     try:
         known = json.loads(host.read(kept) or "{}")
         if key and known.get("key") == key:
-            return _KEPT.validate_python(known["metadata"])
+            return adapter(Metadata).validate_python(known["metadata"])
     except (ValueError, AttributeError, KeyError, ValidationError):
         pass  # written by another version, or torn: asked again
     ran = must(ask(), AGENT_METADATA_MISSING(agent=agent, command=command))

@@ -14,11 +14,11 @@ from pathlib import Path
 
 import structlog
 from aiohttp import web
-from pydantic import TypeAdapter
 
 from muster_api.constants import BUSY, Work
 from muster_api.models import Config, Event, Export, Members, Operation, Plan, Preflight, Status
 from muster_common.messages import peers as messages
+from muster_common.shapes import adapter
 from musterd.api.auth import Access, caller_of
 from musterd.api.problem_details import Handler, as_problems, problem_response
 from musterd.interfaces.engine_api import ControlDoor
@@ -30,13 +30,6 @@ STREAMS = 4  # followers of events at once, on each socket
 BEAT = 0.5  # seconds between the empty lines by which a follower knows that musterd is there
 _LONGEST_PATH = 200  # characters of a path that go into the log
 
-_STATUS = TypeAdapter(Status)
-_EVENT = TypeAdapter(Event)
-_OPERATION = TypeAdapter(Operation)
-_PREFLIGHT = TypeAdapter(Preflight)
-_PLAN = TypeAdapter(Plan)
-_EXPORT = TypeAdapter(Export)
-_MEMBERS = TypeAdapter(Members)
 _DESCRIPTION = Path(__file__).with_name("openapi.json")  # written by `make pages`
 _PLAN_NAME = re.compile(r"[0-9a-f]{64}")
 
@@ -81,7 +74,7 @@ _STREAMS = web.AppKey("streams", _Streams)
 
 
 async def _status(door: ControlDoor, _request: web.Request) -> web.StreamResponse:
-    return _json(_STATUS.dump_json(door.status()))
+    return _json(adapter(Status).dump_json(door.status()))
 
 
 async def _config(door: ControlDoor, _request: web.Request) -> web.StreamResponse:
@@ -89,11 +82,11 @@ async def _config(door: ControlDoor, _request: web.Request) -> web.StreamRespons
 
 
 async def _preflight(door: ControlDoor, _request: web.Request) -> web.StreamResponse:
-    return _json(_PREFLIGHT.dump_json(await door.preflight()))
+    return _json(adapter(Preflight).dump_json(await door.preflight()))
 
 
 async def _members(door: ControlDoor, _request: web.Request) -> web.StreamResponse:
-    return _json(_MEMBERS.dump_json(Members(await door.members())))
+    return _json(adapter(Members).dump_json(Members(await door.members())))
 
 
 async def _metrics(door: ControlDoor, _request: web.Request) -> web.StreamResponse:
@@ -114,7 +107,7 @@ async def _events(door: ControlDoor, request: web.Request) -> web.StreamResponse
         invalid = messages.QUERY_INVALID(why=why, fix=f"GET /v1/events?{example}")
         return problem_response(400, invalid, "request")
     if not follow:
-        lines = b"".join(_EVENT.dump_json(event) + b"\n" for event in door.events(since))
+        lines = b"".join(adapter(Event).dump_json(event) + b"\n" for event in door.events(since))
         return web.Response(body=lines, content_type=LINES)
     streams = request.app[_STREAMS]
     if streams.open >= STREAMS:
@@ -136,7 +129,7 @@ async def _stream(
     with suppress(ConnectionResetError):  # the follower has left
         try:
             async for event in door.follow(since):
-                await response.write(_EVENT.dump_json(event) + b"\n")
+                await response.write(adapter(Event).dump_json(event) + b"\n")
         finally:
             if beating:
                 beating.cancel()
@@ -177,7 +170,7 @@ async def _has_body(request: web.Request) -> bool:
 def _accepted(operation: Operation) -> web.StreamResponse:
     """Answer that a change has begun, with the path that shows its progress."""
     headers = {"Location": f"/v1/operations/{operation.id}"}
-    return _json(_OPERATION.dump_json(operation), status=202, headers=headers)
+    return _json(adapter(Operation).dump_json(operation), status=202, headers=headers)
 
 
 async def _leave(door: ControlDoor, request: web.Request) -> web.StreamResponse:
@@ -199,7 +192,7 @@ async def _maintenance(door: ControlDoor, request: web.Request) -> web.StreamRes
 
 
 async def _plan(door: ControlDoor, _request: web.Request) -> web.StreamResponse:
-    return _json(_PLAN.dump_json(await door.plan()))
+    return _json(adapter(Plan).dump_json(await door.plan()))
 
 
 async def _export(door: ControlDoor, request: web.Request) -> web.StreamResponse:
@@ -207,7 +200,7 @@ async def _export(door: ControlDoor, request: web.Request) -> web.StreamResponse
     if adoption not in {"0", "1"}:
         invalid = messages.QUERY_INVALID(why="adoption is 0 or 1", fix="GET /v1/export?adoption=1")
         return problem_response(400, invalid, "request")
-    return _json(_EXPORT.dump_json(await door.export(adoption=adoption == "1")))
+    return _json(adapter(Export).dump_json(await door.export(adoption=adoption == "1")))
 
 
 async def _adopt(door: ControlDoor, request: web.Request) -> web.StreamResponse:
@@ -228,7 +221,7 @@ async def _operation(door: ControlDoor, request: web.Request) -> web.StreamRespo
     operation = door.operation(request.match_info["id"])
     if operation is None:
         raise web.HTTPNotFound
-    return _json(_OPERATION.dump_json(operation))
+    return _json(adapter(Operation).dump_json(operation))
 
 
 # Sorted by path, then method.

@@ -3,17 +3,16 @@
 from collections.abc import Awaitable, Callable
 
 from aiohttp import web
-from pydantic import TypeAdapter
 
 from muster_api import models
 from muster_common.errors import HelperError, MusterError, SettingsError
 from muster_common.messages.message import Problem
 from muster_common.messages.peers import HTTP_REFUSED
+from muster_common.shapes import adapter
 from muster_common.spec.bounds import SENTENCE
 
 Handler = Callable[[web.Request], Awaitable[web.StreamResponse]]
 
-_DOCUMENT = TypeAdapter(models.Problem)
 _CONFLICT, _UNAVAILABLE = 409, 503
 
 
@@ -36,7 +35,7 @@ def problem_response(status: int, problem: Problem, kind: str) -> web.Response:
     )
     return web.Response(
         status=status,
-        body=_DOCUMENT.dump_json(document),
+        body=adapter(models.Problem).dump_json(document),
         content_type="application/problem+json",
     )
 

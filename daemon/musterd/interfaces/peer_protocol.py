@@ -7,7 +7,7 @@ its own steps from it, and reports its progress in its hello.
 from dataclasses import dataclass, field, fields
 from typing import Annotated, ClassVar, Literal, TypeVar, cast
 
-from pydantic import ConfigDict, Field, TypeAdapter, ValidationError
+from pydantic import ConfigDict, Field, ValidationError
 from pydantic_core import from_json
 
 from muster_api.models import Status
@@ -15,6 +15,7 @@ from muster_common.model.cloud import Contact
 from muster_common.model.cluster import Phase
 from muster_common.model.helper_protocol import PcsdToken, WireMember
 from muster_common.model.node_facts import NodeFacts
+from muster_common.shapes import adapter
 from muster_common.spec.bounds import (
     ByWord,
     Hexadecimal32,
@@ -164,54 +165,44 @@ class _WireDecision:
     seed: Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]
 
 
-_ENVELOPE = TypeAdapter(Envelope)
-_HELLO = TypeAdapter(Hello)
-_DECISION = TypeAdapter(_WireDecision)
-_PROBE = TypeAdapter(Probe)
-_PROBED = TypeAdapter(Probed)
-_OFFERED = TypeAdapter(Offered)
-_STATUS = TypeAdapter(Status)
 _WORDS_OF_HELLO = frozenset(each.name for each in fields(Hello))
 _WORDS_OF_FACTS = frozenset(each.name for each in fields(NodeFacts))
-_WORDS: dict[str, TypeAdapter[Message]] = {
-    word: TypeAdapter(shape) for word, shape in MESSAGES.items()
-}
 
 
 def hello_body(hello: Hello) -> dict[str, object]:
     """Return the body of a hello's envelope."""
-    return cast("dict[str, object]", _HELLO.dump_python(hello, mode="json"))
+    return cast("dict[str, object]", adapter(Hello).dump_python(hello, mode="json"))
 
 
 def probe_body(probe: Probe) -> dict[str, object]:
     """Return the body of a probe's envelope."""
-    return cast("dict[str, object]", _PROBE.dump_python(probe, mode="json"))
+    return cast("dict[str, object]", adapter(Probe).dump_python(probe, mode="json"))
 
 
 def probed_body(probed: Probed) -> dict[str, object]:
     """Return the body of the answer to a probe."""
-    return cast("dict[str, object]", _PROBED.dump_python(probed, mode="json"))
+    return cast("dict[str, object]", adapter(Probed).dump_python(probed, mode="json"))
 
 
 def offered_body(offered: Offered) -> dict[str, object]:
     """Return the body of the answer to the conductor."""
-    return cast("dict[str, object]", _OFFERED.dump_python(offered, mode="json"))
+    return cast("dict[str, object]", adapter(Offered).dump_python(offered, mode="json"))
 
 
 def message_body(message: Message) -> dict[str, object]:
     """Return the body of a message's envelope: one key, the word, with what it says."""
     (word,) = (word for word, shape in MESSAGES.items() if type(message) is shape)
-    return {word: _WORDS[word].dump_python(message, mode="json", by_alias=True)}
+    return {word: adapter(type(message)).dump_python(message, mode="json", by_alias=True)}
 
 
 def status_body(status: Status) -> dict[str, object]:
     """Return the body of the answer to a member that asks for this node's status."""
-    return cast("dict[str, object]", _STATUS.dump_python(status, mode="json"))
+    return cast("dict[str, object]", adapter(Status).dump_python(status, mode="json"))
 
 
 def encode(envelope: Envelope) -> bytes:
     """Return the envelope as JSON."""
-    return _ENVELOPE.dump_json(envelope)
+    return adapter(Envelope).dump_json(envelope)
 
 
 def decode(data: bytes) -> Envelope:
@@ -220,7 +211,7 @@ def decode(data: bytes) -> Envelope:
     Raises:
         ValueError: it is not one; the text says where, and shows no value.
     """
-    return _validated(_ENVELOPE, _plain(data))
+    return _validated(Envelope, _plain(data))
 
 
 def read_hello(body: dict[str, object]) -> Hello:
@@ -236,7 +227,7 @@ def read_hello(body: dict[str, object]) -> Hello:
     facts = known.get("facts")
     if isinstance(facts, dict):
         known["facts"] = {key: value for key, value in facts.items() if key in _WORDS_OF_FACTS}
-    hello = _shaped(_HELLO, known)
+    hello = _shaped(Hello, known)
     said = hello_body(hello)
     if isinstance(said["facts"], dict) and isinstance(known.get("facts"), dict):
         said["facts"] = {
@@ -248,17 +239,17 @@ def read_hello(body: dict[str, object]) -> Hello:
 
 def read_probe(body: dict[str, object]) -> Probe:
     """Read the body of a probe. Raises ValueError as `decode`."""
-    return _validated(_PROBE, body)
+    return _validated(Probe, body)
 
 
 def read_probed(body: dict[str, object]) -> Probed:
     """Read the answer to a probe. Raises ValueError as `decode`."""
-    return _validated(_PROBED, body)
+    return _validated(Probed, body)
 
 
 def read_offered(body: dict[str, object]) -> Offered:
     """Read the answer to the conductor. Raises ValueError as `decode`."""
-    return _validated(_OFFERED, body)
+    return _validated(Offered, body)
 
 
 def read_message(body: dict[str, object]) -> Message:
@@ -266,9 +257,9 @@ def read_message(body: dict[str, object]) -> Message:
     if len(body) != 1:
         raise ValueError("a message has exactly one word")
     ((word, said),) = body.items()
-    if word not in _WORDS:
+    if word not in MESSAGES:
         raise ValueError("the word is none of this version's")
-    message = _validated(_WORDS[word], said)
+    message = _validated(MESSAGES[word], said)
     _check_decisions(said)
     return message
 
@@ -279,7 +270,7 @@ def _check_decisions(said: object) -> None:
         return
     for key, value in said.items():
         if key == DECISION_KEY:
-            _validated(_DECISION, value)
+            _validated(_WireDecision, value)
         else:
             _check_decisions(value)
 
@@ -302,20 +293,20 @@ def _plain(data: bytes) -> object:
         raise ValueError("not JSON") from error
 
 
-def _validated(adapter: TypeAdapter[Shape], value: object) -> Shape:
+def _validated(shape: type[Shape], value: object) -> Shape:
     """Validate, and demand the one form in which we would say the same.
 
     The election's shapes are plain dataclasses, for which pydantic drops unknown keys and turns
     "1" into 1; a peer must send the exact form.
     """
-    shape = _shaped(adapter, value)
-    _unless_same(adapter.dump_python(shape, mode="json", by_alias=True), value)
-    return shape
+    valid = _shaped(shape, value)
+    _unless_same(adapter(shape).dump_python(valid, mode="json", by_alias=True), value)
+    return valid
 
 
-def _shaped(adapter: TypeAdapter[Shape], value: object) -> Shape:
+def _shaped(shape: type[Shape], value: object) -> Shape:
     try:
-        return adapter.validate_python(value)
+        return adapter(shape).validate_python(value)
     except ValidationError as error:
         first = error.errors(include_input=False, include_url=False)[0]
         where = ".".join(str(part) for part in first["loc"])

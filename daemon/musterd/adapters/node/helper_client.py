@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TypeVar
 
-from pydantic import TypeAdapter, ValidationError
+from pydantic import ValidationError
 from typing_extensions import override
 
 from muster_common.errors import HelperError
@@ -18,6 +18,7 @@ from muster_common.model.config_diff import Comparison
 from muster_common.model.helper_protocol import ANSWER_LIMIT, Done, Params, ProbeResult
 from muster_common.model.node_facts import NodeFacts
 from muster_common.model.steps import Verb
+from muster_common.shapes import adapter
 from musterd.interfaces.ports import Helper
 
 SOCKET = Path("/run/muster/helper.sock")
@@ -56,12 +57,6 @@ _FAREWELL = 5.0  # seconds that a helper may take to exit after its answer
 _IDLE, _OLDEST = 15.0, 60.0  # seconds since the last answer; since the connection was made
 Result = TypeVar("Result")
 
-_FACTS = TypeAdapter(NodeFacts)
-_DONE = TypeAdapter(Done)
-_PROBE = TypeAdapter(ProbeResult)
-_COMPARISON = TypeAdapter(Comparison)
-_EXPORT = TypeAdapter(ClusterExport)
-
 
 @dataclass(frozen=True)
 class _Failure:
@@ -71,9 +66,6 @@ class _Failure:
     cure: str = ""
     code: str = ""
     params: dict[str, str] = field(default_factory=dict)
-
-
-_FAILURE = TypeAdapter(_Failure)
 
 
 @dataclass(frozen=True)
@@ -118,31 +110,31 @@ class SocketHelper(Helper):
 
     @override
     async def survey(self, params: Params) -> NodeFacts:
-        return await self._ask(Verb.SURVEY, params, _FACTS, _nobody_listens)
+        return await self._ask(Verb.SURVEY, params, NodeFacts, _nobody_listens)
 
     @override
     async def change(self, verb: Verb, params: Params, progress: Callable[[str], None]) -> Done:
-        return await self._ask(verb, params, _DONE, progress)
+        return await self._ask(verb, params, Done, progress)
 
     @override
     async def probe(self, params: Params) -> ProbeResult:
         turn = self._probing
-        return await self._ask(Verb.PROBE_FENCING, params, _PROBE, _nobody_listens, turn)
+        return await self._ask(Verb.PROBE_FENCING, params, ProbeResult, _nobody_listens, turn)
 
     @override
     async def compare(self, params: Params) -> Comparison:
         async with self._comparing:
-            return await self._ask(Verb.COMPARE, params, _COMPARISON, _nobody_listens)
+            return await self._ask(Verb.COMPARE, params, Comparison, _nobody_listens)
 
     @override
     async def export(self, params: Params) -> ClusterExport:
-        return await self._ask(Verb.EXPORT, params, _EXPORT, _nobody_listens)
+        return await self._ask(Verb.EXPORT, params, ClusterExport, _nobody_listens)
 
     async def _ask(
         self,
         verb: Verb,
         params: Params,
-        shape: TypeAdapter[Result],
+        shape: type[Result],
         progress: Callable[[str], None],
         turn: asyncio.Lock | None = None,
     ) -> Result:
@@ -159,7 +151,7 @@ class SocketHelper(Helper):
                 silent = messages.HELPER_UNREACHABLE(verb=verb, socket=self._path, why=why)
                 raise HelperError(silent, refused=False) from error
         try:
-            return shape.validate_python(result)
+            return adapter(shape).validate_python(result)
         except ValidationError as error:
             raise _strange(verb, f"a result with {error.error_count()} mistakes") from None
 
@@ -229,7 +221,7 @@ def _nobody_listens(_sentence: str) -> None:
 
 
 def _request(verb: Verb, params: Params) -> bytes:
-    said = TypeAdapter(type(params)).dump_python(params, mode="json")
+    said = adapter(type(params)).dump_python(params, mode="json")
     return json.dumps({"verb": verb, "params": said}).encode() + b"\n"
 
 
@@ -251,7 +243,7 @@ async def _line(reader: asyncio.StreamReader, verb: Verb) -> dict[str, object]:
 
 def _failed(verb: Verb, answer: dict[str, object]) -> HelperError:
     try:
-        failure = _FAILURE.validate_python(answer)
+        failure = adapter(_Failure).validate_python(answer)
     except ValidationError:
         return _strange(verb, "a failure without its parts")
     problem = Problem(failure.code, failure.what, failure.why, failure.cure, params=failure.params)

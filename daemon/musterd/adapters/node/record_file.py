@@ -4,11 +4,12 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal
 
-from pydantic import TypeAdapter, ValidationError
+from pydantic import ValidationError
 
 from muster_common import atomic_files
 from muster_common.errors import StoreError
 from muster_common.messages.phases import RECORD_BROKEN, RECORD_NOT_WRITTEN
+from muster_common.shapes import adapter
 from musterd.interfaces.ports import Record
 
 RECORD_FILE = Path("/var/lib/musterd/record.json")
@@ -18,9 +19,6 @@ RECORD_FILE = Path("/var/lib/musterd/record.json")
 class _File:
     v: Literal[1]
     record: Record
-
-
-_FILE = TypeAdapter(_File)
 
 
 class FileStore:
@@ -45,7 +43,7 @@ class FileStore:
         if not content.strip():
             raise self._broken("it is empty")
         try:
-            return _FILE.validate_json(content).record
+            return adapter(_File).validate_json(content).record
         except ValidationError as error:
             first = error.errors(include_input=False, include_url=False)[0]
             where = ".".join(str(part) for part in first["loc"]) or "the file"
@@ -58,7 +56,7 @@ class FileStore:
         Raises:
             StoreError: it may not be durable; nothing that follows from it may be sent.
         """
-        content = _FILE.dump_json(_File(1, record), indent=1, by_alias=True) + b"\n"
+        content = adapter(_File).dump_json(_File(1, record), indent=1, by_alias=True) + b"\n"
         try:
             atomic_files.replace(self._path, content, 0o600)
         except OSError as error:

@@ -2,12 +2,11 @@
 
 from pathlib import Path
 
-from pydantic import TypeAdapter, ValidationError
+from pydantic import ValidationError
 
 from muster_api.models import STATUS_FILE, Status
 from muster_common import atomic_files
-
-_STATUS = TypeAdapter(Status)
+from muster_common.shapes import adapter
 
 
 class StatusFile:
@@ -19,7 +18,7 @@ class StatusFile:
     def read(self) -> Status | None:
         """Return what was written last in this boot, None when it is not there or not readable."""
         try:
-            return _STATUS.validate_json(self._path.read_bytes())
+            return adapter(Status).validate_json(self._path.read_bytes())
         except (OSError, ValidationError):
             return None
 
@@ -29,4 +28,4 @@ class StatusFile:
         Raises:
             OSError: it could not be written; the old one is still there.
         """
-        atomic_files.replace(self._path, _STATUS.dump_json(status) + b"\n", 0o640)
+        atomic_files.replace(self._path, adapter(Status).dump_json(status) + b"\n", 0o640)
