@@ -75,6 +75,22 @@ async def test_who_came_back_is_not_fenced_again_because_ec2_says_so_late(boot: 
     assert len(region.fences) == 3
 
 
+@pytest.mark.parametrize("slow", [0, 1, 2])
+@pytest.mark.parametrize("seed", range(2))
+async def test_the_next_leader_waits_for_the_proof_of_the_former_ones_fence(
+    seed: int, slow: int, boot: Simulate
+) -> None:
+    """Another node may have fenced it, and be the last to learn from EC2 that it is back."""
+    region = boot(seed, fencing=REAL)
+    assert await region.until(lambda: len(region.fences) == 3, LONG)
+    late = CloudError(CloudErrorKind.THROTTLED, Problem("made-up", "EC2 throttles"))
+    region.ec2.errors = {region.nodes[slow].instance_id: late}
+    await asyncio.sleep(150.0)
+    region.ec2.errors.clear()
+    assert await region.until(lambda: formed(region), LONG)
+    assert len(region.fences) == 3
+
+
 async def test_a_member_that_joins_later_is_fenced_once_before_it_is_formed(boot: Simulate) -> None:
     """Only it: the others run what the cluster is for, and `muster fence-test` proves them."""
     region = boot(7, fencing=REAL)

@@ -82,6 +82,7 @@ class Hello:
     real_for: Word = ""  # the fingerprint of the fencing these prove
     disks: Many[VolumeId] = ()  # shared disks that its kernel shows
     fence_me: bool = False  # it has seen all others fenced, and asks for the same
+    awaits: Many[InstanceId] = ()  # nodes that it has fenced for a proof and not seen back yet
     # the members of the formed cluster, as this node knows them; nobody before
     members: Many[WireMember] = ()
     conductor: bool = False  # whether this node acts for the cluster

@@ -46,6 +46,12 @@ def asks(state: NodeState) -> bool:
     return _unfenced(state) == (state.own_id,) and not disturbance(state)
 
 
+def awaited(state: NodeState) -> tuple[str, ...]:
+    """Return the nodes that this one has fenced and still expects back."""
+    passed = state.moment.passed
+    return tuple(node for node, fenced in state.fenced.items() if not passed(fenced.at, PATIENCE))
+
+
 def returned(state: NodeState) -> str:
     """Return a fenced member that has rebooted and is online again, "" for none.
 
@@ -69,9 +75,9 @@ def returned(state: NodeState) -> str:
 @once
 def disturbance(state: NodeState) -> Problems:
     """Return what must be solved before anything is fenced; empty when all is well."""
-    if state.fenced:
+    if fenced := sorted({*state.fenced, *_awaited_by_others(state)}):
         names = {member.instance_id: member.name for member in _nodes(state)}
-        gone = ", ".join(names.get(instance_id, instance_id) for instance_id in state.fenced)
+        gone = ", ".join(names.get(instance_id, instance_id) for instance_id in fenced)
         return (messages.FENCED_AWAITED(members=gone),)
     shown = state.cluster
     lost = [node.name for node in _nodes(state) if shown is not None and _is_away(shown, node)]
@@ -139,8 +145,7 @@ def _failure(state: NodeState) -> Problems:
     """Return why a test stops; empty while it goes on."""
     if (trouble := state.troubles.get(Topic("fence"))) is not None:
         return (trouble.problem,)
-    passed = state.moment.passed
-    late = [member for member, fenced in state.fenced.items() if passed(fenced.at, PATIENCE)]
+    late = [member for member in state.fenced if member not in awaited(state)]
     if not late:
         return ()
     names = {member.instance_id: member.name for member in _nodes(state)}
@@ -224,6 +229,18 @@ def _askers(state: NodeState) -> Iterator[str]:
         others = [m for m in members if m != member and m.name in online]
         if others and others[0].instance_id == state.own_id:
             yield member.instance_id
+
+
+def _awaited_by_others(state: NodeState) -> Iterator[str]:
+    """Yield the nodes whose proof another member is about to give.
+
+    Such a node is online before its fencer has asked EC2 about it. If the conductor has changed
+    meanwhile, the new one would take it for a node that nobody has fenced.
+    """
+    for member in state.members:
+        heard = state.hellos.get(member.instance_id)
+        if heard and heard.hello.awaits and not state.moment.passed(heard.at, ASKED_WITHIN):
+            yield from heard.hello.awaits
 
 
 def _is_away(cluster: ClusterState, node: Member) -> bool:

@@ -46,6 +46,7 @@ def hello_of(state: NodeState) -> Hello | None:
         real_for=fencing_proofs.fingerprint(state) if fenced else "",
         disks=state.disks.visible,
         fence_me=fence_verification.asks(state),
+        awaits=fence_verification.awaited(state),
         members=_wire_members(cluster.members) if is_member and cluster is not None else (),
         conductor=next_step.conductor(state),
         applied={} if applied == state.settings.keys else dict(applied),

@@ -102,6 +102,23 @@ def test_who_asks_without_knowing_that_it_was_fenced_is_not_fenced_again() -> No
     assert target(says(state, 3, fence_me=True, **knows)) == IDS[2]
 
 
+def test_nobody_is_fenced_while_another_member_awaits_whom_it_has_fenced() -> None:
+    state = says(conductor(), 3, awaits=(IDS[1],))
+    assert target(state) == ""
+    assert disturbance(state) == (messages.FENCED_AWAITED(members=NAMES[1]),)
+
+
+def test_a_fencer_that_has_fallen_silent_holds_nothing_up() -> None:
+    said_at = NOW - fence_verification.ASKED_WITHIN - 1.0
+    assert not disturbance(says(formed(), 3, said_at, phase=Phase.FORMED, awaits=(IDS[1],)))
+
+
+def test_a_fencer_does_not_keep_the_others_waiting_for_good() -> None:
+    state = fenced(formed(), 2)
+    assert fence_verification.awaited(state) == (IDS[1],)
+    assert fence_verification.awaited(state.at(NOW + fence_verification.PATIENCE + 1.0)) == ()
+
+
 def test_an_old_request_is_no_request() -> None:
     asked_at = NOW - fence_verification.ASKED_WITHIN - 1.0
     assert target(says(formed(), 3, asked_at, phase=Phase.FORMED, fence_me=True)) == ""
