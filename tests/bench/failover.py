@@ -19,8 +19,8 @@ from pathlib import Path
 from fake_ec2.ports import MachineError
 from muster_bench import bare, failover_table, options, services, tables
 from muster_bench.failover_table import SIDES
-from muster_bench.failures import CASES, SERVED, Outage, await_whole, busy, happen, mend
-from muster_bench.rounds import PRIVATE, REGION, SIZE, Stopwatch
+from muster_bench.failures import CASES, SERVED, UNFENCED, Outage, await_whole, happen, mend
+from muster_bench.rounds import PRIVATE, REGION, SIZE, Stopwatch, load
 from muster_bench.services import SYSTEMD
 from muster_bench.visits import visited
 from muster_demo import cluster
@@ -77,7 +77,8 @@ def _missing(asked: Namespace, found: list[Outage]) -> Iterator[tuple[str, str, 
         for pace in asked.paces.split(","):
             for side in asked.sides.split(","):
                 had = [one.case for one in found if (one.side, one.pace) == (side, pace)]
-                left = [case for case in cases if had.count(case) <= number]
+                paced = [case for case in cases if pace == "quick" or case not in UNFENCED]
+                left = [case for case in paced if had.count(case) <= number]
                 if left:
                     yield side, pace, left
 
@@ -100,9 +101,9 @@ def _measure(lab: Lab, built: Image, side: str, pace: str, cases: list[str]) -> 
                 services.replace(lab, nodes, wanted)
                 await_whole(lab, nodes)
                 kind = wanted
-            load = busy()
+            busy = load()
             seconds, parts = happen(lab, nodes, visits, case)
-            yield Outage(side, pace, case, round(seconds, 2), parts, load)
+            yield Outage(side, pace, case, round(seconds, 2), parts, busy)
             if case != cases[-1]:
                 mend(lab, nodes, case)
 

@@ -60,7 +60,7 @@ def test_an_address_that_stayed_away_has_no_ratio() -> None:
         Outage("guide", "quick", "terminate", inf),
     ]
     table = failover_table.table(found)
-    assert "| is terminated (1x) | 11.0 | more than five minutes |" in table
+    assert "| is terminated (1x) | 11.0 | more than two minutes in 1 of 1 |" in table
 
 
 def test_a_single_round_has_no_spread() -> None:

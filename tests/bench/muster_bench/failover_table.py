@@ -69,7 +69,7 @@ def _shown(found: Sequence["Outage"], guide: Sequence["Outage"]) -> str:
         return "-"
     seconds, beside = [one.seconds for one in found], [one.seconds for one in guide]
     if inf in seconds:
-        return "more than five minutes"
+        return f"more than two minutes in {seconds.count(inf)} of {len(seconds)}"
     if not guide or inf in beside or found[0].side == "guide":
         return spread(seconds)
     return f"{spread(seconds)}: **{ratio(seconds, beside):.2f}**"

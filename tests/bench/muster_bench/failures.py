@@ -8,7 +8,7 @@ from math import inf
 from xml.etree import ElementTree
 
 from fake_ec2.ports import MachineError
-from muster_bench.rounds import LIMIT, PRIVATE, load
+from muster_bench.rounds import LIMIT, PRIVATE
 from muster_bench.services import CLONE, OCF, SERVICE
 from muster_bench.visits import Visits
 from muster_lab.client import Lab
@@ -17,6 +17,7 @@ from muster_lab.views import Node
 # Ids and agents that must be started: with the distribution's agents, or with muster's.
 RUNNING = ({SERVICE, "IPaddr2", "awsvip", "awseip"}, {SERVICE, "awsaddress"})
 LEAST_WATCH = 3.0  # seconds of answers before something happens
+GIVEN_UP = 120.0  # seconds of an outage; the longest that ends, of a killed service, has about 60
 
 
 @dataclass(frozen=True)
@@ -77,6 +78,7 @@ CASES: dict[str, Callable[[Lab, Node], None]] = {
 }
 SERVED = {"move-ocf": OCF, "move-clone": CLONE}  # how the service runs, if not by systemd
 MOVES = {"move", *SERVED}
+UNFENCED = {"service", *MOVES}  # EC2 stops no instance, so its pace does not count
 
 
 def happen(
@@ -86,13 +88,13 @@ def happen(
     holder = _holder(visits, nodes)
     began = time.time()
     CASES[case](lab, holder)
-    deadline = time.monotonic() + LIMIT
+    deadline = time.monotonic() + GIVEN_UP
     while (gap := visits.away(began)) is None:
         if time.monotonic() > deadline:
             return inf, {}
         time.sleep(0.5)
     others = [node for node in nodes if node != holder]
-    parts = {} if case in {"service", *MOVES} else _parts(lab, others, holder, began, gap[1])
+    parts = {} if case in UNFENCED else _parts(lab, others, holder, began, gap[1])
     return gap[1] - gap[0], parts
 
 
@@ -162,8 +164,3 @@ def _journal(lab: Lab, node: Node, since: float) -> str:
 def _earliest(said: str, pattern: str) -> float | None:
     found = re.findall(rf"^(\d+\.\d+) .*(?:{pattern})", said, re.MULTILINE)
     return min(map(float, found), default=None)
-
-
-def busy() -> float:
-    """Return the machine's load average now."""
-    return load()
