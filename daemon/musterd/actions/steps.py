@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import Iterator
 
 from muster_common.errors import MusterError
-from muster_common.messages.cluster.membership import CONFIRMS_TERMINATED, NEWCOMER_GONE
+from muster_common.messages.cluster.membership import NEWCOMER_GONE
 from muster_common.model.cluster import Member, Membership
 from muster_common.model.helper_protocol import (
     AddRemoteParams,
@@ -57,7 +57,7 @@ async def _perform(tools: Tools, state: NodeState, _target: str, progress: Progr
         tools.ports.network.close()
     if step.verb in {Verb.BUILD, Verb.TRUST} and membership_inputs.need_proof(state):
         return await _step_and_rehearse(tools, state, step, progress)
-    changes = step.verb in {Verb.ADMIT, Verb.EXPEL} and not _stays(step)
+    changes = step.verb in {Verb.ADMIT, Verb.EXPEL} and not membership.only_confirms(step)
     changed = _after_change(state, step) if changes else None
     remotes = _remotes_after(state, step)
     offer = await _offer(tools, state, step)
@@ -191,7 +191,8 @@ def _params(state: NodeState, step: Step, offer: str | None) -> Params:
             return LayParams(about, keys.corosync, keys.pacemaker)
         case Verb.EXPEL | Verb.REMOVE_REMOTE:
             asked = step.target not in state.candidates.gone
-            return ExpelParams(about, step.target, asked, tags, digest, stays=_stays(step))
+            stays = membership.only_confirms(step)
+            return ExpelParams(about, step.target, asked, tags, digest, stays=stays)
         case Verb.ADD_REMOTE if offer is not None:
             newcomer = WireMember.of(_newcomer(state, step))
             return AddRemoteParams(about, newcomer, offer, tags, digest)
@@ -201,11 +202,6 @@ def _params(state: NodeState, step: Step, offer: str | None) -> Params:
             members = required.identity(state, _after_change(state, step))
             return AdmitParams(members, step.target, offer, tags, digest)
     raise AssertionError(f"no parameters known for {step.verb}")
-
-
-def _stays(step: Step) -> bool:
-    """Return True if a member's fence is confirmed, and nothing else."""
-    return step.why.code == CONFIRMS_TERMINATED.code
 
 
 def _after_change(state: NodeState, step: Step) -> Membership:
@@ -222,7 +218,7 @@ def _remotes_after(state: NodeState, step: Step) -> tuple[Member, ...] | None:
     Raises:
         MusterError: the one to be added has not said hello.
     """
-    if step.verb not in {Verb.ADD_REMOTE, Verb.REMOVE_REMOTE} or _stays(step):
+    if step.verb not in {Verb.ADD_REMOTE, Verb.REMOVE_REMOTE} or membership.only_confirms(step):
         return None
     others = tuple(node for node in state.remotes if node.instance_id != step.target)
     return (*others, _newcomer(state, step)) if step.verb is Verb.ADD_REMOTE else others

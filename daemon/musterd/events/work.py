@@ -7,8 +7,8 @@ from muster_common.model.cloud import Instance
 from muster_common.model.cluster import Member, Membership
 from muster_common.model.steps import Step, Verb
 from musterd.events.event import Event
-from musterd.lifecycle import bootstrap, next_step
-from musterd.state import fencing_proofs
+from musterd.lifecycle import bootstrap, membership, next_step
+from musterd.state import fences, fencing_proofs
 from musterd.state.evolve import evolve
 from musterd.state.node_state import (
     Attempt,
@@ -116,6 +116,8 @@ class StepDone(Event):
     def _after(self, state: NodeState) -> NodeState:
         if self.proof is not None:
             state = self.proof.reduce(state, state.now)
+        if membership.only_confirms(self.step):
+            state = fences.with_confirmation(state, self.step.target)
         verb, facts = self.step.verb, state.facts
         if facts is not None:
             facts = bootstrap.after(verb, facts)

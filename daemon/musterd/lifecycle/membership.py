@@ -81,19 +81,51 @@ class Register:
     blank: tuple[str, ...] = ()
     device: DeviceVote = NO_DEVICE
     remotes: Remotes = NO_REMOTES
+    confirmed: Set[str] = frozenset()  # terminated, and their fence has ended a moment ago
+    recovering: bool = False  # Pacemaker is starting what a fenced node ran
 
 
 def next_change(now: Register) -> NextStep:
     """Return what the conductor does to the list of members; an empty one when it is right.
+
+    A failover comes first: each change makes Pacemaker cancel it and plan it again.
+    """
+    if (step := confirmation(now)) is not None:
+        return NextStep(step)
+    change = _change(now)
+    if change.step is not None and (now.recovering or now.confirmed):
+        return NextStep(waiting_for=(messages.RECOVERY_AWAITED(),))
+    return change
+
+
+def confirmation(now: Register) -> Step | None:
+    """Return the step that ends the fence of a terminated node, None if no such fence is open.
+
+    No agent can stop its instance, and until the fence ends nothing that it ran starts elsewhere.
+    """
+    for node in (*now.membership.members, *now.remotes.nodes):
+        if node.instance_id in now.gone - now.confirmed and node.name in now.cluster.unclean:
+            why = messages.CONFIRMS_TERMINATED(member=node.name, instance=node.instance_id)
+            is_remote = node in now.remotes.nodes
+            return (_remove_remote(node, why) if is_remote else _expel(now, node, why)).step
+    return None
+
+
+def only_confirms(step: Step) -> bool:
+    """Return True if the step ends a fence, and removes nobody."""
+    return step.why.code == messages.CONFIRMS_TERMINATED.code
+
+
+def _change(now: Register) -> NextStep:
+    """Return the first change that is due.
 
     Terminated members go first (their name and address may be the newcomer's), then those that
     are to leave or lost their cluster files; a newcomer is added only while every member is online
     and has finished joining.
     """
     members = now.membership.members
-    for member in members:
-        if member.instance_id in now.gone:
-            return _replace(now, member)
+    if terminated := [_replace(now, one) for one in members if one.instance_id in now.gone]:
+        return next((one for one in terminated if not one.blocked), terminated[0])
     found = (
         *(_leave(now, member) for member in members if member.instance_id in now.asked),
         *(_start_over(now, member) for member in members if member.instance_id in now.blank),
@@ -285,8 +317,6 @@ def _finish(now: Register) -> NextStep:
 def _replace(now: Register, member: Member) -> NextStep:
     name, instance = member.name, member.instance_id
     if not now.automatic and instance not in now.asked:
-        if name in now.cluster.unclean:  # until its fence is over, nothing it ran starts elsewhere
-            return _expel(now, member, messages.CONFIRMS_TERMINATED(member=name, instance=instance))
         return NextStep(blocked=(messages.MEMBER_TERMINATED(member=name, instance=instance),))
     if name in now.cluster.online:
         # EC2 is ahead: Pacemaker has not noticed yet, and will.
@@ -401,8 +431,6 @@ def _remote_departures(now: Register) -> Iterator[NextStep]:
 def _replace_remote(now: Register, one: Member) -> NextStep:
     name, instance, state = one.name, one.instance_id, now.cluster.node(one.name).state
     if not now.automatic and instance not in now.asked:
-        if state is NodeCondition.UNCLEAN:
-            return _remove_remote(one, messages.CONFIRMS_TERMINATED(member=name, instance=instance))
         return NextStep(blocked=(messages.MEMBER_TERMINATED(member=name, instance=instance),))
     if state is NodeCondition.ONLINE:
         return NextStep(waiting_for=(messages.LOSS_AWAITED(member=name),))

@@ -14,7 +14,7 @@ from muster_common.spec.schema import DiscoverySource, Proof, ReplaceMode
 from musterd.interfaces.peer_protocol import Hello
 from musterd.lifecycle import membership
 from musterd.lifecycle.membership import Newcomer, Register, Remotes
-from musterd.state import cluster_peers, fencing_proofs, provisioned, queries
+from musterd.state import cluster_peers, fences, fencing_proofs, provisioned, queries
 from musterd.state.node_state import NodeState, once
 
 
@@ -70,17 +70,17 @@ def _unfit(state: NodeState, cluster: Membership) -> Problems:
 
 
 def member_next(state: NodeState) -> NextStep:
-    """Return what a formed member does next: its own part first, then as the conductor."""
+    """Return what a formed member does next: end a fence, its own part, the conductor's."""
     if cluster_peers.is_remote(state):
         left = state.removed and state.facts is not None and state.facts.is_remote
         return NextStep(Step(Verb.WITHDRAW, messages.IS_REMOVED())) if left else NextStep()
     if state.removed:
         return NextStep()
     own = membership.member_step(state.facts, need_proof=need_proof(state))
-    if own != NextStep():
-        return own
     register = register_of(state)
-    return membership.next_change(register) if register is not None else NextStep()
+    if register is None or (own != NextStep() and membership.confirmation(register) is None):
+        return own
+    return membership.next_change(register)
 
 
 def register_of(state: NodeState) -> Register | None:
@@ -114,6 +114,8 @@ def register_of(state: NodeState) -> Register | None:
             members_before(spec),
             cluster_peers.blank_remotes(state) if mismatch else (),
         ),
+        confirmed=fences.just_confirmed(state),
+        recovering=fences.recovering(state),
     )
 
 

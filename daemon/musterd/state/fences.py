@@ -35,6 +35,7 @@ DC_LATE = 60.0  # seconds after which the other members start it as well
 # the fence itself has started it again: an older cluster is configured so.
 ANSWERS_LAG = 60.0
 RETURN = 300.0  # seconds that a member may take from its fence until it is back
+SHOWN = 5.0  # seconds until this node sees the end of a fence that it has confirmed
 _OFF = {InstanceState.STOPPING, InstanceState.STOPPED}
 
 
@@ -47,6 +48,8 @@ def noted(state: NodeState, before: ClusterState | None) -> NodeState:
             its instance is off again later, somebody has stopped it.
     """
     cluster = state.cluster
+    if before is not None and cluster is not None and before.unclean - cluster.unclean:
+        state = evolve(state, fence_ended=state.now)
     shown, abandoned = (cluster.fenced, cluster.abandoned) if cluster is not None else ({}, {})
     known_before = before.abandoned if before is not None else {}
     names = {node.instance_id: node.name for node in cluster_peers.everybody(state)}
@@ -82,6 +85,29 @@ def to_start(state: NodeState) -> Iterator[str]:
             continue
         if state.moment.passed(fence.noticed, wait):
             yield instance_id
+
+
+def with_confirmation(state: NodeState, instance_id: str) -> NodeState:
+    """Return the state after this node has told Pacemaker that a terminated node is off."""
+    recent = {one: state.confirmed[one] for one in just_confirmed(state)}
+    return evolve(state, confirmed={**recent, instance_id: state.now})
+
+
+def just_confirmed(state: NodeState) -> frozenset[str]:
+    """Return the instances that may still show as unclean, although their fence has ended."""
+    passed = state.moment.passed
+    return frozenset(one for one, at in state.confirmed.items() if not passed(at, SHOWN))
+
+
+def recovering(state: NodeState) -> bool:
+    """Return True while Pacemaker starts what a fenced node ran, for at most `RECOVERED` seconds.
+
+    Without quorum it starts nothing, and only the removal of a member may bring quorum back.
+    """
+    shown, since = state.cluster, state.fence_ended
+    if shown is None or not shown.quorate or since is None or state.moment.passed(since, RECOVERED):
+        return False
+    return bool(shown.unclean) or any(map(_is_awaited, shown.resources))
 
 
 def _is_awaited(resource: ClusterResource) -> bool:

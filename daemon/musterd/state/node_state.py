@@ -295,6 +295,9 @@ class NodeState:
     proofs: Mapping[str, FencingProof] = field(default_factory=dict)  # by instance id
     fenced: Mapping[str, FencedMember] = field(default_factory=dict)  # by instance id
     fences: Mapping[str, Fence] = field(default_factory=dict)  # the latest, by instance id
+    # terminated instance -> when this node told Pacemaker that it is off (monotonic)
+    confirmed: Mapping[str, float] = field(default_factory=dict)
+    fence_ended: float | None = None  # when Pacemaker last knew a lost node to be off (monotonic)
 
     # --- what administrators asked for on this node
     fence_test: FenceTest | None = None  # the latest

@@ -275,6 +275,11 @@ MEMBER_REPLACED = Message(
 LOSS_AWAITED = Message(
     "wait-loss", "waiting for Pacemaker to notice that {member} is gone", severity=Severity.OK
 )
+RECOVERY_AWAITED = Message(
+    "wait-recovery",
+    "waiting for the resources of a lost node to run again before the members change",
+    severity=Severity.OK,
+)
 RETURN_AWAITED = Message(
     "wait-return", "waiting for {missing} to come back before {member} leaves", severity=Severity.OK
 )

@@ -8,7 +8,7 @@ from typing import cast
 
 import pytest
 from tests.unit.musterd.engine.test_durable_record import member
-from tests.unit.musterd.lifecycle.test_membership import A, B, C, cluster
+from tests.unit.musterd.lifecycle.registers import A, B, C, cluster
 
 from muster_common.errors import MusterError
 from muster_common.model.config_diff import Comparison, PlannedCommand

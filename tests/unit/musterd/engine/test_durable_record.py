@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from tests.unit.musterd.lifecycle.test_membership import CLUSTER, LAID, A, B, C, D, listed
+from tests.unit.musterd.lifecycle.registers import CLUSTER, LAID, A, B, C, D, listed
 
 from muster_common.errors import StoreError
 from muster_common.messages.cluster.membership import IS_REMOVED, MEMBERS_CHANGED

@@ -3,15 +3,29 @@
 from dataclasses import replace
 
 import pytest
+from tests.unit.musterd.lifecycle.registers import (
+    CLUSTER,
+    DEAD,
+    FACTS,
+    LAID,
+    NEWCOMER,
+    OFFERED,
+    QUIET,
+    A,
+    B,
+    C,
+    D,
+    E,
+    cluster,
+    listed,
+)
 
-import samples
 from muster_common.messages import phases
 from muster_common.messages.cluster import membership as messages
 from muster_common.messages.cluster import remote_nodes
 from muster_common.messages.message import Message, Problems
 from muster_common.model.cluster import (
     ClusterNode,
-    ClusterState,
     DeviceVote,
     Member,
     Membership,
@@ -33,36 +47,6 @@ from musterd.lifecycle.membership import (
     next_change,
 )
 from samples import codes, task, verb
-
-A, B, C, D, E = (Member(f"i-0000000{n}", f"node{n}", f"10.0.0.{n}") for n in (1, 2, 3, 4, 5))
-CLUSTER = Membership("ab" * 16, (A, B, C), "digest")
-FACTS = replace(samples.facts(), instance_id=D.instance_id, name=D.name)
-OFFERED = replace(FACTS, offered=True)
-LAID = replace(FACTS, laid=True, corosync=CorosyncConfig.OURS)
-NEWCOMER = Newcomer(D.instance_id, D.name, Phase.JOINING, (), OFFERED)
-
-
-def cluster(*online: Member, offline: tuple[Member, ...] = ()) -> ClusterState:
-    return ClusterState(
-        dc=A.name,
-        quorate=True,
-        online=tuple(m.name for m in online),
-        offline=tuple(m.name for m in offline),
-        resources=(),
-        failures=(),
-    )
-
-
-QUIET = Register(
-    membership=CLUSTER,
-    own_id=A.instance_id,
-    cluster=cluster(A, B, C),
-    newcomers=(),
-    formed={A.instance_id, B.instance_id, C.instance_id},
-    gone=set(),
-    asked=set(),
-    automatic=True,
-)
 
 
 def test_a_whole_cluster_is_left_alone() -> None:
@@ -174,35 +158,6 @@ def test_an_admission_that_was_cut_off_is_taken_up_again() -> None:
 
 
 # --- leaving ----------------------------------------------------------------------------------
-
-DEAD = replace(QUIET, gone={C.instance_id}, cluster=cluster(A, B, offline=(C,)))
-
-
-def test_a_terminated_member_is_taken_out_before_anybody_is_admitted() -> None:
-    assert task(next_change(replace(DEAD, newcomers=(NEWCOMER,)))) == (Verb.EXPEL, C.instance_id)
-
-
-def test_a_member_that_is_only_away_stays() -> None:
-    assert next_change(replace(DEAD, gone=set())) == NextStep()
-
-
-def test_pacemaker_must_have_noticed_first() -> None:
-    waiting = next_change(replace(DEAD, cluster=cluster(A, B, C))).waiting_for
-    assert waiting == (messages.LOSS_AWAITED(member="node3"),)
-
-
-def test_with_manual_replacement_a_terminated_member_stays_until_it_is_asked_to_leave() -> None:
-    manual = replace(DEAD, automatic=False)
-    assert codes(next_change(manual).blocked) == (messages.MEMBER_TERMINATED.code,)
-    assert verb(next_change(replace(manual, asked={C.instance_id}))) is Verb.EXPEL
-
-
-def test_with_manual_replacement_the_fence_of_a_terminated_member_is_confirmed() -> None:
-    assert DEAD.cluster is not None
-    unclean = replace(DEAD.cluster, nodes=(ClusterNode(C.name, NodeCondition.UNCLEAN),))
-    step = next_change(replace(DEAD, automatic=False, cluster=unclean)).step
-    assert step is not None
-    assert (step.verb, step.why.code) == (Verb.EXPEL, messages.CONFIRMS_TERMINATED.code)
 
 
 def test_nobody_is_taken_out_below_quorum() -> None:
@@ -351,10 +306,6 @@ def test_a_newcomer_sees_itself_among_the_members() -> None:
 
 
 # --- the register -----------------------------------------------------------------------------
-
-
-def listed(*members: Member) -> NodeFacts:
-    return replace(LAID, running=True, members=members)
 
 
 def test_members_follow_the_running_cluster() -> None:

@@ -18,9 +18,9 @@ from muster_common.model.cluster import ClusterNode, NodeCondition, Phase
 from muster_common.model.helper_protocol import WireMember
 from muster_common.model.steps import NextStep, Verb
 from musterd.election.messages import Durable
-from musterd.events.work import troubled
+from musterd.events.work import StepDone, troubled
 from musterd.lifecycle import bootstrap, membership_inputs
-from musterd.state import cluster_peers
+from musterd.state import cluster_peers, fences
 from musterd.state.node_state import RECENT, FencingProof, NodeState, Topic, Trouble
 from refused import refused
 from samples import (
@@ -35,6 +35,7 @@ from samples import (
     founder,
     heard,
     terminated,
+    verb,
 )
 
 TOLD = tuple(WireMember.of(member) for member in MEMBERS)
@@ -215,3 +216,21 @@ def test_a_removed_remote_node_ends_its_service_once() -> None:
     assert left.facts is not None
     ended = replace(left, facts=bootstrap.after(step.verb, left.facts))
     assert membership_inputs.member_next(ended) == NextStep()
+
+
+def test_the_conductor_ends_a_fence_before_it_does_its_own_part() -> None:
+    """Its own part may fail again and again, and resources would wait for that."""
+    owes = replace(terminated(whole(), IDS[2]), proofs={}, cluster=cluster(*NAMES[:2]))
+    assert verb(membership_inputs.member_next(owes)) is Verb.PROBE_FENCING
+    lost = replace(cluster(*NAMES[:2]), nodes=(ClusterNode(NAMES[2], NodeCondition.UNCLEAN),))
+    assert verb(membership_inputs.member_next(replace(owes, cluster=lost))) is Verb.EXPEL
+
+
+def test_a_fence_is_confirmed_again_only_if_pacemaker_goes_on_showing_it() -> None:
+    lost = replace(cluster(*NAMES[:2]), nodes=(ClusterNode(NAMES[2], NodeCondition.UNCLEAN),))
+    state = replace(terminated(whole(), IDS[2]), cluster=lost)
+    step = membership_inputs.member_next(state).step
+    assert step is not None
+    state = StepDone(step).reduce(state, NOW)
+    assert membership_inputs.member_next(state).step is None
+    assert membership_inputs.member_next(state.at(NOW + fences.SHOWN)).step == step

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from tests.unit.musterd.actions.test_plan_apply import formed, written
 from tests.unit.musterd.engine.test_durable_record import Disk, member, restarted
-from tests.unit.musterd.lifecycle.test_membership import CLUSTER, A, B, C, D, cluster
+from tests.unit.musterd.lifecycle.registers import CLUSTER, A, B, C, D, cluster
 
 from muster_common.model.cluster import Member, Phase
 from muster_common.spec.loader import Settings

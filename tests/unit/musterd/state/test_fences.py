@@ -5,7 +5,14 @@ from dataclasses import replace
 import pytest
 
 from muster_common.model.cloud import Instance, InstanceState
-from muster_common.model.cluster import REMOTE_AGENT, ClusterResource, ClusterState, ResourceState
+from muster_common.model.cluster import (
+    REMOTE_AGENT,
+    ClusterNode,
+    ClusterResource,
+    ClusterState,
+    NodeCondition,
+    ResourceState,
+)
 from muster_common.spec.schema import Fencing
 from musterd.events.peers import ClusterSeen
 from musterd.events.work import FencedSeen
@@ -46,6 +53,26 @@ def member() -> NodeState:
 
 def to_start(state: NodeState, later: float = fences.SETTLED) -> list[str]:
     return list(fences.to_start(state.at(state.now + later)))
+
+
+class TestRecovery:
+    STOPPED = replace(cluster(*NAMES[:2]), resources=(SHARED_IP,))
+    LOST = replace(STOPPED, nodes=(ClusterNode(NAMES[2], NodeCondition.UNCLEAN),))
+
+    def test_lasts_from_the_end_of_a_fence_until_everything_runs(self, member: NodeState) -> None:
+        assert not fences.recovering(seen(member, self.STOPPED))
+        state = seen(seen(member, self.LOST), self.STOPPED)
+        assert fences.recovering(state)
+        started = replace(SHARED_IP, state=ResourceState.STARTED)
+        assert not fences.recovering(seen(state, replace(self.STOPPED, resources=(started,))))
+
+    def test_ends_although_a_resource_stays_stopped(self, member: NodeState) -> None:
+        state = seen(seen(member, self.LOST), self.STOPPED)
+        assert not fences.recovering(state.at(state.now + fences.RECOVERED))
+
+    def test_does_not_begin_without_quorum(self, member: NodeState) -> None:
+        state = seen(seen(member, self.LOST), replace(self.STOPPED, quorate=False))
+        assert not fences.recovering(state)
 
 
 class TestWhoStarts:
