@@ -28,9 +28,13 @@ def test_the_client_is_compared_with_pcs() -> None:
 
 
 def test_an_outage_is_a_pause_between_answers_that_ends_after_the_failure() -> None:
-    answers = [1.0, 1.1, 2.0, 2.1, 2.2, 9.2, 9.3]
+    answers = [(at, "a") for at in (1.0, 1.1, 2.0, 2.1, 2.2, 9.2, 9.3)]
     assert first_gap(answers, since=2.15) == (2.2, 9.2)
     assert first_gap(answers, since=9.25) is None
+
+
+def test_a_move_that_costs_one_visit_is_not_taken_for_an_address_that_stays_away() -> None:
+    assert first_gap([(1.0, "a"), (1.1, "a"), (1.3, "b")], since=1.05) == (1.1, 1.3)
 
 
 @pytest.mark.parametrize(

@@ -57,13 +57,16 @@ class Visits:
 
         It lasts from the last answer before it to the first one after it.
         """
-        return first_gap([at for at, _ in self.answers()], since)
+        return first_gap(self.answers(), since)
 
 
-def first_gap(answers: list[float], since: float) -> tuple[float, float] | None:
-    """Return the first pause between answers that ended after a moment and is an outage."""
-    for before, after in itertools.pairwise(answers):
-        if after > since and after - before > SHORTEST:
+def first_gap(answers: list[tuple[float, str]], since: float) -> tuple[float, float] | None:
+    """Return the first pause between answers that ended after a moment and is an outage.
+
+    If another node answers after it, it is one however short it was.
+    """
+    for (before, was), (after, node) in itertools.pairwise(answers):
+        if after > since and (after - before > SHORTEST or node != was):
             return before, after
     return None
 
