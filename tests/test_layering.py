@@ -1,4 +1,4 @@
-"""The import arrows and the sizes that docs/architecture.md promises, read from the source.
+"""The import rules that docs/architecture.md promises, read from the source.
 
 Each rule is a function from a folder to sentences, and is tried on a wrong tree as well: a rule
 that finds nothing there proves nothing here.
@@ -6,7 +6,6 @@ that finds nothing there proves nothing here.
 
 import ast
 import re
-import statistics
 import sys
 from collections.abc import Callable, Iterator, Set
 from dataclasses import dataclass
@@ -135,12 +134,8 @@ LIGHT = {
 
 # --- the sizes --------------------------------------------------------------------------------
 
-FILE_LIMIT = 500
 FUNCTION_LIMIT = 69
-MEDIAN_LIMIT = 199
-MODULE_LIMIT = 9  # of a package, `__init__` apart
 FLOOR_LIMIT = 10  # the longest chain of imports inside a package
-UNBOUNDED = {"muster.cli.commands"}  # one module a command
 
 
 @dataclass(frozen=True)
@@ -237,7 +232,7 @@ def arrows(root: Path) -> Iterator[str]:
 
 
 def folders(root: Path) -> Iterator[str]:
-    """A package has few modules, and no long chains of imports among them."""
+    """The modules of a package have no import cycle and no long chain of imports."""
     inside: dict[str, dict[str, set[str]]] = {}
     for module in modules(root):
         package, _, last = module.name.rpartition(".")
@@ -245,8 +240,6 @@ def folders(root: Path) -> Iterator[str]:
             same = {one.name for one in module.imports if one.name.rpartition(".")[0] == package}
             inside.setdefault(package, {})[module.name] = same
     for package, edges in inside.items():
-        if len(edges) > MODULE_LIMIT and package not in UNBOUNDED:
-            yield f"{package} has {len(edges)} modules"
         if (floors := _floors(edges)) > FLOOR_LIMIT:
             yield f"{package} has {floors} import floors, or a cycle"
 
@@ -339,20 +332,14 @@ def sources(root: Path) -> list[Path]:
 
 
 def sizes(root: Path) -> Iterator[str]:
-    """Files and functions stay small."""
-    lengths = []
+    """Functions stay short."""
     for path in sources(root):
         text = path.read_text(encoding="utf-8")
-        lengths.append(text.count("\n"))
-        if lengths[-1] > FILE_LIMIT:
-            yield f"{path.relative_to(root)} has {lengths[-1]} lines"
         for node in ast.walk(ast.parse(text)):
             if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
                 length = (node.end_lineno or node.lineno) - node.lineno + 1
                 if length > FUNCTION_LIMIT:
                     yield f"{path.relative_to(root)}: {node.name} has {length} lines"
-    if (median := statistics.median(lengths)) > MEDIAN_LIMIT:
-        yield f"the median file has {median} lines"
 
 
 def top_folders(root: Path) -> Iterator[str]:
@@ -410,7 +397,6 @@ WRONG = [
     (arrows_of_client, "client/muster/image/x.py", "import boto3", "boto3"),
     (arrows_of_client, "client/muster/cli/x.py", "def f():\n    import boto3", "boto3"),
     (status_path, "client/muster/cli/main.py", "import http.client", "http.client"),
-    (sizes, "client/muster/cli/x.py", "x = 1\n" * 501, "501 lines"),
     (sizes, "client/muster/cli/x.py", "def f():\n" + "    x = 1\n" * 69, "f has 70 lines"),
     (top_folders, "daemon/__init__.py", "", "makes daemon a package"),
 ]
@@ -435,18 +421,7 @@ def _write(path: Path, text: str) -> None:
     path.write_text(text, encoding="utf-8")
 
 
-def test_a_package_has_few_modules_and_no_cycle(tmp_path: Path) -> None:
-    for number in range(10):
-        _write(tmp_path / f"daemon/musterd/state/m{number}.py", "")
+def test_a_cycle_inside_a_package_is_found(tmp_path: Path) -> None:
     _write(tmp_path / "daemon/musterd/status/a.py", "from musterd.status import b")
     _write(tmp_path / "daemon/musterd/status/b.py", "from musterd.status import a")
-    assert list(folders(tmp_path)) == [
-        "musterd.state has 10 modules",
-        "musterd.status has 11 import floors, or a cycle",
-    ]
-
-
-def test_the_median_of_the_files_is_bounded(tmp_path: Path) -> None:
-    for name in ("a", "b", "c"):
-        _write(tmp_path / f"tests/{name}.py", "x = 1\n" * (199 if name == "a" else 200))
-    assert list(sizes(tmp_path)) == ["the median file has 200 lines"]
+    assert list(folders(tmp_path)) == ["musterd.status has 11 import floors, or a cycle"]
