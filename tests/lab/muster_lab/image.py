@@ -11,6 +11,7 @@ import hashlib
 import platform
 import re
 import shutil
+import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -25,6 +26,7 @@ from muster_lab.recipe import Suite
 
 APT_SOURCES = Path("/etc/apt")
 KEPT_PACKAGE_LAYERS = 8
+LAYER_IN_USE = 3 * 3600  # seconds after its last use in which a lab may still run on a layer
 PAGE = "cockpit-muster_*_all.deb"
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}  # the kernel's word, and dpkg's
 
@@ -324,4 +326,5 @@ def _build_layer(target: Path, lower: list[Path], script: str, arguments: list[s
 def _drop_old_package_layers(cache: Path) -> None:
     layers = sorted(cache.glob("deb-*"), key=lambda each: each.stat().st_mtime, reverse=True)
     for each in layers[KEPT_PACKAGE_LAYERS:]:
-        shutil.rmtree(each)
+        if time.time() - each.stat().st_mtime > LAYER_IN_USE:
+            shutil.rmtree(each)
