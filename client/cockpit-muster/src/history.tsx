@@ -34,6 +34,7 @@ const KINDS: Record<string, Mood> = {
   moved: "good",
   promoted: "good",
   recovered: "good",
+  repair: "good",
   stopped: "plain",
   work: "plain",
 };

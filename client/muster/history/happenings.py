@@ -6,7 +6,9 @@ from datetime import UTC, datetime
 
 from muster_api.json_fields import Document, text
 
-KINDS = ("lost", "fenced", "failover", "moved", "promoted", "recovered", "work")  # events read
+# The kinds of events that are read.
+KINDS = ("lost", "fenced", "failover", "moved", "promoted", "recovered", "work", "repair")
+REPAIR = "repair"
 FAILOVER, FENCED, FENCE_FAILED = "failover", "fenced", "fence-failed"
 LOST, STOPPED, MOVED, PROMOTED, WORK = "lost", "stopped", "moved", "promoted", "work"
 CLUSTER = "pacemaker-controld"  # asks for the fences that nobody else wants
@@ -70,6 +72,7 @@ class Happening:
         fenced: seconds until the node was fenced, None if it was not.
         back: seconds until it was online again.
         started: what runs elsewhere since then.
+        detail: for a repair, what muster did and why; `cause` is the code of that message.
     """
 
     at: float
@@ -80,6 +83,7 @@ class Happening:
     fenced: float | None = None
     back: float | None = None
     started: list[Started] = field(default_factory=list)
+    detail: str = ""
 
     @property
     def end(self) -> float:
@@ -90,7 +94,8 @@ class Happening:
     def cleaned(self, clean: Callable[[str], str]) -> "Happening":
         """Return it with `clean` applied to what other programs and people wrote."""
         started = [replace(one, name=clean(one.name)) for one in self.started]
-        return replace(self, cause=clean(self.cause), by=clean(self.by), started=started)
+        cause, by, detail = clean(self.cause), clean(self.by), clean(self.detail)
+        return replace(self, cause=cause, by=by, started=started, detail=detail)
 
     def document(self) -> dict[str, object]:
         """Return it for `--json`, its time as RFC 3339."""
@@ -140,6 +145,10 @@ class _Collector:
                 work, by = text(event.fields, "work"), text(event.fields, "by")
                 target = Started(text(event.fields, "target"), text(event.fields, "to"), None)
                 self.all.append(Happening(event.at, WORK, cause=work, by=by, started=[target]))
+            case "repair":
+                said = (text(event.fields, name) for name in ("what", "why"))
+                code, detail = text(event.fields, "code"), ": ".join(filter(None, said))
+                self.all.append(Happening(event.at, REPAIR, node, code, detail=detail))
 
     def _see_lost(self, node: str, event: Event) -> None:
         """Note how a node was lost; on a busy machine its fence or a failover comes first."""

@@ -12,6 +12,7 @@ from muster.history.happenings import (
     LOST,
     MOVED,
     PROMOTED,
+    REPAIR,
     UNCLEAN,
     WORK,
     Happening,
@@ -63,6 +64,8 @@ def sentence(one: Happening) -> str:
     node = host(one.node)
     if one.kind in {MOVED, PROMOTED}:
         return _moved(one, node)
+    if one.kind == REPAIR:
+        return one.detail
     if one.kind == WORK:
         [what] = one.started
         target = f" {what.name}" if what.name else ""

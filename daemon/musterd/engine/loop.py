@@ -35,7 +35,7 @@ from musterd.election.messages import (
 from musterd.engine import scheduler
 from musterd.engine.durable_record import DurableRecord
 from musterd.engine.event_log import Journal
-from musterd.events import cluster_news, work
+from musterd.events import cluster_news, repairs, work
 from musterd.events.event import Event
 from musterd.events.peers import ClusterSeen, HelloReceived
 from musterd.interfaces.peer_protocol import Hello
@@ -141,6 +141,8 @@ class Loop:
         if isinstance(event, ClusterSeen):
             for each in cluster_news.news(before, self._state):
                 self._say(each.kind, each.problem, **each.fields)
+        if isinstance(event, repairs.Repaired):
+            self._say(repairs.KIND, event.repair, **event.fields)
         for notice in self._state.notices:
             if notice not in before.notices:
                 self._say("scheduled", notice)

@@ -15,6 +15,7 @@ from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.display.humanize import moment
 from muster.history.happenings import Event, Fence, happenings
+from muster.history.text import sentence
 
 
 def test_a_failover_is_one_happening_with_its_parts() -> None:
@@ -23,6 +24,13 @@ def test_a_failover_is_one_happening_with_its_parts() -> None:
     assert [one.fenced, one.back] == pytest.approx([9.8, 75.0])
     assert [(each.name, each.node) for each in one.started] == [(VIP, A), ("db", B)]
     assert [each.after for each in one.started] == pytest.approx([14.2, 14.9])
+
+
+def test_a_repair_is_a_line_with_its_reason() -> None:
+    fields = {"node": A, "code": "mended", "what": "Pacemaker was restarted", "why": "it hung"}
+    [one] = happenings([Event(NOW, "repair", fields)])
+    assert (one.kind, one.node, one.cause) == ("repair", A, "mended")
+    assert sentence(one) == "Pacemaker was restarted: it hung"
 
 
 def test_a_second_loss_of_a_node_is_a_second_happening() -> None:
