@@ -59,7 +59,8 @@ LAYERS = {
         __main__
     """,
     "muster_agent": """
-        ocf imds kernel request description
+        ocf imds kernel deadline description
+        request
         ec2 glance
         actions
         __main__

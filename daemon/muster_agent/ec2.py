@@ -3,21 +3,26 @@
 Every call here can be made twice without harm, so an answer that was lost is asked for again.
 """
 
+import math
 import random
 import re
 import time
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from datetime import UTC, datetime
+from functools import partial
 from http.client import HTTPConnection, HTTPException
 from typing import Self
 from urllib.parse import urlencode, urlsplit
 from xml.etree import ElementTree
 
-from muster_agent import ocf, request
+from muster_agent import deadline, ocf, request
 from muster_agent.imds import Metadata
 from muster_common.errors import AgentError
 from muster_common.messages import aws as messages
+from muster_common.messages.message import Problem
 
+_Keys = tuple[str, str, str]
 _VERSION = "2016-11-15"
 _FIRST_TIMEOUT, _LAST_TIMEOUT = 4.0, 30.0  # seconds for an answer; most come within one
 _FIRST_PAUSE, _LAST_PAUSE = 0.2, 5.0  # seconds between tries
@@ -40,97 +45,140 @@ class _RefusedError(Exception):
         self.code = code
 
 
+class Ec2Error(AgentError):
+    """A call failed; `refusal` is EC2's error code, or "" if EC2 did not answer."""
+
+    def __init__(self, problem: Problem, refusal: str) -> None:
+        super().__init__(problem, ocf.ERR_PERM if refusal in _DENIED else ocf.ERR_GENERIC)
+        self.refusal = refusal
+
+
 class Ec2:
     """EC2 in this instance's region.
 
     Args:
         metadata: of this instance.
-        until: on the monotonic clock, when to give up.
+        until: on the monotonic clock, when to give up. A try always gets one second.
+        region: instead of the one that instance metadata names.
     """
 
-    def __init__(self, metadata: Metadata, until: float) -> None:
+    def __init__(self, metadata: Metadata, until: float, region: str = "") -> None:
         self._metadata = metadata
         self._until = until
-        self._keys: tuple[str, str, str] | None = None
+        self._keys: _Keys | None = None
         self._connection: HTTPConnection | None = None
-        self._url = self._region = ""
+        self._url, self._region = "", region
 
     def call(
-        self, action: str, parameters: Mapping[str, str], *, settles: float = 0.0
+        self,
+        action: str,
+        parameters: Mapping[str, str],
+        *,
+        settles: float = 0.0,
+        within: float = math.inf,
     ) -> ElementTree.Element:
         """Call an action and return EC2's answer.
+
+        The deadline covers everything: instance metadata, DNS, connecting, TLS and the answer.
 
         Args:
             action: of the API.
             parameters: of the query.
             settles: seconds in which a refusal is asked again: EC2 may not know yet everywhere
                 what was changed a moment ago (EC2 API reference, eventual consistency).
+            within: seconds for this call, if it is to give up before `until`.
 
         Raises:
-            AgentError: refused for good, or the time is over.
+            Ec2Error: refused for good, or the time is over.
         """
         body = urlencode({"Action": action, "Version": _VERSION, **parameters}).encode()
         began, pause, timeout = time.monotonic(), _FIRST_PAUSE, _FIRST_TIMEOUT
+        until = min(self._until, began + within)
         while True:
             try:
-                return self._asked(body, min(timeout, max(self._until - time.monotonic(), 1.0)))
+                return self._asked(body, min(timeout, max(until - time.monotonic(), 1.0)))
             except _RefusedError as refused:
-                problem = messages.REFUSED(action=action, why=refused)
+                problem, code = messages.REFUSED(action=action, why=refused), refused.code
                 final = time.monotonic() - began >= settles
-                if refused.code in _DENIED:
+                if code in _DENIED:
                     problem, final = messages.DENIED(action=f"ec2:{action}", why=refused), True
-                elif refused.code in _STALE_KEYS:
+                elif code in _STALE_KEYS:
                     problem = messages.CREDENTIALS_REJECTED(action=action, why=refused)
                     self._keys, final = None, time.monotonic() - began >= _RENEWED
-                elif _BUSY.fullmatch(refused.code):
+                elif _BUSY.fullmatch(code):
                     final = False
             except (OSError, HTTPException, ValueError) as failed:
                 why = str(failed) or type(failed).__name__
                 problem = messages.UNREACHABLE(
-                    action=action, why=why, service="EC2", endpoint=self._url
+                    action=action, why=why, service="EC2", endpoint=self._url or "EC2"
                 )
-                final = False
-                self._close()
+                code, final = "", False
             pause, timeout = min(pause * 2, _LAST_PAUSE), min(timeout * 2, _LAST_TIMEOUT)
             wait = pause * random.uniform(0.5, 1.0)  # noqa: S311 - spreads the tries of many nodes
-            if final or time.monotonic() + wait >= self._until:
-                denied = problem.code == messages.DENIED.code
-                raise AgentError(problem, ocf.ERR_PERM if denied else ocf.ERR_GENERIC)
+            if final or time.monotonic() + wait >= until:
+                raise Ec2Error(problem, code)
             time.sleep(wait)
 
     def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
-        self._close()
-
-    def _close(self) -> None:
         if self._connection is not None:
             self._connection.close()
             self._connection = None
 
     def _asked(self, body: bytes, timeout: float) -> ElementTree.Element:
+        """Try once. Each step has its own thread, so a late one never goes on to send a request."""
+        until = time.monotonic() + timeout
         if self._keys is None:
-            self._keys = self._identify()
-        if self._connection is None:
-            self._connection = request.connection(self._url)
-        self._connection.timeout = timeout
-        if self._connection.sock is not None:
-            self._connection.sock.settimeout(timeout)
+            try:
+                self._region, self._url, self._keys = deadline.within(timeout, self._identify)
+            except OSError as failed:
+                raise OSError(f"no credentials from instance metadata: {failed}") from None
+        connection, self._connection = self._connection, None  # kept only after an answer
+        if connection is None or connection.sock is None:
+            opening = partial(_opened, self._url, timeout)
+            connection = deadline.within(until - time.monotonic(), opening)
+        connection.sock.settimeout(timeout)
         host = urlsplit(self._url).netloc
         signed = request.headers(self._keys, host, self._region, body, datetime.now(UTC))
-        self._connection.request("POST", "/", body, signed)
-        answer = self._connection.getresponse()
-        text = answer.read()
-        if answer.status != 200:
-            raise _refused(answer.status, text)
+        exchange = partial(_exchange, connection, body, signed)
+        status, text = deadline.within(until - time.monotonic(), exchange)
+        self._connection = connection
+        if status != 200:
+            raise _refused(status, text)
         return _parsed(text)
 
-    def _identify(self) -> tuple[str, str, str]:
-        """Find out where EC2 is, and return the role's present keys."""
-        self._region = self._metadata.need("placement/region")
-        self._url = request.url(self._region, self._metadata.need("services/domain"))
-        return self._metadata.keys()
+    def _identify(self) -> tuple[str, str, _Keys]:
+        """Return the region, EC2's URL there, and the role's present keys."""
+        region = self._region or self._metadata.need("placement/region")
+        url = request.url(region, self._metadata.need("services/domain"))
+        return region, url, self._metadata.keys()
+
+
+def _opened(url: str, timeout: float) -> HTTPConnection:
+    connection = request.connection(url, timeout)
+    with _closed_on_error(connection):
+        connection.connect()
+    return connection
+
+
+def _exchange(
+    connection: HTTPConnection, body: bytes, headers: Mapping[str, str]
+) -> tuple[int, bytes]:
+    with _closed_on_error(connection):
+        connection.request("POST", "/", body, headers)
+        answer = connection.getresponse()
+        return answer.status, answer.read()
+
+
+@contextmanager
+def _closed_on_error(connection: HTTPConnection) -> Iterator[None]:
+    try:
+        yield
+    except Exception:
+        connection.close()
+        raise
 
 
 def _parsed(text: bytes) -> ElementTree.Element:

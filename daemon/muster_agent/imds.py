@@ -4,9 +4,10 @@ http.client costs 23 ms of imports, more than all the rest of a monitor.
 """
 
 from socket import create_connection
+from time import monotonic
 
 SERVICE = ("169.254.169.254", 80)
-_TIMEOUT = 2.0  # seconds for each step; an answer takes a millisecond
+_TIMEOUT = 2.0  # seconds for a request; an answer takes a millisecond
 _LIFE = 60  # seconds that a token is good for
 
 
@@ -15,6 +16,7 @@ class Metadata:
 
     def __init__(self) -> None:
         self._token = ""
+        self._renew_at = 0.0
 
     def get(self, path: str) -> str | None:
         """Return an item, or None if there is none.
@@ -22,9 +24,10 @@ class Metadata:
         Raises:
             OSError: the service did not answer, or refused.
         """
-        if not self._token:
+        if not self._token or monotonic() >= self._renew_at:
             life = f"X-aws-ec2-metadata-token-ttl-seconds: {_LIFE}"
             self._token = _asked("PUT", "api/token", life) or ""
+            self._renew_at = monotonic() + _LIFE / 2
         return _asked("GET", f"meta-data/{path}", f"X-aws-ec2-metadata-token: {self._token}")
 
     def need(self, path: str) -> str:
@@ -48,9 +51,15 @@ class Metadata:
 
 def _asked(method: str, path: str, header: str) -> str | None:
     request = f"{method} /latest/{path} HTTP/1.1\r\nHost: {SERVICE[0]}\r\nConnection: close\r\n"
+    until, answer = monotonic() + _TIMEOUT, b""
     with create_connection(SERVICE, _TIMEOUT) as connection:
         connection.sendall(f"{request}{header}\r\nContent-Length: 0\r\n\r\n".encode("ascii"))
-        answer = b"".join(iter(lambda: connection.recv(65_536), b""))
+        while True:
+            connection.settimeout(max(until - monotonic(), 0.001))
+            part = connection.recv(65_536)
+            if not part:
+                break
+            answer += part
     head, _, body = answer.partition(b"\r\n\r\n")
     status = head.split(b" ", 2)[1:2]
     if status == [b"404"]:

@@ -11,9 +11,12 @@ import ssl
 from base64 import b64encode
 from collections.abc import Mapping
 from datetime import datetime
+from functools import cache
 from http.client import HTTPConnection, HTTPSConnection
 from urllib.parse import SplitResult, unquote, urlsplit
 from urllib.request import getproxies, proxy_bypass
+
+from muster_agent import deadline
 
 # GovCloud's ordinary endpoints are the FIPS ones (botocore's rules for EC2).
 _ALWAYS_FIPS = "us-gov-"
@@ -38,16 +41,23 @@ def url(region: str, domain: str, service: str = "ec2") -> str:
     return f"https://{name}.{region}.{domain}"
 
 
-def connection(address: str) -> HTTPConnection:
-    """Return a connection, not yet opened, through the proxy that the environment names."""
+def connection(address: str, timeout: float = 10.0) -> HTTPConnection:
+    """Return a connection, not yet opened, through the proxy that the environment names.
+
+    Args:
+        address: a URL.
+        timeout: seconds for connecting to any of the host's addresses, and for each read.
+    """
     target = urlsplit(address)
     proxy = _proxy(target)
     via = proxy or target
+    port = via.port or (80 if via.scheme == "http" else 443)
     if target.scheme == "http":
-        opened = HTTPConnection(via.hostname or "", via.port)
+        opened = HTTPConnection(via.hostname or "", port, timeout=timeout)
     else:
-        trusted = ssl.create_default_context(cafile=os.environ.get("AWS_CA_BUNDLE") or None)
-        opened = HTTPSConnection(via.hostname or "", via.port, context=trusted)
+        trusted = _trust(os.environ.get("AWS_CA_BUNDLE") or None)
+        opened = HTTPSConnection(via.hostname or "", port, timeout=timeout, context=trusted)
+    opened._create_connection = deadline.connect  # type: ignore[attr-defined]
     if proxy is not None:
         opened.set_tunnel(target.hostname or "", target.port or 443, headers=_login(proxy))
     return opened
@@ -92,6 +102,12 @@ def headers(
     credential = f"Credential={access}/{'/'.join(scope)}"
     authorization = f"{_ALGORITHM} {credential}, SignedHeaders={names}, Signature={key.hex()}"
     return {**signed, "authorization": authorization}
+
+
+@cache
+def _trust(bundle: str | None) -> ssl.SSLContext:
+    """Load the certificate authorities once: that costs more CPU than all the rest of a call."""
+    return ssl.create_default_context(cafile=bundle)
 
 
 def _proxy(target: SplitResult) -> SplitResult | None:

@@ -1,0 +1,80 @@
+"""Deadlines for network calls that have none of their own.
+
+A socket timeout covers neither name resolution nor the sum of a name's addresses, and it starts
+again with every byte received.
+"""
+
+import os
+import selectors
+import socket
+import time
+from collections.abc import Callable
+from concurrent.futures import Future
+from contextlib import ExitStack
+from threading import Thread
+from typing import TypeVar
+
+_T = TypeVar("_T")
+_STAGGER = 0.25  # seconds before the next address is tried as well (RFC 8305)
+
+
+def within(seconds: float, work: Callable[[], _T]) -> _T:
+    """Return the result of `work`, or raise its exception.
+
+    Work that is late goes on in a daemon thread, so it must not share state with the caller.
+
+    Raises:
+        TimeoutError: it has not ended in time.
+    """
+    outcome: Future[_T] = Future()
+
+    def run() -> None:
+        try:
+            outcome.set_result(work())
+        except Exception as failed:  # noqa: BLE001 - raised again in the caller's thread
+            outcome.set_exception(failed)
+
+    thread = Thread(target=run, daemon=True)
+    thread.start()
+    thread.join(max(seconds, 0.0))
+    if not outcome.done():
+        raise TimeoutError("timed out")
+    return outcome.result()
+
+
+def connect(address: tuple[str, int], timeout: float, _source: object = None) -> socket.socket:
+    """Connect to the first of a name's addresses that answers, like `socket.create_connection`.
+
+    A VPC endpoint has an address in each zone; the one in a lost zone must not use up the timeout.
+
+    Raises:
+        OSError: none answered in time.
+    """
+    until = time.monotonic() + timeout
+    untried = socket.getaddrinfo(*address, type=socket.SOCK_STREAM)
+    failure = OSError(f"{address[0]} has no address")
+    with selectors.DefaultSelector() as pending, ExitStack() as opened:
+        while untried or pending.get_map():
+            left = until - time.monotonic()
+            if left <= 0:
+                raise TimeoutError("timed out")
+            if untried:
+                family, kind, protocol, _, target = untried.pop(0)
+                try:
+                    attempt = opened.enter_context(socket.socket(family, kind, protocol))
+                    attempt.settimeout(0)
+                    attempt.connect(target)
+                except BlockingIOError:
+                    pass
+                except OSError as failed:
+                    failure = failed
+                    continue
+                pending.register(attempt, selectors.EVENT_WRITE, attempt)
+            for key, _events in pending.select(min(left, _STAGGER) if untried else left):
+                ready: socket.socket = pending.unregister(key.fileobj).data
+                error = ready.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
+                if not error:
+                    ready.settimeout(timeout)
+                    return ready.dup()
+                failure = OSError(error, os.strerror(error))
+    raise failure
