@@ -1,4 +1,4 @@
-"""The verbs: which parameters each takes, and the function that performs it."""
+"""The verbs: the parameters of each, its function, and the node states in which it may run."""
 
 import json
 import re
@@ -8,6 +8,10 @@ from typing import Any
 
 from pydantic import ValidationError
 
+from muster_common.messages.cluster.files import VERB_NOT_FOR_NODE
+from muster_common.messages.cluster.membership import JOIN_NOT_UNDONE
+from muster_common.messages.cluster.running import CLUSTER_NOT_RUNNING
+from muster_common.messages.message import Message
 from muster_common.model.cluster_export import ClusterExport
 from muster_common.model.config_diff import Comparison
 from muster_common.model.helper_protocol import (
@@ -21,6 +25,7 @@ from muster_common.model.helper_protocol import (
     ExpelParams,
     ExportParams,
     FenceParams,
+    Identity,
     LayParams,
     OfferParams,
     PrepareParams,
@@ -41,7 +46,9 @@ from muster_helper.bootstrap.build_cib import build
 from muster_helper.bootstrap.push_cib import configure
 from muster_helper.bootstrap.start_cluster import start
 from muster_helper.bootstrap.write_cluster_files import lay
-from muster_helper.checks.guards import malformed
+from muster_helper.checks.guards import malformed, refuse, unless_free
+from muster_helper.checks.node_state import NodeState, state_of
+from muster_helper.checks.snapshot import Snapshot
 from muster_helper.host_setup.prepare_node import prepare
 from muster_helper.maintenance.adopt_cluster import adopt
 from muster_helper.maintenance.apply_plan import apply
@@ -66,37 +73,52 @@ _ODD = re.compile(r"[^A-Za-z0-9_.-]")  # in an unknown key, which goes into the 
 
 @dataclass(frozen=True)
 class Entry:
-    """One verb: the shape of its parameters and the function that performs it."""
+    """One verb.
+
+    Attributes:
+        params: the shape of its parameters.
+        perform: its function.
+        states: where it may run; in any other state it is refused before `perform` is called.
+        refusal: a more specific message for that refusal, with the parameter `node`.
+    """
 
     params: type[Any]
     perform: Callable[[Host, Any], Result]
+    states: frozenset[NodeState]
+    refusal: Message | None = None
 
+
+BLANK = frozenset({NodeState.BLANK})
+FOUNDER = frozenset({NodeState.FOUNDER})
+MEMBER = frozenset({NodeState.MEMBER})
+REMOTE = frozenset({NodeState.REMOTE})
+ANY = frozenset(NodeState)
 
 VERBS: dict[Verb, Entry] = {
-    Verb.SURVEY: Entry(SurveyParams, survey),
-    Verb.PREPARE: Entry(PrepareParams, prepare),
-    Verb.LAY: Entry(LayParams, lay),
-    Verb.START: Entry(StartParams, start),
-    Verb.BUILD: Entry(ConfigureParams, build),
-    Verb.CONFIGURE: Entry(ConfigureParams, configure),
-    Verb.TRUST: Entry(TrustParams, trust),
-    Verb.PROBE_FENCING: Entry(ProbeParams, probe),
-    Verb.FENCE: Entry(FenceParams, fence),
-    Verb.OFFER: Entry(OfferParams, offer),
-    Verb.ADMIT: Entry(AdmitParams, admit),
-    Verb.EXPEL: Entry(ExpelParams, expel),
-    Verb.WITHDRAW: Entry(WithdrawParams, withdraw),
-    Verb.ADD_REMOTE: Entry(AddRemoteParams, add_remote.add),
-    Verb.REMOVE_REMOTE: Entry(ExpelParams, remove_remote.remove),
-    Verb.COMPARE: Entry(CompareParams, compare),
-    Verb.APPLY: Entry(ApplyParams, apply),
-    Verb.DRAIN: Entry(RebootParams, drain),
-    Verb.REBOOT: Entry(RebootParams, reboot),
-    Verb.RESUME: Entry(RebootParams, resume),
-    Verb.EXPORT: Entry(ExportParams, export),
-    Verb.ADOPT: Entry(ConfigureParams, adopt),
-    Verb.TAKE_SPEC: Entry(TakeSpecParams, take),
-    Verb.AVOID: Entry(AvoidParams, avoid),
+    Verb.SURVEY: Entry(SurveyParams, survey, ANY),
+    Verb.PREPARE: Entry(PrepareParams, prepare, ANY),
+    Verb.LAY: Entry(LayParams, lay, BLANK | FOUNDER | MEMBER),
+    Verb.START: Entry(StartParams, start, FOUNDER | MEMBER),
+    Verb.BUILD: Entry(ConfigureParams, build, FOUNDER | MEMBER),
+    Verb.CONFIGURE: Entry(ConfigureParams, configure, MEMBER),
+    Verb.TRUST: Entry(TrustParams, trust, FOUNDER | MEMBER),
+    Verb.PROBE_FENCING: Entry(ProbeParams, probe, FOUNDER | MEMBER),
+    Verb.FENCE: Entry(FenceParams, fence, MEMBER),
+    Verb.OFFER: Entry(OfferParams, offer, BLANK | FOUNDER),
+    Verb.ADMIT: Entry(AdmitParams, admit, MEMBER),
+    Verb.EXPEL: Entry(ExpelParams, expel, MEMBER),
+    Verb.WITHDRAW: Entry(WithdrawParams, withdraw, BLANK | FOUNDER | REMOTE, JOIN_NOT_UNDONE),
+    Verb.ADD_REMOTE: Entry(AddRemoteParams, add_remote.add, MEMBER),
+    Verb.REMOVE_REMOTE: Entry(ExpelParams, remove_remote.remove, MEMBER),
+    Verb.COMPARE: Entry(CompareParams, compare, MEMBER),
+    Verb.APPLY: Entry(ApplyParams, apply, MEMBER),
+    Verb.DRAIN: Entry(RebootParams, drain, MEMBER),
+    Verb.REBOOT: Entry(RebootParams, reboot, MEMBER | REMOTE),
+    Verb.RESUME: Entry(RebootParams, resume, MEMBER | REMOTE),
+    Verb.EXPORT: Entry(ExportParams, export, MEMBER),
+    Verb.ADOPT: Entry(ConfigureParams, adopt, MEMBER),
+    Verb.TAKE_SPEC: Entry(TakeSpecParams, take, MEMBER | REMOTE),
+    Verb.AVOID: Entry(AvoidParams, avoid, MEMBER | REMOTE),
 }
 
 
@@ -109,10 +131,32 @@ class Request:
 
     def perform(self, host: Host) -> dict[str, Any]:
         """Perform the verb and return its result as plain values."""
+        _unless_allowed(host, self.verb, getattr(self.params, "identity", None))
         host.reach(f"{self.verb}:before")
         result = asdict(VERBS[self.verb].perform(host, self.params))
         host.reach(f"{self.verb}:after")
         return result
+
+
+def _unless_allowed(host: Host, verb: Verb, identity: Identity | None) -> None:
+    """Refuse a verb that is not declared for the state of this node.
+
+    The identity only chooses the message.
+    """
+    entry = VERBS[verb]
+    if entry.states == ANY:  # `survey` must answer without waiting for anything more
+        return
+    found = Snapshot(host, identity)
+    state = state_of(found)
+    if state in entry.states:
+        return
+    if entry.refusal is not None:
+        refuse(entry.refusal(node=host.name))
+    if NodeState.BLANK in entry.states:
+        unless_free(found)  # says whose node it is
+    if state in BLANK | FOUNDER and NodeState.MEMBER in entry.states:
+        refuse(CLUSTER_NOT_RUNNING())
+    refuse(VERB_NOT_FOR_NODE(verb=verb, node=host.name, state=state))
 
 
 def validate(request: object) -> Request:

@@ -12,6 +12,7 @@ from muster_common.messages.cluster.files import (
     COROSYNC_CONF_FOREIGN,
     COROSYNC_CONF_GONE,
     MEMBERS_DIFFER,
+    NODE_IS_REMOTE,
     NODE_NOT_LISTED,
     SPEC_CHANGED,
     SPEC_DIFFERS,
@@ -26,6 +27,7 @@ from muster_common.messages.message import Problem, Severity
 from muster_common.model.helper_protocol import Identity, WireMember
 from muster_common.model.node_facts import CorosyncConfig
 from muster_common.spec.schema import Spec, Tags, may_join_as
+from muster_helper.checks.node_state import NodeState, state_of
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import corosync_conf
 from muster_helper.system.node import Host
@@ -138,6 +140,8 @@ def unless_named_alike(host: Host, members: Iterable[WireMember]) -> None:
 
 def unless_free(found: Snapshot) -> None:
     """Refuse to write a cluster's files where another cluster is, runs, or has left its CIB."""
+    if state_of(found) is NodeState.REMOTE:
+        refuse(NODE_IS_REMOTE(node=found.host.name))
     if found.kind in {CorosyncConfig.FOREIGN, CorosyncConfig.BROKEN}:
         refuse(COROSYNC_CONF_FOREIGN(found=found.verdict.detail))
     if found.kind is CorosyncConfig.STUB:

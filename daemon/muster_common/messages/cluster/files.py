@@ -67,6 +67,20 @@ COROSYNC_CONF_UNEXPECTED = Message(
     "{why}",
     "nothing was changed; compare `pcs --version` with the other nodes",
 )
+VERB_NOT_FOR_NODE = Message(
+    "helper-verb-not-for-node",
+    "the root helper refuses {verb} on {node}, which is a {state} node",
+    "each verb runs only in the node states listed for it (docs/security.md, Node states)",
+    "if you typed a command, type it on a member. Otherwise look for the cause in"
+    " `journalctl -u musterd`: musterd does not normally ask for this",
+)
+NODE_IS_REMOTE = Message(
+    "node-is-remote",
+    "Pacemaker Remote is enabled or running on this node",
+    "a remote node holds its cluster's key, and cannot found or join another cluster",
+    "type `muster leave {node}` on a member. If no cluster uses this node, type"
+    " `systemctl disable --now pacemaker_remote` here",
+)
 CIB_FOREIGN = Message(
     "cib-foreign",
     "this node has the Pacemaker configuration of another cluster",

@@ -1,0 +1,36 @@
+"""Decide what this node is, from root's own files and units. No request has a say in it."""
+
+from enum import StrEnum
+
+from muster_common.model.node_facts import CorosyncConfig
+from muster_helper.checks.snapshot import Snapshot
+from muster_helper.system import systemd
+
+
+class NodeState(StrEnum):
+    """The part that a node has in a cluster, whichever cluster that is."""
+
+    BLANK = "blank"
+    """No corosync.conf, or only the distribution's example."""
+    FOUNDER = "founder"
+    """It has a cluster's files, from `lay` or an admission, and the cluster has never run here."""
+    MEMBER = "member"
+    """Corosync or Pacemaker runs here, or has left a CIB beside corosync.conf."""
+    REMOTE = "remote"
+    """Pacemaker Remote is enabled or runs."""
+
+
+def state_of(found: Snapshot) -> NodeState:
+    """Return the node's state.
+
+    Raises:
+        HelperError: systemd does not answer.
+    """
+    if found.kind in {CorosyncConfig.ABSENT, CorosyncConfig.STUB}:
+        remote = found.units[systemd.REMOTE]
+        if remote.enabled or not remote.stopped:
+            return NodeState.REMOTE
+        # The example cluster runs from installation on, and counts once somebody configures it.
+        used = found.foreign_cib if found.kind is CorosyncConfig.STUB else found.active
+        return NodeState.MEMBER if used else NodeState.BLANK
+    return NodeState.MEMBER if found.foreign_cib or found.active else NodeState.FOUNDER
