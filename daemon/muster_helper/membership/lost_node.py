@@ -13,11 +13,11 @@ from muster_common.model.cluster import Member, NodeCondition
 from muster_common.pacemaker_config.crm_mon import being_fenced
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.snapshot import Snapshot
+from muster_helper.system import terminated
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
 _MON_TIMEOUT = 30.0  # seconds; 20 ms at rest
-_TERMINATED = "terminated"
 
 
 def confirm(host: Host, name: str, instance_id: str) -> str:
@@ -62,8 +62,8 @@ def unless_terminated(
         refuse(STILL_ONLINE(node=member.name))
     if not instance_id and state is NodeCondition.OFFLINE:
         instance_id = member.instance_id
-    now = host.instance(instance_id, host.region()).state if instance_id else ""
-    if now == _TERMINATED:
+    now = terminated.state(host, instance_id) if instance_id else ""
+    if now == terminated.TERMINATED:
         return
     if not asked:
         refuse(
