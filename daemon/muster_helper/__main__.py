@@ -123,7 +123,8 @@ def _only_one(state: Path) -> Iterator[int]:
         raise HelperError(HELPER_BUSY(seconds=_LOCK_PATIENCE), refused=False)
 
     state.mkdir(mode=0o700, exist_ok=True)
-    lock = os.open(state / "lock", os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
+    # Not for writing: a fence must be confirmed on a file system that has become read-only too.
+    lock = os.open(state / "lock", os.O_RDONLY | os.O_CREAT | os.O_CLOEXEC, 0o600)
     try:
         before = signal.signal(signal.SIGALRM, give_up)
         signal.alarm(_LOCK_PATIENCE)

@@ -7,6 +7,7 @@ before it prints a word, which takes a second: answers are kept until the agent'
 import hashlib
 import json
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import asdict
 from pathlib import Path
 from xml.etree import ElementTree
@@ -104,7 +105,8 @@ def _asked(
         problem = AGENT_METADATA_INVALID(agent=agent, why=broken, command=command)
         raise HelperError(problem, refused=False) from None
     lists = {part: sorted(names) for part, names in asdict(found).items()}
-    atomic_files.replace(kept, json.dumps({"key": key, "metadata": lists}).encode(), 0o600)
+    with suppress(OSError):  # only a cache: a full disk must not fail the survey
+        atomic_files.replace(kept, json.dumps({"key": key, "metadata": lists}).encode(), 0o600)
     return found
 
 

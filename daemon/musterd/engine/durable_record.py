@@ -13,19 +13,35 @@ from musterd.state import fencing_proofs
 from musterd.state.moment import Moment
 from musterd.state.node_state import Fence, FencingProof, NodeState
 
+RETRY = 2.0  # seconds between attempts to write a record that could not be written
+
 
 class DurableRecord:
     """The store, and whether it still works.
 
+    A vote, a decision and the cluster that a node belongs to are commitments: they count only once
+    they are on disk. Everything else a restarted daemon finds out again, so a node acts on it while
+    the write is retried.
+
     Attributes:
         broken: why this node must not take part in anything, None while it may.
+        unwritten: why the latest write has failed, None if it has succeeded.
+        retry_at: when the write is repeated (monotonic seconds).
     """
 
     def __init__(self, store: Store) -> None:
         self._store = store
         self._written_by = ""  # an instance id
         self._kept: object = None  # the durable part of the latest state that is written
+        self._committed: object = None  # its commitments
         self.broken: StoreError | None = None
+        self.unwritten: StoreError | None = None
+        self.retry_at = inf
+
+    @property
+    def error(self) -> StoreError | None:
+        """Return why this node takes no part in an election now, None if it does."""
+        return self.broken or self.unwritten
 
     def recall(self, *, phase_since: float, started: float) -> NodeState:
         """Return the state at the daemon's start (wall and monotonic seconds)."""
@@ -50,6 +66,7 @@ class DurableRecord:
             phase_since=phase_since,
         )
         self._written_by, self._kept = record.instance_id, _durable_part(state)
+        self._committed = _commitments(state)
         return state
 
     def keep(self, state: NodeState) -> bool:
@@ -57,15 +74,18 @@ class DurableRecord:
         if self.broken is not None or not state.own_id:
             return True  # this node takes part in nothing (yet)
         part = _durable_part(state)
-        if part == self._kept:
-            return True
-        try:
-            self._store.save(record_of(state))
-        except StoreError as broken:
-            self.broken = broken
-            return False
-        self._written_by, self._kept = state.own_id, part
-        return True
+        # After a failed write the file may have either content, so it is written in any case.
+        due = part != self._kept if self.unwritten is None else state.now >= self.retry_at
+        if due:
+            try:
+                self._store.save(record_of(state))
+            except StoreError as error:
+                self.unwritten, self.retry_at = error, state.now + RETRY
+            else:
+                self.unwritten, self.retry_at = None, inf
+                self._written_by, self._kept = state.own_id, part
+                self._committed = _commitments(state)
+        return self.unwritten is None or _commitments(state) == self._committed
 
     def forget_captured(self, state: NodeState) -> NodeState:
         """Return the state without another instance's record, which comes with a captured image."""
@@ -86,6 +106,12 @@ class DurableRecord:
             proofs={},
             fences={},
         )
+
+
+def _commitments(state: NodeState) -> object:
+    """Return what other nodes rely on, and no source but the record can tell after a restart."""
+    uuid = state.membership.uuid if state.membership is not None else ""
+    return state.election.durable, uuid, state.joining, state.formed
 
 
 def _durable_part(state: NodeState) -> object:

@@ -2,7 +2,7 @@
 
 Everything slow (IMDS, EC2, peers, the helper) runs beside it as an action, which gets the state it
 was begun with and returns an event. The durable part of a new state is written first, and only then
-anything that follows from it is sent.
+anything that follows from it is sent (`durable_record` says what goes on while a write fails).
 """
 
 import asyncio
@@ -54,6 +54,8 @@ PUBLISH_EVERY = 1.0  # seconds between writes of the status, unless the phase ch
 LONGEST = 60.0  # seconds the engine sleeps at most
 SHORTEST = 0.02  # seconds the engine sleeps at least, unless something happens
 
+STORE = Topic("store")
+
 log = structlog.get_logger("musterd")
 
 
@@ -104,7 +106,7 @@ class Loop:
         self._requests = Requests(ports.random, self.journal.stamp)
         self._record = DurableRecord(store)
         self._state = self._record.recall(phase_since=self._wall(), started=self._now())
-        self._report_broken()
+        self._report_store()
 
     async def run(self) -> None:
         """Take events until cancelled."""
@@ -130,7 +132,7 @@ class Loop:
         state = self._record.forget_captured(state)
         kept = self._record.keep(state)
         self._state = state if kept else self._state
-        self._report_broken()
+        self._report_store()
         return kept
 
     def _happened(self, event: Event) -> bool:
@@ -150,9 +152,12 @@ class Loop:
             self.journal.node(event.hello, self._state.outlook.phase)
         return news
 
-    def _report_broken(self) -> None:
-        if self._record.broken is not None:
-            self._report(Topic("store"), Trouble.of(self._record.broken))
+    def _report_store(self) -> None:
+        if self._record.error is not None:
+            self._report(STORE, Trouble.of(self._record.error))
+        elif STORE in self._state.troubles:
+            self._state = work.mended(self._state, {STORE})
+            self._say("finding", phases.ACTION_RECOVERED(action=STORE), topic=str(STORE))
 
     # --- waiting ----------------------------------------------------------------------------
 
@@ -178,8 +183,8 @@ class Loop:
         moments = [now + LONGEST]
         if self._record.broken is None:
             begin, next_at = scheduler.due(self._agenda, self._state, self._under_way, now)
-            moments += [self._changes_at, now if begin else next_at]
-            if self._state.token is not None and not self._state.formed:
+            moments += [self._changes_at, now if begin else next_at, self._record.retry_at]
+            if self._elects():
                 moments += [machine.next_tick(self._state.election) or inf]
         return max(now, min(moments))
 
@@ -339,10 +344,15 @@ class Loop:
 
     # --- the election -----------------------------------------------------------------------
 
+    def _elects(self) -> bool:
+        """Return True if this node can receive votes (with the token) and store its own."""
+        state = self._state
+        return state.token is not None and not state.formed and self._record.error is None
+
     def _elect(self) -> None:
         """Give the election the present view and the time."""
-        if self._state.token is None or self._state.formed:
-            return  # without the token this node cannot receive votes, so it must not run
+        if not self._elects():
+            return
         self._become(readiness.confirm(self._state))
         view, chance = readiness.view(self._state), self._ports.random
         if view != self._state.election.view:
@@ -352,7 +362,7 @@ class Loop:
 
     def _received(self, received: Received) -> bool:
         sender, message, before = received.sender, received.message, self._state.election
-        if self._state.formed or self._record.broken is not None:
+        if self._state.formed or self._record.error is not None:
             return False
         if identity.follow_name(self._state, self._ports.host_name()) is not self._state:
             return True  # no vote under the old name: the sender repeats what is lost
@@ -368,6 +378,8 @@ class Loop:
         return machine.matters(before, self._state.election)
 
     def _step(self, event: PeersSeen | PeerSaid | Tick) -> None:
+        if self._record.error is not None:
+            return  # a write has just failed: the election has not seen what came before
         election = self._state.election
         if not election.own_id:
             election = replace(election, own_id=self._state.own_id)

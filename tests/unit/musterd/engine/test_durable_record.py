@@ -122,12 +122,34 @@ def test_what_must_survive_is_read_back_as_it_was() -> None:
         assert (again.proofs, again.membership) == (state.proofs, state.membership)
 
 
-def test_nothing_follows_from_what_could_not_be_written() -> None:
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"election": machine.start(A.instance_id, Durable(term=1, voted_for=B.instance_id))},
+        {"joining": True, "membership": CLUSTER},
+        {"formed": True, "membership": CLUSTER},
+    ],
+)
+def test_nothing_follows_from_a_commitment_that_could_not_be_written(change) -> None:
     disk = Disk()
     record, state = restarted(disk)
     disk.full = True
-    assert not record.keep(replace(state, removed=True))
-    assert record.broken is not None
+    assert not record.keep(replace(state, **change))
+    assert not record.keep(replace(state, **change))  # between two attempts either
+    assert record.error is not None
+
+
+def test_a_fence_counts_while_its_write_is_retried() -> None:
+    disk = Disk(Record(Durable(decided=DECISION), formed=True))
+    record, state = restarted(disk)
+    fenced = replace(state, fences={B.instance_id: Fence(7.0, 0.0)})
+    disk.full = True
+    assert record.keep(fenced)
+    disk.full = False
+    assert record.keep(fenced)
+    assert disk.record.fences == {}
+    assert record.keep(fenced.at(record.retry_at))
+    assert (disk.record.fences, record.error) == ({B.instance_id: 7.0}, None)
 
 
 def test_what_is_durable_already_is_not_written_again() -> None:

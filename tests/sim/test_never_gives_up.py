@@ -1,0 +1,65 @@
+"""A daemon whose disk is full, or that cannot read the token, goes on without a restart."""
+
+import asyncio
+
+import pytest
+
+from muster_common.model.cloud import InstanceState
+from muster_common.spec.schema import Fencing, Proof
+from muster_sim.members import whole
+from muster_sim.stage import Simulate
+from muster_sim.world import SimNode, SimRegion
+
+LONG = 600.0  # virtual seconds
+SOON = 90.0
+
+
+@pytest.fixture
+async def region(boot: Simulate) -> SimRegion:
+    region = boot(1, fencing=Fencing(prove=Proof.PERMISSIONS))
+    assert await region.until(lambda: region.phases() == ["formed"] * 3, LONG)
+    await asyncio.sleep(30.0)
+    return region
+
+
+def findings(node: SimNode) -> list[str]:
+    return [one.what for one in node.engine.status().findings]
+
+
+async def test_a_fenced_member_is_started_while_every_disk_is_full(region: SimRegion) -> None:
+    first, _, victim = region.nodes
+    region.full |= {node.instance_id for node in region.nodes}
+    region.fence(victim.instance_id)
+    assert await region.until(lambda: victim.state is InstanceState.RUNNING, SOON)
+    assert "disk full" in findings(first)
+    assert not first.record.fences
+
+    region.full.clear()
+    assert await region.until(lambda: victim.instance_id in first.record.fences, SOON)
+    assert "disk full" not in findings(first)
+    await whole(region)
+
+
+async def test_a_terminated_member_is_removed_while_the_record_cannot_be_written(
+    region: SimRegion,
+) -> None:
+    first, _, victim = region.nodes
+    region.full |= {node.instance_id for node in region.nodes}
+    victim.terminate()
+    assert await region.until(lambda: victim.instance_id not in first.host.disk.members, LONG)
+    region.full.clear()
+    await whole(region)
+
+
+async def test_no_vote_is_sent_from_a_full_disk_and_the_founding_goes_on_afterwards(
+    boot: Simulate,
+) -> None:
+    region = boot(1)
+    full = region.nodes[0]
+    region.full.add(full.instance_id)
+    await asyncio.sleep(SOON)
+    assert (full.counts.messages, region.foundings.decided) == (0, [])
+    assert full.engine.election().durable.voted_for == ""
+
+    region.full.clear()
+    assert await region.until(lambda: region.phases() == ["formed"] * 3, LONG)
