@@ -42,7 +42,8 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
     identity, found = params.identity, Snapshot(host, params.identity, local=True)
     corosync = found.verdict
     host.reach("survey:middle")
-    settings, complaint = _settings(host, params)
+    edition = host.edition()
+    settings, complaint = _settings(host, params, edition)
     missing = tuple(requirements.missing(host, settings.spec if settings else None))
     unsuitable = () if missing or settings is None else _unsuitable(host, settings.spec)
     left, pacemaker = unprepared(found), _printed(host, ["pacemakerd", "--features"])
@@ -71,6 +72,7 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
         interface=host.interface(),
         start_owed=full_restart.owed(host),
         is_remote=identity is not None and serves(found, identity),
+        edition=edition,
     )
     ours = corosync.kind is CorosyncConfig.OURS and found.running
     if not ours or identity is None or settings is None:
@@ -156,10 +158,12 @@ def _unsuitable(host: Host, spec: Spec) -> tuple[Problem, ...]:
     return tuple(replace(each, fix=f"{each.fix}; then type `muster join`") for each in found)
 
 
-def _settings(host: Host, params: SurveyParams) -> tuple[Settings | None, tuple[Problem, ...]]:
+def _settings(
+    host: Host, params: SurveyParams, edition: int
+) -> tuple[Settings | None, tuple[Problem, ...]]:
     """Return the spec as root reads it, or why it cannot be read."""
     try:
-        return host.settings(params.tags), ()
+        return host.settings(params.tags).in_edition(edition or params.edition), ()
     except NoClusterError:
         return None, ()  # a node without a wish lacks nothing
     except SettingsError as unusable:

@@ -16,7 +16,8 @@ from pydantic import ConfigDict, Field
 
 from muster_common.messages.message import Problem
 from muster_common.model.cluster import Member
-from muster_common.spec.schema import CLUSTER_NAME, HOST_NAME, INSTANCE_ID, STRICT, Tags
+from muster_common.spec.editions import NEWEST
+from muster_common.spec.schema import CLUSTER_NAME, HOST_NAME, INSTANCE_ID, STRICT, Edition, Tags
 
 LINE_LIMIT = 65_536  # bytes of a request
 # Bytes of a whole answer line. A comparison takes some 400 for each resource that differs, and
@@ -57,11 +58,15 @@ class Identity:
 
 @dataclass(frozen=True)
 class SurveyParams:
-    """`survey`: look at this node; with an identity, compare against it."""
+    """`survey`: look at this node; with an identity, compare against it.
+
+    `edition` decides which agents a node without a CIB is checked for.
+    """
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     identity: Identity | None = None
     tags: Tags = field(default_factory=Tags)
+    edition: Edition = NEWEST
 
 
 @dataclass(frozen=True)

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Annotated
 
-from pydantic import BeforeValidator, PlainSerializer, WithJsonSchema
+from pydantic import BeforeValidator, Field, PlainSerializer, WithJsonSchema
 
 from muster_common.messages.message import Problem
 from muster_common.model.cluster import NO_DEVICE, DeviceVote, Member
@@ -92,3 +92,4 @@ class NodeFacts:
     # the cluster's nodes of Pacemaker Remote; without an instance where muster did not add one
     remotes: Many[Member] = ()
     is_remote: bool = False  # this node runs resources for the cluster, and is no member
+    edition: Annotated[int, Field(ge=0, le=9_999)] = 0  # that its CIB stores; 0 without resources

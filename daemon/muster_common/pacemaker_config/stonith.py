@@ -20,6 +20,7 @@ from muster_common.model.cloud import Instance, InstanceState
 from muster_common.model.cluster import Member
 from muster_common.model.config_diff import PcsCommand
 from muster_common.pacemaker_config.pcs_arguments import fence_device, scalar, unusable
+from muster_common.spec import editions
 from muster_common.spec.digest import beyond_defaults
 from muster_common.spec.schema import DiscoverySource, Scalar, Spec
 
@@ -170,6 +171,9 @@ def resource_defaults(spec: Spec, size: int) -> tuple[Setting, ...]:
         settings.append(
             Setting("priority", "1", "two nodes: priority-fencing-delay weighs resources by it")
         )
+    if spec.edition != editions.FIRST:
+        why = "the cluster keeps the defaults that it was founded with"
+        settings.append(Setting(editions.MARK, str(spec.edition), why))
     return _override(settings, spec.resource_defaults, "[resource-defaults]")
 
 

@@ -52,8 +52,7 @@ class Address:
     route_table_role: Annotated[str, text(_IAM_ROLE, "the ARN of a role")] | None = None
     with_: Annotated[CibId | None, Field(alias="with")] = None
     with_role: Annotated[Role, Field(alias="with-role")] = "Started"
-    # For ever: a cluster of an older version keeps the agents it was made with.
-    agent: AddressAgent = AddressAgent.DISTRIBUTION
+    agent: AddressAgent = AddressAgent.DISTRIBUTION  # of edition 1; see `editions.resolved`
 
 
 DNS: Literal["dns"] = "dns"

@@ -10,7 +10,7 @@ import json
 import tomllib
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, cast
 
@@ -22,9 +22,9 @@ from muster_common.messages import host
 from muster_common.messages import spec as messages
 from muster_common.messages.message import Message
 from muster_common.shapes import adapter
-from muster_common.spec import mistakes
+from muster_common.spec import editions, mistakes
 from muster_common.spec.digest import beyond_defaults
-from muster_common.spec.schema import ALLOCATE, DiscoverySource, SecretSource, Spec, Tags
+from muster_common.spec.schema import ALLOCATE, Address, DiscoverySource, SecretSource, Spec, Tags
 
 USER_DATA_FILE = Path("/run/muster/user-data.toml")
 SPEC_FILE = Path("/etc/muster/muster.toml")
@@ -47,10 +47,24 @@ class Settings:
     origins: dict[str, str]  # dotted key -> source, in words
     digest: str  # sha256 of what the spec says beyond the defaults
     keys: dict[str, str]  # dotted key of that -> short hash, to name what differs between two nodes
+    written: Spec  # before the edition's defaults are filled in
+
+    def in_edition(self, stored: int) -> "Settings":
+        """Return the settings for a cluster of this edition; the digest stays the same."""
+        if self.spec.edition == (self.written.cluster.edition or stored):
+            return self
+        return self._resolved(stored)
+
+    def _resolved(self, stored: int) -> "Settings":
+        spec = editions.resolved(self.written, self.origins.keys(), stored)
+        keys = {key: value for key, value in self.keys.items() if key != editions.KEY}
+        if mark := editions.fingerprint(spec):
+            keys[editions.KEY] = mark
+        return replace(self, spec=spec, keys=keys)
 
 
 def load(tags: Tags, user_data: Path = USER_DATA_FILE, spec_file: Path = SPEC_FILE) -> Settings:
-    """Read, merge and validate the sources.
+    """Read, merge and validate the sources. `Settings.in_edition` adds the cluster's edition.
 
     Raises:
         SettingsError: a file is unreadable or not TOML, a key unknown, a value out of bounds.
@@ -74,7 +88,9 @@ def load(tags: Tags, user_data: Path = USER_DATA_FILE, spec_file: Path = SPEC_FI
         raise _explain(invalid, origins, spec_file) from None
     _check(spec, origins)
     said = dict(_flatten(cast("dict[str, Any]", beyond_defaults(spec))))
-    return Settings(spec, origins, _hash(said), {key: _hash(said[key])[:12] for key in said})
+    keys = {key: _hash(said[key])[:12] for key in said}
+    origins |= dict(_origins_of_entries(values, origins))
+    return Settings(spec, origins, _hash(said), keys, spec)._resolved(editions.FIRST)
 
 
 def of_tables(tables: Mapping[str, Any]) -> Spec:
@@ -92,6 +108,10 @@ def of_tables(tables: Mapping[str, Any]) -> Spec:
 def tables_of(spec: Spec) -> dict[str, Any]:
     """Return the tables of a file that says this spec, without values that are the defaults."""
     found = _SPEC.dump_python(spec, mode="json", by_alias=True, exclude_defaults=True)
+    if spec.edition != editions.FIRST:  # there the distribution's agents must be named
+        found.setdefault("fencing", {})["agent"] = spec.fencing.agent
+        for table, address in zip(found.get("address", ()), spec.address, strict=True):
+            table |= {"agent": address.agent.value} if isinstance(address, Address) else {}
     return cast("dict[str, Any]", found)
 
 
@@ -99,6 +119,7 @@ def public(spec: Spec) -> dict[str, Any]:
     """Return the spec as nested plain values without what must not be shown."""
     table = cast("dict[str, Any]", _SPEC.dump_python(spec, mode="json", by_alias=True))
     table["secret"].pop("token")
+    table["cluster"]["edition"] = spec.edition
     return cast("dict[str, Any]", redaction.tree(table))
 
 
@@ -174,6 +195,15 @@ def _flatten(table: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, 
             yield from _flatten(value, f"{dotted}.")
         else:
             yield dotted, value
+
+
+def _origins_of_entries(
+    values: Mapping[str, Any], origins: Mapping[str, str]
+) -> Iterator[tuple[str, str]]:
+    """Yield the source of each key that an entry of a list sets, such as `address.0.agent`."""
+    for name, entries in values.items():
+        for index, entry in enumerate(entries if isinstance(entries, list) else ()):
+            yield from ((key, origins[name]) for key, _ in _flatten(entry, f"{name}.{index}."))
 
 
 def _hash(value: object) -> str:

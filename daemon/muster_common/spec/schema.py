@@ -52,16 +52,18 @@ _RESOURCES = rf"{CIB_ID}|^{PATTERN}[^\x00-\x1f]+$"
 
 Seconds = Annotated[int, Field(ge=1, le=86_400)]
 Name = Annotated[str, text(CLUSTER_NAME, "1 to 32 letters, digits, _ and -, and begin with no -")]
+Edition = Annotated[int, Field(ge=1, le=2)]
 Utilization = dict[str, Annotated[int, Field(ge=0)]]
 
 
 @dataclass(frozen=True)
 class Cluster:
-    """`[cluster]`: its name and the number of founding members."""
+    """`[cluster]`: its name, the number of founding members, and the edition of its defaults."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     name: Name
     size: Annotated[int, Field(ge=2, le=16)]
+    edition: Edition | None = None  # None: the cluster's own, the newest for a new cluster
 
 
 def is_host_name(name: str) -> bool:
@@ -162,7 +164,7 @@ class Fencing:
             r"^fence_[a-z0-9_]{1,40}$",
             "a fence agent as `pcs stonith list` prints it, such as fence_aws",
         ),
-    ] = "fence_aws"
+    ] = "fence_aws"  # of edition 1; see `editions.resolved`
     prove: Proof = Proof.PERMISSIONS
     options: dict[str, Scalar] = field(default_factory=dict)
     level: tuple[FencingLevel, ...] = ()
@@ -407,8 +409,19 @@ class SharedDisk:
     create: NewVolume | None = None
 
 
+class _HasEdition:
+    """Apart from `Spec`, whose `property` table hides the decorator."""
+
+    cluster: Cluster
+
+    @property
+    def edition(self) -> int:
+        """Return the edition of the defaults; see `editions.resolved`."""
+        return self.cluster.edition or 1
+
+
 @dataclass(frozen=True)
-class Spec(HasAddresses):
+class Spec(HasAddresses, _HasEdition):
     """The whole spec. Equal specs have equal digests (`settings.digest`)."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT

@@ -26,6 +26,7 @@ from muster_helper.export import (
     unsaid,
 )
 from muster_helper.export.operations import Recommended
+from muster_helper.system import stored_edition
 
 Table = dict[str, Any]
 
@@ -86,7 +87,7 @@ def exported(live: Live) -> tuple[Spec, tuple[Unsaid, ...]]:
         elif not each.get("id", "").startswith(spec_keys.OF_MOVES):
             left.append(unsaid.element(each))
     tables = {
-        "cluster": {"name": live.name, "size": size},
+        "cluster": {"name": live.name, "size": size, "edition": stored_edition.of_cib(root)},
         "address": found.address,
         "resource": found.resource,
         "group": found.group,

@@ -18,9 +18,10 @@ from tempfile import mkdtemp
 
 from muster_common.errors import HelperError
 from muster_common.messages.host import CLUSTER_USER_MISSING, SUBNET_UNKNOWN
+from muster_common.spec import editions
 from muster_common.spec.loader import Settings, load
 from muster_common.spec.schema import Tags
-from muster_helper.system import ec2_instance, imds
+from muster_helper.system import ec2_instance, imds, stored_edition
 from muster_helper.system.ec2_instance import Described, Owned
 from muster_helper.system.paths import Paths
 from muster_helper.system.subprocesses import Runner
@@ -110,11 +111,18 @@ class Host:
     def settings(self, tags: Tags, spec: Path | None = None) -> Settings:
         """Return the effective spec, from the root-owned files. Raises SettingsError.
 
+        Its edition is the one in this node's CIB, and the newest where there is none yet.
+
         Args:
             tags: as the request has them.
             spec: a file in the place of `muster.toml`.
         """
-        return load(tags, self.paths.user_data, spec or self.paths.spec)
+        written = load(tags, self.paths.user_data, spec or self.paths.spec)
+        return written.in_edition(self.edition() or editions.NEWEST)
+
+    def edition(self) -> int:
+        """Return the edition that the CIB on disk stores, 0 while it has no resources."""
+        return stored_edition.of_text(self.read(self.paths.cib) or "")
 
     def cluster_owner(self) -> tuple[int, int]:
         """Return the ids that Pacemaker's files belong to.

@@ -151,7 +151,8 @@ def _works_on(state: NodeState) -> bool:
 
 async def _survey(tools: Tools, state: NodeState, _target: str, _: Progress) -> SurveyDone:
     about = required.identity(state) if state.membership is not None else None
-    return SurveyDone(await tools.ports.helper.survey(SurveyParams(about, state.tags or Tags())))
+    params = SurveyParams(about, state.tags or Tags(), queries.spec_of(state).edition)
+    return SurveyDone(await tools.ports.helper.survey(params))
 
 
 SURVEY = ActionSpec(

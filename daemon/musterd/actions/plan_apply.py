@@ -18,7 +18,7 @@ from musterd.actions.tools import Tools
 from musterd.events import work
 from musterd.events.event import Event
 from musterd.events.requests import ApplyChanged, SpecCompared
-from musterd.state import queries, required
+from musterd.state import edition, queries, required
 from musterd.state.node_state import ApplyRequest, NodeState
 
 
@@ -79,7 +79,7 @@ def _settings(tools: Tools, state: NodeState) -> Settings:
     """Return the spec that is on disk now: it has probably just been edited."""
     if not state.formed or state.removed or state.cluster is None or not state.cluster.quorate:
         raise MusterError(messages.NO_CLUSTER_TO_COMPARE(reason=state.outlook.reason))
-    settings = tools.ports.load(state.tags or Tags())
+    settings = tools.ports.load(state.tags or Tags()).in_edition(edition.of_cluster(state))
     name = queries.spec_of(state).cluster.name
     if settings.spec.cluster.name != name:
         wanted = settings.spec.cluster.name

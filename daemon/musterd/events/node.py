@@ -12,7 +12,7 @@ from musterd.events.event import Event
 from musterd.events.work import mended
 from musterd.lifecycle import identity, next_step, readiness
 from musterd.preflight.observations import Check
-from musterd.state import fences, queries
+from musterd.state import edition, fences, queries
 from musterd.state.evolve import evolve
 from musterd.state.node_state import (
     FloatingIp,
@@ -57,6 +57,7 @@ class SpecRead(Event):
 
 def with_spec(state: NodeState, tags: Tags, settings: Settings, here: Set[str]) -> NodeState:
     """Return the state with this spec; `here` as in `SpecRead`."""
+    settings = settings.in_edition(edition.of_cluster(state))
     spec, before = settings.spec, state.settings.spec if state.settings else None
     if before is not None and _discovers_otherwise(before, spec):
         # Listed under another name; only what EC2 called terminated stays known.

@@ -88,9 +88,9 @@ class ClusterAdopted(Event):
     here: Set[str]
 
     def _after(self, state: NodeState) -> NodeState:
-        state = with_spec(state, state.tags or Tags(), self.settings, self.here)
         state = mended(state, {Topic("spec"), Topic("step")})
-        return follow_cluster.form(evolve(state, membership=self.membership, facts_stale=True))
+        state = follow_cluster.form(evolve(state, membership=self.membership, facts_stale=True))
+        return with_spec(state, state.tags or Tags(), self.settings, self.here)
 
 
 @dataclass(frozen=True)

@@ -9,6 +9,7 @@ from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import Member, Membership, Phase
 from muster_common.model.steps import NextStep, Step, Verb
 from muster_common.pacemaker_config import floating_ip_checks
+from muster_common.spec import editions
 from muster_common.spec.digest import differing
 from muster_common.spec.schema import DiscoverySource, Proof, ReplaceMode
 from musterd.interfaces.peer_protocol import Hello
@@ -252,6 +253,11 @@ def _newcomer(state: NodeState, hello: Hello) -> Newcomer:
     differs: tuple[str, ...] = ()
     if state.settings is not None and hello.spec_digest != state.settings.digest:
         differs = differing(state.settings.keys, hello.spec_keys)
+    elif (
+        state.settings is not None
+        and editions.of_keys(hello.spec_keys) < state.settings.spec.edition
+    ):
+        differs = (editions.KEY,)  # an older release, which lacks the edition's agents
     return Newcomer(hello.instance_id, hello.name, hello.phase, differs, hello.facts)
 
 

@@ -14,6 +14,7 @@ from muster_common.messages.cluster.membership import (
     PACEMAKERS_DIFFER,
 )
 from muster_common.messages.dns_names import RECORD_AWAITED
+from muster_common.messages.editions import FOUNDER_EDITION_DIFFERS
 from muster_common.messages.message import Problem, Problems
 from muster_common.model.cloud import Instance, Node
 from muster_common.model.cluster import Member, Phase, Read
@@ -24,6 +25,7 @@ from muster_common.pacemaker_config import (
     resources,
     shared_disks,
 )
+from muster_common.spec import editions
 from muster_common.spec.digest import differing
 from muster_common.spec.schema import ALLOCATE, DiscoverySource, Spec, may_join_as
 from musterd.election.messages import Message, View, VoteReply
@@ -309,6 +311,9 @@ def _odds(state: NodeState, hello: Hello) -> Problem | None:
     if settings is not None and hello.spec_digest not in {"", settings.digest}:
         keys = ", ".join(differing(settings.keys, hello.spec_keys))
         return phases.PEER_SPEC_DIFFERS(node=node, keys=keys)
+    own = settings.keys.get(editions.KEY) if settings is not None else None
+    if hello.spec_digest and hello.spec_keys.get(editions.KEY) != own:
+        return FOUNDER_EDITION_DIFFERS(node=node)
     if hello.phase is Phase.FAILED:
         return phases.PEER_FAILED(node=node, reason=hello.reason)
     if not hello.roster:

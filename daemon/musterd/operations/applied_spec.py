@@ -9,12 +9,13 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 
 from muster_common.model.cluster import Phase
+from muster_common.spec import editions
 from muster_common.spec.loader import Settings
-from musterd.state import cluster_peers
+from musterd.state import cluster_peers, edition
 from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState
 
-_DEVICE = ("fencing.agent", "fencing.options", "fencing.level", "stonith")
+_DEVICE = (editions.KEY, "fencing.agent", "fencing.options", "fencing.level", "stonith")
 
 
 def follow(state: NodeState) -> NodeState:
@@ -22,6 +23,7 @@ def follow(state: NodeState) -> NodeState:
 
     The node's own spec is read again when it may be old.
     """
+    state = _in_edition(state)
     settings = state.settings
     if not state.formed or settings is None:
         return state
@@ -34,6 +36,16 @@ def follow(state: NodeState) -> NodeState:
     if keys != state.applied:  # it may stand on disk already
         state = replace(_with_applied(state, keys), spec_stale=keys != settings.keys)
     return state if state.applied else _with_applied(state, settings.keys)
+
+
+def _in_edition(state: NodeState) -> NodeState:
+    """Return the state whose spec has the defaults of the cluster's edition."""
+    if state.settings is None or (state.formed and not state.applied):
+        return state  # a node that has just formed or joined is about to store its own
+    settings = state.settings.in_edition(edition.of_cluster(state))
+    if settings is state.settings:
+        return state
+    return evolve(state, settings=settings, spec_stale=True, facts_stale=True)
 
 
 def compared(state: NodeState, settings: Settings, unfollowed: Collection[str]) -> NodeState:

@@ -86,7 +86,7 @@ def test_each_missing_thing_names_a_package_that_this_release_has(
     (node.root / "etc/os-release").write_text(release)
     node.answers["apt-cache"] = Ran(0, "", "")
     (node.root / gone).unlink()
-    [problem] = survey(node.host(), SurveyParams()).missing
+    [problem] = survey(node.host(), SurveyParams(edition=1)).missing
     assert (problem.code, problem.params["command"]) == (PACKAGE_MISSING.code, command)
 
 
@@ -95,20 +95,26 @@ def test_debian_says_which_package_has_the_fence_agent(node: FakeNode) -> None:
     (node.root / "etc/os-release").write_text(DEBIAN)
     (node.root / "usr/sbin/fence_aws").unlink()
     node.answers["apt-cache"] = Ran(0, "fence-agents-aws\n", "")
-    [problem] = survey(node.host(), SurveyParams()).missing
+    [problem] = survey(node.host(), SurveyParams(edition=1)).missing
     assert problem.params["command"].endswith("apt install fence-agents-aws")
 
 
 def test_a_command_line_from_aws_is_linked_to_where_the_agents_look(node: FakeNode) -> None:
     (node.root / "usr/sbin/aws").unlink()
-    [problem] = survey(node.host(), SurveyParams()).missing
+    [problem] = survey(node.host(), SurveyParams(edition=1)).missing
     assert problem.code == AWS_CLI_MISSING.code
     aws = node.root / "usr/local/bin/aws"
     aws.parent.mkdir(parents=True)
     aws.touch()
-    [problem] = survey(node.host(), SurveyParams()).missing
+    [problem] = survey(node.host(), SurveyParams(edition=1)).missing
     assert problem.code == AWS_CLI_ELSEWHERE.code
     assert "ln -s /usr/local/bin/aws /usr/bin/aws" in problem.fix
+
+
+def test_a_new_cluster_needs_none_of_the_distributions_address_agents(node: FakeNode) -> None:
+    (node.root / AWSVIP).unlink()
+    (node.root / "usr/sbin/aws").unlink()
+    assert survey(node.host(), SurveyParams()).missing == ()
 
 
 def test_a_node_without_addresses_needs_no_aws_agents(node: FakeNode) -> None:

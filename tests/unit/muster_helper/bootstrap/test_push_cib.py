@@ -54,7 +54,6 @@ def test_pcs_makes_the_whole_configuration(running: FakeNode) -> None:
         ("property", "set", "dc-deadtime="),
         ("resource", "defaults", "update"),
         ("stonith", "create", "fence-web"),
-        ("resource", "create", "privip-10-0-0-68"),
         ("resource", "create", "vip-10-0-0-68"),
     ]
 
@@ -176,7 +175,7 @@ def test_what_pacemaker_and_people_add_is_no_difference(running: FakeNode) -> No
 @pytest.mark.parametrize(
     ("old", "new", "named"),
     [
-        ('type="IPaddr2"', 'type="other"', "agent is 'ocf:heartbeat:other'"),
+        ('type="awsaddress"', 'type="other"', "agent is 'ocf:muster:other'"),
         ('value="600s"', 'value="60s"', "stonith-timeout is '60s', not '600s'"),
     ],
 )

@@ -39,7 +39,7 @@ def test_the_guides_cluster_is_a_spec_without_its_keys() -> None:
     spec, unsaid = exported(live(GUIDE))
     assert unsaid == ()
     told = tables_of(spec)
-    assert told.pop("cluster") == {"name": "new_cluster", "size": 3}
+    assert told.pop("cluster") == {"name": "new_cluster", "size": 3, "edition": 1}
     assert [(one["id"], one["agent"], one["group"]) for one in told.pop("resource")] == [
         ("privip", "ocf:heartbeat:awsvip", "networking-group"),
         ("vip", "ocf:heartbeat:IPaddr2", "networking-group"),

@@ -85,9 +85,8 @@ async def test_a_survey_becomes_facts(answering: Answering) -> None:
     facts = await helper.survey(SurveyParams(tags=Tags(cluster="web", size=3)))
     assert facts.corosync is CorosyncConfig.ABSENT
     assert facts.prepared
-    assert asked == [
-        {"verb": "survey", "params": {"identity": None, "tags": {"cluster": "web", "size": 3}}}
-    ]
+    params = {"identity": None, "tags": {"cluster": "web", "size": 3}, "edition": 2}
+    assert asked == [{"verb": "survey", "params": params}]
 
 
 async def test_progress_is_heard_before_the_result(answering: Answering) -> None:

@@ -1,0 +1,124 @@
+"""Editions: the set of defaults that a cluster was founded with (ADR 37).
+
+A spec's digest covers what is written, so it is the same in every edition. `resolved` fills in the
+defaults that depend on the edition; other code gates its own defaults by `spec.edition`.
+"""
+
+import re
+from collections.abc import Iterator, Mapping, Set
+from dataclasses import replace
+
+from muster_common.spec.digest import beyond_defaults
+from muster_common.spec.schema import (
+    PATTERN,
+    Address,
+    AddressAgent,
+    DiscoverySource,
+    SecretSource,
+    Spec,
+)
+
+FIRST, NEWEST = 1, 2
+KEY = "cluster.edition"  # in the spec, and among the keys by which nodes compare specs
+MARK = "muster-edition"  # the resource default in which the cluster stores it; absent in FIRST
+FENCING_AGENT = "fencing.agent"
+
+_OWN_FENCE_AGENT = "fence_muster"
+# `[fencing.options]` that fence_muster accepts: Pacemaker's own, cluster options, and the agent's.
+_OWN_FENCE_OPTIONS = re.compile(
+    r"pcmk_\w+|priority|provides|stonith-\S+|concurrent-fencing|fence-reaction"
+    r"|priority-fencing-delay|region|filter|power_timeout"
+)
+_DISTRIBUTION_AGENTS = re.compile(r"\b(awsvip|awseip|aws-vpc-move-ip|IPaddr2)\b")
+
+
+def address_agent(index: int) -> str:
+    """Return the dotted key of one `[[address]]`'s agent."""
+    return f"address.{index}.agent"
+
+
+def resolved(written: Spec, named: Set[str], stored: int) -> Spec:
+    """Return the spec with the defaults of its edition.
+
+    Args:
+        written: the spec as its sources have it.
+        named: the dotted keys that a source sets, be it to the default.
+        stored: the cluster's edition; `[cluster] edition` overrides it.
+    """
+    edition = written.cluster.edition or stored
+    if edition == FIRST:
+        return written
+    spec = replace(written, cluster=replace(written.cluster, edition=edition))
+    if not _needs_role(spec):
+        return spec  # muster's agents use the instance's role, and this node may have none
+    addresses = tuple(
+        replace(each, agent=AddressAgent.MUSTER)
+        if isinstance(each, Address)
+        and address_agent(index) not in named
+        and not _needs_distribution(each, spec)
+        else each
+        for index, each in enumerate(spec.address)
+    )
+    return replace(spec, address=addresses)
+
+
+def fingerprint(spec: Spec) -> str:
+    """Return the value of `KEY` for a resolved spec, "" in the first edition.
+
+    It lists the distribution's agents that stay in use: naming one does not change the digest.
+    """
+    if spec.edition == FIRST:
+        return ""
+    kept = sum(
+        2 << index
+        for index, each in enumerate(spec.floating_ips)
+        if each.agent is AddressAgent.DISTRIBUTION
+    )
+    kept += spec.fencing.agent != _OWN_FENCE_AGENT
+    return f"{spec.edition}:{kept:x}" if kept else str(spec.edition)
+
+
+def of_keys(keys: Mapping[str, str]) -> int:
+    """Return the edition of the spec that has these keys; one of a later release as `NEWEST`."""
+    return known(keys.get(KEY, "").partition(":")[0])
+
+
+def known(text: str) -> int:
+    """Return the edition that a stored value names, limited to those of this release."""
+    return min(max(int(text), FIRST), NEWEST) if re.fullmatch(r"[0-9]{1,4}", text) else FIRST
+
+
+def _needs_role(spec: Spec) -> bool:
+    by_tags = spec.discovery.source is DiscoverySource.EC2_TAGS
+    return by_tags or spec.secret.source is SecretSource.SECRETS_MANAGER
+
+
+def _needs_distribution(address: Address, spec: Spec) -> bool:
+    """Return True if the spec uses an option, a resource or an agent that awsaddress lacks."""
+    if address.route_table_role is not None:
+        return True
+    rules = (*spec.resource_defaults_set, *spec.resource_op_defaults_set)
+    if any(map(_DISTRIBUTION_AGENTS.search, _texts(beyond_defaults(rules)))):
+        return True
+    suffix = str(address.private_ip).replace(".", "-")
+    return any(_selects(text, suffix) for text in _texts(beyond_defaults(spec)))
+
+
+def _selects(text: str, suffix: str) -> bool:
+    """Return True if a text names an address's awsvip or awseip resource, and not all of them."""
+    if not text.startswith(PATTERN):
+        return re.search(rf"\b(privip|elastic)-{suffix}\b", text) is not None
+    try:
+        pattern = re.compile(text.removeprefix(PATTERN))
+    except re.error:  # POSIX syntax that Python lacks
+        return "privip" in text or "elastic" in text
+    theirs = any(pattern.search(f"{name}-{suffix}") for name in ("privip", "elastic"))
+    return theirs and not pattern.search(f"vip-{suffix}")
+
+
+def _texts(value: object) -> Iterator[str]:
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, dict | list):
+        for each in value.values() if isinstance(value, dict) else value:
+            yield from _texts(each)
