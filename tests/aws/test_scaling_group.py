@@ -21,7 +21,7 @@ from fake_ec2.testing import region as region
 from fake_ec2.testing import timing as timing
 
 PROGRAM = Path(__file__).resolve().parents[2] / "packaging/aws/scaling/scaling_group.py"
-OWN, OTHER = "i-0123456789abcdef0", "i-0123456789abcdef1"
+OWN, FORGOTTEN = "i-0123456789abcdef0", "i-0123456789abcdef1"
 MUSTER = """#!/bin/sh
 case "$1" in
 status) cat "$0.status" ;;
@@ -37,9 +37,12 @@ service, operation, *words = sys.argv[1:-2]
 given = dict(zip(words[::2], words[1::2]))
 names = {{key: "".join(part.title() for part in key[2:].split("-")) for key in given}}
 params = {{names[key]: value for key, value in given.items()}}
-if "InstanceIds" in params:
-    params["InstanceIds"] = [params["InstanceIds"]]
-print(json.dumps(getattr(boto3.client(service), operation.replace("-", "_"))(**params)))
+for name in {{"InstanceIds", "AutoScalingGroupNames"}} & params.keys():
+    params[name] = [params[name]]
+if "Filters" in params:
+    params["Filters"] = json.loads(params["Filters"])
+answer = getattr(boto3.client(service), operation.replace("-", "_"))(**params)
+print(json.dumps(answer, default=str))
 """
 
 
@@ -49,12 +52,19 @@ class Node:
 
     folder: Path
     environment: dict[str, str]
+    other: str  # the instance id of the other member
+
+    def waits(self, seconds: float) -> None:
+        """Have the instances that it has seen stopped be so for that much longer."""
+        file = self.folder / "stopped"
+        since = json.loads(file.read_text())
+        file.write_text(json.dumps({stop: then - seconds for stop, then in since.items()}))
 
     async def runs(self, phase: str = "formed", *, conductor: bool = False, away: int = 0) -> int:
         """Run the program once; the other member has been away for so many seconds."""
         heard = datetime.now(UTC) - timedelta(seconds=away)
         other = {
-            "instance_id": OTHER,
+            "instance_id": self.other,
             "state": "offline" if away else "online",
             "last_heard": f"{heard:%Y-%m-%dT%H:%M:%SZ}",
         }
@@ -71,15 +81,18 @@ class Node:
 
 
 @pytest.fixture
-def node(region: Region, tmp_path: Path) -> Node:
+async def node(region: Region, tmp_path: Path) -> Node:
     for name, text in (("muster", MUSTER), ("aws", AWS)):
         (tmp_path / name).write_text(text)
         (tmp_path / name).chmod(0o755)
     environment = testing.environment(region) | {
         "PATH": f"{tmp_path}:{os.environ['PATH']}",
         "AWS_DEFAULT_REGION": region.estate.region,
+        "RUNTIME_DIRECTORY": str(tmp_path),
     }
-    return Node(tmp_path, environment)
+    [other] = await region.run_instances(1)
+    await region.settled(other.instance_id)
+    return Node(tmp_path, environment, other.instance_id)
 
 
 async def test_the_group_waits_until_the_node_is_a_member(node: Node, region: Region) -> None:
@@ -110,7 +123,7 @@ async def test_a_fenced_node_is_replaced_only_if_it_does_not_come_back(
     node: Node, region: Region
 ) -> None:
     region.auto_scaling.members[OWN] = GroupMember("web")
-    other = region.auto_scaling.members[OTHER] = GroupMember("web")
+    other = region.auto_scaling.members[node.other] = GroupMember("web")
     await node.runs(conductor=True, away=600)
     await node.runs(conductor=False, away=1000)
     assert other.health == "HEALTHY"
@@ -120,3 +133,49 @@ async def test_a_fenced_node_is_replaced_only_if_it_does_not_come_back(
 
 async def test_an_instance_without_a_group_is_left_alone(node: Node) -> None:
     assert await node.runs() == 0
+
+
+async def test_any_node_has_a_terminated_instance_replaced_at_once(node, region) -> None:
+    members = region.auto_scaling.members
+    for instance_id in (OWN, node.other, FORGOTTEN):
+        members[instance_id] = GroupMember("web")
+    await region.terminate_instance(node.other)
+    await region.settled(node.other)
+    assert await node.runs(away=5) == 0
+    assert [one.health for one in members.values()] == ["HEALTHY", "UNHEALTHY", "UNHEALTHY"]
+
+
+async def test_a_new_instance_that_ec2_does_not_know_yet_is_left_alone(node, region) -> None:
+    region.auto_scaling.members[OWN] = GroupMember("web")
+    new = GroupMember("web", "Pending:Wait", "muster-joined")
+    region.auto_scaling.members[FORGOTTEN] = new
+    assert await node.runs(conductor=True) == 0
+    assert (new.state, new.health) == ("Pending:Wait", "HEALTHY")
+
+
+@pytest.mark.parametrize(("stage", "after"), [("InService", "UNHEALTHY"), ("Standby", "HEALTHY")])
+async def test_the_conductor_has_a_stopped_instance_replaced_after_the_wait(
+    node, region, stage, after
+) -> None:
+    region.auto_scaling.members[OWN] = GroupMember("web")
+    other = region.auto_scaling.members[node.other] = GroupMember("web", stage)
+    await region.stop_instance(node.other)
+    await region.settled(node.other)
+    await node.runs(conductor=True, away=5)  # musterd has just started
+    node.waits(1000)
+    await node.runs(conductor=False, away=5)
+    assert other.health == "HEALTHY"
+    await node.runs(conductor=True, away=5)
+    assert other.health == after
+
+
+async def test_the_conductor_ends_the_hook_of_a_stopped_instance_only(node, region) -> None:
+    region.auto_scaling.members[OWN] = GroupMember("web")
+    other = GroupMember("web", "Terminating:Wait", "muster-leaving")
+    region.auto_scaling.members[node.other] = other
+    await node.runs(conductor=True, away=1000)
+    assert other.state == "Terminating:Wait"
+    await region.stop_instance(node.other)
+    await region.settled(node.other)
+    await node.runs(conductor=True, away=1000)
+    assert other.state == "Terminating:Proceed"

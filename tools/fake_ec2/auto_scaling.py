@@ -1,8 +1,9 @@
 """Auto Scaling, as far as a node speaks with it: lifecycle hooks, and health that others report.
 
 No group launches or replaces anything here: a test puts instances into one, and moves them on.
-Sources: EC2 Auto Scaling API reference, DescribeAutoScalingInstances, CompleteLifecycleAction and
-SetInstanceHealth; user guide, "Amazon EC2 Auto Scaling instance lifecycle".
+Sources: EC2 Auto Scaling API reference, DescribeAutoScalingGroups, DescribeAutoScalingInstances,
+CompleteLifecycleAction and SetInstanceHealth; user guide, "Amazon EC2 Auto Scaling instance
+lifecycle".
 """
 
 from collections.abc import Mapping
@@ -46,6 +47,8 @@ class AutoScaling:
         match action:
             case "DescribeAutoScalingInstances":
                 inner = self._described(form.get("InstanceIds.member.1", ""))
+            case "DescribeAutoScalingGroups":
+                inner = self._group(form.get("AutoScalingGroupNames.member.1", ""))
             case "CompleteLifecycleAction":
                 inner = self._completed(form)
             case "SetInstanceHealth":
@@ -75,6 +78,19 @@ class AutoScaling:
         listed = f"<member>{inner}</member>" if inner else ""
         return f"<AutoScalingInstances>{listed}</AutoScalingInstances>"
 
+    def _group(self, name: str) -> str:
+        """Here health is `Healthy` or `Unhealthy`, and in capitals in the list of instances."""
+        instances = "".join(
+            f"<member><InstanceId>{instance_id}</InstanceId>"
+            f"<LifecycleState>{one.state}</LifecycleState>"
+            f"<HealthStatus>{one.health.title()}</HealthStatus></member>"
+            for instance_id, one in self.members.items()
+            if one.group == name
+        )
+        group = f"<AutoScalingGroupName>{escape(name)}</AutoScalingGroupName>"
+        listed = f"<member>{group}<Instances>{instances}</Instances></member>" if instances else ""
+        return f"<AutoScalingGroups>{listed}</AutoScalingGroups>"
+
     def _completed(self, form: Mapping[str, str]) -> str:
         one = self._member(form["InstanceId"])
         asked = (form["AutoScalingGroupName"], form["LifecycleHookName"])
@@ -83,7 +99,10 @@ class AutoScaling:
                 "ValidationError",
                 f"No active Lifecycle Action found with instance ID {form['InstanceId']}",
             )
-        one.state, one.hook = _NEXT[one.state], ""
+        if (one.state, form["LifecycleActionResult"]) == ("Pending:Wait", "ABANDON"):
+            one.state, one.hook = "Terminating", ""
+        else:
+            one.state, one.hook = _NEXT[one.state], ""
         return ""
 
     def _member(self, instance_id: str) -> GroupMember:

@@ -1,42 +1,83 @@
 #!/usr/bin/env python3
 """Keeps an EC2 Auto Scaling group in step with the cluster that its instances form.
 
-systemd runs it as root on every node each ten seconds (README.md). It keeps nothing between two
-runs, and needs only muster, the aws command and the system's Python (3.9).
+systemd runs it as root on every node each ten seconds (README.md). It needs only muster, the aws
+command and the system's Python (3.9).
 """
 
 import json
+import os
 import subprocess
 import sys
+import time
 from datetime import datetime, timezone
+from pathlib import Path
 from typing import Any
 
-HOOKS = {"Pending:Wait": "muster-joined", "Terminating:Wait": "muster-leaving"}
+JOINING, LEAVING = "Pending:Wait", "Terminating:Wait"
+HOOKS = {JOINING: "muster-joined", LEAVING: "muster-leaving"}
 AWAY = 900.0  # seconds that a fenced node may take to come back, before the group replaces it
+STOPPED_SINCE = Path(os.environ.get("RUNTIME_DIRECTORY", "/run/muster-scaling-group"), "stopped")
 
 
 def main() -> int:
-    """Tell the group what has happened to this node and, on the conductor, to the others."""
+    """Tell the group what has happened to this node, and to the others."""
     shown = _run("muster", "status", "--json")
     status = json.loads(shown.stdout) if shown.returncode == 0 else {}
-    own = status.get("self", {})
-    if not own.get("instance_id"):
+    own = status.get("self", {}).get("instance_id")
+    if not own:
         return 0  # musterd starts, or restarts
-    found = scaling("describe-auto-scaling-instances", "--instance-ids", own["instance_id"])
+    found = aws("autoscaling", "describe-auto-scaling-instances", "--instance-ids", own)
     for here in found["AutoScalingInstances"]:
-        state, is_member = here["LifecycleState"], status["phase"] == "formed"
-        if state == "Terminating:Wait" and is_member:
-            _run("muster", "leave", "--wait").check_returncode()
-        if state == "Terminating:Wait" or (state == "Pending:Wait" and is_member):
-            group = ["--auto-scaling-group-name", here["AutoScalingGroupName"]]
-            hook = ["--lifecycle-hook-name", HOOKS[state], "--lifecycle-action-result", "CONTINUE"]
-            of = ["--instance-id", own["instance_id"]]
-            scaling("complete-lifecycle-action", *group, *hook, *of)
-    if own.get("conductor"):
-        for instance_id in lost(status, datetime.now(timezone.utc)):  # noqa: UP017 (Python 3.9)
-            of = ["--instance-id", instance_id]
-            scaling("set-instance-health", *of, "--health-status", "Unhealthy")
+        group = here["AutoScalingGroupName"]
+        try:
+            for_this_node(group, own, here["LifecycleState"], status)
+        finally:  # `muster leave` may be refused until another instance is replaced
+            for_the_others(group, status)
     return 0
+
+
+def for_this_node(group: str, own: str, state: str, status: Any) -> None:
+    """End this node's hook once it has joined the cluster, or left it."""
+    is_member = status["phase"] == "formed"
+    if state == LEAVING and is_member:
+        _run("muster", "leave", "--wait").check_returncode()
+    if state == LEAVING or (state == JOINING and is_member):
+        end_hook(group, own, state, "CONTINUE")
+
+
+def for_the_others(group: str, status: Any) -> None:
+    """Have the group replace the instances that will not come back.
+
+    Every node reports a terminated one. All else is left to the conductor, which has quorum: a
+    stopped majority has the cluster's data.
+    """
+    conductor = status["self"].get("conductor")
+    silent = lost(status, datetime.now(timezone.utc)) if conductor else []  # noqa: UP017
+    online = {node["instance_id"] for node in status["nodes"] if node["state"] == "online"}
+    listed = aws("autoscaling", "describe-auto-scaling-groups", "--auto-scaling-group-names", group)
+    absent = {
+        one["InstanceId"]: one
+        for each in listed["AutoScalingGroups"]
+        for one in each["Instances"]
+        if one["InstanceId"] not in {*online, status["self"]["instance_id"]}
+    }
+    instances = described(sorted(absent))
+    overdue = stopped_for_long(instances)
+    for instance_id, one in absent.items():
+        stage = one["LifecycleState"]
+        # EC2 forgets a terminated instance. One that it does not know yet is still joining.
+        unknown = "terminated" if stage == "InService" else ""
+        state = instances[instance_id]["State"]["Name"] if instance_id in instances else unknown
+        is_off = state == "terminated" or (conductor and state == "stopped")
+        is_over = is_off and (state == "terminated" or instance_id in overdue)
+        is_over = is_over or instance_id in silent
+        if stage == LEAVING and is_off:  # it cannot end the hook itself
+            end_hook(group, instance_id, stage, "CONTINUE")
+        elif stage == JOINING and is_over:
+            end_hook(group, instance_id, stage, "ABANDON")
+        elif stage == "InService" and one["HealthStatus"] == "Healthy" and is_over:
+            report(instance_id)
 
 
 def lost(status: Any, now: datetime) -> list[str]:
@@ -56,11 +97,60 @@ def moment(text: str) -> datetime:
     return found.replace(tzinfo=timezone.utc)  # noqa: UP017 (Python 3.9)
 
 
-def scaling(*words: str) -> Any:
-    """Run a command of Auto Scaling; return its answer."""
-    done = _run("aws", "autoscaling", *words, "--output", "json")
+def stopped_for_long(instances: dict[str, Any]) -> set[str]:
+    """Return the instances that this node has seen stopped for longer than `AWAY`.
+
+    musterd knows no time for one that is no member any more, or stopped before the daemon started.
+    Each start changes the launch time, and so resets the count.
+    """
+    try:
+        before = json.loads(STOPPED_SINCE.read_text())
+    except (OSError, ValueError):
+        before = {}
+    now = time.monotonic()
+    stops = {
+        f"{instance_id} {one['LaunchTime']}": instance_id
+        for instance_id, one in instances.items()
+        if one["State"]["Name"] == "stopped"
+    }
+    since = {stop: before.get(stop, now) for stop in stops}
+    STOPPED_SINCE.write_text(json.dumps(since))
+    return {stops[stop] for stop, then in since.items() if now - then > AWAY}
+
+
+def described(instance_ids: list[str]) -> dict[str, Any]:
+    """Return what EC2 says of these instances, without those that it does not know."""
+    if not instance_ids:
+        return {}
+    named = json.dumps([{"Name": "instance-id", "Values": instance_ids}])
+    answer = aws("ec2", "describe-instances", "--filters", named)
+    return {one["InstanceId"]: one for each in answer["Reservations"] for one in each["Instances"]}
+
+
+def report(instance_id: str) -> None:
+    """Have the group replace an instance."""
+    health = ["--instance-id", instance_id, "--health-status", "Unhealthy"]
+    _tell(f"{instance_id} is reported as unhealthy", "set-instance-health", *health)
+
+
+def end_hook(group: str, instance_id: str, stage: str, result: str) -> None:
+    """End the group's wait for an instance."""
+    hook = ["--lifecycle-hook-name", HOOKS[stage], "--lifecycle-action-result", result]
+    of = ["--auto-scaling-group-name", group, "--instance-id", instance_id]
+    _tell(f"{HOOKS[stage]} of {instance_id} is ended", "complete-lifecycle-action", *hook, *of)
+
+
+def aws(*words: str) -> Any:
+    """Run a command of AWS; return its answer."""
+    done = _run("aws", *words, "--output", "json")
     done.check_returncode()
     return json.loads(done.stdout or "{}")
+
+
+def _tell(done: str, *words: str) -> None:
+    """Tell the group something. It refuses if another node was faster; the next run looks again."""
+    if _run("aws", "autoscaling", *words, "--output", "json").returncode == 0:
+        sys.stdout.write(f"{done}\n")
 
 
 def _run(*command: str) -> "subprocess.CompletedProcess[bytes]":
