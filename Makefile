@@ -26,6 +26,7 @@ help:
 	@echo 'make test    everything: the package, the checks, all tests (the lab included)'
 	@echo 'make test-fake-ec2  the tests of the fake AWS region; `make test` runs them after a change'
 	@echo 'make lab-long  long tests: five nodes at once, the daemon at rest, the page in a browser'
+	@echo 'make bad-days  outages of EC2, hung daemons and lost majorities on the lab (an hour)'
 	@echo 'make fuzz    random input for everything that listens (minutes); `make test` has a short run'
 	@echo 'make sim     whole daemons in virtual time, SEEDS=2000 stories of failures'
 	@echo 'make check   lint, types and the scan for forbidden constructs'
@@ -180,6 +181,14 @@ bench-form: venv lab-deps deb
 .PHONY: bench-failover
 bench-failover: venv lab-deps deb
 	$(ON_LAB) tests/bench/failover.py $(BENCH)
+
+# Outages of EC2, hung daemons, lost majorities: stories on the lab, each under a client that polls the
+# address. Most of them wait, so three run at a time. STORIES=-k... selects some.
+.PHONY: bad-days
+bad-days: venv lab-deps deb
+	@$(PACKAGES) deb trixie
+	$(BIN)/pytest --numprocesses 3 --dist loadfile -m lab tests/lab/bad_days $(STORIES)
+	PYTHONPATH=tests/bench:tests/lab:tools $(BIN)/python tests/lab/bad_day.py $(BENCH)
 
 # Whether Corosync gives up nodes that are only busy, or paused for seconds.
 .PHONY: bench-false-alarms

@@ -72,6 +72,7 @@ def own_lab(
     suite: str | None = None,
     cockpit: bool = False,
     region: str = "eu-west-1",
+    pace: tuple[float, float] = (2.0, 1.0),
 ) -> Iterator[Lab]:
     """A lab without nodes, which ends with the block.
 
@@ -81,12 +82,13 @@ def own_lab(
         suite: their release of Debian, instead of the one that $MUSTER_SUITE names.
         cockpit: whether they run Cockpit with muster's page.
         region: the name of its fake region.
+        pace: seconds in which EC2 stops and starts an instance.
     """
     lab = Lab(os.environ.get("MUSTER_LAB", "test") + suffix, suite)
     lab.down()
     package = newest_package(CHECKOUT, lab.suite) if with_muster else None
     built = lab.prepare(package=package, page=newest_page(CHECKOUT) if cockpit else None)
-    lab.start(built, region=region)
+    lab.start(built, region=region, stop=pace[0], start=pace[1])
     try:
         yield lab
     finally:

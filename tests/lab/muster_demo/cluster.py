@@ -72,6 +72,11 @@ def user_data(elastic: str, address: str = "", files: Mapping[str, str] = NO_FIL
     spec = _SPEC.format(
         cluster=CLUSTER, size=SIZE, private=PRIVATE, elastic=elastic, address=address
     )
+    return with_spec(spec, files)
+
+
+def with_spec(spec: str, files: Mapping[str, str] = NO_FILES) -> str:
+    """The same with any spec."""
     return f"""{_with_service(files)}  - path: /etc/muster/muster.toml
     owner: root:musterd
     permissions: "0640"
