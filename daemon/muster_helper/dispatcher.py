@@ -101,7 +101,7 @@ VERBS: dict[Verb, Entry] = {
     Verb.START: Entry(StartParams, start, FOUNDER | MEMBER),
     Verb.BUILD: Entry(ConfigureParams, build, FOUNDER | MEMBER),
     Verb.CONFIGURE: Entry(ConfigureParams, configure, MEMBER),
-    Verb.TRUST: Entry(TrustParams, trust, FOUNDER | MEMBER),
+    Verb.TRUST: Entry(TrustParams, trust, FOUNDER | MEMBER | REMOTE),
     Verb.PROBE_FENCING: Entry(ProbeParams, probe, FOUNDER | MEMBER),
     Verb.FENCE: Entry(FenceParams, fence, MEMBER),
     Verb.OFFER: Entry(OfferParams, offer, BLANK | FOUNDER),

@@ -23,7 +23,7 @@ from muster_common.pacemaker_config.stonith import AWS_AGENT
 from muster_common.spec.loader import Settings
 from muster_common.spec.schema import INSTANCE_ID, Spec
 from muster_helper.bootstrap import full_restart
-from muster_helper.bootstrap.authorize_pcs import trusted
+from muster_helper.bootstrap.authorize_pcs import outdated_remotes, trusted
 from muster_helper.bootstrap.build_cib import kept
 from muster_helper.checks import held_states, requirements
 from muster_helper.checks.snapshot import Snapshot
@@ -97,6 +97,7 @@ def _with_cluster(facts: NodeFacts, found: Snapshot, identity: Identity, spec: S
     lingering = (mapped[name] for name in mapped if name not in nodes)
     return replace(
         facts,
+        trusted=facts.trusted and not outdated_remotes(found.host, identity, remotes),
         device=found.device,
         members=tuple(Member(ids.get(name, ""), name, at) for name, at in listed.items()),
         lingering=tuple(lingering) if spec.fencing.agent == AWS_AGENT else (),

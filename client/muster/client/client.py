@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from typing import Literal, TypeVar, get_args, get_origin, get_type_hints
 
 from muster.client import goals, plain_files
-from muster.client.cluster_change import mark_leaving
+from muster.client.cluster_change import allow_joining, mark_leaving
 from muster.client.event_follower import Follower
 from muster.client.transport import Transport
 from muster.errors import UnreachableError
@@ -93,6 +93,7 @@ class Client:
 
     def join(self) -> Operation:
         """Make musterd reload the spec, then found or join the cluster. Root only."""
+        allow_joining()
         return read(Operation, self._transport.join())
 
     def leave(self, node: str = "") -> Operation:

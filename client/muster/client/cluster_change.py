@@ -5,10 +5,12 @@ change and follows it, and root begins it here: with pcs, or with a mark on a no
 removes and reboots only marked nodes.
 """
 
+import os
 import re
 import shlex
 import subprocess
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 
 from muster.errors import ClientError
 from muster_api.constants import Work
@@ -16,6 +18,7 @@ from muster_api.constants import Work
 ACKNOWLEDGED = "muster-acknowledged"  # muster_common.model.cluster.ACKNOWLEDGED
 LEAVES = "muster-leaves"  # node attributes; muster_common.model.cluster.LEAVES
 REBOOTS = "muster-reboots"  # muster_common.model.reboot_mark.REBOOTS, which has the format
+WITHDRAWN = "/var/lib/muster-helper/remote-withdrawn"  # muster_helper.checks.node_state
 # A constraint that `muster move` leaves behind when it is killed ends by itself (ISO 8601).
 LIFETIME = "PT10M"
 _DELETABLE = frozenset(
@@ -49,6 +52,12 @@ def run(words: Sequence[str], show: Show = lambda _line: None) -> None:
             why=said,
             fix="pcs status, and the same command again on a member where Pacemaker runs",
         ) from None
+
+
+def allow_joining() -> None:
+    """Let a former remote node join again; the helper refuses that on musterd's word alone."""
+    with suppress(FileNotFoundError, PermissionError):  # the admin socket refuses other users
+        os.remove(WITHDRAWN)
 
 
 def mark_leaving(member: str) -> None:

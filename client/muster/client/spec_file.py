@@ -121,6 +121,13 @@ def replace(path: Path, content: bytes) -> None:
         raise _unwritten(path, error) from error
 
 
+def keep(path: Path, content: bytes) -> None:
+    """Write a copy of a spec that only its owner can read: it may hold an inline token."""
+    path.unlink(missing_ok=True)
+    with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
+        file.write(content)
+
+
 def create(path: Path, words: str) -> bool:
     """Write a whole file unless there is one; return True if it was written. Raises ClientError."""
     if path.exists():

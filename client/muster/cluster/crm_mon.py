@@ -28,3 +28,12 @@ def idle(root: "Element") -> list[str]:
         if node.get("type", "member") == "member"
         and (node.get("online"), node.get("standby", "false")) != ("true", "false")
     ]
+
+
+def online(root: "Element", kind: str) -> dict[str, bool]:
+    """Return whether each "member" or "remote" node is online. Guest nodes are resources."""
+    return {
+        node.get("name", ""): node.get("online") == "true"
+        for node in root.iterfind("nodes/node")
+        if node.get("type", "member") == kind and node.get("id_as_resource") is None
+    }

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 OFFER, HELD = "muster-spec", "muster-spec-held"  # node attributes
 _ANY = "?"  # asks members which file they have
 PATIENCE = 60.0  # seconds; a few at rest
+REMOTE_PATIENCE = 30.0  # seconds more for remote nodes; those added by hand never answer
 _POLL = 0.5  # seconds; crm_mon takes 20 ms
 _LARGEST = 90_000  # characters: the kernel takes 128 KiB for one argument
 
@@ -31,7 +32,7 @@ def digest(content: bytes) -> str:
     return hashlib.sha256(content).hexdigest()
 
 
-def push(content: bytes, show: cluster_change.Show, seen: str = "") -> None:
+def push(content: bytes, show: cluster_change.Show, seen: str = "") -> list[str]:
     """Have every member take a file in the place of the one that it has.
 
     Args:
@@ -39,6 +40,9 @@ def push(content: bytes, show: cluster_change.Show, seen: str = "") -> None:
         show: prints what happens.
         seen: digest of the file that every other member must have now; "" for any, if it is the
             same on all of them.
+
+    Returns:
+        The remote nodes that have not taken it. They follow the members, and stop nothing.
 
     Raises:
         ClientError: a member is away, has another file, or does not take this one in time.
@@ -62,8 +66,23 @@ def push(content: bytes, show: cluster_change.Show, seen: str = "") -> None:
     except SpecConflictError:  # nobody has taken it; after anything else a late member still may
         cluster_change.run([*mark, "--delete"])
         raise
+    taken, missed = _remotes(new)
     cluster_change.run([*mark, "--delete"])
-    show(f"muster.toml is the same on {', '.join(sorted(nodes))}")
+    show(f"muster.toml is the same on {', '.join(sorted(nodes | taken))}")
+    return sorted(missed)
+
+
+def _remotes(new: str) -> tuple[set[str], set[str]]:
+    """Wait for the remote nodes that are online; return those with the new file, and the others."""
+    deadline = time.monotonic() + REMOTE_PATIENCE
+    while True:
+        shown = crm_mon.shown()
+        online = crm_mon.online(shown, "remote")
+        taken = {name for name, value in _attributes(shown, HELD) if value == new} & online.keys()
+        missed = online.keys() - taken
+        if not any(online[name] for name in missed) or time.monotonic() > deadline:
+            return taken, missed
+        time.sleep(_POLL)
 
 
 def _unless_secret(content: bytes) -> None:
@@ -140,8 +159,8 @@ def _held(nodes: set[str]) -> dict[str, str]:
 def _nodes() -> tuple[str, set[str]]:
     """Return this node's name and those of all members. Raises ClientError if one is away."""
     shown, here = crm_mon.shown(), output("crm_node", "--name").strip()
-    nodes = {node.get("name", ""): node.get("online") for node in shown.iterfind("nodes/node")}
-    away = sorted(name for name, online in nodes.items() if online != "true")
+    nodes = crm_mon.online(shown, "member")
+    away = sorted(name for name, online in nodes.items() if not online)
     if away:
         raise ClientError(
             f"{', '.join(away)} is not online",

@@ -2,18 +2,24 @@
 
 pcsd allows everything to a caller whose token it accepts. So the tokens come from pcs's own list of
 hosts, which an administrator may change (`pcs host auth`). A member without one gets a token
-derived from Corosync's key: all members have that key, and only root reads it.
+derived from Corosync's key: all members have that key, and only root reads it. Remote nodes get
+one derived from Pacemaker's key.
 """
 
 import hmac
 from base64 import b64decode, b64encode
+from collections.abc import Collection
 
+from muster_common.errors import HelperError
+from muster_common.messages.cluster.files import NODE_IS_REMOTE
+from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import Done, Identity, TrustParams
-from muster_helper.checks.guards import unless_ours
+from muster_helper.checks.guards import refuse, unless_ours
+from muster_helper.checks.node_state import NodeState, state_of
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import pcs_tokens
+from muster_helper.cluster import cib, pcs_tokens
 from muster_helper.host_setup import hosts_file
-from muster_helper.membership import join_token
+from muster_helper.membership import join_token, remote_token
 from muster_helper.system.node import Host
 
 
@@ -21,6 +27,8 @@ def trust(host: Host, params: TrustParams) -> Done:
     """Make pcsd accept what the members present, and root's pcs present it to each of them."""
     identity = params.identity
     found = Snapshot(host, identity)
+    if state_of(found) is NodeState.REMOTE:
+        return _trust_members(found, identity)
     unless_ours(found, identity)
     known = _known(host, identity)
     # The least of those in use, so that every member gives the same one to a new member.
@@ -39,11 +47,59 @@ def trust(host: Host, params: TrustParams) -> Done:
     changed += hosts_file.name_members(host, identity)
     if join_token.revoke(host):
         changed.append("pcsd no longer accepts the token this node joined with")
+    if outdated := outdated_remotes(host, identity, _remotes(found)):
+        pcs_tokens.note(host, outdated, remote_token.derived(host, identity))
+        changed.append(f"pcs has the token of {', '.join(node.name for node in outdated)}")
     return Done(tuple(changed))
 
 
+def _trust_members(found: Snapshot, identity: Identity) -> Done:
+    """Replace the token that this remote node joined with, which two daemons have seen."""
+    host = found.host
+    if not join_token.serves(found, identity):
+        refuse(NODE_IS_REMOTE(node=host.name))
+    token = remote_token.derived(host, identity)
+    added = pcs_tokens.accept(host, token)
+    host.reach("trust:middle")
+    revoked = join_token.revoke(host, but=b64encode(token).decode())
+    return Done(("pcsd accepts the token that only root knows",) if added or revoked else ())
+
+
+def _remotes(found: Snapshot) -> tuple[Member, ...]:
+    """Return the remote nodes; none while Pacemaker does not show its configuration."""
+    try:
+        live = cib.live(found.host, local=True) if found.running else None
+    except HelperError:
+        return ()
+    return () if live is None else tuple(Member("", *one) for one in cib.remote_nodes(live).items())
+
+
+def outdated_remotes(
+    host: Host, identity: Identity, remotes: Collection[Member]
+) -> tuple[Member, ...]:
+    """Return the remote nodes for which pcs has the joining token, or one from an earlier key."""
+    presented = pcs_tokens.presented(host, remotes)
+    ours = {name: token for name, token in presented.items() if join_token.is_replaceable(token)}
+    current = _remote_token(host, identity) if ours else ""
+    return tuple(node for node in remotes if current and ours.get(node.name, current) != current)
+
+
+def _remote_token(host: Host, identity: Identity) -> str:
+    """Return the token (base64) of remote nodes, "" without Pacemaker's key."""
+    if not host.paths.pacemaker_key.exists():
+        return ""
+    return b64encode(remote_token.derived(host, identity)).decode()
+
+
 def trusted(found: Snapshot, identity: Identity) -> bool:
-    """Return True if pcs knows every member, and the own pcsd accepts what they present to it."""
+    """Return True if pcs knows every member, and the own pcsd accepts what they present to it.
+
+    On a remote node: if pcsd accepts the token that only root knows, and no earlier one.
+    """
+    if join_token.serves(found, identity):
+        ours = set(filter(join_token.is_replaceable, found.accepted_tokens))
+        current = _remote_token(found.host, identity)
+        return not current or ours == {current}
     accepted, known = found.accepted_tokens, _known(found.host, identity)
     return (
         len(known) == len(identity.members)

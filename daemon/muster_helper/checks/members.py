@@ -9,8 +9,10 @@ from dataclasses import dataclass
 
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.membership import MEMBERS_UNKNOWN, NOT_IN_PEERS, NOT_OF_CLUSTER
+from muster_common.messages.cluster.remote_nodes import NODE_OF_OTHER_KIND
 from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import Identity, WireMember
+from muster_common.model.steps import Verb
 from muster_common.pacemaker_config.pcs_arguments import fence_device
 from muster_common.pacemaker_config.stonith import AWS_AGENT
 from muster_common.spec.schema import DiscoverySource, Spec
@@ -71,6 +73,13 @@ def known(found: Snapshot, spec: Spec, said: Identity, *, but: str = "") -> Memb
             if ids[name] != but:
                 unless_instance(found.host, spec, claimed[name], _THERE)
     return Members(listed, instances)
+
+
+def unless_kind(verb: Verb, instance_id: str, others: Collection[Member], kind: str) -> None:
+    """Refuse a verb for members that names a remote node, and the reverse."""
+    for node in others:
+        if node.instance_id == instance_id:
+            refuse(NODE_OF_OTHER_KIND(verb=verb, node=node.name, kind=kind))
 
 
 def unless_instance(

@@ -6,6 +6,9 @@ from muster_common.model.node_facts import CorosyncConfig
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.system import systemd
 
+WITHDRAWN = "remote-withdrawn"
+"""File in the helper's folder: this was a remote node. `muster join`, as root, removes it."""
+
 
 class NodeState(StrEnum):
     """The part that a node has in a cluster, whichever cluster that is."""
@@ -17,7 +20,7 @@ class NodeState(StrEnum):
     MEMBER = "member"
     """Corosync or Pacemaker runs here, or has left a CIB beside corosync.conf."""
     REMOTE = "remote"
-    """Pacemaker Remote is enabled or runs."""
+    """Pacemaker Remote is enabled or runs, or did until `withdraw`."""
 
 
 def state_of(found: Snapshot) -> NodeState:
@@ -28,7 +31,7 @@ def state_of(found: Snapshot) -> NodeState:
     """
     if found.kind in {CorosyncConfig.ABSENT, CorosyncConfig.STUB}:
         remote = found.units[systemd.REMOTE]
-        if remote.enabled or not remote.stopped:
+        if remote.enabled or not remote.stopped or (found.host.paths.state / WITHDRAWN).exists():
             return NodeState.REMOTE
         # The example cluster runs from installation on, and counts once somebody configures it.
         used = found.foreign_cib if found.kind is CorosyncConfig.STUB else found.active

@@ -17,6 +17,7 @@ from muster_common import atomic_files
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.running import COMMAND_FAILED
 from muster_common.messages.cluster.settings import QUORUM_DEVICE_TOKEN
+from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import WireMember
 from muster_common.spec.schema import QuorumDevice
 from muster_helper.system.node import Host
@@ -58,7 +59,7 @@ def authorize(host: Host, members: Iterable[WireMember], token: bytes) -> None:
     """
     host.say("giving pcs the list of members")
     if not _known(_json(host, host.paths.known_hosts)):
-        atomic_files.replace(host.paths.known_hosts, _first_list(members, token), 0o600)
+        note(host, members, token)
         return
     words = [word for m in members for word in (m.name, f"addr={m.address}:{_PCSD_PORT}")]
     must(
@@ -69,16 +70,19 @@ def authorize(host: Host, members: Iterable[WireMember], token: bytes) -> None:
     )
 
 
-def _first_list(members: Iterable[WireMember], token: bytes) -> bytes:
-    hosts = {
-        member.name: {
-            "dest_list": [{"addr": str(member.address), "port": _PCSD_PORT}],
+def note(host: Host, nodes: Iterable[Member | WireMember], token: bytes) -> None:
+    """Make root's pcs present a token to these nodes, without contacting any other member."""
+    content = _json(host, host.paths.known_hosts)
+    known = _known(content) | {
+        node.name: {
+            "dest_list": [{"addr": str(node.address), "port": _PCSD_PORT}],
             "token": b64encode(token).decode(),
         }
-        for member in sorted(members, key=lambda member: member.name)
+        for node in sorted(nodes, key=lambda node: node.name)
     }
-    content = {"format_version": 1, "data_version": 1, "known_hosts": hosts}
-    return json.dumps(content, indent=2).encode()
+    version = int(content.get("data_version", 0)) if _known(content) else 0
+    content = {"format_version": 1, "data_version": version + 1, "known_hosts": known}
+    atomic_files.replace(host.paths.known_hosts, json.dumps(content, indent=2).encode(), 0o600)
 
 
 def authorize_device(host: Host, device: QuorumDevice) -> None:
@@ -140,7 +144,7 @@ def accepted(host: Host) -> frozenset[str]:
     return frozenset(token for token in tokens if isinstance(token, str))
 
 
-def presented(host: Host, members: Iterable[WireMember]) -> dict[str, str]:
+def presented(host: Host, members: Iterable[Member | WireMember]) -> dict[str, str]:
     """Return member name -> token (base64) that root's pcs presents to it, if it has one."""
     known, found = _known(_json(host, host.paths.known_hosts)), {}
     for member in members:

@@ -16,11 +16,13 @@ from muster_common.messages.cluster.spreading import (
 )
 from muster_common.model.helper_protocol import Done, TakeSpecParams
 from muster_common.model.spec_offer import ANY, HELD, SpecOffer, digest
-from muster_common.pacemaker_config.crm_mon import attributes
+from muster_common.pacemaker_config.crm_mon import attributes, node_states
 from muster_common.spec.schema import Tags
-from muster_helper.checks.guards import refuse, unless_ours, unless_running
+from muster_helper.checks.guards import refuse
+from muster_helper.checks.node_state import NodeState, state_of
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import cib
+from muster_helper.membership.join_token import unless_part
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
@@ -32,13 +34,15 @@ _MODE = 0o640  # it may hold an inline token
 def take(host: Host, params: TakeSpecParams) -> Done:
     """Write the offered file if every member can. Idempotent.
 
+    A remote node has no say: it follows the members, also after it has missed a file.
+
     Raises:
         HelperError: this node has another file than root has seen, or a member has not said yet
             which one it has.
     """
     found = Snapshot(host, params.identity)
-    unless_ours(found, params.identity)
-    unless_running(found)
+    unless_part(found, params.identity)
+    is_remote = state_of(found) is NodeState.REMOTE
     offer = cib.spec_offer(found.cib)
     if offer is None:
         return Done()  # all members have it, or it was called off
@@ -49,14 +53,16 @@ def take(host: Host, params: TakeSpecParams) -> Done:
         _say(host, own)
     if own == offer.new or offer.seen == ANY:
         return Done()
-    if own != offer.seen:
+    if own != offer.seen and not is_remote:
         refuse(SPEC_NOT_AS_SEEN(path=path))
     _unless_of_cluster(host, offer, params.identity.name)
-    others = found.nodes.keys() - {host.name}
+    others = (node_states(found.cluster) if is_remote else found.nodes).keys() - {host.name}
     silent = sorted(name for name in others if held.get(name) not in {offer.seen, offer.new})
     if silent:
         raise HelperError(SPEC_MEMBERS_AWAITED(members=", ".join(silent)), refused=False)
     host.reach("take-spec:middle")
+    if own != offer.seen and path.exists():  # somebody may have edited it here
+        atomic_files.replace(path.with_suffix(".toml.replaced"), path.read_bytes(), 0o600)
     atomic_files.replace(path, offer.content, _MODE, (0, _group(host)))
     _say(host, offer.new)
     return Done((f"{path} is the one that root has spread",))

@@ -15,9 +15,11 @@ from muster_common.messages.cluster.membership import (
     NEWCOMER_NOT_LISTED,
     NEWCOMER_NOT_READY,
 )
+from muster_common.messages.cluster.remote_nodes import NODE_NAME_IS_ID
 from muster_common.messages.host import COMMAND_TOO_SLOW
 from muster_common.model.cluster import Member, NodeCondition
 from muster_common.model.helper_protocol import AdmitParams, Done, WireMember
+from muster_common.model.steps import Verb
 from muster_common.pacemaker_config.crm_mon import node_states
 from muster_common.spec.schema import Spec
 from muster_helper.checks import members, preconditions
@@ -46,14 +48,25 @@ def admit(host: Host, params: AdmitParams) -> Done:
     [newcomer] = wanted
     present = members.known(found, spec, params.identity, but=newcomer.instance_id)
     remotes = stonith_device.remote_nodes(found.cib, spec)
+    members.unless_kind(Verb.ADMIT, newcomer.instance_id, remotes, "remote node")
     unless_taken((*present.listed, *remotes), present.instances, newcomer)
     listed = newcomer.name in found.nodes
+    if not listed:
+        unless_name_free(found, newcomer.name)
     if not listed and params.pcsd_token is None:
         raise HelperError(NEWCOMER_NOT_READY(node=newcomer.name), refused=False)
     if not listed or newcomer.name not in present.instances:
         unless_named_alike(host, [newcomer])
         members.unless_instance(host, spec, newcomer)
     return Done(tuple(_steps(found, params, spec, newcomer, present)))
+
+
+def unless_name_free(found: Snapshot, name: str) -> None:
+    """Refuse the name of a resource, or of a remote or guest node that is not in the map."""
+    ids = {each.get("id", "") for each in found.cib.iterfind("configuration/resources//*")}
+    ids |= {each.get("name", "") for each in found.cluster.iterfind("nodes/node[@type='remote']")}
+    if name in ids:
+        refuse(NODE_NAME_IS_ID(node=name))
 
 
 def unless_taken(

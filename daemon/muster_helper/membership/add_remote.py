@@ -12,14 +12,15 @@ from muster_common.errors import HelperError
 from muster_common.messages.cluster import remote_nodes as messages
 from muster_common.model.cluster import Member, NodeCondition
 from muster_common.model.helper_protocol import AddRemoteParams, Done
+from muster_common.model.steps import Verb
 from muster_common.pacemaker_config.crm_mon import remote_states
 from muster_common.spec.schema import Spec
 from muster_helper.checks import members, preconditions
 from muster_helper.checks.guards import refuse, unless_named_alike
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import pcs_cluster, pcs_tokens, stonith_device
-from muster_helper.membership import join_token
-from muster_helper.membership.add_node import unless_taken
+from muster_helper.membership import join_token, remote_token
+from muster_helper.membership.add_node import unless_name_free, unless_taken
 from muster_helper.system.node import Host
 
 _ASK = 60.0  # seconds; half a second at rest
@@ -34,11 +35,13 @@ def add(host: Host, params: AddRemoteParams) -> Done:
     remotes = stonith_device.remote_nodes(found.cib, spec)
     newcomer = params.remote
     own = Member(newcomer.instance_id, newcomer.name, str(newcomer.address))
+    members.unless_kind(Verb.ADD_REMOTE, own.instance_id, present.listed, "member")
     unless_taken((*present.listed, *remotes), present.instances, newcomer)
     if own not in remotes:
         _unless_room(spec, own.name, len(present.listed), len(remotes))
         if not can_be(newcomer.name):
             refuse(messages.REMOTE_NAME_UNUSABLE(node=own.name, instance=own.instance_id))
+        unless_name_free(found, own.name)
         unless_named_alike(host, [newcomer])
         members.unless_instance(host, spec, newcomer)
     elif remote_states(found.cluster).get(own.name) is not NodeCondition.ONLINE:
@@ -72,5 +75,6 @@ def _join(host: Host, params: AddRemoteParams) -> Iterator[str]:
     host.say(f"adding the remote node {name}")
     words = adding(name, str(params.remote.address))
     pcs_cluster.run(host, *words, "--skip-offline", f"--wait={_CONNECTED}")
+    pcs_tokens.note(host, [params.remote], remote_token.derived(host, params.identity))
     yield f"{name} is a remote node of cluster {params.identity.name}"
     host.reach("add-remote:middle-added")

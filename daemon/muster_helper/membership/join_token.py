@@ -2,7 +2,7 @@
 
 To add a node, the conductor's pcs needs a token that the node's pcsd accepts. The node offers one
 for that purpose; it ends when the members' token has replaced it. Its form shows what it is, so no
-member takes it for the members' token.
+member takes it for the members' token. On a remote node `remote_token` replaces it.
 """
 
 from base64 import b64encode
@@ -10,6 +10,7 @@ from collections.abc import Iterator
 
 from muster_common import atomic_files
 from muster_common.errors import HelperError
+from muster_common.messages.cluster.files import CLUSTER_DIFFERS, NODE_IS_REMOTE
 from muster_common.messages.cluster.membership import JOIN_NOT_UNDONE
 from muster_common.messages.cluster.remote_nodes import REMOTE_IN_USE
 from muster_common.model.helper_protocol import Done, Identity, OfferParams, WithdrawParams
@@ -23,8 +24,10 @@ from muster_helper.checks.guards import (
     unless_running,
     unless_wanted,
 )
+from muster_helper.checks.node_state import WITHDRAWN, NodeState, state_of
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import cib, pcs_tokens
+from muster_helper.membership import remote_token
 from muster_helper.system import systemd
 from muster_helper.system.node import Host
 
@@ -55,7 +58,9 @@ def withdraw(host: Host, params: WithdrawParams) -> Done:
     found = Snapshot(host, params.identity)
     absent = found.kind is CorosyncConfig.ABSENT
     if serves(found, params.identity):
-        return Done(tuple(_stop_serving(found)))
+        return Done(tuple(_stop_serving(found, params.identity)))
+    if absent and found.units[systemd.REMOTE].enabled:  # for another cluster
+        refuse(NODE_IS_REMOTE(node=host.name))
     if not absent:
         unless_of_cluster(found, params.identity)
         if found.active or found.foreign_cib:
@@ -70,8 +75,11 @@ def withdraw(host: Host, params: WithdrawParams) -> Done:
     return Done((*done, "the files of an admission that was cut off are gone"))
 
 
-def _stop_serving(found: Snapshot) -> Iterator[str]:
+def _stop_serving(found: Snapshot, identity: Identity) -> Iterator[str]:
     """End Pacemaker Remote on this node, which the cluster has removed.
+
+    Without a connection root cannot tell a removal from a boot or an outage. So the node takes no
+    new token until root lets it join again, unless musterd knows a valid one anyway.
 
     Raises:
         HelperError: the cluster still has it.
@@ -79,6 +87,8 @@ def _stop_serving(found: Snapshot) -> Iterator[str]:
     host = found.host
     if _is_in_use(found):
         refuse(REMOTE_IN_USE(node=host.name))
+    if not offered(found, identity):
+        atomic_files.replace(host.paths.state / WITHDRAWN, b"", 0o600)
     systemd.disable(host.run, [systemd.REMOTE])
     host.reach("withdraw:middle")
     systemd.stop(host.run, [systemd.REMOTE], _STOP_REMOTE)
@@ -110,10 +120,11 @@ def serves(found: Snapshot, identity: Identity) -> bool:
     """Return True if this node is a remote node of this cluster.
 
     It has no corosync.conf that says so. But the cluster's pcs has started Pacemaker Remote here,
-    and still needs the token that this node has offered.
+    and pcsd's token has the cluster's uuid.
     """
-    enabled = found.kind is CorosyncConfig.ABSENT and found.units[systemd.REMOTE].enabled
-    return enabled and offered(found, identity)
+    if found.kind is not CorosyncConfig.ABSENT or state_of(found) is not NodeState.REMOTE:
+        return False
+    return offered(found, identity) or remote_token.names(found.accepted_tokens, identity)
 
 
 def unless_part(found: Snapshot, identity: Identity) -> None:
@@ -121,6 +132,8 @@ def unless_part(found: Snapshot, identity: Identity) -> None:
     if not serves(found, identity):
         unless_ours(found, identity)
         unless_running(found)
+    elif (name := cib.properties(found.cib).get("cluster-name", identity.name)) != identity.name:
+        refuse(CLUSTER_DIFFERS(cluster=identity.name, uuid=identity.uuid[:8], found=name))
 
 
 def is_offer(encoded: str) -> bool:
@@ -128,8 +141,13 @@ def is_offer(encoded: str) -> bool:
     return encoded.startswith(b64encode(_FORM).decode())
 
 
+def is_replaceable(encoded: str) -> bool:
+    """Return True if a token (base64) is neither the members' nor one of an administrator."""
+    return is_offer(encoded) or remote_token.has_form(encoded)
+
+
 def revoke(host: Host, but: str = "") -> bool:
-    """End every offer `but` one token (base64); return True if there were any."""
-    left = {each for each in pcs_tokens.accepted(host) if is_offer(each) and each != but}
+    """End the tokens of offers and of a remote node, `but` one (base64); True if there were any."""
+    left = {each for each in pcs_tokens.accepted(host) - {but} if is_replaceable(each)}
     pcs_tokens.revoke(host, left)
     return bool(left)

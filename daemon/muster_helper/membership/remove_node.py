@@ -15,6 +15,7 @@ from muster_common.messages.cluster.membership import (
 )
 from muster_common.model.cluster import LEAVES, DeviceVote, Member, NodeCondition
 from muster_common.model.helper_protocol import Done, ExpelParams
+from muster_common.model.steps import Verb
 from muster_common.pacemaker_config.crm_mon import node_states
 from muster_common.spec.schema import Spec
 from muster_helper.checks import members, preconditions
@@ -34,6 +35,8 @@ def expel(host: Host, params: ExpelParams) -> Done:
     """Remove the member. Idempotent."""
     found = Snapshot(host, params.identity)
     spec = preconditions.acting(found, params)
+    remotes = stonith_device.remote_nodes(found.cib, spec)
+    members.unless_kind(Verb.EXPEL, params.leaving, remotes, "remote node")
     present = members.known(found, spec, params.identity, but=params.leaving)
     leaving = [m for m in present.listed if m.instance_id == params.leaving]
     if not leaving:

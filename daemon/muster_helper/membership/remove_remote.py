@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from muster_common.messages.cluster.membership import NOT_ASKED_TO_LEAVE
 from muster_common.model.cluster import LEAVES, Member, NodeCondition
 from muster_common.model.helper_protocol import Done, ExpelParams
+from muster_common.model.steps import Verb
 from muster_common.pacemaker_config.crm_mon import remote_states
 from muster_common.pacemaker_config.pcs_arguments import fence_device
 from muster_common.spec.schema import Spec
@@ -28,6 +29,7 @@ def remove(host: Host, params: ExpelParams) -> Done:
     found = Snapshot(host, params.identity)
     spec = preconditions.acting(found, params)
     present = members.known(found, spec, params.identity)
+    members.unless_kind(Verb.REMOVE_REMOTE, params.leaving, present.listed, "member")
     remotes = stonith_device.remote_nodes(found.cib, spec)
     remote = next((node for node in remotes if node.instance_id == params.leaving), None)
     if remote is None:

@@ -234,6 +234,8 @@ def compatible(cluster: str, newcomer: str) -> bool:
 def _outside(facts: NodeFacts, barred: Problems) -> NextStep:
     if facts.offered:
         return NextStep(waiting_for=(messages.ADDITION_AWAITED(),))
+    if facts.is_remote:  # pcs was cut off after it had started Pacemaker Remote here
+        return NextStep(Step(Verb.WITHDRAW, phases.JOIN_CUT_OFF()))
     if barred:
         return NextStep(waiting_for=barred)
     return NextStep(Step(Verb.OFFER, phases.JOIN_OFFERED()))
@@ -400,6 +402,17 @@ def remote_step(facts: NodeFacts, *, online: bool) -> NextStep:
     if facts.is_remote and online:
         return NextStep()
     return NextStep(waiting_for=(of_remotes.REMOTE_AWAITED(),))
+
+
+def serving_step(facts: NodeFacts | None, *, removed: bool) -> NextStep:
+    """Return what a remote node of a formed cluster owes: to end its joining token, or to stop."""
+    if facts is None or not facts.is_remote:
+        return NextStep()
+    if removed:
+        return NextStep(Step(Verb.WITHDRAW, messages.IS_REMOVED()))
+    if not facts.trusted:
+        return NextStep(Step(Verb.TRUST, of_remotes.REMOTE_TOKEN_OUTDATED()))
+    return NextStep()
 
 
 def _no_room(now: Register, name: str, instance: str) -> Problem | None:

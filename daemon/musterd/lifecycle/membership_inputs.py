@@ -7,7 +7,7 @@ from muster_common.messages.message import Problems
 from muster_common.messages.phases import MEMBERS_AWAITED, SURVEY_AWAITED
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import Member, Membership, Phase
-from muster_common.model.steps import NextStep, Step, Verb
+from muster_common.model.steps import NextStep
 from muster_common.pacemaker_config import floating_ip_checks
 from muster_common.spec import editions
 from muster_common.spec.digest import differing
@@ -73,8 +73,7 @@ def _unfit(state: NodeState, cluster: Membership) -> Problems:
 def member_next(state: NodeState) -> NextStep:
     """Return what a formed member does next: end a fence, its own part, the conductor's."""
     if cluster_peers.is_remote(state):
-        left = state.removed and state.facts is not None and state.facts.is_remote
-        return NextStep(Step(Verb.WITHDRAW, messages.IS_REMOVED())) if left else NextStep()
+        return membership.serving_step(state.facts, removed=state.removed)
     if state.removed:
         return NextStep()
     own = membership.member_step(state.facts, need_proof=need_proof(state))

@@ -39,6 +39,11 @@ else:
     print("<x><nodes>")
     for node in ("one", "two"):
         print(f'<node name="{{node}}" online="{{online}}"/>')
+    if (here / "remote").exists():  # whether it is online, and whether it takes the file
+        online, takes = (here / "remote").read_text().split()
+        print(f'<node name="far" type="remote" online="{{online}}"/>')
+        print('<node name="bundle-0" type="remote" id_as_resource="c" online="false"/>')
+        held["far"] = held.get("two") if takes == "takes" else "-"
     print("</nodes><node_attributes>")
     for node, value in held.items():
         attribute = f'<attribute name="muster-spec-held" value="{{value}}"/>'
@@ -66,6 +71,7 @@ def member(
     monkeypatch.setenv("EDITOR", f"cp {folder}/edited")
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     monkeypatch.setattr(spread, "PATIENCE", 0.0)
+    monkeypatch.setattr(spread, "REMOTE_PATIENCE", 0.0)
     plan = {"plan": "0" * 64, "commands": [], "differences": [], "schema": 1}
     musterd.raw["/v1/plan"] = counted(plan)
     (folder / "edited").write_bytes(NEW)
@@ -139,3 +145,29 @@ def test_a_replaced_file_keeps_its_mode(tmp_path: Path) -> None:
     path.chmod(0o640)
     spec_file.replace(path, NEW)
     assert (path.read_bytes(), path.stat().st_mode & 0o777) == (NEW, 0o640)
+
+
+def test_a_remote_node_gets_the_file_too(member: Path, context: Context) -> None:
+    (member / "remote").write_text("true takes")
+    assert cli.main(["spec", "edit"], context) == 0
+    assert "the same on far, one, two" in printed(context.out)
+
+
+@pytest.mark.parametrize("remote", ["true deaf", "false deaf"])
+def test_a_remote_node_that_does_not_follow_is_named_and_stops_nothing(
+    member: Path, context: Context, remote: str
+) -> None:
+    (member / "remote").write_text(remote)
+    assert cli.main(["spec", "edit"], context) == 0
+    assert held(member) == (NEW, spread.digest(NEW))
+    assert not (member / "offer").exists()
+    assert "far" in printed(context.err)
+    assert "bundle" not in printed(context.err)
+
+
+def test_a_rejected_edit_is_kept_for_root_alone(member: Path, context: Context) -> None:
+    kept = member / "muster.toml.edited"
+    kept.touch(0o644)
+    (member / "edited").write_bytes(OLD + b'[secret]\ntoken = "mst1_x"\n')
+    assert cli.main(["spec", "edit"], context) == 1
+    assert (b"mst1_x" in kept.read_bytes(), kept.stat().st_mode & 0o777) == (True, 0o600)

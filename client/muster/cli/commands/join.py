@@ -8,7 +8,7 @@ from pathlib import Path
 from muster.cli.commands import wait
 from muster.cli.context import Context, require_root
 from muster.cli.progress import Progress
-from muster.client import spec_file
+from muster.client import cluster_change, spec_file
 from muster_api.constants import Exit
 from muster_api.json_fields import text
 
@@ -82,6 +82,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
         path = Path(context.spec_file)
         written = spec_file.ensure(path, asked)
         context.say(f"{'wrote' if written else 'kept'} {path}")
+    cluster_change.allow_joining()
     operation = context.client.join()
     if options.wait:
         return wait.until(context, "formed", options.timeout, Progress(context), grace=GRACE)

@@ -19,8 +19,8 @@ EXAMPLE = """example, on any member of a formed cluster:
   sudo muster spec push      # every member gets the file of this one
 
 muster checks the new file first. Then either every member takes it, or none: a
-member whose file somebody has changed meanwhile keeps all others from it. The
-cluster itself changes only with `muster apply`."""
+member whose file somebody has changed meanwhile keeps all others from it.
+Remote nodes follow the members. The cluster changes only with `muster apply`."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
@@ -44,14 +44,20 @@ def run(options: argparse.Namespace, context: Context) -> int:
         spec_file.replace(path, after)
     try:
         plan = context.client.plan()  # it checks the file as `muster apply` will
-        spread.push(after, context.say, spread.digest(before) if after != before else "")
+        missed = spread.push(after, context.say, spread.digest(before) if after != before else "")
     except ClientError as error:
         if after != before and not isinstance(error, TimedOutError):  # members may have the new one
             spec_file.replace(path, before)
             kept = path.with_suffix(".toml.edited")
-            kept.write_bytes(after)
+            spec_file.keep(kept, after)
             context.complain(f"{path} is as it was; your edit is in {kept}")
         raise
+    if missed:
+        context.complain(
+            f"muster spec: remote nodes have not taken the file: {', '.join(missed)}",
+            "  why: they are offline, or run an older musterd or none",
+            "  next: sudo muster spec push, when they are online and upgraded",
+        )
     if rows(plan, "commands"):
         context.say("  next: muster plan, then sudo muster apply on the conductor")
     return Exit.OK

@@ -76,10 +76,11 @@ VERB_NOT_FOR_NODE = Message(
 )
 NODE_IS_REMOTE = Message(
     "node-is-remote",
-    "Pacemaker Remote is enabled or running on this node",
-    "a remote node holds its cluster's key, and cannot found or join another cluster",
-    "type `muster leave {node}` on a member. If no cluster uses this node, type"
-    " `systemctl disable --now pacemaker_remote` here",
+    "this node is a remote node of a cluster, or was one",
+    "it takes no other key or token while Pacemaker Remote is enabled or runs, nor afterwards"
+    " until root asks for it",
+    "type `muster leave {node}` on a member, or if no cluster uses this node"
+    " `systemctl disable --now pacemaker_remote` here; then `sudo muster join` here",
 )
 CIB_FOREIGN = Message(
     "cib-foreign",

@@ -46,6 +46,12 @@ REMOTE_AWAITED = Message(
     severity=Severity.OK,
 )
 
+REMOTE_TOKEN_OUTDATED = Message(
+    "step-trust-remote",
+    "pcsd on this remote node does not have the token that only root knows yet",
+    severity=Severity.OK,
+)
+
 REMOTE_UNCONNECTED = Message(
     "remote-unconnected",
     "no member is connected to this remote node",
@@ -59,6 +65,18 @@ REMOTE_IN_USE = Message(
     "remove-remote-in-use",
     "{node} is still a remote node of the cluster",
     fix="type `muster leave {node}` if it is to go",
+)
+NODE_OF_OTHER_KIND = Message(
+    "node-of-other-kind",
+    "{verb} is refused for {node}, which is a {kind}",
+    "members and remote nodes are added and removed by different verbs",
+    "to change its role, type `muster leave {node}`, then `muster join` on it",
+)
+NODE_NAME_IS_ID = Message(
+    "add-node-name-is-id",
+    "{node} cannot join under this name",
+    "a resource or a guest node of the cluster has the same name",
+    "type `hostnamectl set-hostname NAME` there",
 )
 REMOTE_NOT_WANTED = Message(
     "add-remote-not-wanted",

@@ -1,5 +1,6 @@
 """One muster.toml on every member: each takes it only if all can."""
 
+from dataclasses import replace
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -9,6 +10,7 @@ from fake_member import FakeMember
 from fake_node import IDENTITY, MEMBERS
 from formed import form
 from muster_common.errors import SettingsError
+from muster_common.messages.cluster.files import CLUSTER_DIFFERS
 from muster_common.messages.cluster.spreading import (
     SPEC_MEMBERS_AWAITED,
     SPEC_NOT_AS_SEEN,
@@ -16,7 +18,9 @@ from muster_common.messages.cluster.spreading import (
 )
 from muster_common.model.helper_protocol import TakeSpecParams
 from muster_common.model.spec_offer import ANY, HELD, OFFER, SpecOffer, digest
+from muster_helper.cluster import pcs_tokens
 from muster_helper.maintenance.take_spec import take
+from muster_helper.membership.join_token import worded
 from refused import failed, refused
 
 NEW = b'[cluster]\nname = "web"\nsize = 2\n# edited\n'
@@ -114,3 +118,40 @@ def test_a_torn_offer_is_none() -> None:
     assert SpecOffer.parse(value) == SpecOffer("a", digest(NEW), NEW)
     assert SpecOffer.parse(value[:-9]) is None
     assert SpecOffer.parse(value.replace(digest(NEW), digest(b""))) is None
+
+
+# --- on a remote node -------------------------------------------------------------------------
+
+
+@pytest.fixture
+def remote(node: Telling) -> Telling:
+    """A remote node of a cluster whose one member is OTHER."""
+    node.paths.corosync_conf.unlink()
+    node.units = {"pacemaker_remote.service": ["loaded", "active", "enabled"]}
+    pcs_tokens.accept(node.host(), worded(IDENTITY, "o" * 128))
+    node.nodes[OWN]["type"] = "remote"
+    return node
+
+
+def test_a_remote_node_takes_the_file_once_every_member_can(remote: Telling) -> None:
+    seen = offer(remote)
+    with failed(SPEC_MEMBERS_AWAITED, members=OTHER):
+        take(remote.host(), ASKED)
+    remote.held[OTHER] = seen
+    assert take(remote.host(), ASKED).changed
+    assert (remote.paths.spec.read_bytes(), remote.held[OWN]) == (NEW, digest(NEW))
+
+
+def test_a_remote_node_that_missed_a_push_follows_and_keeps_a_copy(remote: Telling) -> None:
+    before = remote.paths.spec.read_bytes()
+    remote.held[OTHER] = offer(remote, seen=digest(NEW))
+    take(remote.host(), ASKED)
+    assert remote.paths.spec.read_bytes() == NEW
+    assert remote.paths.spec.with_suffix(".toml.replaced").read_bytes() == before
+
+
+def test_a_remote_node_takes_the_clusters_name_from_the_cib(remote: Telling) -> None:
+    remote.held[OTHER] = offer(remote, b'[cluster]\nname = "db"\nsize = 2\n')
+    remote(["pcs", "property", "set", "cluster-name=web"], timeout=1)
+    with refused(CLUSTER_DIFFERS):
+        take(remote.host(), TakeSpecParams(replace(IDENTITY, name="db")))

@@ -1,6 +1,6 @@
 """`add-remote`, `remove-remote`, `withdraw`: a running cluster gains and loses remote nodes."""
 
-from base64 import b64encode
+from base64 import b64decode, b64encode
 from dataclasses import replace
 from pathlib import Path
 
@@ -8,15 +8,18 @@ import pytest
 
 from fake_member import CALLED_FOR, DEVICE, LIVE, MAP, THIRD, FakeMember
 from fake_node import IDENTITY, LAY, MEMBERS, SPEC
+from muster.client import cluster_change
 from muster_common.messages.cluster import membership
 from muster_common.messages.cluster import remote_nodes as messages
-from muster_common.messages.cluster.files import CLUSTER_DIFFERS
+from muster_common.messages.cluster.files import CLUSTER_DIFFERS, NODE_IS_REMOTE
 from muster_common.messages.message import Message
 from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import (
     AddRemoteParams,
+    AdmitParams,
     ExpelParams,
     Identity,
+    OfferParams,
     RebootParams,
     SurveyParams,
     TrustParams,
@@ -29,6 +32,7 @@ from muster_common.spec.loader import load
 from muster_common.spec.schema import Tags
 from muster_helper.bootstrap.authorize_pcs import trust
 from muster_helper.bootstrap.write_cluster_files import lay
+from muster_helper.cluster import pcs_tokens
 from muster_helper.dispatcher import Request
 from muster_helper.membership.join_token import worded
 from muster_helper.survey import survey
@@ -228,3 +232,111 @@ def test_a_remote_node_reboots_itself_when_its_turn_has_come(remote: FakeMember)
     with refused(CLUSTER_DIFFERS):
         other = replace(IDENTITY, uuid="cd" * 16, members=(THIRD, *MEMBERS))
         Request(Verb.REBOOT, RebootParams(other, own)).perform(remote.host())
+
+
+# --- the token that only root knows -----------------------------------------------------------
+
+
+def test_the_joining_token_ends_and_the_members_know_the_next(
+    conductor: FakeMember, remote: FakeMember
+) -> None:
+    remote.paths.pacemaker_key.write_bytes(conductor.paths.pacemaker_key.read_bytes())
+    perform(conductor, Verb.ADD_REMOTE)
+    assert not survey(remote.host(), SurveyParams(IDENTITY)).trusted
+    Request(Verb.TRUST, TrustParams(IDENTITY)).perform(remote.host())
+    [token] = pcs_tokens.accepted(remote.host())
+    assert OFFERED.encode() not in b64decode(token)
+    assert pcs_tokens.presented(conductor.host(), [THIRD]) == {THIRD.name: token}
+    assert token not in pcs_tokens.accepted(conductor.host())  # it opens no member
+    facts = survey(remote.host(), SurveyParams(IDENTITY))
+    assert (facts.trusted, facts.is_remote, facts.offered) == (True, True, False)
+    assert not Request(Verb.TRUST, TrustParams(IDENTITY)).perform(remote.host())["changed"]
+
+
+@pytest.mark.parametrize("old", ["joining token of 0.1.0", "another key"])
+def test_a_member_replaces_an_outdated_token_of_a_remote_node(
+    conductor: FakeMember, old: str
+) -> None:
+    perform(conductor, Verb.ADD_REMOTE)
+    if old == "another key":
+        conductor.paths.pacemaker_key.write_bytes(b"n" * 256)
+    else:
+        pcs_tokens.authorize(conductor.host(), [THIRD], worded(IDENTITY, OFFERED))
+    before = pcs_tokens.presented(conductor.host(), [THIRD])
+    assert not survey(conductor.host(), SurveyParams(IDENTITY)).trusted
+    trust(conductor.host(), TrustParams(IDENTITY))
+    assert pcs_tokens.presented(conductor.host(), [THIRD]) != before
+    assert survey(conductor.host(), SurveyParams(IDENTITY)).trusted
+
+
+def test_an_administrators_token_for_a_remote_node_stays(conductor: FakeMember) -> None:
+    perform(conductor, Verb.ADD_REMOTE)
+    pcs_tokens.authorize(conductor.host(), [THIRD], b"by hand")
+    trust(conductor.host(), TrustParams(IDENTITY))
+    assert pcs_tokens.presented(conductor.host(), [THIRD]) == {THIRD.name: "YnkgaGFuZA=="}
+
+
+@pytest.mark.parametrize(
+    "asked", [Request(Verb.TRUST, TrustParams), Request(Verb.WITHDRAW, WithdrawParams)]
+)
+def test_a_remote_node_keeps_its_token_against_another_uuid(
+    remote: FakeMember, asked: Request
+) -> None:
+    before = remote.snapshot()
+    with refused(NODE_IS_REMOTE):
+        Request(asked.verb, asked.params(replace(IDENTITY, uuid="cd" * 16))).perform(remote.host())
+    assert remote.snapshot() == before
+
+
+def test_a_withdrawn_remote_node_takes_no_token_until_root_lets_it_join(
+    remote: FakeMember, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Without a connection root cannot tell a removal from a boot or an outage."""
+    Request(Verb.TRUST, TrustParams(IDENTITY)).perform(remote.host())
+    remote.answers["cibadmin"] = Ran(102, "", "Connection refused")
+    Request(Verb.WITHDRAW, WithdrawParams(IDENTITY)).perform(remote.host())
+    assert not pcs_tokens.accepted(remote.host())
+    offer = Request(Verb.OFFER, OfferParams(IDENTITY, "x" * 128))
+    with refused(NODE_IS_REMOTE):
+        offer.perform(remote.host())
+    monkeypatch.setattr(cluster_change, "WITHDRAWN", remote.paths.below(cluster_change.WITHDRAWN))
+    cluster_change.allow_joining()
+    assert offer.perform(remote.host())["changed"]
+
+
+def test_a_node_whose_addition_was_cut_off_can_offer_again(remote: FakeMember) -> None:
+    remote.answers["cibadmin"] = Ran(102, "", "Connection refused")
+    Request(Verb.WITHDRAW, WithdrawParams(IDENTITY)).perform(remote.host())
+    assert Request(Verb.OFFER, OfferParams(IDENTITY, "x" * 128)).perform(remote.host())["changed"]
+
+
+# --- the wrong kind of node -------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("verb", [Verb.ADD_REMOTE, Verb.REMOVE_REMOTE, Verb.ADMIT, Verb.EXPEL])
+def test_the_wrong_kind_of_node_is_refused_before_any_change(
+    conductor: FakeMember, verb: Verb
+) -> None:
+    perform(conductor, Verb.ADD_REMOTE)
+    conductor.paths.spec.write_text(REMOTES.replace("max = 1", "max = 2"))
+    about, member = digest(conductor), MEMBERS[1]
+    three = replace(IDENTITY, members=(*MEMBERS, THIRD))
+    params = {
+        Verb.ADD_REMOTE: AddRemoteParams(IDENTITY, member, OFFERED, Tags(), about),
+        Verb.REMOVE_REMOTE: ExpelParams(IDENTITY, member.instance_id, True, Tags(), about, False),
+        Verb.ADMIT: AdmitParams(three, THIRD.instance_id, OFFERED, Tags(), about),
+        Verb.EXPEL: ExpelParams(IDENTITY, THIRD.instance_id, True, Tags(), about, False),
+    }[verb]
+    told = replace(CALLED_FOR, addresses=frozenset({str(member.address), str(THIRD.address)}))
+    before = conductor.snapshot(), conductor.live
+    conductor.calls.clear()
+    with refused(messages.NODE_OF_OTHER_KIND):
+        Request(verb, params).perform(replace(conductor.host(), instance=lambda *_: told))
+    assert (conductor.snapshot(), conductor.live) == before
+    assert not conductor.ran("pcs")
+
+
+def test_a_remote_node_does_not_get_the_id_of_a_resource(conductor: FakeMember) -> None:
+    with refused(messages.NODE_NAME_IS_ID):
+        perform(conductor, Verb.ADD_REMOTE, remote=replace(THIRD, name=DEVICE))
+    assert not conductor.ran("pcs")
