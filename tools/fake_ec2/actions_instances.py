@@ -6,7 +6,7 @@ from functools import partial
 from itertools import groupby
 from typing import Any
 
-from . import launching, views
+from . import instance_types, launching, views
 from .errors import AwsError
 from .estate import Estate
 from .filters import Values, keep, page
@@ -50,11 +50,21 @@ async def describe_instances(request: Request) -> Answer:
 
 
 async def stop_instances(request: Request) -> Answer:
-    """StopInstances: SkipOsShutdown is Force's effect at once, which Force has here anyway."""
+    """StopInstances: only SkipOsShutdown spares the wait for a hung guest.
+
+    That Xen types refuse it is inferred from TerminateInstances (kubernetes/kops, PR 17675).
+    """
     params = request.params
-    force = bool(params.get("Force", False) or params.get("SkipOsShutdown", False))
-    changes = _change(request, "stopped", partial(request.lifecycle.stop, force=force))
-    return {"StoppingInstances": changes}
+    skip = bool(params.get("SkipOsShutdown", False))
+    for one in map(request.estate.instance, params["InstanceIds"]):
+        if skip and instance_types.hypervisor(one.instance_type) == "xen":
+            raise AwsError(
+                "OperationNotPermitted",
+                f"The instance '{one.instance_id}' does not support SkipOsShutdown.",
+            )
+    force = skip or bool(params.get("Force", False))
+    stop = partial(request.lifecycle.stop, force=force, skip_shutdown=skip)
+    return {"StoppingInstances": _change(request, "stopped", stop)}
 
 
 async def start_instances(request: Request) -> Answer:

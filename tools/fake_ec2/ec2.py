@@ -110,8 +110,9 @@ class Ec2:
 
 
 def subject(form: Mapping[str, str]) -> str:
-    """What a call is about, for the log: ids, addresses and names of filters, no user data."""
-    told = ("Id", "Address", "Force", "DryRun", "PublicIp", "DestinationCidrBlock")
+    """What a call is about, for the log: ids, addresses, flags and filter names, no user data."""
+    flags = ("Force", "SkipOsShutdown", "Hibernate", "DryRun")
+    told = ("Id", "Address", "PublicIp", "DestinationCidrBlock", *flags)
     return " ".join(
         f"{key}={value}"
         for key, value in form.items()

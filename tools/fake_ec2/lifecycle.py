@@ -136,19 +136,24 @@ class Lifecycle:
         else:
             self._follow(instance, partial(self._boot, instance, failed=State.STOPPED))
 
-    def stop(self, instance: Instance, *, force: bool) -> None:
-        """StopInstances for one; `force` also hurries what is under way.
+    def stop(self, instance: Instance, *, force: bool, skip_shutdown: bool = False) -> None:
+        """StopInstances for one; `force` also hurries what is under way, unless the guest hangs.
 
         Raises:
             AwsError: IncorrectInstanceState for an instance that is on its way up or gone.
         """
         check(instance, "stopped")
-        if force and instance.instance_id in self._tasks:
+        hung = self._machines.frozen(instance.instance_id)
+        if force and not hung and instance.instance_id in self._tasks:
             self._kill(instance)
         if instance.state is not State.RUNNING:
             return
         self._turn(instance, State.STOPPING, self._user_initiated(), _USER_STOP)
-        self._follow(instance, partial(self._power_off, instance, force=force))
+        if hung:
+            seconds = self._timing.stop_hung(skip_shutdown=skip_shutdown)
+            self._follow(instance, partial(self._power_off_hung, instance, seconds))
+        else:
+            self._follow(instance, partial(self._power_off, instance, force=force))
 
     def reboot(self, instance: Instance) -> None:
         """RebootInstances for one: down gracefully and up again, `running` all the while.
@@ -298,6 +303,18 @@ class Lifecycle:
             await self._machines.power_off(instance.instance_id, graceful=True)
             await asyncio.sleep(half)
         await asyncio.sleep(half)
+        if instance.state is State.STOPPING:
+            self._turn(instance, State.STOPPED, instance.transition_reason, instance.state_reason)
+
+    async def _power_off_hung(self, instance: Instance, seconds: float) -> None:
+        """Wait for a shutdown that never comes, unless the guest wakes or ends; then force it."""
+        clock, rest = asyncio.get_running_loop().time, min(seconds, self._timing.stop) / 2
+        until = clock() + seconds - rest
+        hangs = partial(self._machines.frozen, instance.instance_id)
+        while clock() < until and hangs():  # noqa: ASYNC110 - the port has no event for it
+            await asyncio.sleep(min(until - clock(), 0.1))
+        await self._machines.crash(instance.instance_id)
+        await asyncio.sleep(rest)
         if instance.state is State.STOPPING:
             self._turn(instance, State.STOPPED, instance.transition_reason, instance.state_reason)
 

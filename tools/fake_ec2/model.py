@@ -90,6 +90,13 @@ class Timing:
     volumes: float = 1.0
     credentials: float = 6 * 3600.0
 
+    def stop_hung(self, *, skip_shutdown: bool) -> float:
+        """How long the stop of a hung guest takes: 12 or 250 s where `stop` is EC2's 20 s.
+
+        Measured on EC2 in RadiumGu/gaming-ec2-healthcheck, report D8-stop-mode-matrix.
+        """
+        return self.stop * (12 if skip_shutdown else 250) / 20
+
 
 @dataclass(frozen=True)
 class Image:

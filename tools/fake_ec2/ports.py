@@ -66,6 +66,9 @@ class Machines(Protocol):
     async def crash(self, instance_id: str) -> None:
         """Cut the network first, then kill PID 1: peers see silence, never a FIN."""
 
+    def frozen(self, instance_id: str) -> bool:
+        """Whether the guest hangs: it is there, and does not react to a request to shut down."""
+
     async def discard(self, instance_id: str) -> None:
         """The instance is terminated: its disk goes too."""
 

@@ -201,12 +201,12 @@ class Region:
         self.lifecycle.start(self.estate.instance(instance_id))
 
     async def stop_instance(self, instance_id: str, *, force: bool = False) -> None:
-        """StopInstances for one.
+        """StopInstances for one; `force` also skips the shutdown.
 
         Raises:
             AwsError: as the API refuses.
         """
-        self.lifecycle.stop(self.estate.instance(instance_id), force=force)
+        self.lifecycle.stop(self.estate.instance(instance_id), force=force, skip_shutdown=force)
 
     async def reboot_instance(self, instance_id: str) -> None:
         """RebootInstances for one.

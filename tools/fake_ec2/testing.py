@@ -49,6 +49,7 @@ class RecordingMachines:
     booted: dict[str, Machine] = field(default_factory=dict)
     answers: Callable[[str, str], tuple[int, str, str]] = lambda _instance, _script: (0, "", "")
     refuse: bool = False
+    hung: set[str] = field(default_factory=set)
     gate: asyncio.Event = field(default_factory=asyncio.Event)
     booting: asyncio.Event = field(default_factory=asyncio.Event)
     callbacks: list[Callable[[str, ExitKind], None]] = field(default_factory=list)
@@ -72,6 +73,10 @@ class RecordingMachines:
     async def crash(self, instance_id: str) -> None:
         self.asked.append(("crash", instance_id))
         self.booted.pop(instance_id, None)
+        self.hung.discard(instance_id)
+
+    def frozen(self, instance_id: str) -> bool:
+        return instance_id in self.hung
 
     async def discard(self, instance_id: str) -> None:
         self.asked.append(("discard", instance_id))

@@ -70,9 +70,9 @@ class Hypervisor:
         return host.container.leader if host and host.container else None
 
     def frozen(self, instance_id: str) -> bool:
-        """Whether the machine is frozen."""
+        """See `ports.Machines`."""
         host = self._hosts.get(instance_id)
-        return host is not None and host.frozen
+        return host is not None and host.container is not None and host.frozen
 
     async def boot(self, machine: Machine) -> None:
         """See `ports.Machines`."""

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from botocore.exceptions import ClientError
 
-from fake_ec2 import IMAGES, Region
+from fake_ec2 import IMAGES, Region, Timing
 from fake_ec2.ports import ExitKind
 from fake_ec2.testing import Aws, RecordingMachines
 
@@ -182,6 +182,44 @@ async def test_force_crashes_the_machine_and_hurries_a_stop_under_way(
     await region.settled(second)
     assert ("crash", second) in machines.asked
     assert await state(aws, second) == "stopped"
+
+
+def test_a_hung_guest_stops_as_measured_on_ec2() -> None:
+    own = Timing(stop=20.0)
+    assert (own.stop_hung(skip_shutdown=True), own.stop_hung(skip_shutdown=False)) == (12, 250)
+
+
+async def test_only_skipping_the_shutdown_spares_the_wait_for_a_hung_guest(
+    aws: Aws,
+    region: Region,
+    running: Running,
+    machines: RecordingMachines,
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(Timing, "stop_hung", lambda _, skip_shutdown: 0 if skip_shutdown else 250)
+    forced, skipped = await running(2)
+    machines.hung |= {forced, skipped}
+    for _ in range(2):
+        await aws.ec2("stop_instances", InstanceIds=[forced], Force=True)
+    await aws.ec2("stop_instances", InstanceIds=[skipped], Force=True, SkipOsShutdown=True)
+    await region.settled(skipped)
+    assert [await state(aws, forced), await state(aws, skipped)] == ["stopping", "stopped"]
+    assert forced in machines.booted
+    flags = [call.detail.split()[1:] for call in region.calls.list(action="StopInstances")]
+    assert flags[0] == ["Force=true"]
+    assert sorted(flags[-1]) == ["Force=true", "SkipOsShutdown=true"]
+    await aws.ec2("terminate_instances", InstanceIds=[forced])
+    await region.settled(forced)
+    assert await state(aws, forced) == "terminated"
+
+
+async def test_a_xen_type_refuses_to_skip_the_shutdown(aws: Aws, region: Region) -> None:
+    (xen,) = await region.run_instances(1, instance_type="m4.large")
+    await region.settled(xen.instance_id)
+    with pytest.raises(ClientError) as refused:
+        await aws.ec2("stop_instances", InstanceIds=[xen.instance_id], SkipOsShutdown=True)
+    assert code(refused) == ("OperationNotPermitted", 400)
+    assert await state(aws, xen.instance_id) == "running"
 
 
 async def test_states_that_do_not_allow_a_change_refuse_it_for_all_named(
