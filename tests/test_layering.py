@@ -60,9 +60,10 @@ LAYERS = {
     """,
     "muster_agent": """
         ocf imds kernel deadline description
-        request
+        request fence_options
         ec2 glance
-        actions
+        power
+        actions fence
         __main__
     """,
     "muster_alerts": """

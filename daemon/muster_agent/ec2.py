@@ -52,6 +52,11 @@ class Ec2Error(AgentError):
         super().__init__(problem, ocf.ERR_PERM if refusal in _DENIED else ocf.ERR_GENERIC)
         self.refusal = refusal
 
+    @property
+    def transient(self) -> bool:
+        """Return True if EC2 was unreachable or busy, or the role's keys are being renewed."""
+        return self.refusal in {"", *_STALE_KEYS} or bool(_BUSY.fullmatch(self.refusal))
+
 
 class Ec2:
     """EC2 in this instance's region.
@@ -76,6 +81,7 @@ class Ec2:
         *,
         settles: float = 0.0,
         within: float = math.inf,
+        once: bool = False,
     ) -> ElementTree.Element:
         """Call an action and return EC2's answer.
 
@@ -87,6 +93,7 @@ class Ec2:
             settles: seconds in which a refusal is asked again: EC2 may not know yet everywhere
                 what was changed a moment ago (EC2 API reference, eventual consistency).
             within: seconds for this call, if it is to give up before `until`.
+            once: do not retry; the caller decides whether the call is still wanted.
 
         Raises:
             Ec2Error: refused for good, or the time is over.
@@ -115,7 +122,7 @@ class Ec2:
                 code, final = "", False
             pause, timeout = min(pause * 2, _LAST_PAUSE), min(timeout * 2, _LAST_TIMEOUT)
             wait = pause * random.uniform(0.5, 1.0)  # noqa: S311 - spreads the tries of many nodes
-            if final or time.monotonic() + wait >= until:
+            if final or once or time.monotonic() + wait >= until:
                 raise Ec2Error(problem, code)
             time.sleep(wait)
 

@@ -64,6 +64,7 @@ USER_DATA = f"{STARTED}/muster-user-data"
 # reader of user data the distribution's PyYAML as well.
 LAUNCHERS = {
     "/usr/bin/muster": ("muster.__main__", [APPLICATION]),
+    "/usr/sbin/fence_muster": ("muster_agent.fence", [APPLICATION]),
     "/usr/sbin/musterd": ("musterd.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-helper": ("muster_helper.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-rejoin": ("muster_helper.rejoin_delay", [APPLICATION, LIBRARIES]),

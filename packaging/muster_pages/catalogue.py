@@ -15,6 +15,7 @@ PAGES: dict[str, Callable[[], str]] = {
     "packaging/completions/_muster": partial(commands.completion, "zsh"),
     "packaging/man/muster.1": manual.muster,
     "packaging/man/musterd.8": manual.musterd,
+    "packaging/man/fence_muster.8": manual.fence_muster,
     "packaging/man/muster.toml.5": manual.configuration,
     "docs/messages.md": messages.page,
     "docs/troubleshooting.md": troubleshooting.page,

@@ -1,4 +1,4 @@
-"""The manual pages: muster(1) from its own help, musterd(8), muster.toml(5) from its page."""
+"""The manual pages: muster(1), musterd(8), fence_muster(8) and muster.toml(5)."""
 
 import argparse
 import re
@@ -7,6 +7,7 @@ from textwrap import indent
 
 import pypandoc
 
+from muster_agent.fence_options import PARAMETERS
 from muster_pages.commands import verbs
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -25,6 +26,15 @@ def muster() -> str:
 def musterd() -> str:
     """Return the page of the daemon."""
     return _page("musterd", 8, "founds one Pacemaker cluster on EC2", _prose("musterd"))
+
+
+def fence_muster() -> str:
+    """Return the page of the fence agent."""
+    options = "\n\n".join(
+        f"`{', '.join(each.flags)}` (`{each.name}=`)\n:   {each.help}" for each in PARAMETERS
+    )
+    body = _prose("fence_muster").replace("## OPTIONS\n", f"## OPTIONS\n\n{options}\n")
+    return _page("fence_muster", 8, "fence agent for Amazon EC2", body)
 
 
 def configuration() -> str:

@@ -42,8 +42,8 @@ Recommends:     (awscli2 or awscli)
 %description
 Every instance launched from one image runs musterd. The instances find each
 other by a tag, agree once on who belongs, and set up the Pacemaker cluster
-without anybody logging in: authentication, fencing with fence_aws, floating
-addresses. Later instances join it.
+without anybody logging in: authentication, fencing, floating addresses.
+Later instances join it.
 
 The Python libraries that musterd needs are bundled in /usr/lib/muster/lib,
 where nothing else sees them.
@@ -86,9 +86,10 @@ exit 0
 if [ "$1" -eq 0 ]; then
     # Without its agent a node could not stop the address any more, and would be fenced for that.
     # The agent of a DNS name calls a program of this package.
-    if grep -qs -e 'provider="muster"' -e muster-aws-text /var/lib/pacemaker/cib/cib.xml; then
-        echo "muster: the cluster moves an address or a DNS name with a program of this package." >&2
-        echo "Give the address other agents first: /usr/share/doc/muster/docs/operations.md" >&2
+    # Without the fence agent it could fence nobody.
+    if grep -qs -e 'provider="muster"' -e 'type="fence_muster"' -e muster-aws-text /var/lib/pacemaker/cib/cib.xml; then
+        echo "muster: the cluster fences, or moves an address or a DNS name, with a program of this package." >&2
+        echo "Give the cluster other agents first: /usr/share/doc/muster/docs/operations.md" >&2
         exit 1
     fi
     if [ -d /run/systemd/system ]; then

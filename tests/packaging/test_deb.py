@@ -36,6 +36,7 @@ PLACES = (
     "usr/lib/sysusers.d/muster.conf",
     "usr/lib/tmpfiles.d/muster.conf",
     "usr/libexec/muster/",
+    "usr/sbin/fence_muster",
     "usr/sbin/musterd",
     DISPATCHER,
     "usr/share/bash-completion/completions/muster",
@@ -52,6 +53,7 @@ PROGRAMS = {
     "usr/libexec/muster/muster-helper",
     "usr/libexec/muster/muster-rejoin",
     "usr/libexec/muster/muster-user-data",
+    "usr/sbin/fence_muster",
     "usr/sbin/musterd",
 }
 # Shipped, and left to the administrator to enable.

@@ -1,0 +1,105 @@
+"""Entry of the fence agent fence_muster: options come as arguments, or else on standard input.
+
+The exit status is 0 for success, 1 for any failure, and 2 where `status` finds the instance off.
+"""
+
+import sys
+import time
+
+from muster_agent import fence_options, power
+from muster_agent.ec2 import Ec2
+from muster_agent.fence_options import Options
+from muster_agent.imds import Metadata
+from muster_common.errors import AgentError
+from muster_common.messages.fence_agent import FENCE_NO_METADATA
+
+_SUCCESS, _FAILURE, _IS_OFF = 0, 1, 2
+_PAUSE = 0.5  # seconds between requests to instance metadata
+
+
+def main() -> int:
+    """Do one action and return its exit status."""
+    try:
+        if sys.argv[1:]:
+            given = fence_options.from_arguments(sys.argv[1:])
+        else:
+            given = fence_options.from_lines(sys.stdin)
+        options = fence_options.validated(given)
+        if options.action == "metadata":
+            print(fence_options.metadata())
+        elif options.action != "validate-all":
+            return _performed(options)
+    except AgentError as failed:
+        _report(failed)
+        return _FAILURE
+    return _SUCCESS
+
+
+def _performed(options: Options) -> int:
+    if options.action in {"off", "reboot"}:
+        time.sleep(options.delay)
+    until = time.monotonic() + options.power_timeout
+    metadata = Metadata()
+    with Ec2(metadata, until, options.region) as ec2:
+        instances = power.Instances(ec2, options)
+        match options.action:
+            case "monitor":
+                power.state_of(instances, _own_instance(metadata, options))
+            case "list" | "list-status":
+                _list(instances, options)
+            case "status":
+                word = _word(power.state_of(instances, options.plug))
+                print(f"Status: {word}")
+                return _IS_OFF if word == "OFF" else _SUCCESS
+            case "on":
+                power.on(instances, options.plug, options.power_timeout)
+                print("Success: Powered ON")
+            case _:
+                own = _own_instance(metadata, options)
+                power.off(instances, options.plug, own, until - time.monotonic())
+                print("Success: Powered OFF")
+                if options.action == "reboot":
+                    _start_again(instances, options.plug, until - time.monotonic())
+    return _SUCCESS
+
+
+def _own_instance(metadata: Metadata, options: Options) -> str:
+    """Return this instance's id. Raises AgentError."""
+    until = time.monotonic() + min(options.api_timeout, options.power_timeout)
+    while True:
+        try:
+            return metadata.need("instance-id")
+        except OSError as failed:
+            if time.monotonic() + _PAUSE >= until:
+                raise AgentError(FENCE_NO_METADATA(why=failed), _FAILURE) from None
+        time.sleep(_PAUSE)
+
+
+def _start_again(instances: power.Instances, target: str, seconds: float) -> None:
+    """Start a fenced instance; the fence has succeeded even if this fails."""
+    try:
+        power.on(instances, target, seconds)
+    except AgentError as failed:
+        _report(failed)
+    else:
+        print("Success: Rebooted")
+
+
+def _list(instances: power.Instances, options: Options) -> None:
+    name, _, value = options.filter.partition("=")
+    for instance_id, state in instances.matching(name, value).items():
+        status = [_word(state)] if options.action == "list-status" else []
+        print(instance_id, "", *status, sep=options.separator)
+
+
+def _word(state: str) -> str:
+    """Return OFF only with proof: an instance that is still stopping can write."""
+    return "OFF" if state in power.OFF else "ON"
+
+
+def _report(failed: AgentError) -> None:
+    print(f"Failed: {failed.sentence}\n{failed.code}: {failed.fix}", file=sys.stderr)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

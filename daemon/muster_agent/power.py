@@ -1,0 +1,216 @@
+"""Stops and starts an instance for the fence agent, and decides when it is proven to be off.
+
+DescribeInstances is eventually consistent: its `stopped` may be left over from the instance's
+previous stop. So StopInstances is always sent, and its answer confirms `stopped`. `terminated` is
+final, however old the read is.
+"""
+
+import math
+import time
+from collections.abc import Mapping
+
+from muster_agent import ocf
+from muster_agent.ec2 import Ec2, Ec2Error
+from muster_agent.fence_options import Options
+from muster_common.errors import AgentError
+from muster_common.messages import aws
+from muster_common.messages import fence_agent as messages
+
+OFF = frozenset({"stopped", "terminated"})
+_UP = frozenset({"pending", "running"})
+_GONE = frozenset({"shutting-down", "terminated"})
+_WRONG_STATE = "IncorrectInstanceState"
+
+# All in seconds.
+_QUICK_POLL, _QUICK_FOR, _SLOW_POLL = 0.3, 30.0, 2.0  # most stops take 5 to 30 s
+_REPEAT, _REPEAT_STOPPING = 1.0, 15.0  # between two stops of one instance
+_STOP_ANSWER = 4.0  # for the answer to one stop
+# Pacemaker repeats a failed fence at once: failing sooner would make that a busy loop.
+_REFUSED_FOR = 3.0
+_STOPPED_FOR = 10.0  # of reads that say `stopped`, where no stop can confirm it
+
+
+class Instances:
+    """The calls of EC2 that fencing needs.
+
+    Args:
+        ec2: in the instances' region.
+        options: of this call of the agent.
+    """
+
+    def __init__(self, ec2: Ec2, options: Options) -> None:
+        self._ec2 = ec2
+        self.patience = options.api_timeout
+        self._skip = options.skip_os_shutdown
+
+    def states(self, *instance_ids: str) -> dict[str, str]:
+        """Return instance id -> state, without those that EC2 does not know. Raises Ec2Error."""
+        return self.matching("instance-id", *instance_ids)
+
+    def matching(self, name: str, *values: str) -> dict[str, str]:
+        """Return instance id -> state for a filter, or for all without a name. Raises Ec2Error."""
+        query = {f"Filter.1.Value.{number}": value for number, value in enumerate(values, 1)}
+        query = {"Filter.1.Name": name, **query} if name else {}
+        found: dict[str, str] = {}
+        while True:
+            answer = self._ec2.call("DescribeInstances", query, within=self.patience)
+            for each in answer.iterfind("reservationSet/item/instancesSet/item"):
+                found[each.findtext("instanceId", "")] = each.findtext("instanceState/name", "")
+            if not (token := answer.findtext("nextToken")):
+                return found
+            query["NextToken"] = token
+
+    def stop(self, instance_id: str) -> str:
+        """Send one forced stop, and return the state that EC2 answers. Raises Ec2Error."""
+        if self._skip:
+            try:
+                return self._stop(instance_id, {"SkipOsShutdown": "true"})
+            except Ec2Error as failed:
+                # Xen types refuse the flag; EC2 documents no error code for that.
+                refused = failed.code == aws.REFUSED.code and not failed.transient
+                if not refused or failed.refusal == _WRONG_STATE:
+                    raise
+        state = self._stop(instance_id, {})
+        self._skip = False
+        return state
+
+    def start(self, instance_id: str) -> None:
+        """Send a start. Raises Ec2Error."""
+        self._ec2.call("StartInstances", {"InstanceId.1": instance_id}, within=self.patience)
+
+    def _stop(self, instance_id: str, flags: Mapping[str, str]) -> str:
+        query = {"InstanceId.1": instance_id, "Force": "true", **flags}
+        answer = self._ec2.call("StopInstances", query, within=_STOP_ANSWER, once=True)
+        return answer.findtext("instancesSet/item/currentState/name", "")
+
+
+def off(instances: Instances, target: str, own: str, seconds: float) -> None:
+    """Return once the target is proven to be off.
+
+    Args:
+        instances: of the region.
+        target: the instance id.
+        own: the instance that this runs on.
+        seconds: until giving up.
+
+    Raises:
+        AgentError: there is no proof.
+    """
+    began, stop = time.monotonic(), _Stop(instances, target, own)
+    while True:
+        try:
+            states = instances.states(*dict.fromkeys((target, own)))
+        except Ec2Error:
+            time.sleep(max(began + min(_REFUSED_FOR, seconds) - time.monotonic(), 0.0))
+            raise
+        if stop.proven(states):
+            return
+        _pause(began, seconds, target, "stopped", states.get(target, "unknown"))
+
+
+def on(instances: Instances, target: str, seconds: float) -> None:
+    """Start the target, after the end of a stop under way, and wait until it runs.
+
+    Raises:
+        AgentError: it does not run.
+    """
+    began, accepted = time.monotonic(), False
+    while True:
+        state = state_of(instances, target)
+        if not accepted and state not in {*_GONE, "stopping"}:  # `running` may be an old read
+            try:
+                instances.start(target)
+                accepted = True
+            except Ec2Error as failed:
+                if failed.refusal != _WRONG_STATE:
+                    raise
+        if accepted and state == "running":
+            return
+        _pause(began, 0.0 if state in _GONE else seconds, target, "running", state)
+
+
+def state_of(instances: Instances, target: str) -> str:
+    """Return an instance's state. Raises AgentError, also if EC2 does not know it."""
+    state = instances.states(target).get(target)
+    if not state:
+        raise _unknown(target)
+    return state
+
+
+class _Stop:
+    """One fence: when to send the stop, and how long to tolerate its failure."""
+
+    def __init__(self, instances: Instances, target: str, own: str) -> None:
+        self._instances, self._target, self._own = instances, target, own
+        self._sent = -math.inf
+        self._answer = ""  # the state in the answer to the last accepted stop
+        self._failing_since = math.inf
+        self._stopped_since = math.inf
+        self._stale = False  # a stop has contradicted the reads that say `stopped`
+
+    def proven(self, states: Mapping[str, str]) -> bool:
+        """Act on one read; return True if the target is off.
+
+        Raises:
+            AgentError: this node cannot stop it.
+        """
+        now, state = time.monotonic(), states.get(self._target, "")
+        if state in _GONE:
+            return state in OFF
+        if state == "stopped":
+            self._stopped_since = min(self._stopped_since, now)
+        else:
+            self._stopped_since, self._stale = math.inf, False
+        under_way = state == "stopping" and bool(self._answer)
+        if now - self._sent < (_REPEAT_STOPPING if under_way else _REPEAT):
+            return False
+        self._sent = now
+        try:
+            self._answer = self._send(states)
+        except AgentError as failed:
+            if state == "stopped" and not self._stale:
+                # Somebody else has stopped it, or EC2 throttles the confirmation.
+                return now - self._stopped_since >= _STOPPED_FOR
+            if not under_way:
+                self._tolerate(failed, now)
+            return False
+        self._failing_since, self._stale = math.inf, state == "stopped"
+        return self._answer in OFF
+
+    def _send(self, states: Mapping[str, str]) -> str:
+        for each in (self._target, self._own):
+            if each not in states:
+                raise _unknown(each)
+        state = states[self._own]
+        # After a split each side fences the other: the one that EC2 is already stopping must lose.
+        if state not in _UP and self._own != self._target:
+            problem = messages.FENCE_OWN_INSTANCE_DOWN(instance=self._target, state=state)
+            raise AgentError(problem, ocf.ERR_GENERIC)
+        return self._instances.stop(self._target)
+
+    def _tolerate(self, failed: AgentError, sent: float) -> None:
+        """Raise the failure of a stop once it has lasted long enough to try another node."""
+        limit = _REFUSED_FOR
+        if isinstance(failed, Ec2Error):
+            if failed.refusal == _WRONG_STATE:
+                return  # `pending` ends by itself, on whichever node we wait
+            limit = self._instances.patience if failed.transient else limit
+        self._failing_since = min(self._failing_since, sent)
+        if time.monotonic() - self._failing_since >= limit:
+            raise failed
+
+
+def _pause(began: float, seconds: float, target: str, wanted: str, state: str) -> None:
+    """Wait for the next read. Raises AgentError when the time is over."""
+    waited = time.monotonic() - began
+    pause = _QUICK_POLL if waited < _QUICK_FOR else _SLOW_POLL
+    if waited + pause >= seconds:
+        problem = messages.FENCE_STATE_NOT_REACHED(
+            instance=target, wanted=wanted, state=state, seconds=round(waited)
+        )
+        raise AgentError(problem, ocf.ERR_GENERIC)
+    time.sleep(pause)
+
+
+def _unknown(instance_id: str) -> AgentError:
+    return AgentError(messages.FENCE_INSTANCE_UNKNOWN(instance=instance_id), ocf.ERR_GENERIC)

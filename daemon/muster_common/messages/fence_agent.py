@@ -1,0 +1,36 @@
+"""Why the fence agent fence_muster failed; Pacemaker has it in its log."""
+
+from muster_common.messages.message import Message
+
+FENCE_OPTION_WRONG = Message(
+    "fence-option-wrong",
+    "the fence agent cannot use {option}",
+    "{why}",
+    "correct the option; `fence_muster --help` lists them",
+)
+FENCE_NO_METADATA = Message(
+    "fence-no-metadata",
+    "the fence agent cannot read instance metadata, which has its credentials",
+    "{why}",
+    "Pacemaker asks another node. If this lasts, run `muster doctor` on this one",
+)
+FENCE_INSTANCE_UNKNOWN = Message(
+    "fence-instance-unknown",
+    "EC2 does not list the instance {instance}",
+    "that does not prove that it is off",
+    "check `region` and `pcmk_host_map` in `pcs stonith config`. EC2 forgets an instance an hour"
+    " after its termination: if you are sure of that, run `pcs stonith confirm NODE`",
+)
+FENCE_OWN_INSTANCE_DOWN = Message(
+    "fence-own-instance-down",
+    "this node does not stop {instance}",
+    "its own instance is {state}, and two nodes must not stop each other",
+    "nothing to do: Pacemaker asks another node",
+)
+FENCE_STATE_NOT_REACHED = Message(
+    "fence-state-not-reached",
+    "{instance} is not {wanted}",
+    "EC2 reports it as {state} after {seconds} s",
+    "nothing to do at first: Pacemaker repeats a failed fence. Contact AWS Support about an"
+    " instance that is stuck for ten minutes",
+)

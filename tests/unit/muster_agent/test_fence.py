@@ -1,0 +1,292 @@
+"""fence_muster against the fake region, with the nodes' real policy."""
+
+import asyncio
+import io
+import socket
+import sys
+from dataclasses import dataclass
+from functools import partial
+from xml.etree import ElementTree
+
+import pytest
+
+from fake_ec2 import Instance, Region
+from fake_ec2.faults import Fault
+from fake_ec2.model import State
+from muster_agent import fence, imds, power
+from muster_common.messages import aws
+from muster_common.messages import fence_agent as messages
+
+TAGS = {"muster:cluster": "web"}
+
+
+@dataclass
+class Pair:
+    """The instance on which the agent runs, and its peer."""
+
+    region: Region
+    own: Instance
+    peer: Instance
+    patch: pytest.MonkeyPatch
+
+    async def run(self, action, **options):
+        given = {"action": action, "nodename": "peer", "port": self.peer.instance_id}
+        given |= {"api_timeout": 2, "power_timeout": 20, **options}
+        lines = "".join(f"{name}={value}\n" for name, value in given.items())
+        self.patch.setattr(sys, "stdin", io.StringIO(f"# from Pacemaker\n\n{lines}"))
+        return await self.command()
+
+    async def command(self, *arguments):
+        self.patch.setattr(sys, "argv", ["fence_muster", *arguments])
+        return await asyncio.to_thread(fence.main)
+
+    def fault(self, **fields):
+        self.region.faults.add(Fault(**fields))
+
+    def stops(self):
+        calls = self.region.calls.list(action="StopInstances")
+        return [(call.outcome, "SkipOsShutdown=true" in call.detail) for call in calls]
+
+    async def reads(self, count):
+        """Return after that many more reads by the agent."""
+        read = partial(self.region.calls.list, action="DescribeInstances")
+        wanted = len(read()) + count
+        async with asyncio.timeout(30):
+            while len(read()) < wanted:  # noqa: ASYNC110 - the log has no event
+                await asyncio.sleep(0.01)
+
+    async def stop_peer(self):
+        await self.region.stop_instance(self.peer.instance_id, force=True)
+        await self.region.settled(self.peer.instance_id)
+
+
+@pytest.fixture
+async def pair(region, monkeypatch):
+    own, peer = await region.run_instances(2, profile="node", tags=TAGS)
+    for each in (own, peer):
+        await region.settled(each.instance_id)
+    ask = partial(socket.create_connection, source_address=(str(own.interface.primary), 0))
+    monkeypatch.setattr(imds, "create_connection", ask)
+    quick = {"_QUICK_POLL": 0.02, "_REPEAT": 0.05, "_REFUSED_FOR": 0.2, "_STOPPED_FOR": 0.3}
+    for name, seconds in quick.items():
+        monkeypatch.setattr(power, name, seconds)
+    return Pair(region, own, peer, monkeypatch)
+
+
+async def test_off_skips_the_shutdown_and_ends_when_the_instance_is_stopped(pair):
+    assert await pair.run("status") == 0
+    assert await pair.run("off") == 0
+    assert (pair.peer.state, pair.own.state) == (State.STOPPED, State.RUNNING)
+    assert set(pair.stops()) == {("ok", True)}
+    assert await pair.run("status") == 2
+    assert await pair.run("off") == 0
+    assert await pair.command("-o", "on", "--plug", pair.peer.instance_id) == 0
+    assert pair.peer.state is State.RUNNING
+
+
+async def test_a_type_that_refuses_the_flag_is_stopped_without_it(pair):
+    pair.peer.instance_type = "m4.large"
+    assert await pair.run("off") == 0
+    assert pair.peer.state is State.STOPPED
+    assert pair.stops()[:2] == [("OperationNotPermitted", True), ("ok", False)]
+
+
+async def test_the_flag_can_be_turned_off(pair):
+    assert await pair.run("off", skip_os_shutdown="false") == 0
+    assert set(pair.stops()) == {("ok", False)}
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [
+        {"hang": True},
+        {"status": 503},
+        {"code": "RequestLimitExceeded", "status": 503},
+        {"status": 500, "after": True},
+    ],
+)
+async def test_a_lost_stop_is_repeated_with_the_flag(pair, monkeypatch, fault):
+    monkeypatch.setattr(power, "_STOP_ANSWER", 1.0)
+    pair.fault(action="StopInstances", count=1, **fault)
+    assert await pair.run("off", api_timeout=10) == 0
+    assert pair.peer.state is State.STOPPED
+    assert pair.stops()[-1] == ("ok", True)
+
+
+async def test_a_stop_that_was_accepted_without_effect_is_repeated(pair, monkeypatch):
+    stop = pair.region.lifecycle.stop
+    ignored = [lambda *_, **__: None]
+    monkeypatch.setattr(
+        pair.region.lifecycle, "stop", lambda *a, **k: (ignored.pop() if ignored else stop)(*a, **k)
+    )
+    assert await pair.run("off") == 0
+    assert (ignored, pair.peer.state) == ([], State.STOPPED)
+
+
+async def test_terminated_is_off_and_needs_no_stop(pair):
+    await pair.region.terminate_instance(pair.peer.instance_id)
+    await pair.region.settled(pair.peer.instance_id)
+    assert [await pair.run(action) for action in ("off", "reboot", "status", "on")] == [0, 0, 2, 1]
+    assert pair.stops() == []
+
+
+@pytest.mark.parametrize(
+    ("state", "then"),
+    [
+        (State.STOPPING, State.STOPPED),
+        (State.SHUTTING_DOWN, State.TERMINATED),
+        (State.PENDING, State.RUNNING),
+    ],
+)
+async def test_a_state_in_between_is_no_proof_and_is_waited_out(pair, capsys, state, then):
+    pair.peer.state = state
+    assert await pair.run("status") == 0
+    assert await pair.run("off", power_timeout=1) == 1
+    assert messages.FENCE_STATE_NOT_REACHED.code in capsys.readouterr().err
+    fencing = asyncio.create_task(pair.run("off"))
+    await pair.reads(3)
+    assert not fencing.done()
+    pair.peer.state = then
+    assert await fencing == 0
+    assert pair.peer.state in {State.STOPPED, State.TERMINATED}
+
+
+async def test_an_old_read_that_says_stopped_is_no_proof(pair, monkeypatch):
+    stale = {pair.peer.instance_id: "stopped", pair.own.instance_id: "running"}
+    monkeypatch.setattr(power.Instances, "states", lambda *_: stale)
+    monkeypatch.setattr(
+        type(pair.region.lifecycle), "_power_off", lambda *_, **__: asyncio.sleep(0)
+    )
+    assert await pair.run("off", power_timeout=1) == 1
+    assert pair.peer.state is State.STOPPING
+
+
+async def test_reads_that_a_stop_has_contradicted_never_become_proof(pair, monkeypatch):
+    stale = {pair.peer.instance_id: "stopped", pair.own.instance_id: "running"}
+    monkeypatch.setattr(power.Instances, "states", lambda *_: stale)
+
+    def then_denied(*_, **__):
+        pair.fault(action="StopInstances", code="UnauthorizedOperation", status=403)
+
+    monkeypatch.setattr(pair.region.lifecycle, "stop", then_denied)
+    assert await pair.run("off") == 1
+    assert pair.stops()[0] == ("ok", True)
+
+
+async def test_old_reads_that_say_running_do_not_delay_the_proof(pair, monkeypatch):
+    stale = dict.fromkeys((pair.peer.instance_id, pair.own.instance_id), "running")
+    monkeypatch.setattr(power.Instances, "states", lambda *_: stale)
+    assert await pair.run("off") == 0
+    assert pair.peer.state is State.STOPPED
+
+
+async def test_an_instance_that_somebody_else_stopped_is_off_without_the_right_to_stop(pair):
+    await pair.stop_peer()
+    pair.fault(action="StopInstances", code="UnauthorizedOperation", status=403)
+    assert await pair.run("off") == 0
+    assert len(pair.region.calls.list(action="DescribeInstances")) > 1
+
+
+@pytest.mark.parametrize("action", ["off", "reboot", "status", "on"])
+async def test_an_unknown_instance_is_not_off(pair, capsys, action):
+    assert await pair.run(action, port="i-0123456789abcdef0") == 1
+    assert messages.FENCE_INSTANCE_UNKNOWN.code in capsys.readouterr().err
+
+
+async def test_an_empty_answer_is_no_proof(pair):
+    pair.fault(action="DescribeInstances", omit=frozenset({"*"}))
+    assert await pair.run("off") == 1
+    assert pair.stops() == []
+
+
+@pytest.mark.parametrize("state", [State.STOPPING, State.SHUTTING_DOWN])
+async def test_a_node_that_is_being_stopped_stops_nobody(pair, capsys, state):
+    pair.own.state = state
+    assert await pair.run("off") == 1
+    assert messages.FENCE_OWN_INSTANCE_DOWN.code in capsys.readouterr().err
+    assert pair.stops() == []
+
+
+async def test_its_own_state_is_read_again_before_a_stop_is_repeated(pair):
+    def loses_the_race(call):
+        if call.action == "StopInstances":
+            pair.own.state = State.STOPPING
+
+    pair.region.calls.listen(loses_the_race)
+    pair.fault(action="StopInstances", code="RequestLimitExceeded", status=503, count=1)
+    assert await pair.run("off") == 1
+    assert (len(pair.stops()), pair.peer.state) == (1, State.RUNNING)
+
+
+@pytest.mark.parametrize(
+    ("fault", "message"),
+    [
+        ({"hang": True}, aws.UNREACHABLE),
+        ({"status": 503}, aws.REFUSED),
+        ({"code": "UnauthorizedOperation", "status": 403}, aws.DENIED),
+        ({"action": "StopInstances", "status": 503}, aws.REFUSED),
+        ({"action": "StopInstances", "code": "UnauthorizedOperation", "status": 403}, aws.DENIED),
+        ({"service": "imds", "status": 503}, messages.FENCE_NO_METADATA),
+    ],
+)
+async def test_without_ec2_it_fails_instead_of_waiting_for_the_stop(pair, capsys, fault, message):
+    pair.fault(**fault)
+    assert await pair.run("off", api_timeout=1, power_timeout=600) == 1
+    assert message.code in capsys.readouterr().err
+    assert pair.peer.state is State.RUNNING
+
+
+async def test_stop_protection_fails_the_fence_with_ec2s_reason(pair, capsys):
+    pair.peer.stop_disabled = True
+    assert await pair.run("off") == 1
+    assert "disableApiStop" in capsys.readouterr().err
+
+
+async def test_a_reboot_succeeds_even_if_the_start_fails(pair):
+    assert await pair.run("reboot") == 0
+    assert (pair.peer.state, bool(pair.stops())) == (State.RUNNING, True)
+    pair.fault(action="StartInstances", code="InsufficientInstanceCapacity", status=400)
+    assert await pair.run("reboot") == 0
+    assert pair.peer.state is State.STOPPED
+
+
+async def test_list_and_monitor(pair, capsys):
+    await pair.region.run_instances(1, tags={"muster:cluster": "other"})
+    await pair.stop_peer()
+    assert await pair.run("list-status", filter="tag:muster:cluster=web") == 0
+    own, peer = pair.own.instance_id, pair.peer.instance_id
+    assert capsys.readouterr().out.split() == [f"{own},,ON", f"{peer},,OFF"]
+    assert await pair.run("list") == 0
+    assert len(capsys.readouterr().out.split()) == 3
+    assert await pair.run("monitor") == 0
+    pair.fault(code="UnauthorizedOperation", status=403)
+    assert await pair.run("monitor") == 1
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        ("-o", "off"),
+        ("-o", "off", "-n", "i-*"),
+        ("-o", "explode"),
+        ("-o", "status", "--no-such-option"),
+        ("-o", "validate-all", "--power-timeout", "soon"),
+        ("-o", "validate-all", "--api-timeout", "0"),
+        ("-o", "validate-all", "--region", "example.org/"),
+        ("-o", "validate-all", "--filter", "web"),
+        ("-o", "validate-all", "--skip-os-shutdown", "maybe"),
+    ],
+)
+async def test_wrong_options_fail_before_any_call(pair, capsys, arguments):
+    assert await pair.command(*arguments) == 1
+    assert messages.FENCE_OPTION_WRONG.code in capsys.readouterr().err
+    assert pair.region.calls.list() == []
+
+
+async def test_metadata_and_validation_need_no_network(pair, capsys):
+    assert await pair.run("validate-all", port="node1") == 0
+    assert await pair.run("metadata") == 0
+    root = ElementTree.fromstring(capsys.readouterr().out)
+    assert {"plug", "port", "region"} <= {each.get("name") for each in root.iter("parameter")}
+    assert {"on", "off", "reboot", "monitor"} <= {each.get("name") for each in root.iter("action")}
+    assert pair.region.calls.list() == []
