@@ -59,12 +59,12 @@ LAYERS = {
         __main__
     """,
     "muster_agent": """
-        ocf imds kernel deadline description
-        request fence_options
+        ocf imds kernel deadline description grace
+        request fence_options cluster
         ec2 glance
         power
         actions fence
-        __main__
+        aws_command __main__
     """,
     "muster_alerts": """
         event

@@ -5,26 +5,27 @@ kernel, which is what ends the traffic, and leaves EC2 as it is: a move costs no
 trouble of EC2 can keep a node from giving an address up.
 """
 
+import math
+import re
 import socket
-import subprocess
 import sys
 import time
 from dataclasses import dataclass
 
-from muster_agent import kernel, ocf
-from muster_agent.ec2 import Ec2
+from muster_agent import cluster, glance, grace, kernel, ocf
+from muster_agent.ec2 import Ec2, Ec2Error
 from muster_agent.imds import Metadata
 from muster_common.errors import AgentError
 from muster_common.messages.aws import REFUSED
 from muster_common.messages.cluster import running as messages
 from muster_common.messages.message import Message
 
-_CRM_RESOURCE = "/usr/sbin/crm_resource"
 # Seconds before Pacemaker's own limit, so that the agent can still say why it failed.
 _MARGIN = 3.0
 _RELEASE = 5.0  # seconds; what is left in EC2 hurts nobody
-_SEEN = 6.0  # seconds in which EC2 must show an address that was just assigned
-_SETTLES = 8.0  # seconds until all of EC2 knows of an address that was just assigned
+_SEEN = 6.0  # seconds for which a monitor asks EC2
+_QUICK = 8.0  # seconds for which a start tries, if another node might do better
+_SERVER_ERROR = re.compile(r".*Unavailable|Internal.*|HTTP \d+")  # may be one zone's, or a proxy's
 _AGAIN = 1.0
 _TIMEOUT = 60.0  # seconds, where Pacemaker gives no limit
 
@@ -70,24 +71,28 @@ def check(address: Address) -> None:
 
 
 def start(address: Address) -> None:
-    """Have EC2 send the address's traffic here, and answer it. Raises AgentError."""
+    """Have EC2 send the address's traffic here, and answer it.
+
+    A node that cannot use EC2 fails early, so that Pacemaker tries the next one. The last one keeps
+    trying until Pacemaker's timeout.
+
+    Raises:
+        AgentError: EC2, instance metadata or the kernel failed.
+    """
     until = time.monotonic() + ocf.seconds("timeout", _TIMEOUT) - _MARGIN
-    metadata = Metadata()
-    interface, eni = _own(metadata, address, until)
-    with Ec2(metadata, until) as ec2:
-        if address.route_tables:
-            _route(ec2, address, eni)
+    try:
+        _take(address, min(until, time.monotonic() + _QUICK))
+    except AgentError as failed:
+        if failed.code == messages.AGENT_KERNEL_REFUSED.code:
+            raise
+        if interface := _still_assigned(address):
+            print(f"{address.ip} is assigned here already: {failed.sentence}", file=sys.stderr)
+            _answer(address, interface)
+        elif failed.status != ocf.ERR_PERM and (_same_anywhere(failed) or cluster.last_candidate()):
+            _take(address, until)
         else:
-            _assign(ec2, address.ip, eni)
-        try:
-            kernel.add(address.ip, interface)
-            kernel.announce(address.ip, interface)
-        except OSError as failed:
-            raise _failed(messages.AGENT_KERNEL_REFUSED, address, failed) from None
-        if address.allocation_id:
-            target = {"NetworkInterfaceId": eni, "PrivateIpAddress": address.ip}
-            elastic = {"AllocationId": address.allocation_id, "AllowReassociation": "true"}
-            ec2.call("AssociateAddress", {**elastic, **target}, settles=_SETTLES)
+            raise
+    grace.begin(address.ip)
 
 
 def stop(address: Address) -> None:
@@ -99,7 +104,7 @@ def stop(address: Address) -> None:
     if not _is_address(address.ip):
         return  # no kernel can have it; a mistake in the options must not get a node fenced
     # Asked before the address goes: it is away until the next start, and every moment counts.
-    release = not address.route_tables and _disabled()
+    release = not address.route_tables and cluster.disabled()
     try:
         for held in kernel.holding(address.ip):
             kernel.delete(address.ip, held)
@@ -111,7 +116,7 @@ def stop(address: Address) -> None:
         metadata, until = Metadata(), time.monotonic() + _RELEASE
         _, eni = _own(metadata, address, until)
         with Ec2(metadata, until) as ec2:
-            if address.ip in _addresses(ec2, eni):  # an Elastic IP loses its association with it
+            if address.ip in _addresses(ec2, eni):  # its Elastic IP is disassociated with it
                 ours = {"NetworkInterfaceId": eni, "PrivateIpAddress.1": address.ip}
                 ec2.call("UnassignPrivateIpAddresses", ours)
     except AgentError as failed:
@@ -122,27 +127,81 @@ def stop(address: Address) -> None:
 def running(address: Address) -> bool:
     """Return whether the address works here, by the kernel and EC2.
 
-    Where EC2 does not answer, the kernel alone decides: trouble of the API must not move services.
+    Where neither EC2 nor instance metadata answers, the kernel decides: their trouble must not
+    move services.
 
     Raises:
         AgentError: the kernel has it, and EC2 sends its traffic elsewhere.
     """
-    if not kernel.holding(address.ip):
+    held = kernel.holding(address.ip)
+    if not held:
         return False
-    until = time.monotonic() + _SEEN
+    shown = _shown_soon(address)
+    if not shown and not address.route_tables:
+        mac = kernel.mac_of(kernel.name_of(held[0]))
+        assigned = glance.assigned(address.ip, address.elastic_ip, mac)
+        shown = shown if assigned is None else assigned
+    if shown is False:
+        raise _failed(messages.AGENT_ADDRESS_TAKEN, address, None)
+    return True
+
+
+def _take(address: Address, until: float) -> None:
     metadata = Metadata()
+    interface, eni = _own(metadata, address, until)
+    with Ec2(metadata, until) as ec2:
+        if address.route_tables:
+            _route(ec2, address, eni)
+        else:
+            _assign(ec2, address.ip, eni)
+        _answer(address, interface)
+        if address.allocation_id:
+            target = {"NetworkInterfaceId": eni, "PrivateIpAddress": address.ip}
+            elastic = {"AllocationId": address.allocation_id, "AllowReassociation": "true"}
+            # Refused until all of EC2 knows of the assignment, which may take minutes.
+            ec2.call("AssociateAddress", {**elastic, **target}, settles=math.inf)
+
+
+def _answer(address: Address, interface: str) -> None:
+    try:
+        kernel.add(address.ip, interface)
+        kernel.announce(address.ip, interface)
+    except OSError as failed:
+        raise _failed(messages.AGENT_KERNEL_REFUSED, address, failed) from None
+
+
+def _still_assigned(address: Address) -> str:
+    """Return the interface on which instance metadata shows the address, "" if there is none."""
+    if address.route_tables:
+        return ""
+    try:
+        interface = address.interface or kernel.interface_with(Metadata().need("mac"))
+        mac = kernel.mac_of(interface)
+    except OSError:
+        return ""
+    return interface if glance.assigned(address.ip, address.elastic_ip, mac) else ""
+
+
+def _same_anywhere(failed: AgentError) -> bool:
+    """Return True for throttling and other refusals that any node would get."""
+    refused = isinstance(failed, Ec2Error) and not _SERVER_ERROR.fullmatch(failed.refusal)
+    return refused and failed.code == REFUSED.code
+
+
+def _shown_soon(address: Address) -> bool | None:
+    """Return whether EC2 shows the address here within a few seconds; None if it does not say."""
+    until, metadata = time.monotonic() + _SEEN, Metadata()
     try:
         _, eni = _own(metadata, address, until)
         with Ec2(metadata, until) as ec2:
-            while not _shown(ec2, address, eni):
+            while (shown := _shown(ec2, address, eni)) is False:
                 if time.monotonic() + _AGAIN >= until:
-                    raise _failed(messages.AGENT_ADDRESS_TAKEN, address, None)
+                    break
                 time.sleep(_AGAIN)
     except AgentError as failed:
-        if failed.code == messages.AGENT_ADDRESS_TAKEN.code:
-            raise
-        print(f"only the kernel was asked for {address.ip}: {failed.sentence}", file=sys.stderr)
-    return True
+        print(f"EC2 could not be asked for {address.ip}: {failed.sentence}", file=sys.stderr)
+        return None
+    return shown
 
 
 def _route(ec2: Ec2, address: Address, eni: str) -> None:
@@ -163,18 +222,24 @@ def _assign(ec2: Ec2, ip: str, eni: str) -> None:
             raise
 
 
-def _shown(ec2: Ec2, address: Address, eni: str) -> bool:
-    """Return whether EC2 sends the address's traffic, and its Elastic IP's, to an interface."""
+def _shown(ec2: Ec2, address: Address, eni: str) -> bool | None:
+    """Return whether EC2 sends the address's traffic, and its Elastic IP's, to an interface.
+
+    None if the answer lacks the interface or a route table.
+    """
     if not address.route_tables:
-        public = _addresses(ec2, eni).get(address.ip)
-        return public is not None and address.elastic_ip in {"", public}
+        known = _addresses(ec2, eni)
+        public = known.get(address.ip)
+        return (public is not None and address.elastic_ip in {"", public}) if known else None
     named = {f"RouteTableId.{n}": table for n, table in enumerate(address.route_tables, 1)}
+    tables = ec2.call("DescribeRouteTables", named).findall("routeTableSet/item")
     targets = [
         route.findtext("networkInterfaceId")
-        for route in ec2.call("DescribeRouteTables", named).iterfind(".//routeSet/item")
+        for table in tables
+        for route in table.iterfind("routeSet/item")
         if route.findtext("destinationCidrBlock") == f"{address.ip}/32"
     ]
-    return targets == [eni] * len(address.route_tables)
+    return targets == [eni] * len(named) if len(tables) == len(named) else None
 
 
 def _addresses(ec2: Ec2, eni: str) -> dict[str, str]:
@@ -197,27 +262,6 @@ def _own(metadata: Metadata, address: Address, until: float) -> tuple[str, str]:
             if time.monotonic() + _AGAIN >= until:
                 raise _failed(messages.AGENT_METADATA_UNUSABLE, address, failed) from None
         time.sleep(_AGAIN)
-
-
-def _disabled() -> bool:
-    """Return whether the resource, or its group, is to be stopped for good.
-
-    The agent is not told; the cluster's configuration has it. A node that leaves, a standby and a
-    failure leave the address to the next start.
-    """
-    command = [_CRM_RESOURCE, "--resource", ocf.resource()]
-    command += ["--meta", "--get-parameter", "target-role"]
-    try:
-        done = subprocess.run(  # noqa: S603 - the resource's own id
-            command,
-            capture_output=True,
-            text=True,
-            timeout=_RELEASE,
-            check=False,
-        )
-    except (OSError, subprocess.TimeoutExpired):
-        return False
-    return done.stdout.strip().lower() == "stopped"
 
 
 def _is_address(text: str) -> bool:

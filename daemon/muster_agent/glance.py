@@ -6,39 +6,51 @@ processor, where the modules that can speak to EC2 need 100.
 
 import time
 
-from muster_agent import kernel, ocf
+from muster_agent import grace, kernel, ocf
 from muster_agent.imds import Metadata
 
 ROUTES_EVERY = 300  # seconds; instance metadata does not know route tables
 
 
 def running() -> bool | None:
-    """Return whether the address works here; None if EC2 has to say it.
+    """Return whether the resource's address works here; None if EC2 has to say it."""
+    overlay = bool(ocf.parameter("route_tables"))
+    return judged(ocf.parameter("ip"), ocf.parameter("elastic_ip"), overlay=overlay)
 
-    Metadata that lack the address prove nothing: they follow a change by some seconds.
-    """
-    ip = ocf.parameter("ip")
+
+def judged(ip: str, elastic_ip: str, *, overlay: bool) -> bool | None:
+    """Return whether an address works here; None if EC2 has to say it."""
     try:
         held = kernel.holding(ip)
         if not held:
             return False
-        if ocf.parameter("route_tables"):
-            return None if _routes_due() else True
-        return _assigned(ip, kernel.mac_of(kernel.name_of(held[0]))) or None
+        if overlay:
+            return None if _routes_due() and not grace.lasts(ip) else True
+        mac = kernel.mac_of(kernel.name_of(held[0]))
     except OSError:
         return None
+    if assigned(ip, elastic_ip, mac):
+        grace.end(ip)
+        return True
+    return grace.lasts(ip) or None
+
+
+def assigned(ip: str, elastic_ip: str, mac: str) -> bool | None:
+    """Return whether instance metadata has the address and its Elastic IP on an interface.
+
+    None if it does not answer, or lacks only the Elastic IP, which looks like an error.
+    """
+    interface, metadata = f"network/interfaces/macs/{mac}", Metadata()
+    try:
+        if ip not in metadata.need(f"{interface}/local-ipv4s").split():
+            return False
+        leads = not elastic_ip or metadata.get(f"{interface}/ipv4-associations/{elastic_ip}") == ip
+    except OSError:
+        return None
+    return leads or None
 
 
 def _routes_due() -> bool:
     """Return True for the first monitor in each period, and for a probe. Needs no memory."""
     interval = ocf.seconds("interval", 0)
     return interval == 0 or time.time() % ROUTES_EVERY < interval
-
-
-def _assigned(ip: str, mac: str) -> bool:
-    """Return True if the metadata have the address, and the Elastic IP that leads to it."""
-    interface, metadata = f"network/interfaces/macs/{mac}", Metadata()
-    if ip not in (metadata.get(f"{interface}/local-ipv4s") or "").split():
-        return False
-    elastic = ocf.parameter("elastic_ip")
-    return not elastic or metadata.get(f"{interface}/ipv4-associations/{elastic}") == ip

@@ -73,6 +73,7 @@ LAUNCHERS = {
         f"{STARTED}/muster-alert-{kind}": ("muster_alerts.__main__", [APPLICATION])
         for kind in ("eventbridge", "sns", "webhook")
     },
+    f"{STARTED}/muster-aws": ("muster_agent.aws_command", [APPLICATION]),
     "/usr/lib/ocf/resource.d/muster/awsaddress": ("muster_agent.__main__", [APPLICATION]),
 }
 

@@ -3,16 +3,18 @@
 import asyncio
 import socket
 import sys
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial
 from ipaddress import IPv4Address, IPv4Network
+from pathlib import Path
 
 import pytest
 
 from fake_ec2 import Instance, Region, addressing
 from fake_ec2.model import Route
 from muster_agent import __main__ as agent
-from muster_agent import actions, imds, kernel
+from muster_agent import actions, aws_command, grace, imds, kernel
 
 IP = "127.10.0.100"
 
@@ -65,12 +67,21 @@ class Node:
     instance: Instance
     kernel: FakeKernel
     patch: pytest.MonkeyPatch
+    folder: Path
     options: dict[str, str] = field(default_factory=lambda: {"ip": IP})
     interval: int = 10_000
     timeout: int = 20_000
+    quick: float = 8.0
 
     async def run(self, action: str) -> int:
         """Run one action and return its exit status."""
+        return await self._run(agent.main, action, action)
+
+    async def aws(self, action: str, *arguments: str) -> int:
+        """Run `muster-aws` as one of the distribution's agents does in an action."""
+        return await self._run(aws_command.main, action, *arguments)
+
+    async def _run(self, main: Callable[[], int], action: str, *arguments: str) -> int:
         # In the same process: only one node at a time.
         for name in ("holding", "add", "delete", "announce", "name_of", "mac_of", "interface_with"):
             self.patch.setattr(kernel, name, getattr(self.kernel, name))
@@ -79,6 +90,7 @@ class Node:
         ask = partial(socket.create_connection, source_address=at)
         self.patch.setattr(imds, "create_connection", ask)
         meta = {"interval": str(self.interval), "timeout": str(self.timeout)}
+        meta |= {"name": action, "on_node": "here"}
         given = {**self.options, **{f"CRM_meta_{name}": value for name, value in meta.items()}}
         for name in ("ip", "elastic_ip", "allocation_id", "route_tables", "interface"):
             self.patch.delenv(f"OCF_RESKEY_{name}", raising=False)
@@ -86,8 +98,18 @@ class Node:
             self.patch.setenv(f"OCF_RESKEY_{name}", value)
         self.patch.setenv("OCF_RESOURCE_INSTANCE", "vip")
         self.patch.setattr(actions, "_SEEN", 1.5)
-        self.patch.setattr(sys, "argv", ["awsaddress", action])
-        return await asyncio.to_thread(agent.main)
+        self.patch.setattr(actions, "_QUICK", self.quick)
+        self.patch.setattr(grace, "FOLDER", str(self.folder / self.instance.instance_id))
+        self.patch.setattr(sys, "argv", ["agent", *arguments])
+        return await asyncio.to_thread(main)
+
+    def tool(self, name: str, script: str) -> Path:
+        """Provide a program that the agent calls; return the file that logs its arguments."""
+        program, log = self.folder / name, self.folder / f"{name}.log"
+        program.write_text(f'#!/bin/sh\necho "$@" >>{log}\n{script}\n', encoding="ascii")
+        program.chmod(0o755)
+        log.touch()
+        return log
 
     @property
     def assigned(self) -> bool:

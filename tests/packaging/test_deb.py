@@ -50,6 +50,7 @@ PROGRAMS = {
     "usr/libexec/muster/muster-alert-eventbridge",
     "usr/libexec/muster/muster-alert-sns",
     "usr/libexec/muster/muster-alert-webhook",
+    "usr/libexec/muster/muster-aws",
     "usr/libexec/muster/muster-helper",
     "usr/libexec/muster/muster-rejoin",
     "usr/libexec/muster/muster-user-data",

@@ -8,7 +8,7 @@ import pytest
 from agent_node import FakeKernel, Node
 from fake_ec2 import Region, Timing, testing
 from fake_ec2.testing import ca_directory as ca_directory
-from muster_agent import imds
+from muster_agent import aws_command, cluster, imds
 
 
 @pytest.fixture
@@ -25,11 +25,15 @@ async def region(
 
 
 @pytest.fixture
-async def nodes(region: Region, monkeypatch: pytest.MonkeyPatch) -> list[Node]:
+async def nodes(region: Region, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[Node]:
     """Two instances of one subnet."""
+    monkeypatch.setattr(cluster, "TOOLS", str(tmp_path))
+    monkeypatch.setattr(aws_command, "AWS", str(tmp_path / "aws"))
     found = []
     for instance in await region.run_instances(2, profile="node"):
         await region.settled(instance.instance_id)
         assert instance.interface is not None
-        found.append(Node(region, instance, FakeKernel(instance.interface.mac), monkeypatch))
+        found.append(
+            Node(region, instance, FakeKernel(instance.interface.mac), monkeypatch, tmp_path)
+        )
     return found

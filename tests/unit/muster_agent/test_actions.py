@@ -1,12 +1,12 @@
 """What the address agent does in EC2 and the kernel, and what it tells Pacemaker."""
 
-from pathlib import Path
+from dataclasses import replace
 
 import pytest
 
 from agent_node import IP, Node
 from fake_ec2 import Fault, Region
-from muster_agent import actions, ocf
+from muster_agent import actions, grace, imds, ocf
 from muster_common.messages import aws
 from muster_common.messages.cluster import running as running_cluster
 from muster_common.messages.message import Message
@@ -24,6 +24,19 @@ def elastic(node: Node) -> str:
     public, allocation = node.allocate()
     node.options |= {"elastic_ip": public, "allocation_id": allocation}
     return public
+
+
+async def running(node: Node) -> None:
+    """Start the address, and end its grace period by a monitor."""
+    assert await node.run("start") == await node.run("monitor") == ocf.SUCCESS
+
+
+def beside(node: Node, other: str, failure: str = "") -> None:
+    """Let crm_mon show a second node with these attributes, and a failed action there."""
+    shown = f"""<pacemaker-result>
+    <nodes><node name="here" online="true"/><node name="there" {other}/></nodes>
+    <failures><failure op_key="{failure}" node="there"/></failures></pacemaker-result>"""
+    node.tool("crm_mon", f"echo '{shown}'")
 
 
 # --- start, monitor, stop ---------------------------------------------------------------------
@@ -67,15 +80,10 @@ async def test_an_interface_that_has_the_address_already_may_refuse_it(
     assert await node.run("start") == ocf.SUCCESS
 
 
-async def test_a_disabled_resource_gives_its_address_back(
-    nodes: list[Node], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_disabled_resource_gives_its_address_back(nodes: list[Node]) -> None:
     [node, _] = nodes
     await node.run("start")
-    command = tmp_path / "crm_resource"
-    command.write_text("#!/bin/sh\necho Stopped\n", encoding="ascii")
-    command.chmod(0o755)
-    monkeypatch.setattr(actions, "_CRM_RESOURCE", str(command))
+    node.tool("crm_resource", "echo Stopped")
     assert await node.run("stop") == ocf.SUCCESS
     assert (node.assigned, node.kernel.held) == (False, set())
     assert await node.run("stop") == ocf.SUCCESS  # again, with nothing left
@@ -88,7 +96,7 @@ async def test_an_address_that_somebody_took_in_ec2_is_noticed(
     nodes: list[Node], capsys: pytest.CaptureFixture[str]
 ) -> None:
     [node, other] = nodes
-    await node.run("start")
+    await running(node)
     await other.run("start")
     assert await node.run("monitor") == ocf.ERR_GENERIC
     assert told(capsys, running_cluster.AGENT_ADDRESS_TAKEN)
@@ -99,7 +107,7 @@ async def test_an_address_that_somebody_took_in_ec2_is_noticed(
 async def test_an_elastic_ip_that_leads_elsewhere_is_noticed(nodes: list[Node]) -> None:
     [node, _] = nodes
     public = elastic(node)
-    assert await node.run("start") == ocf.SUCCESS
+    await running(node)
     assert node.leads(public)
     node.free(public)
     assert await node.run("monitor") == ocf.ERR_GENERIC
@@ -109,20 +117,63 @@ async def test_an_elastic_ip_that_leads_elsewhere_is_noticed(nodes: list[Node]) 
 
 async def test_metadata_that_lag_behind_are_no_failure(region: Region, nodes: list[Node]) -> None:
     [node, _] = nodes
-    await node.run("start")
+    await running(node)
     region.faults.add(Fault(service="imds", action="*/local-ipv4s", status=404))
     assert await node.run("monitor") == ocf.SUCCESS
     assert node.calls() == [ASSIGN, "DescribeNetworkInterfaces"]
 
 
-@pytest.mark.parametrize("service", ["ec2", "*"])
-async def test_trouble_of_aws_moves_no_address(
-    region: Region, nodes: list[Node], service: str
+async def test_an_address_that_is_not_shown_yet_fails_only_after_the_grace_period(
+    nodes: list[Node], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    [node, other] = nodes
+    await node.run("start")
+    await other.run("start")  # to the first node, as if EC2 and its metadata were behind
+    assert await node.run("monitor") == ocf.SUCCESS
+    monkeypatch.setattr(grace, "PERIOD", 0.0)
+    assert await node.run("monitor") == ocf.ERR_GENERIC
+
+
+async def test_metadata_that_catch_up_overrule_ec2(region: Region, nodes: list[Node]) -> None:
+    [node, _] = nodes
+    await running(node)
+    region.faults.add(Fault(service="imds", action="*/local-ipv4s", status=404, count=1))
+    node.patch.setattr(actions, "_addresses", lambda *_: {"127.10.0.4": ""})
+    assert await node.run("monitor") == ocf.SUCCESS
+
+
+async def test_a_node_without_ec2_believes_metadata_that_the_address_has_moved(
+    region: Region, nodes: list[Node]
+) -> None:
+    [node, other] = nodes
+    await running(node)
+    await other.run("start")
+    region.faults.add(Fault(service="ec2", status=503))
+    assert await node.run("monitor") == ocf.ERR_GENERIC
+
+
+OUTAGES = {
+    "unavailable": Fault(service="ec2", status=503),
+    "silent": Fault(service="ec2", hang=True),
+    "denied": Fault(service="ec2", code="UnauthorizedOperation", status=403),
+    "throttled": Fault(service="ec2", code="RequestLimitExceeded", status=503),
+    "expired credentials": Fault(service="ec2", code="RequestExpired", status=400),
+    "no metadata": Fault(service="imds", status=503),
+    "silent metadata": Fault(service="imds", hang=True),
+}
+
+
+@pytest.mark.parametrize("outage", OUTAGES)
+async def test_trouble_of_aws_fails_neither_monitor_nor_stop(
+    region: Region, nodes: list[Node], outage: str
 ) -> None:
     [node, _] = nodes
-    await node.run("start")
+    await running(node)
+    node.tool("crm_resource", "echo Stopped")  # so that the stop calls EC2
+    node.patch.setattr(actions, "_RELEASE", 0.5)
+    node.patch.setattr(imds, "_TIMEOUT", 0.3)
+    region.faults.add(OUTAGES[outage])
     region.faults.add(Fault(service="imds", action="*/local-ipv4s", status=503))
-    region.faults.add(Fault(service=service, status=503))
     assert await node.run("monitor") == ocf.SUCCESS
     assert await node.run("stop") == ocf.SUCCESS
     assert node.kernel.held == set()
@@ -150,6 +201,51 @@ async def test_start_overcomes(region: Region, nodes: list[Node], case: str) -> 
     region.faults.add(TROUBLE[case])
     assert await node.run("start") == ocf.SUCCESS
     assert (node.assigned, node.leads(public), node.kernel.held) == (True, True, {IP})
+
+
+@pytest.mark.parametrize(
+    ("other", "failure", "status"),
+    [
+        ('online="true"', "", ocf.ERR_GENERIC),
+        ('online="true"', "web_start_0", ocf.ERR_GENERIC),
+        ('online="true"', "vip_start_0", ocf.SUCCESS),
+        ('online="true" standby="true"', "", ocf.SUCCESS),
+        ('online="false"', "", ocf.SUCCESS),
+    ],
+)
+async def test_only_the_last_candidate_waits_for_ec2(
+    region: Region, nodes: list[Node], other: str, failure: str, status: int
+) -> None:
+    [node, _] = nodes
+    node.quick = 0.1  # one try
+    beside(node, other, failure)
+    region.faults.add(Fault(action=ASSIGN, status=503, count=1))
+    assert await node.run("start") == status
+    assert node.assigned == bool(node.kernel.held) == (status == ocf.SUCCESS)
+
+
+@pytest.mark.parametrize("case", ["throttled", "an address not known everywhere yet"])
+async def test_start_waits_where_another_node_would_do_no_better(
+    region: Region, nodes: list[Node], case: str
+) -> None:
+    [node, _] = nodes
+    public, node.quick = elastic(node), 0.1
+    beside(node, 'online="true"')
+    region.faults.add(replace(TROUBLE[case], count=2))
+    assert await node.run("start") == ocf.SUCCESS
+    assert node.leads(public)
+
+
+async def test_an_address_starts_without_ec2_only_where_it_is_still_assigned(
+    region: Region, nodes: list[Node]
+) -> None:
+    [node, other] = nodes
+    await running(node)
+    await node.run("stop")
+    node.quick = other.quick = 0.1
+    region.faults.add(Fault(service="ec2", status=503))
+    assert (await other.run("start"), other.kernel.held) == (ocf.ERR_GENERIC, set())
+    assert (await node.run("start"), node.kernel.held) == (ocf.SUCCESS, {IP})
 
 
 async def test_start_gives_up_before_pacemaker_does(
@@ -189,6 +285,7 @@ async def test_a_kernel_that_refuses_fails_start_and_stop(
 
 async def test_the_routes_to_an_overlay_address_follow_it(nodes: list[Node]) -> None:
     [node, other] = nodes
+    node.patch.setattr(grace, "PERIOD", 0.0)
     node.options["route_tables"] = other.options["route_tables"] = node.route()
     node.interval = other.interval = 0  # a probe always asks EC2
     assert await node.run("start") == ocf.SUCCESS

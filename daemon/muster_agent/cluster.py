@@ -1,0 +1,60 @@
+"""Asks the local Pacemaker about the resource; its agents are told very little."""
+
+import subprocess
+from xml.etree import ElementTree
+
+from muster_agent import ocf
+
+TOOLS = "/usr/sbin"
+_TIMEOUT = 5.0  # seconds
+
+
+def disabled() -> bool:
+    """Return whether the resource, or its group, is to be stopped for good.
+
+    A node that leaves, a standby and a failure leave the address to the next start.
+    """
+    asked = ("--resource", ocf.resource(), "--meta", "--get-parameter", "target-role")
+    return _run("crm_resource", *asked).strip().lower() == "stopped"
+
+
+def last_candidate() -> bool:
+    """Return True if every other node is unavailable, or has failed to start the resource."""
+    try:
+        root = ElementTree.fromstring(_run("crm_mon", "--output-as=xml"))  # noqa: S314 - root's
+    except ElementTree.ParseError:
+        return False
+    available = {
+        node.get("name")
+        for node in root.iterfind("nodes/node[@online='true']")
+        if "true" not in map(node.get, ("standby", "maintenance", "unclean", "shutdown"))
+    }
+    failed = {
+        failure.get("node")
+        for failure in root.iterfind("failures/failure")
+        if failure.get("op_key") == f"{ocf.resource()}_start_0"
+    }
+    return available - failed == {_node()}
+
+
+def fail() -> None:
+    """Report the resource as failed on this node, so that Pacemaker restarts it."""
+    _run("crm_resource", "--fail", "--resource", ocf.resource(), "--node", _node())
+
+
+def _node() -> str:
+    return ocf.parameter("CRM_meta_on_node")
+
+
+def _run(tool: str, *arguments: str) -> str:
+    """Return a tool's output, "" if it is missing or hangs."""
+    try:
+        return subprocess.run(  # noqa: S603 - names that Pacemaker gave
+            [f"{TOOLS}/{tool}", *arguments],
+            capture_output=True,
+            text=True,
+            timeout=_TIMEOUT,
+            check=False,
+        ).stdout
+    except (OSError, subprocess.TimeoutExpired):
+        return ""

@@ -1,0 +1,42 @@
+"""The time after a start in which EC2 and instance metadata may not show the address yet.
+
+Both are eventually consistent (EC2 API reference, "Eventual consistency"). The period ends early
+once instance metadata shows the address.
+"""
+
+import os
+import time
+
+FOLDER = "/run/resource-agents"  # where all resource agents keep state until the next boot
+PERIOD = 60.0  # seconds
+
+
+def begin(ip: str) -> None:
+    """Note that the address was just requested. Without the note there is no grace period."""
+    try:
+        os.makedirs(FOLDER, exist_ok=True)
+        with open(_note(ip), "w", encoding="ascii") as note:
+            note.write(str(time.monotonic()))
+    except OSError:
+        return
+
+
+def lasts(ip: str) -> bool:
+    """Return True while the absence of the address proves nothing."""
+    try:
+        with open(_note(ip), encoding="ascii") as note:
+            return 0 <= time.monotonic() - float(note.read()) < PERIOD
+    except (OSError, ValueError):
+        return False
+
+
+def end(ip: str) -> None:
+    """End the period."""
+    try:
+        os.unlink(_note(ip))
+    except OSError:
+        return
+
+
+def _note(ip: str) -> str:
+    return f"{FOLDER}/muster-{ip}.started"
