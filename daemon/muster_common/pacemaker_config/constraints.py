@@ -187,7 +187,7 @@ def _following(address: Address | DnsName, colocation: Colocation) -> Address | 
 def _wanted(spec: Spec) -> Iterator[tuple[str, Constraint]]:
     """Yield each constraint with its id, those of `[[address]] with` first."""
     used: Counter[str] = Counter()
-    for each in (*_of_addresses(spec), *spec.constraint):
+    for each in (*_of_addresses(spec), *spec.constraint, *resources.start_bans(spec)):
         words = _meaning(each)
         if isinstance(each, Location) and each.rule is not None:
             words = (each.type, each.resource, "rule")

@@ -28,7 +28,7 @@ from muster_common.model.config_diff import (
     Place,
     PlannedCommand,
 )
-from muster_common.pacemaker_config import pcs_arguments
+from muster_common.pacemaker_config import failure_handling, pcs_arguments
 from muster_common.pacemaker_config.pcs_arguments import (
     CLONE,
     CREATES_BUNDLE,
@@ -161,6 +161,9 @@ class _Known:
                     return True
                 if self.is_bundle(place.owner):
                     return "bundle" in self.changed
+                derived = (place.part, place.name) == (_META, failure_handling.FAILURE_TIMEOUT)
+                if derived and place.owner not in self.floating:
+                    return bool(failure_handling.INPUTS & self.changed)
                 section = "address" if place.owner in self.floating else "resource"
                 return section in self.changed
             case "constraint":

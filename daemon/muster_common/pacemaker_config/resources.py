@@ -17,7 +17,7 @@ from ipaddress import IPv4Address, IPv4Network
 from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import PcsCommand
-from muster_common.pacemaker_config import floating_ip_checks
+from muster_common.pacemaker_config import failure_handling, floating_ip_checks
 from muster_common.pacemaker_config.pcs_arguments import (
     DISK,
     OPTION_NAME,
@@ -34,6 +34,7 @@ from muster_common.spec.schema import (
     AddressKind,
     DnsName,
     Group,
+    Location,
     Resource,
     Scalar,
     Spec,
@@ -59,6 +60,26 @@ _NAME_OPERATIONS = (
     *("op", "start", "timeout=180s", "stop", "timeout=60s"),
     *("monitor", "interval=60s", "timeout=180s"),
 )
+# Edition 2. No timeout exceeds the failure timeout. The distribution's agents fail in every action
+# when the API or instance metadata does, so only their start counts (ADR 26).
+_MUSTER_OPERATIONS_2 = (
+    *("op", "start", "timeout=120s", "stop", "timeout=60s"),
+    *("monitor", "interval=10s", "timeout=30s"),
+)
+_AWS_OPERATIONS_2 = (
+    *("op", "start", "timeout=90s", "stop", "timeout=60s", "on-fail=ignore"),
+    *("monitor", "interval=60s", "timeout=60s", "on-fail=ignore"),
+    *("monitor", "interval=0s", "timeout=30s", "on-fail=ignore"),  # the probe
+)
+# The monitor corrects the record itself. A name that cannot start does not move its group.
+_NAME_OPERATIONS_2 = (
+    *("op", "start", "timeout=120s", "stop", "timeout=60s"),
+    *("monitor", "interval=60s", "timeout=120s", "on-fail=ignore"),
+    *("monitor", "interval=0s", "timeout=30s", "on-fail=ignore"),
+    *("meta", "critical=false"),
+)
+# It has a deadline, and reports an address that is really gone.
+_GUARDED: dict[str, Scalar] = {"awscli": "/usr/libexec/muster/muster-aws"}
 _AWS_AS_TEXT = "/usr/libexec/muster/muster-aws-text"  # the agent reads no other answers
 _KERNEL_OPERATIONS = ("op", "monitor", "interval=60s", "timeout=30s")
 
@@ -99,15 +120,19 @@ def pcs_commands(
         found: every elastic address and disk that the spec uses.
     """
     commands: list[PcsCommand] = []
+    edition = spec.edition
     for address in spec.floating_ips:
         if address.agent is AddressAgent.MUSTER:
-            commands.append(_with_own_agent(address, found))
+            commands.append(_with_own_agent(address, found, edition))
         elif address.kind is AddressKind.OVERLAY:
-            commands.append(_overlay(address, region, interface, parameters))
+            commands.append(_overlay(address, region, interface, parameters, edition))
         else:
-            commands.extend(_address(address, region, subnet, found, parameters))
-    commands.extend(_resource(resource, found.disks) for resource in spec.resource)
-    commands.extend(_dns_name(name, region, parameters) for name in spec.dns_names)
+            commands.extend(_address(address, region, subnet, found, parameters, edition))
+    commands.extend(
+        _resource(failure_handling.with_defaults(spec, resource), found.disks)
+        for resource in spec.resource
+    )
+    commands.extend(_dns_name(name, region, parameters, edition) for name in spec.dns_names)
     commands.extend(
         PcsCommand(
             ("resource", "utilization", each.id, *pairs(each.utilization)),
@@ -151,6 +176,22 @@ def address_resources(address: Address | DnsName) -> tuple[str, ...]:
     return tuple(f"{name}-{suffix}" for name in names)
 
 
+def start_bans(spec: Spec) -> Iterator[Location]:
+    """Yield the constraints that keep the distribution's AWS agents off a node where they failed.
+
+    Pacemaker does that by itself, but not while it ignores another failure of the resource.
+    """
+    if spec.edition < 2:
+        return
+    for address in spec.address:
+        if isinstance(address, DnsName) or address.agent is AddressAgent.DISTRIBUTION:
+            for name in address_resources(address):
+                if not name.startswith("vip-"):
+                    rule = f"defined fail-count-{name}#start_0"
+                    own = f"{name}-start-failed"
+                    yield Location("location", name, rule=rule, score="-INFINITY", id=own)
+
+
 def agents(spec: Spec) -> frozenset[str]:
     """Return the distribution's AWS agents that the wanted addresses need."""
     needed = {NAME_AGENT} if spec.dns_names else set()
@@ -192,7 +233,7 @@ def refusals(
     return tuple(found)
 
 
-def _with_own_agent(address: Address, found: Found) -> PcsCommand:
+def _with_own_agent(address: Address, found: Found, edition: int) -> PcsCommand:
     private = str(address.private_ip)
     options: dict[str, Scalar] = {"ip": private}
     if address.elastic_ip is not None:
@@ -205,7 +246,7 @@ def _with_own_agent(address: Address, found: Found) -> PcsCommand:
         (
             *("resource", "create", name, "ocf:muster:awsaddress"),
             *pairs(options),
-            *_MUSTER_OPERATIONS,
+            *(_MUSTER_OPERATIONS_2 if edition >= 2 else _MUSTER_OPERATIONS),
             *("--group", address.group),
         ),
         f"{private} moves to the node that runs {address.group}",
@@ -213,7 +254,11 @@ def _with_own_agent(address: Address, found: Found) -> PcsCommand:
 
 
 def _overlay(
-    address: Address, region: str, interface: str, parameters: Mapping[str, frozenset[str]]
+    address: Address,
+    region: str,
+    interface: str,
+    parameters: Mapping[str, frozenset[str]],
+    edition: int,
 ) -> PcsCommand:
     agent, (name,) = "aws-vpc-move-ip", address_resources(address)
     options: dict[str, Scalar] = {
@@ -229,11 +274,13 @@ def _overlay(
         }
     if {"auth_type", "region"} <= parameters.get(agent, frozenset()):
         options |= {"auth_type": "role", "region": region}
+    if edition >= 2:
+        options |= _GUARDED | {"monapi": True}  # or its monitor would not call the command
     return PcsCommand(
         (
             *("resource", "create", name, f"ocf:heartbeat:{agent}"),
             *pairs(options),
-            *_AWS_OPERATIONS,
+            *(_AWS_OPERATIONS_2 if edition >= 2 else _AWS_OPERATIONS),
             *("--group", address.group),
         ),
         f"the routes to {address.private_ip} lead to the node that runs {address.group}",
@@ -246,6 +293,7 @@ def _address(
     subnet: IPv4Network,
     found: Found,
     parameters: Mapping[str, frozenset[str]],
+    edition: int,
 ) -> list[PcsCommand]:
     private, ids = str(address.private_ip), address_resources(address)
     group = ("--group", address.group)
@@ -255,7 +303,9 @@ def _address(
         if {"auth_type", "region"} <= known:
             # Without it newer agents want keys in a profile; with it they use the instance's role.
             options |= {"auth_type": "role", "region": region}
-        operations = _AWS_OPERATIONS if agent in AWS_AGENTS else _KERNEL_OPERATIONS
+        operations: tuple[str, ...] = _AWS_OPERATIONS if agent in AWS_AGENTS else _KERNEL_OPERATIONS
+        if agent in AWS_AGENTS and edition >= 2:
+            options, operations = options | _GUARDED, _AWS_OPERATIONS_2
         start = ("resource", "create", name, f"ocf:heartbeat:{agent}")
         return PcsCommand((*start, *pairs(options), *operations, *group), why)
 
@@ -294,7 +344,9 @@ def _address(
     return commands
 
 
-def _dns_name(name: DnsName, region: str, parameters: Mapping[str, frozenset[str]]) -> PcsCommand:
+def _dns_name(
+    name: DnsName, region: str, parameters: Mapping[str, frozenset[str]], edition: int
+) -> PcsCommand:
     """Return the command for a name that leads to the node's own address.
 
     With another `ip` the agent would say on every node that it runs there: it only compares that
@@ -312,7 +364,7 @@ def _dns_name(name: DnsName, region: str, parameters: Mapping[str, frozenset[str
         (
             *("resource", "create", *address_resources(name), f"ocf:heartbeat:{NAME_AGENT}"),
             *pairs(options),
-            *_NAME_OPERATIONS,
+            *(_NAME_OPERATIONS_2 if edition >= 2 else _NAME_OPERATIONS),
             *("--group", name.group),
         ),
         f"{name.name} leads to the node that runs {name.group}",

@@ -21,6 +21,7 @@ from muster_helper.export import (
     cluster_tables,
     constraints,
     defaults_sets,
+    edition_defaults,
     resources,
     settings,
     unsaid,
@@ -76,7 +77,8 @@ def exported(live: Live) -> tuple[Spec, tuple[Unsaid, ...]]:
         SettingsError: a name or a value is out of the spec's bounds.
     """
     root = live.root
-    found = resources.read(root, live.recommended)
+    edition = stored_edition.of_cib(root)
+    found = resources.read(root, edition_defaults.recommending(live.recommended, edition))
     size = min(max(len(live.members), SIZES[0]), SIZES[-1])
     said: list[Table] = []
     left = [unsaid.element(each) for each in found.others]
@@ -87,7 +89,7 @@ def exported(live: Live) -> tuple[Spec, tuple[Unsaid, ...]]:
         elif not each.get("id", "").startswith(spec_keys.OF_MOVES):
             left.append(unsaid.element(each))
     tables = {
-        "cluster": {"name": live.name, "size": size, "edition": stored_edition.of_cib(root)},
+        "cluster": {"name": live.name, "size": size, "edition": edition},
         "address": found.address,
         "resource": found.resource,
         "group": found.group,
@@ -100,6 +102,7 @@ def exported(live: Live) -> tuple[Spec, tuple[Unsaid, ...]]:
     }
     spec = wanted_constraints.shortened(loader.of_tables(tables))
     spec, more = _with_settings(spec, live)
+    spec = edition_defaults.without_defaults(spec)
     return spec, (*more, *left, *unsaid.of_corosync(live.conf))
 
 
