@@ -65,6 +65,9 @@ class Ec2:
         metadata: of this instance.
         until: on the monotonic clock, when to give up. A try always gets one second.
         region: instead of the one that instance metadata names.
+
+    Attributes:
+        date: the Date header of the last answer, which is EC2's own clock; "" without one.
     """
 
     def __init__(self, metadata: Metadata, until: float, region: str = "") -> None:
@@ -73,6 +76,7 @@ class Ec2:
         self._keys: _Keys | None = None
         self._connection: HTTPConnection | None = None
         self._url, self._region = "", region
+        self.date = ""
 
     def call(
         self,
@@ -150,7 +154,7 @@ class Ec2:
         host = urlsplit(self._url).netloc
         signed = request.headers(self._keys, host, self._region, body, datetime.now(UTC))
         exchange = partial(_exchange, connection, body, signed)
-        status, text = deadline.within(until - time.monotonic(), exchange)
+        status, self.date, text = deadline.within(until - time.monotonic(), exchange)
         self._connection = connection
         if status != 200:
             raise _refused(status, text)
@@ -172,11 +176,11 @@ def _opened(url: str, timeout: float) -> HTTPConnection:
 
 def _exchange(
     connection: HTTPConnection, body: bytes, headers: Mapping[str, str]
-) -> tuple[int, bytes]:
+) -> tuple[int, str, bytes]:
     with _closed_on_error(connection):
         connection.request("POST", "/", body, headers)
         answer = connection.getresponse()
-        return answer.status, answer.read()
+        return answer.status, answer.getheader("Date", ""), answer.read()
 
 
 @contextmanager

@@ -1,13 +1,16 @@
 """Stops and starts an instance for the fence agent, and decides when it is proven to be off.
 
 DescribeInstances is eventually consistent: its `stopped` may be left over from the instance's
-previous stop. So StopInstances is always sent, and its answer confirms `stopped`. `terminated` is
-final, however old the read is.
+previous stop. So it counts if EC2 dates the stop after the beginning of this fence; otherwise the
+answer to StopInstances has to confirm it. `terminated` is final, however old the read is.
 """
 
 import math
+import re
 import time
 from collections.abc import Mapping
+from email.utils import parsedate
+from xml.etree.ElementTree import Element
 
 from muster_agent import ocf
 from muster_agent.ec2 import Ec2, Ec2Error
@@ -20,6 +23,8 @@ OFF = frozenset({"stopped", "terminated"})
 _UP = frozenset({"pending", "running"})
 _GONE = frozenset({"shutting-down", "terminated"})
 _WRONG_STATE = "IncorrectInstanceState"
+# In the reason of a state: "User initiated (2026-12-17 09:30:05 GMT)".
+_REQUESTED = re.compile(r"\((\d{4})-(\d\d)-(\d\d) (\d\d):(\d\d):(\d\d) GMT\)")
 
 # All in seconds.
 _QUICK_POLL, _QUICK_FOR, _SLOW_POLL = 0.3, 30.0, 2.0  # most stops take 5 to 30 s
@@ -36,12 +41,18 @@ class Instances:
     Args:
         ec2: in the instances' region.
         options: of this call of the agent.
+
+    Attributes:
+        patience: seconds for which a call of EC2 is repeated.
+        stopped_now: instances that were read as stopped, by a stop since the first read.
     """
 
     def __init__(self, ec2: Ec2, options: Options) -> None:
         self._ec2 = ec2
         self.patience = options.api_timeout
+        self.stopped_now: set[str] = set()
         self._skip = options.skip_os_shutdown
+        self._began: tuple[int, ...] | None = None  # the first answer's time, on EC2's clock
 
     def states(self, *instance_ids: str) -> dict[str, str]:
         """Return instance id -> state, without those that EC2 does not know. Raises Ec2Error."""
@@ -54,8 +65,12 @@ class Instances:
         found: dict[str, str] = {}
         while True:
             answer = self._ec2.call("DescribeInstances", query, within=self.patience)
+            self._began = self._began or parsedate(self._ec2.date)
             for each in answer.iterfind("reservationSet/item/instancesSet/item"):
-                found[each.findtext("instanceId", "")] = each.findtext("instanceState/name", "")
+                instance_id = each.findtext("instanceId", "")
+                found[instance_id] = each.findtext("instanceState/name", "")
+                if found[instance_id] == "stopped" and self._is_recent(each):
+                    self.stopped_now.add(instance_id)
             if not (token := answer.findtext("nextToken")):
                 return found
             query["NextToken"] = token
@@ -77,6 +92,12 @@ class Instances:
     def start(self, instance_id: str) -> None:
         """Send a start. Raises Ec2Error."""
         self._ec2.call("StartInstances", {"InstanceId.1": instance_id}, within=self.patience)
+
+    def _is_recent(self, instance: Element) -> bool:
+        requested = _REQUESTED.search(instance.findtext("reason", ""))
+        if requested is None or self._began is None:
+            return False
+        return tuple(map(int, requested.groups())) >= self._began[:6]
 
     def _stop(self, instance_id: str, flags: Mapping[str, str]) -> str:
         query = {"InstanceId.1": instance_id, "Force": "true", **flags}
@@ -155,7 +176,7 @@ class _Stop:
             AgentError: this node cannot stop it.
         """
         now, state = time.monotonic(), states.get(self._target, "")
-        if state in _GONE:
+        if state in _GONE or self._target in self._instances.stopped_now:
             return state in OFF
         if state == "stopped":
             self._stopped_since = min(self._stopped_since, now)

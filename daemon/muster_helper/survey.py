@@ -18,8 +18,8 @@ from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import Identity, SurveyParams, members_of
 from muster_common.model.node_facts import CorosyncConfig, NodeFacts
 from muster_common.pacemaker_config import agent_checks, stonith
+from muster_common.pacemaker_config.fence_agents import EC2_AGENTS, stops_instances
 from muster_common.pacemaker_config.pcs_arguments import fence_device
-from muster_common.pacemaker_config.stonith import AWS_AGENT
 from muster_common.spec.loader import Settings
 from muster_common.spec.schema import INSTANCE_ID, Spec
 from muster_helper.bootstrap import full_restart
@@ -100,7 +100,7 @@ def _with_cluster(facts: NodeFacts, found: Snapshot, identity: Identity, spec: S
         trusted=facts.trusted and not outdated_remotes(found.host, identity, remotes),
         device=found.device,
         members=tuple(Member(ids.get(name, ""), name, at) for name, at in listed.items()),
-        lingering=tuple(lingering) if spec.fencing.agent == AWS_AGENT else (),
+        lingering=tuple(lingering) if stops_instances(spec) else (),
         held=held_states.begun(found.host.paths.cib_folder, live),
         remotes=remotes,
         leaving=tuple(sorted(cib.leaving(live) & nodes)),
@@ -147,7 +147,7 @@ def _unsuitable(host: Host, spec: Spec) -> tuple[Problem, ...]:
         for where, alone in fence_devices.options(spec) if not found else ():
             device = alone.fencing
             # Its own defaults suit the agent: only changed options are checked.
-            if device.options or device.agent != stonith.AWS_AGENT:
+            if device.options or device.agent not in EC2_AGENTS:
                 fence = agent_metadata.fence_agent(host, device.agent)
                 found += stonith.refusals(alone, (), fence.parameters, where)
                 found += agent_checks.missing_fencing_options(

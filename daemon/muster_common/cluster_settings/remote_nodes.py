@@ -9,7 +9,8 @@ from collections.abc import Iterator
 
 from muster_common.messages.cluster import remote_nodes as messages
 from muster_common.messages.message import Problem
-from muster_common.pacemaker_config.stonith import AWS_AGENT, MAP
+from muster_common.pacemaker_config.fence_agents import OWN_AGENT, stops_instances
+from muster_common.pacemaker_config.stonith import MAP
 from muster_common.spec.schema import CIB_ID, Spec
 
 LARGEST = 16  # members; beyond it Corosync is not supported
@@ -46,7 +47,7 @@ def _refused(spec: Spec) -> Iterator[Problem]:
     size, members = spec.cluster.size, spec.remote.members
     if members < size:
         yield messages.REMOTES_BEFORE_FOUNDERS(members=members, size=size)
-    if spec.fencing.agent != AWS_AGENT or MAP in spec.fencing.options:
-        yield messages.REMOTES_NOT_MAPPED(agent=AWS_AGENT, option=MAP)
+    if not stops_instances(spec) or MAP in spec.fencing.options:
+        yield messages.REMOTES_NOT_MAPPED(agent=OWN_AGENT, option=MAP)
     if spec.shared_disk:
         yield messages.REMOTES_WITHOUT_DISKS()

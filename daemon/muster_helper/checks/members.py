@@ -13,8 +13,8 @@ from muster_common.messages.cluster.remote_nodes import NODE_OF_OTHER_KIND
 from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import Identity, WireMember
 from muster_common.model.steps import Verb
+from muster_common.pacemaker_config.fence_agents import stops_instances
 from muster_common.pacemaker_config.pcs_arguments import fence_device
-from muster_common.pacemaker_config.stonith import AWS_AGENT
 from muster_common.spec.schema import DiscoverySource, Spec
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.snapshot import Snapshot
@@ -68,7 +68,7 @@ def known(found: Snapshot, spec: Spec, said: Identity, *, but: str = "") -> Memb
     if _others(asked, but) != _others(listed, but) or len(listed) != len(nodes):
         there = ", ".join(f"{name} ({instances.get(name, 'unknown')})" for name in nodes)
         raise HelperError(MEMBERS_UNKNOWN(members=there), refused=False)
-    if spec.fencing.agent == AWS_AGENT:
+    if stops_instances(spec):
         for name in unmapped:
             if ids[name] != but:
                 unless_instance(found.host, spec, claimed[name], _THERE)
@@ -114,7 +114,7 @@ def unless_instance(
 
 def _instances(found: Snapshot, spec: Spec) -> dict[str, str]:
     """Return node name -> instance id, by the stonith device's map or else by the spec's peers."""
-    if spec.fencing.agent == AWS_AGENT:
+    if stops_instances(spec):
         return stonith_device.host_map(found.cib, fence_device(spec))
     peers = {str(peer.address): peer.instance_id for peer in spec.discovery.peers}
     return {name: peers[address] for name, address in found.nodes.items() if address in peers}

@@ -10,6 +10,7 @@ from muster_common.messages.host import (
 )
 from muster_common.messages.message import Problem
 from muster_common.pacemaker_config import resources, shared_disks
+from muster_common.pacemaker_config.fence_agents import OWN_AGENT
 from muster_common.spec.schema import Resource, Spec
 from muster_helper.checks import agents
 from muster_helper.checks.packages import Package, installing
@@ -61,6 +62,8 @@ def missing(host: Host, spec: Spec | None) -> Iterator[Problem]:
         # One package for all in Debian 12, one for each agent since.
         own = fence.replace("_", "-").replace("fence-", "fence-agents-", 1)
         package = Package((own, "fence-agents"), f"/usr/sbin/{fence}")
+        if fence == OWN_AGENT:
+            package = Package.called("muster")
         yield _package(host, f"fence agent {fence}", package)
     yield from _for_addresses(host, spec)
     yield from _service_missing(host, spec)

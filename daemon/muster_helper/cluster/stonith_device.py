@@ -9,6 +9,7 @@ from muster_common.messages.cluster.running import COMMAND_FAILED, FENCE_FAILED,
 from muster_common.messages.message import Problem
 from muster_common.model.cluster import Member
 from muster_common.pacemaker_config import stonith
+from muster_common.pacemaker_config.fence_agents import stops_instances
 from muster_common.pacemaker_config.pcs_arguments import fence_device
 from muster_common.pacemaker_config.stonith import Setting
 from muster_common.spec.schema import Spec
@@ -171,7 +172,7 @@ def map_faults(
         members: of the cluster.
     """
     text = cib.device_option(live, fence_device(spec), stonith.MAP)
-    if text is None or spec.fencing.agent != stonith.AWS_AGENT:
+    if text is None or not stops_instances(spec):
         return ()
     told = stonith.host_map(text)
     if told is not None:

@@ -13,6 +13,7 @@ from muster_common.messages.cluster.running import COMMAND_FAILED
 from muster_common.model.cluster import ResourceState
 from muster_common.model.helper_protocol import ConfigureParams, Done, PrepareParams, members_of
 from muster_common.pacemaker_config import crm_mon
+from muster_common.pacemaker_config.fence_agents import EC2_AGENTS, stops_instances
 from muster_common.pacemaker_config.pcs_arguments import fence_device
 from muster_common.spec.schema import Spec, Tags
 from muster_helper.bootstrap import node_attributes
@@ -83,9 +84,10 @@ def _replaced(found: Snapshot, spec: Spec) -> Iterator[str]:
     wanted_map = stonith_device.host_map(found.cib, device)
     levels = found.cib.iterfind("configuration/fencing-topology/fencing-level")
     needed = {name for level in levels for name in level.get("devices", "").split(",")}
+    alike = EC2_AGENTS if stops_instances(spec) else {spec.fencing.agent}
     for each in found.cib.iterfind(".//primitive[@class='stonith']"):
         name = each.get("id", "")
-        if name == device or name in needed or each.get("type") != spec.fencing.agent:
+        if name == device or name in needed or each.get("type") not in alike:
             continue
         if stonith_device.host_map(found.cib, name) == wanted_map:
             yield name

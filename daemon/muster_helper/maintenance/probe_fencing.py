@@ -3,7 +3,7 @@
 It proves the permission to describe instances, the agent's region and library, and the map of
 names. musterd checks the permission to stop instances with a DryRun.
 
-Each start of an agent costs a second of a processor, so it is asked for all members at once.
+Each start of fence_aws costs a second of a processor, so it is asked for all members at once.
 """
 
 import os
@@ -16,6 +16,7 @@ from muster_common.messages.host import PROXY_HIDES_METADATA
 from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import ProbeParams, ProbeResult, members_of
 from muster_common.pacemaker_config import stonith
+from muster_common.pacemaker_config.fence_agents import stops_instances
 from muster_common.spec.schema import Spec
 from muster_helper.checks.guards import if_found, own_spec, refuse, unless_ours
 from muster_helper.checks.snapshot import Snapshot
@@ -84,7 +85,7 @@ def _listed(agent: _Agent, everybody: Sequence[Member]) -> dict[str, str]:
     Older agents list instances without their state, also this node's, which runs. To be listed is
     enough then: the agent's `status` is the same call of EC2 with the same permission.
     """
-    if agent.spec.fencing.agent != stonith.AWS_AGENT:
+    if not stops_instances(agent.spec):
         return {}
     only = {setting.name: setting.value for setting in stonith.members_filter(agent.spec)}
     try:

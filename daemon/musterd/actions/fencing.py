@@ -13,6 +13,7 @@ from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import FenceParams, ProbeParams
 from muster_common.model.steps import Verb
 from muster_common.pacemaker_config import stonith
+from muster_common.pacemaker_config.fence_agents import stops_instances
 from muster_common.spec.schema import DiscoverySource, Tags
 from musterd.actions.action_spec import ActionSpec, Progress
 from musterd.actions.tools import Tools
@@ -47,10 +48,10 @@ async def rehearse(tools: Tools, state: NodeState) -> work.FencingRehearsed:
     if static or missing:  # the list is the spec's, not EC2's; or a node has just lost its tag
         listed = await _described(tools, state, roster)
     _check_instances(state, (*cluster.members, *state.remotes), listed)
-    tries = spec.fencing.agent != stonith.AWS_AGENT or fencing_proofs.tries(state)
+    tries = not stops_instances(spec) or fencing_proofs.tries(state)
     # The conductor alone proves remote nodes.
     tries = tries or bool(state.remotes and cluster_peers.conducts(state))
-    if spec.fencing.agent == stonith.AWS_AGENT:
+    if stops_instances(spec):
         if tries:
             alive = tuple(one for one in roster if one not in state.candidates.gone)
             await tools.cloud(node).may_fence(alive)
@@ -121,7 +122,7 @@ async def _confirm_return(tools: Tools, state: NodeState, _target: str, _: Progr
     """Count a new boot as proof only if EC2 has started the instance again as well."""
     member = fence_verification.returned(state)
     listed = await _described(tools, state, (member,))
-    asked = queries.spec_of(state).fencing.agent == stonith.AWS_AGENT
+    asked = stops_instances(queries.spec_of(state))
     before = state.fenced[member].started
     if asked and not any(one.started > before for one in listed):
         return work.ReturnDenied(member)
@@ -160,7 +161,7 @@ async def _described(
     tools: Tools, state: NodeState, instance_ids: tuple[str, ...]
 ) -> tuple[Instance, ...]:
     """Return the members as EC2 describes them; nothing if another agent fences."""
-    if queries.spec_of(state).fencing.agent != stonith.AWS_AGENT:
+    if not stops_instances(queries.spec_of(state)):
         return ()
     return await tools.cloud(required.node(state)).described(instance_ids)
 
@@ -173,7 +174,7 @@ def _check_instances(
     Raises:
         MusterError: EC2 has another instance for one of them.
     """
-    if queries.spec_of(state).fencing.agent != stonith.AWS_AGENT:
+    if not stops_instances(queries.spec_of(state)):
         return
     members = [node for node in nodes if node.instance_id not in state.candidates.gone]
     mistaken = tuple(stonith.mistaken(members, listed))

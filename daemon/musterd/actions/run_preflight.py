@@ -20,6 +20,7 @@ from muster_common.model.cloud import (
     Node,
 )
 from muster_common.pacemaker_config import floating_ip_checks, shared_disks
+from muster_common.pacemaker_config.fence_agents import stops_instances
 from muster_common.spec.schema import ALLOCATE, AddressKind, NewVolume, Spec
 from musterd.interfaces.peer_protocol import Probe, Probed
 from musterd.interfaces.ports import Cloud, HostedZones, Ports
@@ -199,7 +200,7 @@ class Examiner:
             return {}
         cloud = self._cloud(state.node)
         found: dict[str, Problem | None] = {}
-        if spec.fencing.agent == "fence_aws" and others:
+        if stops_instances(spec) and others:
             for action in ("ec2:StopInstances", "ec2:StartInstances"):
                 found |= await _of_each(cloud, action, others)
         for allocation in await _allocations(cloud, state):

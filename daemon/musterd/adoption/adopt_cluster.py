@@ -12,7 +12,7 @@ from muster_common.model.helper_protocol import (
     WireMember,
 )
 from muster_common.model.steps import Verb
-from muster_common.pacemaker_config import stonith
+from muster_common.pacemaker_config.fence_agents import stops_instances
 from muster_common.spec.schema import Tags
 from musterd.actions.tools import Tools
 from musterd.events.requests import ClusterAdopted
@@ -42,7 +42,7 @@ async def adopt(tools: Tools, state: NodeState) -> ClusterAdopted:
     found = await tools.ports.helper.export(ExportParams(adoption=True))
     if found.obstacles:
         raise MusterError(messages.refusal(found.obstacles))
-    if spec.fencing.agent == stonith.AWS_AGENT:  # the old device may have had keys of its own
+    if stops_instances(spec):  # the old device may have had keys of its own
         others = tuple(
             member.instance_id for member in found.members if member.instance_id != state.own_id
         )

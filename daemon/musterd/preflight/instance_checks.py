@@ -10,7 +10,7 @@ from muster_common.messages import aws as messages
 from muster_common.messages.message import Problem, Problems, Severity
 from muster_common.messages.spec import ADDRESSES_TOO_MANY
 from muster_common.model.cloud import Attributes, Instance, InstanceType
-from muster_common.pacemaker_config.stonith import AWS_AGENT
+from muster_common.pacemaker_config.fence_agents import stops_instances
 from muster_common.spec.schema import AddressKind, Proof, Spec
 
 
@@ -45,7 +45,7 @@ def unfenceable(instances: Collection[Instance], attributes: Mapping[str, Attrib
 
 def fences(spec: Spec) -> bool:
     """Return True if EC2 has to stop members, and that is to be proven."""
-    return spec.fencing.agent == AWS_AGENT and spec.fencing.prove is not Proof.NONE
+    return stops_instances(spec) and spec.fencing.prove is not Proof.NONE
 
 
 def errors(problems: Problems) -> Problems:

@@ -18,7 +18,7 @@ from muster_common.model.cluster import (
     Member,
     ResourceState,
 )
-from muster_common.pacemaker_config.stonith import AWS_AGENT
+from muster_common.pacemaker_config.fence_agents import stops_instances
 from musterd.state import cluster_peers
 from musterd.state.evolve import evolve
 from musterd.state.node_state import Fence, NodeState
@@ -70,7 +70,7 @@ def to_start(state: NodeState) -> Iterator[str]:
     """
     if state.removed or state.settings is None or cluster_peers.is_remote(state):
         return
-    if not state.fences or state.settings.spec.fencing.agent != AWS_AGENT:
+    if not state.fences or not stops_instances(state.settings.spec):
         return
     spared = {state.own_id, *cluster_peers.leaving_members(state), *state.candidates.gone}
     shown = state.cluster

@@ -1,6 +1,7 @@
 """fence_muster against the fake region, with the nodes' real policy."""
 
 import asyncio
+import copy
 import io
 import socket
 import sys
@@ -10,7 +11,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from fake_ec2 import Instance, Region
+from fake_ec2 import Instance, Region, views
 from fake_ec2.faults import Fault
 from fake_ec2.model import State
 from muster_agent import fence, imds, power
@@ -58,6 +59,7 @@ class Pair:
     async def stop_peer(self):
         await self.region.stop_instance(self.peer.instance_id, force=True)
         await self.region.settled(self.peer.instance_id)
+        self.peer.transition_reason = "User initiated (2026-01-01 00:00:00 GMT)"
 
 
 @pytest.fixture
@@ -77,7 +79,7 @@ async def test_off_skips_the_shutdown_and_ends_when_the_instance_is_stopped(pair
     assert await pair.run("status") == 0
     assert await pair.run("off") == 0
     assert (pair.peer.state, pair.own.state) == (State.STOPPED, State.RUNNING)
-    assert set(pair.stops()) == {("ok", True)}
+    assert pair.stops() == [("ok", True)]
     assert await pair.run("status") == 2
     assert await pair.run("off") == 0
     assert await pair.command("-o", "on", "--plug", pair.peer.instance_id) == 0
@@ -102,7 +104,6 @@ async def test_the_flag_can_be_turned_off(pair):
         {"hang": True},
         {"status": 503},
         {"code": "RequestLimitExceeded", "status": 503},
-        {"status": 500, "after": True},
     ],
 )
 async def test_a_lost_stop_is_repeated_with_the_flag(pair, monkeypatch, fault):
@@ -111,6 +112,12 @@ async def test_a_lost_stop_is_repeated_with_the_flag(pair, monkeypatch, fault):
     assert await pair.run("off", api_timeout=10) == 0
     assert pair.peer.state is State.STOPPED
     assert pair.stops()[-1] == ("ok", True)
+
+
+async def test_a_stop_whose_answer_was_lost_still_ends_the_fence(pair):
+    pair.fault(action="StopInstances", status=500, after=True)
+    assert await pair.run("off") == 0
+    assert pair.peer.state is State.STOPPED
 
 
 async def test_a_stop_that_was_accepted_without_effect_is_repeated(pair, monkeypatch):
@@ -151,9 +158,18 @@ async def test_a_state_in_between_is_no_proof_and_is_waited_out(pair, capsys, st
     assert pair.peer.state in {State.STOPPED, State.TERMINATED}
 
 
-async def test_an_old_read_that_says_stopped_is_no_proof(pair, monkeypatch):
-    stale = {pair.peer.instance_id: "stopped", pair.own.instance_id: "running"}
-    monkeypatch.setattr(power.Instances, "states", lambda *_: stale)
+async def test_a_read_from_the_previous_stop_is_no_proof(pair, monkeypatch):
+    await pair.stop_peer()
+    estate = pair.region.estate
+    before = copy.copy(estate)
+    before.instances = copy.deepcopy(estate.instances)
+    await pair.region.start_instance(pair.peer.instance_id)
+    await pair.region.settled(pair.peer.instance_id)
+    describe = views.instance
+    monkeypatch.setattr(
+        views, "instance", lambda _, one: describe(before, before.instances[one.instance_id])
+    )
+    assert await pair.run("status") == 2
     monkeypatch.setattr(
         type(pair.region.lifecycle), "_power_off", lambda *_, **__: asyncio.sleep(0)
     )

@@ -1,0 +1,38 @@
+"""The two fence agents that stop instances in EC2, and how long each may take (ADR 35)."""
+
+import re
+
+from muster_common.pacemaker_config.pcs_arguments import scalar
+from muster_common.spec import editions
+from muster_common.spec.schema import Spec
+
+OWN_AGENT = "fence_muster"
+AWS_AGENT = "fence_aws"  # the distribution's
+EC2_AGENTS = frozenset({OWN_AGENT, AWS_AGENT})
+SKIP_SHUTDOWN = "skip_os_shutdown"  # a parameter of ours, and of recent versions of fence_aws
+
+_OWN_POWER_TIMEOUT = 60  # seconds; the agent's default
+_MARGIN = 15  # seconds from the agent's deadline to Pacemaker's
+
+
+def stops_instances(spec: Spec) -> bool:
+    """Return True if a fence is a stop in EC2, so that the device's map has instance ids."""
+    return spec.fencing.agent in EC2_AGENTS
+
+
+def needs_deadline(spec: Spec) -> bool:
+    """Return True if root's AWS profile must limit the calls of fence_aws, which has no limit."""
+    agents = {spec.fencing.agent, *(each.agent for each in spec.stonith)}
+    return spec.edition != editions.FIRST and AWS_AGENT in agents
+
+
+def own_timeout(spec: Spec) -> int:
+    """Return Pacemaker's limit for fence_muster in seconds; the agent always fails before it."""
+    return (
+        _seconds(spec, "delay", 0) + _seconds(spec, "power_timeout", _OWN_POWER_TIMEOUT) + _MARGIN
+    )
+
+
+def _seconds(spec: Spec, option: str, default: int) -> int:
+    match = re.fullmatch(r"([0-9]{1,5})s?", scalar(spec.fencing.options.get(option, "")))
+    return int(match[1]) if match else default
