@@ -1,6 +1,8 @@
 """The two fence agents that stop instances in EC2, and how long each may take (ADR 35)."""
 
 import re
+from collections.abc import Collection
+from dataclasses import replace
 
 from muster_common.pacemaker_config.pcs_arguments import scalar
 from muster_common.spec import editions
@@ -24,6 +26,23 @@ def needs_deadline(spec: Spec) -> bool:
     """Return True if root's AWS profile must limit the calls of fence_aws, which has no limit."""
     agents = {spec.fencing.agent, *(each.agent for each in spec.stonith)}
     return spec.edition != editions.FIRST and AWS_AGENT in agents
+
+
+def on_xen(spec: Spec, parameters: Collection[str]) -> Spec:
+    """Return the spec for Xen instances, where fence_aws must not try to skip the shutdown.
+
+    EC2 refuses that there, and only fence_muster falls back.
+
+    Args:
+        spec: the wanted cluster.
+        parameters: what the metadata of its fence agent lists.
+    """
+    fencing = spec.fencing
+    sends_it = fencing.agent == AWS_AGENT and SKIP_SHUTDOWN in parameters
+    if spec.edition == editions.FIRST or not sends_it:
+        return spec
+    options = {SKIP_SHUTDOWN: False, **fencing.options}
+    return replace(spec, fencing=replace(fencing, options=options))
 
 
 def own_timeout(spec: Spec) -> int:

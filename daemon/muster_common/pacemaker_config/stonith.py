@@ -20,6 +20,14 @@ from muster_common.model.cloud import Instance, InstanceState
 from muster_common.model.cluster import Member
 from muster_common.model.config_diff import PcsCommand
 from muster_common.pacemaker_config.failure_handling import EXPIRY, FAILURE_TIMEOUT
+from muster_common.pacemaker_config.fence_agents import (
+    AWS_AGENT,
+    EC2_AGENTS,
+    OWN_AGENT,
+    SKIP_SHUTDOWN,
+    own_timeout,
+    stops_instances,
+)
 from muster_common.pacemaker_config.pcs_arguments import fence_device, scalar, unusable
 from muster_common.spec import editions
 from muster_common.spec.digest import beyond_defaults
@@ -41,12 +49,11 @@ CLUSTER_OPTIONS = frozenset(
 UNSETTABLE = frozenset(
     {"maintenance-mode", "startup-fencing", "stonith-enabled", "stop-all-resources"}
 )
-# Seconds. Guides say 10 to 45; fence_aws asks EC2 for its own state before it stops a peer, so the
-# delay need only outlast the time in which EC2 tells everybody that an instance is stopping.
+# Seconds. Guides say 10 to 45; the agents ask EC2 for their own state before they stop a peer, so
+# the delay need only outlast the time in which EC2 tells everybody that an instance is stopping.
 _TWO_NODE_DELAY = 5
-AWS_AGENT = "fence_aws"
 MAP = "pcmk_host_map"  # node names -> what the agent calls them
-BY_INSTANCE = frozenset({AWS_AGENT, "fence_aws_vpc_net"})  # agents that want instance ids
+BY_INSTANCE = EC2_AGENTS | {"fence_aws_vpc_net"}  # agents that want instance ids
 # Options of every stonith device, whatever its agent: Pacemaker's own (pacemaker-fenced(7)).
 _OF_PACEMAKER = re.compile(r"pcmk_[a-z0-9_]+|priority|provides|stonith-timeout")
 OPERATIONS = ("op", "start", "timeout=60s", "monitor", "interval=300s", "timeout=60s")
@@ -82,6 +89,8 @@ def pcs_commands(
     nodes = tuple(members)
     properties = cluster_options(spec, len(nodes))
     options = device_options(spec, nodes, region, parameters, remotes)
+    meta = device_meta(spec)
+    slow = "the agent" if spec.fencing.agent == OWN_AGENT else "the agent loads the AWS library and"
     defaults = (
         (("resource", "defaults", "update"), resource_defaults(spec, len(nodes))),
         (("resource", "op", "defaults", "update"), operation_defaults(spec)),
@@ -93,10 +102,20 @@ def pcs_commands(
             (
                 *("stonith", "create", fence_device(spec), spec.fencing.agent, *words(options)),
                 *OPERATIONS,
+                *(("meta", *words(meta)) if meta else ()),
             ),
-            f"{_reasons(options)}; operations: the agent loads the AWS library and asks the API,"
+            f"{_reasons((*options, *meta))}; operations: {slow} asks the API,"
             " which the usual 20 s do not always cover, and every check costs API quota",
         ),
+    )
+
+
+def device_meta(spec: Spec) -> tuple[Setting, ...]:
+    """Return the device's meta attributes; they hold whatever `[resource-defaults]` says."""
+    if spec.edition == editions.FIRST:
+        return ()
+    return (
+        Setting(FAILURE_TIMEOUT, f"{EXPIRY}s", "the device starts again after an outage of EC2"),
     )
 
 
@@ -118,7 +137,10 @@ def cluster_options(spec: Spec, size: int) -> tuple[Setting, ...]:
             "longer than pcmk_reboot_timeout, or Pacemaker gives up first",
         ),
     ]
-    if spec.fencing.agent == AWS_AGENT:
+    if _is_tuned(spec):
+        why = "a fence is repeated for as long as EC2 is unreachable or the instance is stopping"
+        settings.append(Setting("stonith-max-attempts", "1000000", why))
+    elif spec.fencing.agent == AWS_AGENT:
         settings.append(
             Setting(
                 "stonith-max-attempts",
@@ -192,7 +214,7 @@ def device_options(
         Setting("pcmk_reboot_timeout", *_longest(spec)),
         Setting("pcmk_reboot_retries", *_tries(spec)),
     ]
-    if spec.fencing.agent == AWS_AGENT:
+    if stops_instances(spec):
         settings += [
             Setting(
                 "pcmk_reboot_action",
@@ -202,16 +224,12 @@ def device_options(
             Setting("pcmk_off_timeout", *_longest(spec)),
             Setting("pcmk_off_retries", *_tries(spec)),
         ]
-        own = (
-            Setting("power_timeout", "120", "then the call is repeated: EC2 may have refused it"),
-            Setting("disable_timeout", "false", "under Pacemaker it would ignore power_timeout"),
-            Setting("region", region, "the agent does not ask IMDS for it"),
-            *members_filter(spec),
-            Setting(
-                "skip_os_shutdown", "true", "a hung system is not waited for before it is stopped"
-            ),
-        )
-        settings += [setting for setting in own if setting.name in parameters]
+        if _is_tuned(spec):
+            settings += [
+                Setting("pcmk_action_limit", "-1", "a fence waits for no monitor or other fence"),
+                Setting("pcmk_monitor_retries", "1", "the agent repeats calls of EC2"),
+            ]
+        settings += [each for each in _agent_options(spec, region) if each.name in parameters]
     elif spec.fencing.agent in BY_INSTANCE and "region" in parameters:
         settings.append(Setting("region", region, "where the instances are"))
     if is_pair(spec, len(members)):
@@ -226,15 +244,39 @@ def device_options(
     return _override(settings, given)
 
 
+def _is_tuned(spec: Spec) -> bool:
+    """Return True for an agent of EC2, except for fence_aws as the first edition configures it."""
+    later = spec.edition != editions.FIRST
+    return spec.fencing.agent == OWN_AGENT or (later and stops_instances(spec))
+
+
+def _agent_options(spec: Spec, region: str) -> tuple[Setting, ...]:
+    """Return the options of an agent of EC2; an installed version may lack some."""
+    where = (Setting("region", region, "the agent does not ask IMDS for it"), *members_filter(spec))
+    if spec.fencing.agent == OWN_AGENT:
+        return where
+    # fence_aws counts polls, not seconds: 80 leave each call of EC2 0.8 s within Pacemaker's 150.
+    polls = "80" if _is_tuned(spec) else "120"
+    return (
+        Setting("power_timeout", polls, "then the call is repeated: EC2 may have refused it"),
+        Setting("disable_timeout", "false", "under Pacemaker it would ignore power_timeout"),
+        *where,
+        Setting(SKIP_SHUTDOWN, "true", "a hung system is not waited for before it is stopped"),
+    )
+
+
 def _longest(spec: Spec) -> tuple[str, str]:
     """Return for how many seconds Pacemaker waits for the agent, and why (ADR 35)."""
-    if spec.fencing.agent == AWS_AGENT:
-        return "150", "the agent ends before, unless its node is lost"
+    if stops_instances(spec):
+        seconds = own_timeout(spec) if spec.fencing.agent == OWN_AGENT else 150
+        return str(seconds), "the agent ends before, unless its node is lost"
     return "480", "the device can take minutes to stop a hung system"
 
 
 def _tries(spec: Spec) -> tuple[str, str]:
     """Return how often Pacemaker calls the agent before another node does, and why (ADR 35)."""
+    if spec.fencing.agent == OWN_AGENT:
+        return "1", "the agent repeats calls of EC2; if it fails, another node may succeed"
     if spec.fencing.agent == AWS_AGENT:
         return "1", "the agent repeats calls of EC2, and cannot stop a terminated instance"
     return "4", "the device may be busy"
@@ -246,7 +288,7 @@ def agent_input(spec: Spec, region: str) -> dict[str, str]:
     Options that its metadata does not list are left out of the device; here they do no harm.
     """
     given = _override(
-        [Setting("region", region, "")] if spec.fencing.agent == AWS_AGENT else [],
+        [Setting("region", region, "")] if stops_instances(spec) else [],
         {
             name: value
             for name, value in spec.fencing.options.items()
@@ -259,7 +301,7 @@ def agent_input(spec: Spec, region: str) -> dict[str, str]:
 def members_filter(spec: Spec) -> tuple[Setting, ...]:
     """Keep the agent's `list`, which its monitor is, from reading the whole region.
 
-    The agent splits `filter` at every `=` (fence_aws, get_nodes_list), so a tag key that contains
+    fence_aws splits `filter` at every `=` (get_nodes_list), so a tag key that contains
     one cannot be used.
     """
     tag = spec.discovery.tag
@@ -272,7 +314,7 @@ def members_filter(spec: Spec) -> tuple[Setting, ...]:
 def plug(spec: Spec, member: Member) -> str:
     """Return the agent's name of a member (its `plug`)."""
     given = host_map(scalar(spec.fencing.options.get(MAP, ""))) or {}
-    own = member.instance_id if spec.fencing.agent == AWS_AGENT else member.name
+    own = member.instance_id if stops_instances(spec) else member.name
     return given.get(member.name, own)
 
 
@@ -368,7 +410,7 @@ def refusals(
     agent = spec.fencing.agent
     found = [*unusable(where, options)]
     given = options.get(MAP, "")
-    if nodes and given and agent == AWS_AGENT:
+    if nodes and given and stops_instances(spec):
         wrong = "; ".join(wrong_map(host_map(scalar(given)), nodes))
         found += [messages.SPEC_HOST_MAP_WRONG(why=wrong)] if wrong else []
     if parameters is not None:
