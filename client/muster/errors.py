@@ -32,6 +32,11 @@ class ClientError(Exception):
         self.why = why
         self.fix = fix
 
+    @property
+    def cure(self) -> str:
+        """Return `fix`, for programs that use its former name."""
+        return self.fix
+
     def lines(self) -> list[str]:
         """Return the lines to print."""
         lines = [f"muster: {self.what}"]
