@@ -84,3 +84,12 @@ def test_json_keeps_the_origins(musterd: Musterd, context: Context) -> None:
     document = json.loads(printed(context.out))
     assert document["origins"] == CONFIG["origins"]
     assert document["spec"]["cluster"] == {"name": "web", "size": 3}
+
+
+def test_a_defaulted_key_of_an_entry_has_no_file_as_its_source(musterd, context):
+    origins = {"address": "muster.toml", "address.0.private_ip": "muster.toml"}
+    musterd.raw["/v1/config"] = counted({**CONFIG, "origins": origins})
+    assert cli.main(["config"], context) == 0
+    lines = printed(context.out).splitlines()
+    sources = {line.partition(" = ")[0]: line.partition(" # ")[2] for line in lines}
+    assert (sources["private_ip"], sources["group"]) == ("muster.toml", "default")
