@@ -14,6 +14,7 @@ from muster_common.spec.schema import (
     Address,
     AddressAgent,
     DiscoverySource,
+    Fencing,
     SecretSource,
     Spec,
 )
@@ -22,8 +23,8 @@ FIRST, NEWEST = 1, 2
 KEY = "cluster.edition"  # in the spec, and among the keys by which nodes compare specs
 MARK = "muster-edition"  # the resource default in which the cluster stores it; absent in FIRST
 FENCING_AGENT = "fencing.agent"
+FENCE_AGENT = "fence_muster"  # its default from edition 2 on
 
-_OWN_FENCE_AGENT = "fence_muster"
 # `[fencing.options]` that fence_muster accepts: Pacemaker's own, cluster options, and the agent's.
 _OWN_FENCE_OPTIONS = re.compile(
     r"pcmk_\w+|priority|provides|stonith-\S+|concurrent-fencing|fence-reaction"
@@ -37,29 +38,28 @@ def address_agent(index: int) -> str:
     return f"address.{index}.agent"
 
 
-def resolved(written: Spec, named: Set[str], stored: int) -> Spec:
-    """Return the spec with the defaults of its edition.
+def resolved(spec: Spec, named: Set[str], edition: int) -> Spec:
+    """Return the spec with the defaults of an edition.
 
     Args:
-        written: the spec as its sources have it.
+        spec: as written, or resolved for another edition.
         named: the dotted keys that a source sets, be it to the default.
-        stored: the cluster's edition; `[cluster] edition` overrides it.
+        edition: whose defaults it gets.
     """
-    edition = written.cluster.edition or stored
-    if edition == FIRST:
-        return written
-    spec = replace(written, cluster=replace(written.cluster, edition=edition))
-    if not _needs_role(spec):
-        return spec  # muster's agents use the instance's role, and this node may have none
+    # muster's agents use the instance's role, and a node that needs none may have none.
+    own = edition > FIRST and _needs_role(spec)
+    fencing = spec.fencing
+    if FENCING_AGENT not in named and fencing.agent in {Fencing.agent, FENCE_AGENT}:
+        fits = False
+        fencing = replace(fencing, agent=FENCE_AGENT if fits else Fencing.agent)
     addresses = tuple(
-        replace(each, agent=AddressAgent.MUSTER)
-        if isinstance(each, Address)
-        and address_agent(index) not in named
-        and not _needs_distribution(each, spec)
+        replace(each, agent=_agent(each, spec) if own else AddressAgent.DISTRIBUTION)
+        if isinstance(each, Address) and address_agent(index) not in named
         else each
         for index, each in enumerate(spec.address)
     )
-    return replace(spec, address=addresses)
+    cluster = replace(spec.cluster, edition=edition)
+    return replace(spec, cluster=cluster, fencing=fencing, address=addresses)
 
 
 def fingerprint(spec: Spec) -> str:
@@ -74,7 +74,7 @@ def fingerprint(spec: Spec) -> str:
         for index, each in enumerate(spec.floating_ips)
         if each.agent is AddressAgent.DISTRIBUTION
     )
-    kept += spec.fencing.agent != _OWN_FENCE_AGENT
+    kept += spec.fencing.agent != FENCE_AGENT
     return f"{spec.edition}:{kept:x}" if kept else str(spec.edition)
 
 
@@ -93,15 +93,16 @@ def _needs_role(spec: Spec) -> bool:
     return by_tags or spec.secret.source is SecretSource.SECRETS_MANAGER
 
 
-def _needs_distribution(address: Address, spec: Spec) -> bool:
-    """Return True if the spec uses an option, a resource or an agent that awsaddress lacks."""
-    if address.route_table_role is not None:
-        return True
-    rules = (*spec.resource_defaults_set, *spec.resource_op_defaults_set)
-    if any(map(_DISTRIBUTION_AGENTS.search, _texts(beyond_defaults(rules)))):
-        return True
+def _agent(address: Address, spec: Spec) -> AddressAgent:
+    """Return muster's agent, unless the spec uses an option or a name that only the others have."""
+    rules = _texts(beyond_defaults((*spec.resource_defaults_set, *spec.resource_op_defaults_set)))
     suffix = str(address.private_ip).replace(".", "-")
-    return any(_selects(text, suffix) for text in _texts(beyond_defaults(spec)))
+    needed = (
+        address.route_table_role is not None
+        or any(map(_DISTRIBUTION_AGENTS.search, rules))
+        or any(_selects(text, suffix) for text in _texts(beyond_defaults(spec)))
+    )
+    return AddressAgent.DISTRIBUTION if needed else AddressAgent.MUSTER
 
 
 def _selects(text: str, suffix: str) -> bool:

@@ -47,16 +47,15 @@ class Settings:
     origins: dict[str, str]  # dotted key -> source, in words
     digest: str  # sha256 of what the spec says beyond the defaults
     keys: dict[str, str]  # dotted key of that -> short hash, to name what differs between two nodes
-    written: Spec  # before the edition's defaults are filled in
 
     def in_edition(self, stored: int) -> "Settings":
         """Return the settings for a cluster of this edition; the digest stays the same."""
-        if self.spec.edition == (self.written.cluster.edition or stored):
+        if editions.KEY in self.origins or self.spec.edition == stored:
             return self
         return self._resolved(stored)
 
-    def _resolved(self, stored: int) -> "Settings":
-        spec = editions.resolved(self.written, self.origins.keys(), stored)
+    def _resolved(self, edition: int) -> "Settings":
+        spec = editions.resolved(self.spec, self.origins.keys(), edition)
         keys = {key: value for key, value in self.keys.items() if key != editions.KEY}
         if mark := editions.fingerprint(spec):
             keys[editions.KEY] = mark
@@ -90,7 +89,8 @@ def load(tags: Tags, user_data: Path = USER_DATA_FILE, spec_file: Path = SPEC_FI
     said = dict(_flatten(cast("dict[str, Any]", beyond_defaults(spec))))
     keys = {key: _hash(said[key])[:12] for key in said}
     origins |= dict(_origins_of_entries(values, origins))
-    return Settings(spec, origins, _hash(said), keys, spec)._resolved(editions.FIRST)
+    settings = Settings(spec, origins, _hash(said), keys)
+    return settings._resolved(spec.edition) if editions.KEY in origins else settings
 
 
 def of_tables(tables: Mapping[str, Any]) -> Spec:

@@ -1,0 +1,54 @@
+"""A node uses its cluster's edition of defaults; a new cluster gets the newest."""
+
+from dataclasses import replace
+
+import samples
+from muster_common.messages.editions import FOUNDER_EDITION_DIFFERS
+from muster_common.model.cluster import Phase
+from muster_common.model.helper_protocol import WireMember
+from muster_common.spec import editions
+from musterd.events.node import with_spec
+from musterd.lifecycle import readiness
+from musterd.operations import applied_spec
+
+OLD = samples.settings()
+NEW = OLD.in_edition(editions.NEWEST)
+
+
+def read(state):
+    return with_spec(state, state.tags, OLD, frozenset()).settings.spec.edition
+
+
+def test_a_founder_takes_the_newest():
+    assert read(samples.founder()) == editions.NEWEST
+
+
+def test_a_member_keeps_the_one_in_its_record():
+    member = replace(samples.founder(), formed=True)
+    assert read(replace(member, applied=OLD.keys)) == 1
+    assert read(replace(member, applied={})) == 1
+    assert read(replace(member, applied=NEW.keys)) == editions.NEWEST
+
+
+def test_the_cib_counts_before_the_record():
+    facts = replace(samples.facts(laid=True), edition=1)
+    assert read(replace(samples.founder(), formed=True, applied=NEW.keys, facts=facts)) == 1
+
+
+def test_a_newcomer_takes_the_members():
+    members = tuple(map(WireMember.of, samples.decision().members))
+    said = {"phase": Phase.FORMED, "uuid": samples.decision().uuid, "members": members}
+    newcomer = replace(samples.founder(), settings=NEW)
+    after = applied_spec.follow(samples.heard(newcomer, 2, spec_keys=OLD.keys, **said))
+    assert after.settings.keys == OLD.keys
+    assert after.facts_stale  # it needs other agents
+
+
+def test_founders_of_two_editions_hold_no_election():
+    state = replace(samples.founder(), settings=NEW)
+    state = samples.heard(samples.heard(state, 2, spec_keys=NEW.keys), 3, spec_keys=OLD.keys)
+    [problem] = readiness.disagreement(state)
+    assert (problem.code, problem.params["node"]) == (
+        FOUNDER_EDITION_DIFFERS.code,
+        samples.NAMES[2],
+    )
