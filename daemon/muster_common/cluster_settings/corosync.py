@@ -5,7 +5,8 @@ are checked before a cluster is founded. Names and values are those of pcs 0.10 
 """
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import replace
 
 from muster_common import spec_keys
 from muster_common.corosync_timeouts import (
@@ -28,6 +29,7 @@ _IP_VERSIONS = ("ipv4", "ipv6", "ipv4-6", "ipv6-4")
 _Allowed = str | tuple[str, ...]
 ALGORITHMS = frozenset({"ffsplit", "lms"})  # of a quorum device, as far as the spec has them
 KNET = "knet"
+_FORMER_TOKEN = "10000"  # noqa: S105 - milliseconds
 _TYPE = "type"
 _TOTEM: Mapping[str, _Allowed] = {
     "block_unlisted_ips": _YES_OR_NO,
@@ -116,16 +118,21 @@ def wanted(spec: Spec) -> dict[Place, str]:
     } | (device_place(device.host, device.algorithm) if device is not None else {})
 
 
-def wanted_of_formed(spec: Spec, live: Mapping[Place, str]) -> dict[Place, str]:
-    """Return the same for a cluster that is there, which keeps the usual `token_coefficient`.
+def wanted_of_formed(
+    spec: Spec, live: Mapping[Place, str], named: Collection[str]
+) -> dict[Place, str]:
+    """Return the same for a running cluster, which keeps the token time it was founded with.
 
-    Earlier versions formed clusters with it, and so do people. Nobody has changed anything, and
-    only a stop of the whole cluster would.
+    Clusters from before 0.1.0, and those made by hand, have Corosync's `token_coefficient`; the
+    former also have a token of 10 s. Neither is drift, unless the spec sets it (`named`).
     """
     found, growing = wanted(spec), Place("corosync", "", "totem", "token_coefficient")
     usual = str(TOKEN_COEFFICIENT)
     if growing.name not in spec.corosync.totem and live.get(growing) == usual:
         found[growing] = usual
+        token = replace(growing, name="token")
+        if "corosync.token_ms" not in named and live.get(token) == _FORMER_TOKEN:
+            found[token] = _FORMER_TOKEN
     return found
 
 

@@ -40,11 +40,18 @@ class Difference:
 
 @dataclass(frozen=True)
 class PlannedCommand:
-    """One pcs command of a plan, without `pcs` itself."""
+    """One command of a plan; `argv` is without the program."""
 
     argv: tuple[str, ...]
     why: str
     restart: bool = False  # the whole cluster stops for it
+    program: str = "pcs"
+    element: str = ""  # the id of the resource or group whose new XML is the command's input
+
+    @property
+    def line(self) -> tuple[str, ...]:
+        """Return the program and its arguments."""
+        return self.program, *self.argv
 
 
 @dataclass(frozen=True)

@@ -43,6 +43,7 @@ from muster_common.pacemaker_config.pcs_arguments import (
 )
 from muster_common.pacemaker_config.stonith import CLUSTER_OPTIONS, UNSETTABLE
 from muster_common.redaction import command_line, is_secret, shown
+from muster_common.spec import editions
 
 # What Pacemaker writes itself (pacemaker-controld(7)), and what pcs leaves behind.
 _OF_PACEMAKER = frozenset(
@@ -84,6 +85,7 @@ def compare(
     changed: Collection[str],
     floating: Collection[str],
     defaults: Mapping[str, Argv] = DEFAULTS,
+    other_editions: Iterable[Values] = (),
 ) -> Comparison:
     """Return what differs, and the commands for what of it the spec's own changes explain.
 
@@ -94,12 +96,15 @@ def compare(
         changed: the dotted keys of the spec that changed since it was applied last.
         floating: the ids of the resources that belong to `[[address]]`.
         defaults: the pcs commands that change the defaults, by the kind of their places.
+        other_editions: what the spec asks for in these. A change of the edition explains a
+            difference only where the cluster has one of their values.
     """
     states = {p: value for p, value in live.items() if p not in wanted and spec_keys.is_state(p)}
     live = {p: value for p, value in live.items() if p not in states}
+    others = tuple(_alike(other, live) for other in other_editions)
     wanted, live = _alike(wanted, live)
     known = _Known(
-        frozenset(changed), frozenset(floating), wanted, live, creating, defaults, states
+        frozenset(changed), frozenset(floating), wanted, live, creating, defaults, states, others
     )
     differences: list[Difference] = []
     commands: list[PlannedCommand] = []
@@ -114,7 +119,7 @@ def compare(
         for key in sorted(set(changed))
         if any(map(replace(known, changed=frozenset({key})).explains, places))
     )
-    return Comparison(_digest(ordered), ordered, tuple(differences), tuple(unfollowed))
+    return Comparison(digest(ordered), ordered, tuple(differences), tuple(unfollowed))
 
 
 def normal(place: Place, value: str) -> str:
@@ -135,6 +140,7 @@ class _Known:
     creating: Collection[PcsCommand]
     defaults: Mapping[str, Argv]
     states: Values
+    other_editions: tuple[tuple[Values, Values], ...]  # wanted and live, named alike
 
     @cached_property
     def made_of_others(self) -> frozenset[str]:
@@ -153,6 +159,11 @@ class _Known:
 
     def explains(self, place: Place) -> bool:
         """Return True if a change of the spec can explain a difference at that place."""
+        if editions.KEY in self.changed and any(
+            normal(place, other.get(place, "")) == normal(place, live.get(place, ""))
+            for other, live in self.other_editions
+        ):
+            return True
         match place.kind:
             case "corosync":
                 return spec_keys.of_corosync(place) in self.changed
@@ -494,6 +505,7 @@ def _change(each: Difference) -> str:
     return f"is {each.live}, becomes {each.wanted}" if each.wanted else f"is {each.live}, ends"
 
 
-def _digest(commands: Collection[PlannedCommand]) -> str:
-    text = json.dumps([command.argv for command in commands])
+def digest(commands: Collection[PlannedCommand]) -> str:
+    """Return a plan's name; `why` stands for the input of a command that has one."""
+    text = json.dumps([(*each.argv, each.why) if each.element else each.argv for each in commands])
     return hashlib.sha256(text.encode()).hexdigest()

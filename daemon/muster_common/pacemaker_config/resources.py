@@ -40,6 +40,7 @@ from muster_common.spec.schema import (
     Spec,
 )
 
+START_BAN = "-start-failed"  # ends the id of each constraint of `start_bans`
 NAME_AGENT = "aws-vpc-route53"
 AWS_AGENTS = ("awsvip", "awseip", "aws-vpc-move-ip", NAME_AGENT)
 # Both call the AWS command line several times, each a second or more, and pause after a change;
@@ -188,7 +189,7 @@ def start_bans(spec: Spec) -> Iterator[Location]:
             for name in address_resources(address):
                 if not name.startswith("vip-"):
                     rule = f"defined fail-count-{name}#start_0"
-                    own = f"{name}-start-failed"
+                    own = f"{name}{START_BAN}"
                     yield Location("location", name, rule=rule, score="-INFINITY", id=own)
 
 

@@ -73,7 +73,7 @@ def built(
     }
     if target.exists() and host.note(_NOTE) == note:
         return (), target
-    made = _made(host, seed, commands)
+    made = made_of(host, seed, commands)
     host.reach("build:middle-made")
     atomic_files.replace(target, made, 0o600)
     host.reach("build:middle-kept")
@@ -85,7 +85,7 @@ def built(
     return (f"the configuration is built ({len(commands)} commands)",), target
 
 
-def _made(host: Host, seed: bytes, commands: Sequence[PcsCommand]) -> bytes:
+def made_of(host: Host, seed: bytes, commands: Sequence[PcsCommand]) -> bytes:
     """Return the CIB that these commands make of the seed, verified by Pacemaker."""
     with host.scratch() as folder:
         draft = folder / "cib.xml"

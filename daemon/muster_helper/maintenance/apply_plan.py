@@ -1,5 +1,7 @@
 """`apply`: run exactly the commands that `muster plan` has shown, or none of them."""
 
+from xml.etree import ElementTree
+
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.running import (
     PLAN_COMMAND_FAILED,
@@ -14,7 +16,7 @@ from muster_helper.bootstrap import full_restart
 from muster_helper.checks import preconditions
 from muster_helper.checks.guards import own_spec, refuse
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import pcs_tokens
+from muster_helper.cluster import agent_swap, pcs_tokens
 from muster_helper.maintenance.diff_config import compared
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
@@ -26,7 +28,7 @@ def apply(host: Host, params: ApplyParams) -> Done:
     """Compare again, run the plan if it is still the same one, and check its result."""
     found = Snapshot(host, params.compare.configure.identity)
     preconditions.unless_dc(found)
-    plan = compared(found, params.compare)
+    plan, after = compared(found, params.compare)
     if plan.digest != params.plan:
         refuse(PLAN_OUTDATED(current=plan.digest[:12], given=params.plan[:12]))
     reasons = "; ".join(command.why for command in plan.commands if command.restart)
@@ -39,22 +41,24 @@ def apply(host: Host, params: ApplyParams) -> Done:
             pcs_tokens.authorize_device(host, device)
     while_running = [command for command in plan.commands if not command.restart]
     for command in while_running:
-        _run(host, command)
+        _run(host, command, after)
     while_stopped = plan.commands[len(while_running) : -1]  # the last one starts it again
     if while_stopped:
         with full_restart.around(found.again()) as deaf:
             for command in while_stopped:
-                _run(deaf, command)
-    left = compared(found.again(), params.compare).commands if plan.commands else ()
+                _run(deaf, command, after)
+    left = compared(found.again(), params.compare)[0].commands if plan.commands else ()
     if left:
         raise HelperError(PLAN_INCOMPLETE(why="; ".join(each.why for each in left)), refused=False)
-    return Done(tuple(command_line(("pcs", *command.argv)) for command in plan.commands))
+    return Done(tuple(command_line(command.line) for command in plan.commands))
 
 
-def _run(host: Host, command: PlannedCommand) -> None:
-    host.say(command_line(("pcs", *command.argv)))
+def _run(host: Host, command: PlannedCommand, after: ElementTree.Element) -> None:
+    host.say(command_line(command.line))
+    element = agent_swap.element(after, command.element) if command.element else None
+    stdin = ElementTree.tostring(element) if element is not None else b""
     must(
-        host.run(["pcs", *command.argv], timeout=_TIMEOUT),
-        PLAN_COMMAND_FAILED(command=command_line(("pcs", *command.argv[:4]))),
+        host.run(list(command.line), timeout=_TIMEOUT, stdin=stdin),
+        PLAN_COMMAND_FAILED(command=command_line(command.line[:5])),
     )
     host.reach("apply:middle")

@@ -1,16 +1,22 @@
 """`compare`: where the running cluster differs from the root-owned spec. It changes nothing."""
 
+from collections.abc import Iterator
+from dataclasses import replace
+from xml.etree.ElementTree import Element
+
 from muster_common.cluster_settings import corosync
+from muster_common.model.cluster import Member
 from muster_common.model.config_diff import Comparison, Place
 from muster_common.model.helper_protocol import CompareParams, members_of
 from muster_common.pacemaker_config import drift, resources
+from muster_common.spec import editions
 from muster_common.spec.schema import Spec
 from muster_helper.bootstrap import node_attributes
-from muster_helper.bootstrap.build_cib import built, planned, wanted
+from muster_helper.bootstrap.build_cib import built, made_of, planned, wanted
 from muster_helper.checks import members
 from muster_helper.checks.guards import unless_of_cluster, unless_running
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import cib, cib_values, stonith_device
+from muster_helper.cluster import agent_swap, cib, cib_values, stonith_device
 from muster_helper.system.node import Host
 
 # What Pacemaker assumes where nothing is set (pacemaker-schedulerd(7)); muster always sets it.
@@ -19,11 +25,11 @@ _ASSUMED = {Place("property", name="stonith-enabled"): "true"}
 
 def compare(host: Host, params: CompareParams) -> Comparison:
     """Build what the spec wants offline, and compare the cluster with it."""
-    return compared(Snapshot(host, params.configure.identity), params)
+    return compared(Snapshot(host, params.configure.identity), params)[0]
 
 
-def compared(found: Snapshot, params: CompareParams) -> Comparison:
-    """Return the comparison for this snapshot."""
+def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Element]:
+    """Return the comparison for this snapshot, and its CIB after the plan has replaced agents."""
     host, inputs = found.host, params.configure
     unless_of_cluster(found, inputs.identity)
     unless_running(found)
@@ -34,17 +40,35 @@ def compared(found: Snapshot, params: CompareParams) -> Comparison:
     _, file = built(host, inputs, commands)
     commands += corosync.device(spec)
     host.reach("compare:middle")
-    ours = cib_values.values(cib.parse(file.read_text(encoding="utf-8")))
+    whole = cib.parse(file.read_text(encoding="utf-8"))
+    swap = agent_swap.planned(found.cib, whole, spec, params.changed)
     of_corosync = cib_values.of_corosync(found.conf)
-    ours |= corosync.wanted_of_formed(spec, of_corosync)
-    live = _ASSUMED | cib_values.values(found.cib) | of_corosync
+    beside = corosync.wanted_of_formed(spec, of_corosync, host.settings(inputs.tags).origins)
+    live = _ASSUMED | cib_values.values(swap.after) | of_corosync
     nodes = node_attributes.wanted(host, spec, members_of(inputs.identity))
     # Agents and people give nodes attributes too: those that the spec does not name are theirs.
     seen = cib.node_names(found.cib)
-    ours |= {place: value for place, value in nodes.items() if place.owner in seen}
+    beside |= {place: value for place, value in nodes.items() if place.owner in seen}
     live |= {p: value for p, value in cib_values.of_nodes(found.cib).items() if p in nodes}
     defaults = {kind: cib.changing_defaults(found.cib, kind) for kind in drift.DEFAULTS}
-    return drift.compare(ours, live, commands, params.changed, _floating(spec), defaults)
+    ours = cib_values.values(whole) | beside
+    others = [values | beside for values in _other_editions(host, params, spec, remotes)]
+    rest = drift.compare(ours, live, commands, params.changed, _floating(spec), defaults, others)
+    everything = (*swap.commands, *rest.commands)
+    unfollowed = tuple(sorted({*swap.keys, *rest.unfollowed}))
+    differences = (*swap.differences, *rest.differences)
+    return Comparison(drift.digest(everything), everything, differences, unfollowed), swap.after
+
+
+def _other_editions(
+    host: Host, params: CompareParams, spec: Spec, remotes: tuple[Member, ...]
+) -> Iterator[dict[Place, str]]:
+    """Yield the CIB's values in each other edition, if the spec's edition has changed."""
+    for edition in range(editions.FIRST, editions.NEWEST + 1):
+        if editions.KEY in params.changed and edition != spec.edition:
+            other = replace(spec, cluster=replace(spec.cluster, edition=edition))
+            made = made_of(host, cib.seed(host), planned(host, params.configure, other, remotes))
+            yield cib_values.values(cib.parse(made.decode()))
 
 
 def _floating(spec: Spec) -> frozenset[str]:

@@ -95,8 +95,7 @@ def _params(state: NodeState, settings: Settings) -> CompareParams:
 def _public(found: Comparison) -> Plan:
     """Return the plan as it is shown."""
     commands = tuple(
-        PlanCommand(command_line(("pcs", *each.argv)), each.why, each.restart)
-        for each in found.commands
+        PlanCommand(command_line(each.line), each.why, each.restart) for each in found.commands
     )
     differences = tuple(
         PlanDifference(each.what, each.live, each.wanted, each.drift, each.cure, each.kind, each.id)

@@ -108,7 +108,24 @@ def test_a_formed_cluster_may_keep_corosyncs_usual_coefficient(
     text: str, live: str, expected: str
 ) -> None:
     place = Place("corosync", "", "totem", "token_coefficient")
-    assert corosync.wanted_of_formed(spec(text), {place: live})[place] == expected
+    assert corosync.wanted_of_formed(spec(text), {place: live}, ())[place] == expected
+
+
+@pytest.mark.parametrize(
+    ("coefficient", "token", "named", "expected"),
+    [
+        ("650", "10000", (), "10000"),
+        ("650", "10000", ("corosync.token_ms",), "3000"),
+        ("650", "7000", (), "3000"),
+        ("0", "10000", (), "3000"),  # founded by 0.1.0 or later: somebody has changed it
+    ],
+)
+def test_the_default_token_of_a_cluster_from_before_0_1_0_is_no_drift(
+    coefficient, token, named, expected
+):
+    growing, place = (Place("corosync", "", "totem", n) for n in ("token_coefficient", "token"))
+    live = {growing: coefficient, place: token}
+    assert corosync.wanted_of_formed(spec(""), live, named)[place] == expected
 
 
 def test_a_cluster_that_need_not_wait_says_so() -> None:

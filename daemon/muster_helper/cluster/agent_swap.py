@@ -1,0 +1,196 @@
+"""Replace the distribution's fence and address agents with muster's in a running cluster, or back.
+
+pcs cannot change a resource's agent, and deleting a resource also deletes the constraints and
+fencing levels that name it. So each device or group is replaced in one change of the CIB.
+"""
+
+from collections.abc import Collection, Iterator
+from copy import deepcopy
+from dataclasses import dataclass, replace
+from xml.etree.ElementTree import Element, SubElement
+
+from muster_common import spec_keys
+from muster_common.model.config_diff import Difference, PlannedCommand
+from muster_common.pacemaker_config import resources, stonith
+from muster_common.pacemaker_config.pcs_arguments import fence_device
+from muster_common.redaction import shown
+from muster_common.spec import editions
+from muster_common.spec.schema import Address, AddressAgent, Spec
+from muster_helper.cluster import cib
+
+_FENCE_AGENTS = frozenset({stonith.AWS_AGENT, editions.FENCE_AGENT})
+_ADDRESS_AGENTS = frozenset({"awsaddress", "IPaddr2", *resources.AWS_AGENTS})
+_STOP_ORPHANS = "stop-orphan-resources"
+_REFERENCES = "configuration/constraints", "configuration/tags", "configuration/acls"
+
+
+@dataclass(frozen=True)
+class Swap:
+    """The replacements that a changed spec calls for.
+
+    Attributes:
+        after: the running cluster's CIB once they are made.
+        commands: that make them.
+        differences: one for each device or address.
+        keys: the changed keys of the spec that they follow from.
+    """
+
+    after: Element
+    commands: tuple[PlannedCommand, ...] = ()
+    differences: tuple[Difference, ...] = ()
+    keys: frozenset[str] = frozenset()
+
+
+@dataclass(frozen=True)
+class _Replacement:
+    """The primitives of one device or address, and the element that is written with them."""
+
+    what: str
+    element: str
+    old: tuple[Element, ...]
+    new: tuple[Element, ...]
+    keys: frozenset[str]
+
+    @property
+    def orphans(self) -> list[str]:
+        """Return the ids that leave the configuration."""
+        kept = {each.get("id") for each in self.new}
+        return [each.get("id", "") for each in self.old if each.get("id") not in kept]
+
+
+def planned(live: Element, wanted: Element, spec: Spec, changed: Collection[str]) -> Swap:
+    """Return the replacements; an agent that differs without a change of the spec is drift."""
+    after = deepcopy(live)
+    found = [
+        replace(each, keys=each.keys.intersection(changed))
+        for each in (*_device(after, wanted, spec), *_addresses(after, wanted, spec))
+        if each.keys.intersection(changed) and not _referenced(after, each.orphans)
+    ]
+    bans = [ban for each in found for ban in _remove_bans(after, each)]
+    for each in found:
+        _put(after, each)
+    differences = tuple(
+        Difference(each.what, _described(each.old), _described(each.new), drift=False, cure="")
+        for each in found
+    )
+    reasons: dict[str, list[str]] = {}
+    for each, difference in zip(found, differences, strict=True):
+        why = f"{each.what} is {difference.live}, becomes {difference.wanted}"
+        reasons.setdefault(each.element, []).append(why)
+    commands = [
+        PlannedCommand(("--replace", "--xml-pipe"), "; ".join(why), program="cibadmin", element=id_)
+        for id_, why in reasons.items()
+    ]
+    orphans = [name for each in found for name in each.orphans]
+    keys = frozenset(key for each in found for key in each.keys)
+    return Swap(after, (*bans, *_without_stopping(live, orphans, commands)), differences, keys)
+
+
+def element(root: Element, name: str) -> Element | None:
+    """Return the resource or group with this id."""
+    found = root.iterfind("configuration/resources//*")
+    return next((each for each in found if each.get("id") == name), None)
+
+
+def _device(live: Element, wanted: Element, spec: Spec) -> Iterator[_Replacement]:
+    name = fence_device(spec)
+    old, new = element(live, name), element(wanted, name)
+    if old is not None and new is not None and {old.get("type"), new.get("type")} == _FENCE_AGENTS:
+        keys = frozenset({editions.KEY, editions.FENCING_AGENT})
+        yield _Replacement(f"stonith {name}", name, (old,), (new,), keys)
+
+
+def _addresses(live: Element, wanted: Element, spec: Spec) -> Iterator[_Replacement]:
+    for address in spec.floating_ips:
+        old, new = (_primitives(root, address) for root in (live, wanted))
+        was, wish = ({each.get("type") for each in side} for side in (old, new))
+        if old and was <= _ADDRESS_AGENTS and ("awsaddress" in was) != ("awsaddress" in wish):
+            keys = frozenset({editions.KEY, "address"})
+            yield _Replacement(f"address {address.private_ip}", address.group, old, new, keys)
+
+
+def _primitives(root: Element, address: Address) -> tuple[Element, ...]:
+    """Return an address's resources in its group, whichever agents they have."""
+    names = resources.address_resources(replace(address, agent=AddressAgent.DISTRIBUTION))
+    group = element(root, address.group)
+    members = group.iterfind("primitive") if group is not None else ()
+    return tuple(each for each in members if each.get("id") in names)
+
+
+def _referenced(root: Element, names: Collection[str]) -> bool:
+    """Return True if a constraint, tag or ACL names one of these: a person must decide then."""
+    own = {f"{name}{resources.START_BAN}" for name in names}
+    parts = (each for path in _REFERENCES for each in root.iterfind(f"{path}//*"))
+    others = (each for each in parts if each.get("id") not in own)
+    return any(value in names for each in others for value in each.attrib.values())
+
+
+def _remove_bans(root: Element, replacement: _Replacement) -> Iterator[PlannedCommand]:
+    """Remove muster's own constraints for the old agents, and yield the commands that do."""
+    own = {f"{each.get('id')}{resources.START_BAN}" for each in replacement.old}
+    for constraints in root.iterfind("configuration/constraints"):
+        for each in [one for one in constraints if one.get("id") in own]:
+            constraints.remove(each)
+            why = f"it belongs to the old agent of {replacement.what}"
+            yield PlannedCommand(("constraint", "delete", each.get("id", "")), why)
+
+
+def _put(root: Element, replacement: _Replacement) -> None:
+    """Put the new primitives in the place of the old; a disabled or unmanaged one stays so."""
+    parent = next(each for each in root.iter() if replacement.old[0] in list(each))
+    position = list(parent).index(replacement.old[0])
+    states = {
+        name: value
+        for each in replacement.old
+        for name, value in cib.pairs(each, "meta_attributes").items()
+        if name in spec_keys.STATES
+    }
+    for each in replacement.old:
+        parent.remove(each)
+    parent[position:position] = [_with_states(each, states) for each in replacement.new]
+
+
+def _with_states(primitive: Element, states: dict[str, str]) -> Element:
+    copied = deepcopy(primitive)
+    if states:
+        meta, name = copied.find("meta_attributes"), f"{copied.get('id')}-meta_attributes"
+        meta = SubElement(copied, "meta_attributes", id=name) if meta is None else meta
+        for key in states.keys() - cib.pairs(copied, "meta_attributes").keys():
+            SubElement(meta, "nvpair", id=f"{name}-{key}", name=key, value=states[key])
+    return copied
+
+
+def _without_stopping(
+    live: Element, orphans: list[str], commands: list[PlannedCommand]
+) -> Iterator[PlannedCommand]:
+    """Yield the commands so that Pacemaker forgets the removed resources instead of stopping them.
+
+    The stop of awsvip or awseip would release the address in EC2 after the new agent has taken it.
+    """
+    if not orphans:
+        yield from commands
+        return
+    before, option = cib.properties(live).get(_STOP_ORPHANS), ("--name", _STOP_ORPHANS)
+    why = f"{', '.join(orphans)} must not release the address in EC2"
+    yield PlannedCommand((*option, "--update", "false"), why, program="crm_attribute")
+    yield from commands
+    for name in orphans:
+        why = f"Pacemaker forgets {name}"
+        yield PlannedCommand(("--refresh", "--resource", name), why, program="crm_resource")
+    restore = ("--delete",) if before is None else ("--update", before)
+    yield PlannedCommand((*option, *restore), f"restores {_STOP_ORPHANS}", program="crm_attribute")
+
+
+def _described(primitives: tuple[Element, ...]) -> str:
+    """Return each agent with its options, so that the plan shows any that were set by hand."""
+    return ", ".join(
+        " ".join(
+            [each.get("type", "")]
+            + [
+                f"{name}={shown(name, value)}"
+                for path in ("instance_attributes", "meta_attributes")
+                for name, value in sorted(cib.pairs(each, path).items())
+            ]
+        )
+        for each in primitives
+    )
