@@ -10,7 +10,7 @@ PACKAGES := PYTHONPATH=packaging $(BIN)/python -m muster_packages
 SUITE ?= $(or $(MUSTER_SUITE),bookworm)
 export MUSTER_SUITE := $(SUITE)
 # What runs on the lab's nodes without being a test.
-ON_LAB := PYTHONPATH=tests/lab:tools $(BIN)/python
+ON_LAB := PYTHONPATH=tests/bench:tests/lab:tools $(BIN)/python
 
 # Packages for this machine; the lab's nodes have their own. For the demo, and for all lab work:
 LAB_PACKAGES := binutils dpkg iproute2 mmdebstrap nftables openssl python3-venv systemd util-linux
@@ -188,7 +188,7 @@ bench-failover: venv lab-deps deb
 bad-days: venv lab-deps deb
 	@$(PACKAGES) deb trixie
 	$(BIN)/pytest --numprocesses 3 --dist loadfile -m lab tests/lab/bad_days $(STORIES)
-	PYTHONPATH=tests/bench:tests/lab:tools $(BIN)/python tests/lab/bad_day.py $(BENCH)
+	$(ON_LAB) tests/lab/bad_day.py $(BENCH)
 
 # Whether Corosync gives up nodes that are only busy, or paused for seconds.
 .PHONY: bench-false-alarms
