@@ -46,7 +46,6 @@ constraint order virtual_ip then webserver
                 "nginx op monitor interval=5s timeout=5s",
                 "nginx op monitor interval=10s interval=10s",
                 "nginx op monitor interval=10s timeout=30s",
-                "default failure-timeout=10min",
             }
         ),
     ),

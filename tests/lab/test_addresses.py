@@ -225,7 +225,7 @@ def interface_of(world: Addresses, node: Node) -> str:
 
 
 def assign(world: Addresses, node: Node) -> None:
-    """Give the address to a node's interface, as awsvip does; the elastic one follows."""
+    """Give the address to a node's interface, as the agent does; the elastic one follows."""
     world.lab.aws("ec2", "assign-private-ip-addresses", "--allow-reassignment",
                   "--network-interface-id", interface_of(world, node),
                   "--private-ip-addresses", SECONDARY)  # fmt: skip
@@ -238,9 +238,9 @@ def test_all_four_views_agree_at_first(still: Addresses) -> None:
 
 def test_a_kernel_that_lost_the_address_is_flagged(still: Addresses) -> None:
     holder, _ = holder_and_other(still)
-    still.lab.run(holder.instance_id, "ip", "address", "del", f"{SECONDARY}/24", "dev", "eth0")
+    still.lab.run(holder.instance_id, "ip", "address", "del", f"{SECONDARY}/32", "dev", "eth0")
     flagged(still, "kernel", "")
-    still.lab.run(holder.instance_id, "ip", "address", "add", f"{SECONDARY}/24", "dev", "eth0")
+    still.lab.run(holder.instance_id, "ip", "address", "add", f"{SECONDARY}/32", "dev", "eth0")
     in_order(still)
 
 
@@ -266,8 +266,8 @@ def test_an_interface_that_took_the_address_is_flagged(still: Addresses) -> None
 def test_a_pacemaker_that_believes_the_old_place_is_flagged(still: Addresses) -> None:
     holder, other = holder_and_other(still)
     assign(still, other)
-    still.lab.run(holder.instance_id, "ip", "address", "del", f"{SECONDARY}/24", "dev", "eth0")
-    still.lab.run(other.instance_id, "ip", "address", "add", f"{SECONDARY}/24", "dev", "eth0")
+    still.lab.run(holder.instance_id, "ip", "address", "del", f"{SECONDARY}/32", "dev", "eth0")
+    still.lab.run(other.instance_id, "ip", "address", "add", f"{SECONDARY}/32", "dev", "eth0")
     flagged(still, "kernel", other.hostname)
     now = status(still.lab, still.pair[0].instance_id)["addresses"][0]
     assert now["views"]["ec2"] == now["views"]["elastic"] == other.hostname
@@ -280,9 +280,9 @@ def test_a_pacemaker_that_believes_the_old_place_is_flagged(still: Addresses) ->
 def test_secondary_and_elastic_address_follow_when_their_node_dies(still: Addresses) -> None:
     lab = still.lab
     holder, other = holder_and_other(still)
-    lab.run(other.instance_id, "ip", "address", "del", f"{SECONDARY}/24", "dev", "eth0")
+    lab.run(other.instance_id, "ip", "address", "del", f"{SECONDARY}/32", "dev", "eth0")
     assign(still, holder)
-    lab.run(holder.instance_id, "ip", "address", "add", f"{SECONDARY}/24", "dev", "eth0")
+    lab.run(holder.instance_id, "ip", "address", "add", f"{SECONDARY}/32", "dev", "eth0")
     in_order(still)
     lab.run(other.instance_id, "pcs", "property", "set", "maintenance-mode=false")
     wait_for(lab, "healthy", [node.instance_id for node in still.pair])

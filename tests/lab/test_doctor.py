@@ -66,7 +66,7 @@ def two() -> Iterator[Waiting]:
         nodes = []
         for token in (10_000, 11_000):
             spec = f'[cluster]\nname = "web"\nsize = 2\n[corosync]\ntoken_ms = {token}\n'
-            spec += '[[address]]\nprivate_ip = "10.0.0.100"\n'
+            spec += '[[address]]\nprivate_ip = "10.0.0.100"\nagent = "distribution"\n'
             tag = {"muster:cluster": "web"}
             nodes += lab.launch(1, tags=tag, user_data=spec_as_user_data(spec))
         for node in nodes:

@@ -19,6 +19,7 @@ size = 2
 
 [[address]]
 private_ip = "{ADDRESS}"
+agent = "distribution"
 """
 # A node has no udev, which otherwise says what NetworkManager manages.
 CONNECTION = """
