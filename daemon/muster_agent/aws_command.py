@@ -24,6 +24,18 @@ def main() -> int:
         grace.begin(address.ip)
     if operation != "monitor" or not any(word.startswith("describe-") for word in sys.argv):
         return _aws()
+    if not _is_probe():
+        return _monitor(address)
+    # Pacemaker ignores the probe's "running" like a failure, and would go on to restart the group.
+    with cluster.rescheduling():
+        return _monitor(address)
+
+
+def _is_probe() -> bool:
+    return ocf.seconds("interval", 0) == 0
+
+
+def _monitor(address: actions.Address) -> int:
     if _gone(address):
         cluster.fail()
     elif _aws() == 0:
@@ -49,7 +61,7 @@ def _address() -> actions.Address:
 
 def _gone(address: actions.Address) -> bool:
     """Return True if the address runs here for Pacemaker, and certainly does not work."""
-    is_probe = ocf.seconds("interval", 0) == 0
+    is_probe = _is_probe()
     if is_probe and not address.route_tables:
         return False
     try:

@@ -1,6 +1,8 @@
 """Asks the local Pacemaker about the resource; its agents are told very little."""
 
 import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
 from xml.etree import ElementTree
 
 from muster_agent import ocf
@@ -40,6 +42,17 @@ def last_candidate() -> bool:
 def fail() -> None:
     """Report the resource as failed on this node, so that Pacemaker restarts it."""
     _run("crm_resource", "--fail", "--resource", ocf.resource(), "--node", _node())
+
+
+@contextmanager
+def rescheduling() -> Iterator[None]:
+    """Make Pacemaker plan anew after the present action, by changing a node attribute."""
+    name = ("--name", f"muster-probing-{ocf.resource()}")
+    _run("attrd_updater", *name, "--update", "1")
+    try:
+        yield
+    finally:
+        _run("attrd_updater", *name, "--delete")
 
 
 def _node() -> str:

@@ -61,6 +61,19 @@ async def test_without_the_api_a_monitor_finds_the_address_where_the_kernel_has_
     assert reported.read_text() == ""
 
 
+async def test_only_a_probe_makes_pacemaker_plan_anew(holder):
+    holder.tool("aws", "")
+    changed = holder.tool("attrd_updater", "")
+    await holder.aws("monitor", *DESCRIBE)
+    assert changed.read_text() == ""
+    holder.interval = 0
+    await holder.aws("monitor", *DESCRIBE)
+    assert [line.split()[2] for line in changed.read_text().splitlines()] == [
+        "--update",
+        "--delete",
+    ]
+
+
 async def test_an_address_that_was_moved_in_ec2_is_reported_to_pacemaker(nodes, holder):
     holder.tool("aws", "")
     reported = holder.tool("crm_resource", "")
