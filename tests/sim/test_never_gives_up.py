@@ -4,6 +4,8 @@ import asyncio
 
 import pytest
 
+from muster_common.errors import MusterError
+from muster_common.messages.message import Problem
 from muster_common.model.cloud import InstanceState
 from muster_common.spec.schema import Fencing, Proof
 from muster_sim.members import whole
@@ -63,3 +65,38 @@ async def test_no_vote_is_sent_from_a_full_disk_and_the_founding_goes_on_afterwa
 
     region.full.clear()
     assert await region.until(lambda: region.phases() == ["formed"] * 3, LONG)
+
+
+async def restart_without_token(region: SimRegion) -> None:
+    async def no_token() -> str:
+        raise MusterError(Problem("made-up", "the secret is scheduled for deletion"))
+
+    for node in region.nodes:
+        node.token = no_token
+        node.kill()
+        node.boot()
+    await asyncio.sleep(10.0)
+
+
+async def test_a_fenced_member_is_started_without_the_token(region: SimRegion) -> None:
+    await restart_without_token(region)
+    victim = region.nodes[2]
+    region.fence(victim.instance_id)
+    assert await region.until(lambda: victim.state is InstanceState.RUNNING, SOON)
+    assert "the secret is scheduled for deletion" in findings(region.nodes[0])
+    await asyncio.sleep(SOON)  # it boots
+
+
+async def test_without_the_token_a_terminated_member_is_removed_and_nobody_is_added(
+    region: SimRegion,
+) -> None:
+    await restart_without_token(region)
+    first, second, victim = region.nodes
+    victim.terminate()
+    region.launch(2000.0).boot()
+    await asyncio.sleep(LONG)
+    assert {*first.host.disk.members} == {first.instance_id, second.instance_id}
+    assert not region.broken
+
+    del first.token, second.token
+    await whole(region)

@@ -60,13 +60,17 @@ class Identity:
 class SurveyParams:
     """`survey`: look at this node; with an identity, compare against it.
 
-    `edition` decides which agents a node without a CIB is checked for.
+    `edition` decides which agents a node without a CIB is checked for. Root asks EC2 about the
+    instances in `terminated`, and remembers those that are.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     identity: Identity | None = None
     tags: Tags = field(default_factory=Tags)
     edition: Edition = NEWEST
+    terminated: Annotated[
+        tuple[Annotated[str, Field(pattern=INSTANCE_ID)], ...], Field(max_length=200)
+    ] = ()
 
 
 @dataclass(frozen=True)

@@ -93,3 +93,5 @@ class NodeFacts:
     remotes: Many[Member] = ()
     is_remote: bool = False  # this node runs resources for the cluster, and is no member
     edition: Annotated[int, Field(ge=0, le=9_999)] = 0  # that its CIB stores; 0 without resources
+    terminated: Many[Word] = ()  # instance ids of the cluster's nodes that root has seen terminated
+    spec_rewritten: bool = False  # cloud-init has replaced the muster.toml that the cluster gave it

@@ -21,7 +21,8 @@ class Needs(IntEnum):
     NOTHING = 0
     NODE = 1
     SPEC = 2
-    TOKEN = 3
+    CLUSTER = 3  # the token, or a formed cluster: its root and EC2 need no token
+    TOKEN = 4  # to call other nodes
 
     @staticmethod
     def met_by(state: NodeState) -> "Needs":
@@ -30,7 +31,9 @@ class Needs(IntEnum):
             return Needs.NOTHING
         if state.settings is None:
             return Needs.NODE
-        return Needs.SPEC if state.token is None else Needs.TOKEN
+        if state.token is not None:
+            return Needs.TOKEN
+        return Needs.CLUSTER if state.formed else Needs.SPEC
 
 
 @dataclass(frozen=True, eq=False)
@@ -55,7 +58,7 @@ class ActionSpec:
     kind: str
     when_due: Callable[[NodeState], Iterable[tuple[str, float]]]
     run: Callable[[Tools, NodeState, str, Progress], Awaitable[Event]]
-    needs: Needs = Needs.TOKEN
+    needs: Needs = Needs.CLUSTER
     exclusive: bool = False
     done: Message = ACTION_DONE
     reports: int | None = 0

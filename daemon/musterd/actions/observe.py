@@ -151,8 +151,20 @@ def _works_on(state: NodeState) -> bool:
 
 async def _survey(tools: Tools, state: NodeState, _target: str, _: Progress) -> SurveyDone:
     about = required.identity(state) if state.membership is not None else None
-    params = SurveyParams(about, state.tags or Tags(), queries.spec_of(state).edition)
+    edition = queries.spec_of(state).edition
+    params = SurveyParams(about, state.tags or Tags(), edition, _terminated(state))
     return SurveyDone(await tools.ports.helper.survey(params))
+
+
+def _terminated(state: NodeState) -> tuple[str, ...]:
+    """Return the terminated nodes, for root to see before EC2 forgets them.
+
+    None while EC2 does not answer: root would wait for it, and hold up other verbs.
+    """
+    if not state.formed or Topic(INSTANCES.kind) in state.troubles:
+        return ()
+    nodes = {node.instance_id for node in cluster_peers.everybody(state)}
+    return tuple(sorted(nodes & state.candidates.gone))
 
 
 SURVEY = ActionSpec(
@@ -198,9 +210,8 @@ def _instances_due(state: NodeState) -> Due:
     the second read. The later ones wait a little instead, while they are being prepared.
     """
     stagger = discovery.STAGGER if state.node is not None and state.node.launch_index > 0 else 0.0
-    if state.token is None or not (
-        state.reads or state.moment.passed(state.token.read_at, stagger)
-    ):
+    since = state.token.read_at if state.token is not None else state.started
+    if not (state.reads or state.moment.passed(since, stagger)):
         return
     if membership_inputs.awaits_end(state):
         yield "", READ_ENDING
@@ -352,7 +363,7 @@ async def _greet(tools: Tools, state: NodeState, peer: str, _: Progress) -> Hell
     return await greet(tools, state, peer)
 
 
-GREET = ActionSpec("greet", _greetings_due, _greet)
+GREET = ActionSpec("greet", _greetings_due, _greet, Needs.TOKEN)
 
 
 def _preflight_due(state: NodeState) -> Due:

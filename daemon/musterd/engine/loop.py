@@ -156,7 +156,7 @@ class Loop:
         if self._record.error is not None:
             self._report(STORE, Trouble.of(self._record.error))
         elif STORE in self._state.troubles:
-            self._state = work.mended(self._state, {STORE})
+            self._become(work.mended(self._state, {STORE}))
             self._say("finding", phases.ACTION_RECOVERED(action=STORE), topic=str(STORE))
 
     # --- waiting ----------------------------------------------------------------------------

@@ -119,12 +119,22 @@ class SurveyDone(Event):
         offered = self.facts.offered and bool(state.offer)
         facts = replace(self.facts, instance_id=state.own_id, offered=offered)
         state = _with_remotes(evolve(state, facts=facts, surveying=False))
-        state = identity.follow_name(state, facts.name)
+        state = identity.follow_name(_with_terminated(state, facts), facts.name)
         if Topic("step") not in state.troubles or state.settings is None:
             return state
         if next_step.of(state).step is not None:
             return state
         return mended(state, {Topic("step")})  # it failed at its very end: the survey shows it done
+
+
+def _with_terminated(state: NodeState, facts: NodeFacts) -> NodeState:
+    """Return the state that knows what root remembers, and EC2 may have forgotten."""
+    known = state.candidates
+    if known.gone.issuperset(facts.terminated):
+        return state
+    gone = known.gone.union(facts.terminated)
+    alive = tuple(one for one in known.instances if one.instance_id not in gone)
+    return evolve(state, candidates=replace(known, instances=alive, gone=gone))
 
 
 def _with_remotes(state: NodeState) -> NodeState:

@@ -86,7 +86,7 @@ async def test_a_survey_becomes_facts(answering: Answering) -> None:
     assert facts.corosync is CorosyncConfig.ABSENT
     assert facts.prepared
     params = {"identity": None, "tags": {"cluster": "web", "size": 3}, "edition": 2}
-    assert asked == [{"verb": "survey", "params": params}]
+    assert asked == [{"verb": "survey", "params": params | {"terminated": []}}]
 
 
 async def test_progress_is_heard_before_the_result(answering: Answering) -> None:
