@@ -22,7 +22,7 @@ FOLDERS = ("daemon", "client", "packaging", "tests", "tools")
 # not those in its own line; the modules of one package may import each other.
 LAYERS = {
     "muster_common": """
-        redaction shapes
+        redaction shapes root_paths
         messages
         errors atomic_files corosync_timeouts interruption
         spec
@@ -55,7 +55,7 @@ LAYERS = {
         bootstrap
         maintenance
         survey connection rejoin_delay
-        dispatcher
+        dispatcher for_root
         __main__
     """,
     "muster_agent": """
@@ -77,8 +77,8 @@ LAYERS = {
     """,
     "muster": """
         errors
-        client
         cluster
+        client
         display
         cli timeline seal spec
         image history rotation backup
@@ -96,8 +96,8 @@ OTHERS = {  # what a project package may import beside itself
     "muster_api": set(),
     "muster": {"muster_api"},
 }
-# One module of another project: the report has the same net for secrets as everything else.
-SHARED = {"muster": {"muster_common.redaction"}}
+# Modules of another project: the client hides secrets and checks paths as the helper does.
+SHARED = {"muster": {"muster_common.redaction", "muster_common.root_paths"}}
 # Layers that only the composition root uses: the rest sees the ports.
 ROOT_ONLY = {"adapters.aws", "adapters.node", "adapters.peers", "api", "logging_setup"}
 COMPOSITION = {"app", "__main__"}

@@ -362,6 +362,7 @@ class Export:
     unsaid: tuple[ExportUnsaid, ...] = ()
     obstacles: tuple[ExportObstacle, ...] = ()
     schema: int = SCHEMA
+    hidden: tuple[str, ...] = ()  # dotted keys of `spec` whose value has `(hidden)` for a secret
 
 
 @dataclass(frozen=True)

@@ -10,6 +10,7 @@ import re
 import shlex
 from collections.abc import Iterable
 from functools import lru_cache
+from itertools import pairwise
 from typing import Any
 
 HIDDEN = "(hidden)"
@@ -38,12 +39,14 @@ _PAIR = re.compile(
         (?P<value> (?(quote) .*? (?P=quote) | (?: "[^"]*" | '[^']*' | [^\s`]+ ) ) )""",
     re.VERBOSE,
 )
+# The option `--name value`; without a value here, so that options inside of it are found too.
+_OPTION = re.compile(r"(?<![\w.-])--?(?P<name>\w[\w.-]{1,63})[ \t]{1,16}(?=[^\s-])")
+_WORD = re.compile(r"""(?:"[^"]*"|'[^']*'|[^\s`'"])+|\S+""")
 # How a value begins in other programs' words: `"name": "value"`, also inside of a string,
-# `name: value`, `name = value`, and the option `--name value`.
+# `name: value`, `name = value`, and `password:value` (an ARN has `secret:name`).
 _BEGIN = re.compile(
-    r"""(?<![\w.-]) (?: (?P<name>[\w.-]{1,64}) \\{0,3}
-            (?: ["']?\s{0,3}[:=]\s{1,3} | ["']\s{0,3}: )
-        | --?(?P<option>[\w-]{2,64})\x20 (?=[^\s-]) )""",
+    r"""(?<![\w.-]) (?P<name>[\w.-]{1,64}) \\{0,3}
+        (?: ["']?\s{0,3}[:=]\s{1,3} | ["']\s{0,3}: | \s{1,3}= | (?:(?<=word)|(?<=wd)): )""",
     re.VERBOSE,
 )
 _VALUE = re.compile(  # a header's scheme belongs to it
@@ -60,6 +63,20 @@ _KEY = re.compile(
 )
 _CLUSTER_TOKEN = re.compile(r"mst1_[\w+/=-]+")
 _PASSWORD_OF_URL = re.compile(r"""(://[^\s/:@]{0,64}:)[^\s'"`]{1,512}@""")
+# Group 1 stays, and what follows it is a secret.
+_IN_URL = re.compile(
+    r"""( https?:// (?=[^\s/:@'"`]{1,512}@)
+        | [?&] (?:sig|signature|x-amz-signature|key|auth|code) =
+        | ://hooks\.[\w.-]{1,64}/ | ://[\w.-]{1,128}/(?:api/)?webhook(?:s|b2)/ ) [^\s&@'"`]+""",
+    re.VERBOSE | re.IGNORECASE,
+)
+_PASSWORD_OF_USER = re.compile(r"""((?<![\w-])(?:-u|--user)[ =]['"]?[^\s:]{1,64}:)[^\s'"`]+""")
+# `muster spec` packs the whole spec into a node attribute, after its digest (zlib, base64).
+_PACKED_NAME, _PACKED = "muster-spec", re.compile(r"(?<=[0-9a-f]{64} )eJ[\w+/=]*")
+_ENTITIES = (
+    *(("&", "&amp;"), ("<", "&lt;"), (">", "&gt;"), ('"', "&quot;"), ("'", "&apos;")),
+    *(("\t", "&#9;"), ("\t", "&#09;"), ("\n", "&#10;")),
+)
 
 
 def is_secret(name: str) -> bool:
@@ -76,28 +93,58 @@ def _ends_as_secret(name: str) -> bool:
 
 
 def shown(name: str, value: str) -> str:
-    """Return a value as it may be shown."""
-    return _shown(name, value, 0)
+    """Return a value of the spec or the CIB as it may be shown; it may be in any syntax."""
+    return HIDDEN if _hides(name, value) else _plain(_without_keys(value))
+
+
+def logged(name: str, text: str) -> str:
+    """Return a field of a log line or an event as it may be shown: see `redact`."""
+    return _shown(name, text, 0)
+
+
+def _hides(name: str, value: str) -> bool:
+    if name == "token" and value.isdecimal():  # Corosync's is a time
+        return False
+    return bool(value) and (is_secret(name) or name == _PACKED_NAME)
 
 
 def _shown(name: str, value: str, depth: int) -> str:
-    # Corosync's `token` is a time.
-    if value and is_secret(name) and not (name == "token" and value.isdecimal()):
-        return HIDDEN
-    return _redact(value, depth)
+    return HIDDEN if _hides(name, value) else _redact(value, depth)
 
 
 def redact(text: str) -> str:
-    """Return a text without the secrets in its `name=value` pairs and its URLs."""
+    """Return a text without the secrets in its `name=value` pairs, options and URLs."""
     return _redact(text, 0)
 
 
 def _redact(text: str, depth: int) -> str:
+    if "-" in text:
+        text = _PASSWORD_OF_USER.sub(rf"\1{HIDDEN}", _options(text))
+    if " eJ" in text:
+        text = _PACKED.sub(HIDDEN, text)
+    if "://" in text:  # before the pairs, which would take a URL apart
+        text = _IN_URL.sub(rf"\1{HIDDEN}", _PASSWORD_OF_URL.sub(rf"\1{HIDDEN}@", text))
     if "=" in text:
         if depth > _DEEPEST:
             return HIDDEN
         text = _PAIR.sub(lambda found: _pair(found, depth + 1), text)
-    return _PASSWORD_OF_URL.sub(rf"\1{HIDDEN}@", text) if "://" in text else text
+    return text
+
+
+def _options(text: str) -> str:
+    parts, end = [], 0
+    for option in _OPTION.finditer(text):
+        if option.start() < end or not is_secret(option["name"]):
+            continue
+        value = _WORD.match(text, option.end())
+        if value is not None and _hides(option["name"], value[0]):
+            parts += [text[end : option.end()], HIDDEN]
+            end = value.end()
+    return "".join([*parts, text[end:]])
+
+
+def _without_keys(text: str) -> str:
+    return _CLUSTER_TOKEN.sub(HIDDEN, _KEY.sub(HIDDEN, text))
 
 
 def redact_output(text: str) -> str:
@@ -106,7 +153,7 @@ def redact_output(text: str) -> str:
     It knows more ways to write a secret than `redact`, which reads muster's own sentences: XML,
     JSON, configuration files, options, private keys.
     """
-    text = _CLUSTER_TOKEN.sub(HIDDEN, _KEY.sub(HIDDEN, text))
+    text = _without_keys(text)
     parts, end = [], 0
     for tag in _TAG.finditer(text):
         parts += [_plain(text[end : tag.start()]), _tag(tag[0])]
@@ -119,9 +166,10 @@ def _plain(text: str) -> str:
     parts, end = [], 0
     for begin in _BEGIN.finditer(text):
         value = _VALUE.match(text, begin.end())
-        if begin.start() < end or value is None or not is_secret(begin["name"] or begin["option"]):
+        if begin.start() < end or value is None or not is_secret(begin["name"]):
             continue
-        if value[0].strip("\"'").replace(".", "").isdecimal():
+        number = value[0].strip("\"'").replace(".", "").isdecimal()
+        if number and begin["name"].lower().endswith("token"):
             continue  # a time, such as that of Corosync's token
         quote = value["quote"] or ""
         parts += [text[end : begin.end()], quote, HIDDEN, quote]
@@ -137,8 +185,14 @@ def _tag(tag: str) -> str:
 
     def attribute(found: re.Match[str]) -> str:
         name = named.get("name", "value") if found["name"] == "value" else found["name"]
-        quote = found["quote"]
-        told = shown(name, found["value"])
+        quote, value = found["quote"], found["value"]
+        for sign, entity in reversed(_ENTITIES):
+            value = value.replace(entity, sign)
+        told = shown(name, value)
+        if told == value:
+            return found[0]
+        for sign, entity in _ENTITIES:
+            told = told.replace(sign, entity)
         return f"{found['name']}={quote}{told}{quote}"
 
     return _ATTRIBUTE.sub(attribute, tag)
@@ -150,14 +204,19 @@ def command_line(argv: Iterable[str]) -> str:
     What is hidden is not quoted: a shell refuses its parentheses, and sets no password to that.
     """
     words = []
-    for word in argv:
+    for before, word in pairwise(("", *argv)):
         name, sign, value = word.partition("=")
-        told = shown(name, value)
+        if not sign or not re.fullmatch(r"[\w.-]+", name):
+            name, sign, value = "", "", word
+        told = shown(name or _option_name(before), value)
         hidden = told == HIDDEN != value
-        words.append(
-            f"{shlex.quote(name)}={told}" if hidden else shlex.quote(f"{name}{sign}{told}")
-        )
+        words.append(f"{name}{sign}{told}" if hidden else shlex.quote(f"{name}{sign}{told}"))
     return " ".join(words)
+
+
+def _option_name(word: object) -> str:
+    """Return the name of the option that an argument is, "" for any other."""
+    return word.lstrip("-") if isinstance(word, str) and re.fullmatch(r"--?[\w-]+", word) else ""
 
 
 def tree(value: Any, name: str = "") -> Any:
@@ -170,11 +229,22 @@ def tree(value: Any, name: str = "") -> Any:
     if isinstance(value, dict):
         return {key: tree(below, key) for key, below in value.items()}
     if isinstance(value, list):
-        return [tree(each, name) for each in value]
+        return [
+            tree(each, name if is_secret(name) else _option_name(before) or name)
+            for before, each in pairwise(("", *value))
+        ]
     if isinstance(value, bool) or value is None:
         return value
     told = shown(name, str(value))
     return value if told == str(value) else told
+
+
+def hidden_keys(value: Any, path: str = "") -> list[str]:
+    """Return the dotted keys of the values in which `tree` has hidden something."""
+    if isinstance(value, dict | list):
+        below = value.items() if isinstance(value, dict) else enumerate(value)
+        return [key for name, each in below for key in hidden_keys(each, f"{path}.{name}")]
+    return [path.lstrip(".")] if HIDDEN in str(value) else []
 
 
 def _pair(found: re.Match[str], depth: int) -> str:

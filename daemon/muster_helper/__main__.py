@@ -24,6 +24,7 @@ from muster_common.errors import HelperError, MusterError
 from muster_common.messages.host import FILE_NOT_CHANGED, HELPER_BUSY
 from muster_common.messages.message import Problem
 from muster_common.model.steps import Verb
+from muster_helper import for_root
 from muster_helper.connection import Caller
 from muster_helper.dispatcher import validate
 from muster_helper.system.fault_points import armed
@@ -42,6 +43,8 @@ def main() -> None:
     """Serve the caller until it leaves, or a request fails."""
     os.umask(0o077)
     caller, status = Caller(0, 1), 0
+    if sys.argv[1:]:
+        _exit(_answer_root(caller, Paths(), sys.argv[1:]))
     gc.freeze()  # or a fork's collector would touch, and so copy, every page of the program
     while status == 0 and caller.asks(_IDLE):
         sys.stderr.flush()
@@ -90,6 +93,23 @@ def serve(caller: Caller, paths: Paths, *, more: bool = False) -> int:
         why, file = failed.strerror or failed, failed.filename or "no file"
         return _fail(caller, told, FILE_NOT_CHANGED(verb=told, file=file, why=why), refused=False)
     print(f"{told}: done in {(time.monotonic() - began) * 1000:.0f} ms", file=sys.stderr)
+    return 0
+
+
+def _answer_root(caller: Caller, paths: Paths, question: list[str]) -> int:
+    """Answer a question of root's own client; return the exit status."""
+    try:
+        with _only_one(paths.state) as lock:
+            result = for_root.answer(Host(paths, Children((lock,))), question)
+        caller.answer({"ok": True, "result": result})
+    except CallerGone:
+        return 1
+    except MusterError as failed:
+        return _fail(caller, question[0], failed.problem, refused=True)
+    except OSError as failed:
+        why, file = failed.strerror or failed, failed.filename or "no file"
+        problem = FILE_NOT_CHANGED(verb=question[0], file=file, why=why)
+        return _fail(caller, question[0], problem, refused=False)
     return 0
 
 

@@ -11,7 +11,7 @@ from collections.abc import Callable
 import structlog
 from structlog.typing import EventDict
 
-from muster_common.redaction import HIDDEN, shown
+from muster_common.redaction import HIDDEN, logged
 
 _PRIORITIES = {  # syslog(3)
     logging.CRITICAL: 2,
@@ -106,4 +106,4 @@ def _shown(name: str, text: str) -> str:
     """Hide what must not be logged: a net under code that never passes any."""
     # JSON can hold half a letter ("\ud800"), for which python3-systemd raises.
     text = text.encode("utf-8", "replace").decode()
-    return HIDDEN if _TOKEN_PREFIX in text else shown(name, text)
+    return HIDDEN if _TOKEN_PREFIX in text else logged(name, text)

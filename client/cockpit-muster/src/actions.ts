@@ -17,17 +17,20 @@ export interface Action {
 }
 
 /** An action that root begins with `muster`, because musterd may not (docs/adr/0025). */
-function typed(words: string[], rest: Omit<Action, "typed" | "run">): Action {
-  const [verb = "", ...others] = words;
-  const options = others.filter((word) => word.startsWith("--"));
-  const names = others.filter((word) => !word.startsWith("--"));
-  // No name can be taken for an option: a status may have any.
-  const safe = [verb, ...options, ...(names.length ? ["--", ...names] : [])];
-  return { ...rest, typed: `sudo muster ${words.join(" ")}`, run: (show) => muster(safe, "require", show) };
+function typed(
+  verb: string,
+  names: string[],
+  options: string[],
+  rest: Omit<Action, "typed" | "run">,
+): Action {
+  // Names come from musterd and may look like options, so they stand behind `--`.
+  const words = [verb, ...options, ...(names.length ? ["--", ...names] : [])];
+  const shown = ["sudo muster", verb, ...names, ...options].join(" ");
+  return { ...rest, typed: shown, run: (show) => muster(words, "require", show) };
 }
 
 export function standby(node: string): Action {
-  return typed(["standby", node, "--wait"], {
+  return typed("standby", [node], ["--wait"], {
     label: _("Put on standby"),
     title: format(_("Put $0 on standby?"), node),
     explains: [
@@ -37,7 +40,7 @@ export function standby(node: string): Action {
 }
 
 export function unstandby(node: string): Action {
-  return typed(["unstandby", node, "--wait"], {
+  return typed("unstandby", [node], ["--wait"], {
     label: _("End standby"),
     title: format(_("Let $0 run resources again?"), node),
     explains: [_("Pacemaker may move resources back to it.")],
@@ -45,7 +48,7 @@ export function unstandby(node: string): Action {
 }
 
 export function reboot(node: string): Action {
-  return typed(["reboot", node, "--wait"], {
+  return typed("reboot", [node], ["--wait"], {
     label: _("Reboot"),
     title: format(_("Reboot $0?"), node),
     explains: [
@@ -56,7 +59,7 @@ export function reboot(node: string): Action {
 }
 
 export function rebootAll(): Action {
-  return typed(["reboot", "--all", "--wait"], {
+  return typed("reboot", [], ["--all", "--wait"], {
     label: _("Reboot all nodes"),
     title: _("Reboot all nodes, one after another?"),
     explains: [
@@ -67,7 +70,7 @@ export function rebootAll(): Action {
 }
 
 export function leave(node: string): Action {
-  return typed(["leave", node, "--wait"], {
+  return typed("leave", [node], ["--wait"], {
     label: _("Remove from the cluster"),
     title: format(_("Remove $0 from the cluster?"), node),
     explains: [
@@ -79,7 +82,7 @@ export function leave(node: string): Action {
 }
 
 export function maintenance(on: boolean): Action {
-  return typed(["maintenance", on ? "on" : "off", "--wait"], {
+  return typed("maintenance", [on ? "on" : "off"], ["--wait"], {
     label: on ? _("Begin maintenance") : _("End maintenance"),
     title: on ? _("Begin maintenance of the cluster?") : _("End maintenance of the cluster?"),
     explains: on
@@ -94,7 +97,7 @@ export function maintenance(on: boolean): Action {
 
 /** Notes that the fences up to now are known. */
 export function acknowledge(): Action {
-  return typed(["history", "--acknowledge"], {
+  return typed("history", [], ["--acknowledge"], {
     label: _("Acknowledge"),
     title: _("Acknowledge these fences?"),
     explains: [_("The status no longer names them. They stay in the history.")],

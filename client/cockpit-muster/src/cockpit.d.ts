@@ -36,7 +36,6 @@ declare const cockpit: {
   message(error: CockpitError): string;
   http(options: { unix: string; superuser?: "try" | "require" }): CockpitHttp;
   spawn(words: string[], options: { superuser?: "try" | "require"; err?: "message" }): CockpitRequest;
-  file(path: string, options: { superuser?: "try" }): { read(): CockpitRequest };
   permission(options: { admin: true }): CockpitPermission;
 };
 

@@ -219,13 +219,12 @@ export class Follower {
 /** Reads the file with the last status, for when musterd is down. */
 function lastStatus(): Promise<Status | undefined> {
   return new Promise((resolve) => {
-    cockpit
-      .file(STATUS_FILE, { superuser: "try" })
-      .read()
-      .then(
-        (text) => resolve(decodeStatus(text ?? "")),
-        () => resolve(undefined),
-      );
+    // musterd owns the folder: root follows no link there, waits for no FIFO, and reads 8 MiB at most.
+    const words = ["dd", `if=${STATUS_FILE}`, "iflag=nofollow,nonblock", "bs=1M", "count=8"];
+    cockpit.spawn(words, { superuser: "try", err: "message" }).then(
+      (text) => resolve(decodeStatus(text)),
+      () => resolve(undefined),
+    );
   });
 }
 

@@ -63,7 +63,8 @@ def read(archive: Path) -> dict[str, str]:
     try:
         with tarfile.open(archive) as opened:
             for entry in opened:
-                file = opened.extractfile(entry) if entry.size <= LARGEST else None
+                plain = entry.isfile() and entry.size <= LARGEST  # a backup has no links
+                file = opened.extractfile(entry) if plain else None
                 if file is not None:
                     found[Path(entry.name).name] = file.read().decode("utf-8", "replace")
     except (OSError, EOFError, tarfile.TarError) as error:

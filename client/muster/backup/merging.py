@@ -10,7 +10,7 @@ from copy import deepcopy
 from xml.etree.ElementTree import Element, SubElement
 
 from muster.errors import ClientError
-from muster_common.redaction import redact_output
+from muster_common.redaction import shown
 
 SECTIONS = (
     *("crm_config", "resources", "constraints", "rsc_defaults", "op_defaults"),
@@ -74,8 +74,14 @@ def differences(running: Element, wanted: Element) -> list[str]:
         old, new = before.get(key), after.get(key)
         if old != new:
             sign = "+" if old is None else "-" if new is None else "~"
-            lines.append(f"{sign} {redact_output(' '.join(filter(None, (*key, new or old))))}")
+            said = " ".join(_shown(key[1], *pair) for pair in (old if new is None else new) or ())
+            lines.append(" ".join(filter(None, (sign, *key, said))))
     return lines
+
+
+def _shown(part: str, attribute: str, value: str) -> str:
+    """Return an attribute of a part without secrets; "" stands for the value of an nvpair."""
+    return f"{attribute}={shown(attribute, value)}" if attribute else f"= {shown(part, value)}"
 
 
 def strangers(running: Element, wanted: Element) -> list[str]:
@@ -147,16 +153,17 @@ def _with_own_options(before: list[Element], after: list[Element]) -> list[Eleme
     return groups
 
 
-def _parts(within: Element, around: str = "") -> Iterator[tuple[tuple[str, str], str]]:
+def _parts(
+    within: Element, around: str = ""
+) -> Iterator[tuple[tuple[str, str], list[tuple[str, str]]]]:
     """Yield every part with an id: its kind and name, and what it says."""
     for one in within:
         if one.tag in {"nodes", "status"}:
             continue
         name = one.get("id", "")
         if one.tag == "nvpair":
-            yield (around, one.get("name", "")), f"= {one.get('value', '')}"
+            yield (around, one.get("name", "")), [("", one.get("value", ""))]
             continue
         if name:
-            said = (f"{key}={value}" for key, value in sorted(one.items()) if key != "id")
-            yield (one.tag, name), " ".join(said)
+            yield (one.tag, name), [pair for pair in sorted(one.items()) if pair[0] != "id"]
         yield from _parts(one, name or around)

@@ -5,10 +5,11 @@ import argparse
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
 from muster.client import cluster_change
-from muster.cluster import crm_mon
+from muster.cluster import crm_mon, names
+from muster.cluster.trusted import NOTHING, Trusted
 from muster.errors import ClientError
 from muster_api.constants import Exit, Work
-from muster_api.json_fields import Document, text
+from muster_api.json_fields import Document
 
 TIMEOUT = 900.0  # seconds, the default of --timeout
 
@@ -30,7 +31,7 @@ def add_wait(parser: argparse.ArgumentParser) -> None:
     add_timeout(parser)
 
 
-def begin(context: Context, options: argparse.Namespace, work: Work, target: str) -> int:
+def begin(context: Context, options: argparse.Namespace, work: Work, target: Trusted) -> int:
     """Have musterd check the work, run the commands that begin it, and wait if asked to.
 
     Raises:
@@ -38,22 +39,22 @@ def begin(context: Context, options: argparse.Namespace, work: Work, target: str
     """
     require_root("change the cluster")
     operation = context.client.maintain(work, target)
-    for words in cluster_change.commands(work, text(operation, "member")):
+    member = names.node(target) if target else NOTHING
+    for words in cluster_change.commands(work, member):
         cluster_change.run(words, context.say)
     if work is Work.STANDBY:
-        _unless_another(context, text(operation, "member"))
+        _unless_another(context, member)
     if not options.wait:
         return Exit.OK
-    return wait(operation, context, work, options.timeout)
+    return wait(operation, context, work, member, options.timeout)
 
 
-def wait(operation: Document, context: Context, work: Work, timeout: float) -> Exit:
+def wait(operation: Document, context: Context, work: Work, member: str, timeout: float) -> Exit:
     """Wait until the work is done. A musterd that was restarted is asked for the same again."""
-    member = text(operation, "member")
     return follow(operation, context, timeout, lambda: context.client.maintain(work, member))
 
 
-def _unless_another(context: Context, member: str) -> None:
+def _unless_another(context: Context, member: Trusted) -> None:
     """Take the standby back if another member stopped running resources at the same moment.
 
     musterd checks before, and somebody on another member may ask at the same time. Pacemaker's
@@ -64,7 +65,7 @@ def _unless_another(context: Context, member: str) -> None:
     """
     away = [name for name in crm_mon.idle(crm_mon.shown()) if name != member]
     if away:
-        cluster_change.run(["pcs", "node", "unstandby", member], context.say)
+        cluster_change.run(cluster_change.take_back_standby(member), context.say)
         raise ClientError(
             f"standby {member} must wait",
             why=f"{', '.join(away)} has gone away at the same moment",

@@ -4,22 +4,23 @@ from collections.abc import Collection
 
 from muster.cli.context import Context
 from muster.client import cluster_change
+from muster.cluster import root_helper
+from muster.cluster.trusted import Command
 from muster_api.constants import Exit
-from muster_api.json_fields import rows, text
 
 
 def run(names: Collection[str], context: Context) -> int:
     """Delete these, or without names what the user agrees to; return the exit code.
 
-    musterd finds them, and root deletes them here: no daemon can have a resource deleted.
+    Root itself compares the cluster with the spec: no daemon can have a resource deleted.
 
     Raises:
-        ClientError: musterd does not compare, or pcs fails.
+        ClientError: the comparison or pcs fails.
     """
-    found = {
-        text(each, "id"): command
-        for each in rows(context.client.plan(), "differences")
-        if (command := cluster_change.deletion(text(each, "kind"), text(each, "id")))
+    found: dict[str, Command] = {
+        name: command
+        for kind, name in root_helper.surplus()
+        if (command := cluster_change.deletion(kind, name))
     }
     unknown = [name for name in names if name not in found]
     if unknown:

@@ -18,6 +18,8 @@ from muster.client import goals, plain_files
 from muster.client.cluster_change import allow_joining, mark_leaving
 from muster.client.event_follower import Follower
 from muster.client.transport import Transport
+from muster.cluster import names
+from muster.cluster.trusted import Trusted
 from muster.errors import UnreachableError
 from muster_api.constants import ADMIN_SOCKET, STATUS_FILE, STATUS_SOCKET
 from muster_api.json_fields import Document
@@ -99,7 +101,7 @@ class Client:
     def leave(self, node: str = "") -> Operation:
         """Remove a member (by default this node) from the cluster. Root only."""
         operation = read(Operation, self._transport.leave(node))
-        mark_leaving(operation.member)
+        mark_leaving(names.node(Trusted(node)))  # the caller is root
         return operation
 
     def plan(self) -> Plan:

@@ -2,18 +2,21 @@
 
 musterd is not root, and every holder of the cluster's token can send it requests. So it checks a
 change and follows it, and root begins it here: with pcs, or with a mark on a node. The conductor
-removes and reboots only marked nodes.
+removes and reboots only marked nodes. No argument comes from musterd: see `muster.cluster.trusted`.
 """
 
 import os
+import pwd
 import re
 import shlex
 import subprocess
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from contextlib import suppress
 
+from muster.cluster.trusted import NOTHING, Command, Trusted
 from muster.errors import ClientError
 from muster_api.constants import Work
+from muster_common.redaction import redact
 
 ACKNOWLEDGED = "muster-acknowledged"  # muster_common.model.cluster.ACKNOWLEDGED
 LEAVES = "muster-leaves"  # node attributes; muster_common.model.cluster.LEAVES
@@ -33,23 +36,23 @@ _TIMEOUT = 240.0  # seconds; half a second at rest, but pcs waits for a busy clu
 Show = Callable[[str], object]
 
 
-def run(words: Sequence[str], show: Show = lambda _line: None) -> None:
+def run(words: Command, show: Show = lambda _line: None) -> None:
     """Show a command, and run it.
 
     Raises:
         ClientError: it failed, or did not end in time.
     """
-    line = shlex.join(words)
+    line = redact(shlex.join(words))  # a pushed spec is among the words
     show(f"+ {line}")
     try:
-        subprocess.run(  # noqa: S603 (no shell; musterd has checked the names)
+        subprocess.run(  # noqa: S603 (no shell; a `Command` has only trusted words)
             words, capture_output=True, text=True, timeout=_TIMEOUT, check=True
         )
     except (OSError, subprocess.SubprocessError) as error:
         said = (getattr(error, "stderr", None) or str(error)).strip()
         raise ClientError(
             f"`{line}` failed",
-            why=said,
+            why=redact(said),
             fix="pcs status, and the same command again on a member where Pacemaker runs",
         ) from None
 
@@ -60,17 +63,19 @@ def allow_joining() -> None:
         os.remove(WITHDRAWN)
 
 
-def mark_leaving(member: str) -> None:
+def mark_leaving(member: Trusted) -> None:
     """Mark a member as leaving. Idempotent. Raises ClientError."""
     run(_mark(member, LEAVES, "--update", "true"))
 
 
-def acknowledge(member: str, moment: float) -> list[str]:
+def acknowledge(member: Trusted, moment: float) -> Command:
     """Return the command that notes that the history up to a moment is known."""
     return _mark(member, ACKNOWLEDGED, "--update", f"{moment:.0f}")
 
 
-def commands(work: Work, target: str, to: str = "", *, promoted: bool = False) -> list[list[str]]:
+def commands(
+    work: Work, target: Trusted, to: Trusted = NOTHING, *, promoted: bool = False
+) -> list[Command]:
     """Return the commands that begin maintenance work; see `Work`. `reboot` has its own.
 
     Args:
@@ -81,23 +86,28 @@ def commands(work: Work, target: str, to: str = "", *, promoted: bool = False) -
     """
     match work:
         case Work.STANDBY:
-            return [["pcs", "node", "standby", target]]
+            return [Command(["pcs", "node", "standby", target])]
         case Work.UNSTANDBY:  # it also ends a planned reboot
-            return [_mark(target, REBOOTS, "--delete"), ["pcs", "node", "unstandby", target]]
+            return [
+                _mark(target, REBOOTS, "--delete"),
+                Command(["pcs", "node", "unstandby", target]),
+            ]
         case Work.MAINTENANCE_ON | Work.MAINTENANCE_OFF:
             on = work is Work.MAINTENANCE_ON
             if target:
-                return [["pcs", "node", "maintenance" if on else "unmaintenance", target]]
-            return [["pcs", "property", "set", f"maintenance-mode={str(on).lower()}"]]
+                return [Command(["pcs", "node", "maintenance" if on else "unmaintenance", target])]
+            return [Command(["pcs", "property", "set", f"maintenance-mode={str(on).lower()}"])]
         case Work.MOVE:
             where = [*(["--node", to] if to else []), *(["--promoted"] if promoted else [])]
             return [
-                ["crm_resource", "--move", "--resource", target, *where, "--lifetime", LIFETIME]
+                Command(
+                    ["crm_resource", "--move", "--resource", target, *where, "--lifetime", LIFETIME]
+                )
             ]
     raise AssertionError(f"no command known for {work}")
 
 
-def deletion(kind: str, name: str) -> list[str] | None:
+def deletion(kind: Trusted, name: Trusted) -> Command | None:
     """Return the command that deletes something which no spec names, None for an unknown kind.
 
     Args:
@@ -107,15 +117,31 @@ def deletion(kind: str, name: str) -> list[str] | None:
     named = r"\d target \S+" if kind == "stonith level" else r"[A-Za-z_][\w.-]*"
     if kind not in _DELETABLE or not re.fullmatch(named, name):
         return None
-    return ["pcs", *kind.split(), "delete", *name.split()]
+    return Command(["pcs", *kind.split(), "delete", *name.split()])
 
 
-def clear_move(resource: str) -> list[str]:
+def stop(member: Trusted) -> Command:
+    """Return the command that stops the cluster on one member."""
+    return Command(["pcs", "cluster", "stop", member])
+
+
+def take_back_standby(member: Trusted) -> Command:
+    """Return the command that ends a standby, and leaves a planned reboot as it is."""
+    return Command(["pcs", "node", "unstandby", member])
+
+
+def user() -> Trusted:
+    """Return who asks, as one word: the user before sudo."""
+    name = os.environ.get("SUDO_USER") or pwd.getpwuid(os.getuid()).pw_name
+    return Trusted(re.sub(r"[^A-Za-z0-9._-]", "_", name)[:32])
+
+
+def clear_move(resource: Trusted) -> Command:
     """Return the command that removes the constraint by which a resource was moved."""
-    return ["crm_resource", "--clear", "--resource", resource]
+    return Command(["crm_resource", "--clear", "--resource", resource])
 
 
-def ask_reboot(member: str, by: str, since: float, program: str) -> list[str]:
+def ask_reboot(member: Trusted, by: Trusted, since: float, program: Trusted) -> Command:
     """Return the command that marks a member for a reboot.
 
     Args:
@@ -127,10 +153,10 @@ def ask_reboot(member: str, by: str, since: float, program: str) -> list[str]:
     return _mark(member, REBOOTS, "--update", f"asked {since:.0f} {by} - {program or '-'}")
 
 
-def cancel_reboot(member: str) -> list[str]:
+def cancel_reboot(member: Trusted) -> Command:
     """Return the command that removes this mark."""
     return _mark(member, REBOOTS, "--delete")
 
 
-def _mark(member: str, attribute: str, *words: str) -> list[str]:
-    return ["crm_attribute", "--node", member, "--name", attribute, *words]
+def _mark(member: Trusted, attribute: str, *words: str) -> Command:
+    return Command(["crm_attribute", "--node", member, "--name", attribute, *words])

@@ -1,10 +1,10 @@
 """musterd's events in the systemd journal, where they outlast musterd."""
 
-import os
 import subprocess
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from muster.cluster.programs import environment
 from muster_api.json_fields import Document, decode, text
 
 PREFIX = "MUSTER_"
@@ -66,11 +66,6 @@ def begins() -> float | None:
         first = reading.stdout.readline() if reading.stdout is not None else b""
         reading.kill()  # the rest may be long
     return _moment(decode(first) or {})
-
-
-def environment() -> dict[str, str]:
-    """Return the environment for programs whose output is read: plain English."""
-    return {**os.environ, "LC_ALL": "C"}
 
 
 def matches(kinds: Sequence[str]) -> tuple[str, ...]:

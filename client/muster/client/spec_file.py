@@ -8,6 +8,7 @@ import tempfile
 import tomllib
 from pathlib import Path
 
+from muster.cluster.trusted import Trusted
 from muster.errors import ClientError, SpecConflictError
 
 GROUP = "musterd"  # the daemon reads the file through its group
@@ -17,7 +18,7 @@ Table = dict[str, object]
 
 
 def wanted(
-    cluster: str | None, size: int | None, address: str | None, elastic_ip: str | None
+    cluster: Trusted | None, size: int | None, address: Trusted | None, elastic_ip: Trusted | None
 ) -> Table:
     """Return the options as tables of the spec; empty if there are none."""
     table: Table = {}
@@ -128,7 +129,7 @@ def keep(path: Path, content: bytes) -> None:
         file.write(content)
 
 
-def create(path: Path, words: str) -> bool:
+def create(path: Path, words: Trusted) -> bool:
     """Write a whole file unless there is one; return True if it was written. Raises ClientError."""
     if path.exists():
         return False

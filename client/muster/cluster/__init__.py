@@ -1,1 +1,1 @@
-"""Asks the running cluster through its own programs."""
+"""Root's own sources: the running cluster, the spec on disk, the root helper. Never musterd."""

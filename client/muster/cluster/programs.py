@@ -1,20 +1,28 @@
 """Runs Pacemaker's own programs."""
 
+import os
 import subprocess
 
-from muster.client import journal
 from muster.errors import ClientError
 
 SECONDS = 60.0
 
 
-def output(*words: str, said: str = "", codes: frozenset[int] = frozenset({0})) -> str:
+def environment() -> dict[str, str]:
+    """Return the environment for programs whose output is read: plain English."""
+    return {**os.environ, "LC_ALL": "C"}
+
+
+def output(
+    *words: str, said: str = "", codes: frozenset[int] = frozenset({0}), seconds: float = SECONDS
+) -> str:
     """Return what a program prints.
 
     Args:
         words: the command.
         said: its standard input.
         codes: the exit codes of success.
+        seconds: its time limit.
 
     Raises:
         ClientError: it ended otherwise.
@@ -26,12 +34,12 @@ def output(*words: str, said: str = "", codes: frozenset[int] = frozenset({0})) 
             input=said.encode(),
             capture_output=True,
             check=False,
-            timeout=SECONDS,
-            env=journal.environment(),
+            timeout=seconds,
+            env=environment(),
         )
     except (OSError, subprocess.TimeoutExpired) as error:
         late = isinstance(error, subprocess.TimeoutExpired)
-        why = f"no answer within {SECONDS:.0f} s" if late else str(error)
+        why = f"no answer within {seconds:.0f} s" if late else str(error)
         raise ClientError(f"`{line}` failed", why=why, fix=f"sudo {line}") from error
     if done.returncode not in codes:
         why = done.stderr.decode("utf-8", "replace").strip()[-500:]

@@ -11,6 +11,7 @@ from muster.display.humanize import parse
 from muster.errors import ClientError
 from muster.history.happenings import KINDS, Event, Fence, Happening, happenings
 from muster_api.json_fields import Document, number, part, text
+from muster_common.redaction import redact
 
 LATEST = 1e11  # seconds since 1970: the year 5138
 LONGEST = 3600.0  # seconds from the loss of a node to its return, as a rule
@@ -55,7 +56,7 @@ def read(client: Transport, since: float) -> History:
         fences = []
         gaps.append(f"Pacemaker's own list of fences is missing: {error.why}")
     found = happenings(events, fences)
-    return History([one for one in found if one.end >= since], begins, gaps)
+    return History([one.cleaned(redact) for one in found if one.end >= since], begins, gaps)
 
 
 def _of_journal(since: float) -> tuple[list[Event], float | None]:

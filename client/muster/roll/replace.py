@@ -147,7 +147,8 @@ class Rolling:
     def _remove(self, old_id: str, status: Document, others: list[str]) -> None:
         """Have an instance leave the cluster, unless it has. Raises ClientError."""
         if name := members.member(status, old_id):
-            self._nodes.run(others, f"muster leave {shlex.quote(name)}")
+            # By EC2's id: the name is musterd's word, and may be another node's.
+            self._nodes.run(others, f"muster leave {shlex.quote(old_id)}")
             self._until(
                 f"{name} has left", others, lambda now: not members.member(now, old_id), _is_well
             )

@@ -1,18 +1,25 @@
 """Where the secret is: Secrets Manager, or a file on every member."""
 
+import re
 import subprocess
+import tomllib
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from secrets import token_bytes
 
 from muster.client import plain_files, spec_file
+from muster.cluster import names
 from muster.errors import ClientError
 from muster.rotation import tokens
 from muster.rotation.tokens import Tokens
-from muster_api.json_fields import Document, text
+from muster_api.json_fields import Document, part, text
+from muster_common import root_paths
 
 COROSYNC_KEY = Path("/etc/corosync/authkey")
+COROSYNC_CONF = Path("/etc/corosync/corosync.conf")
+USER_DATA = Path("/run/muster/user-data.toml")
+DEFAULT_PATH = "/etc/muster/token"  # of [secret] path
 _SECONDS = 60.0  # for one call to AWS
 _AWS = ("aws", "secretsmanager")
 
@@ -34,15 +41,18 @@ class Store:
     is_shared: bool
 
 
-def of_spec(secret: Document, cluster: str) -> Store:
-    """Return the store that `[secret]` of the spec names.
+def of_node(spec: Path) -> Store:
+    """Return the store that root's own files name: user data, overlaid by muster.toml.
 
     Raises:
-        ClientError: the token is in the spec itself.
+        ClientError: the token is in the spec itself, or a file cannot be used.
     """
+    sources = [_tables(USER_DATA), _tables(spec)]
+    secret = {key: value for each in sources for key, value in part(each, "secret").items()}
     source = text(secret, "source")
     if source == "file":
-        path = Path(text(secret, "path"))
+        path = Path(text(secret, "path") or DEFAULT_PATH)
+        _unless_roots(path)
         return Store(
             lambda: tokens.parse(_read(path)),
             lambda value: spec_file.replace(path, value.text.encode()),
@@ -55,7 +65,7 @@ def of_spec(secret: Document, cluster: str) -> Store:
             why='[secret] source = "inline"',
             fix="write a new token into the spec on every node, then systemctl restart musterd",
         )
-    name = text(secret, "name") or f"musterd/{cluster}"
+    name = text(secret, "name") or f"musterd/{_cluster(sources)}"
     ask = ("get-secret-value", "--secret-id", name, "--query", "SecretString", "--output", "text")
     put = ("put-secret-value", "--secret-id", name, "--secret-string", "file:///dev/stdin")
 
@@ -68,6 +78,37 @@ def of_spec(secret: Document, cluster: str) -> Store:
         lambda _old: tokens.written(token_bytes(32)),
         is_shared=True,
     )
+
+
+def _tables(path: Path) -> Document:
+    try:
+        return tomllib.loads(path.read_text(encoding="utf-8"))
+    except FileNotFoundError:
+        return {}
+    except (OSError, ValueError) as error:
+        raise ClientError(f"cannot read {path}", why=str(error), fix=f"sudoedit {path}") from None
+
+
+def _cluster(sources: list[Document]) -> str:
+    """Return the cluster's name; with tags alone only Corosync and Pacemaker have it."""
+    named = [name for each in sources if (name := text(part(each, "cluster"), "name"))]
+    if COROSYNC_CONF.exists():
+        named += re.findall(r"(?m)^\s*cluster_name:\s*(\S+)", _read(COROSYNC_CONF))
+    return named[-1] if named else names.cluster()
+
+
+def _unless_roots(path: Path) -> None:
+    """Refuse a token file that others than root could redirect while it is replaced."""
+    try:
+        weak = root_paths.open_step(path.parent)
+    except OSError as error:
+        raise ClientError(f"cannot read {path}", why=str(error), fix="muster config") from error
+    if weak is not None:
+        raise ClientError(
+            f"{path} is not replaced",
+            why=f"others than root can change {weak}",
+            fix=f"move the token to {DEFAULT_PATH} on every node, and change [secret] path",
+        )
 
 
 def _read(path: Path) -> str:

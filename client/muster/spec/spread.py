@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 from muster.client import cluster_change
 from muster.cluster import crm_mon
 from muster.cluster.programs import output
+from muster.cluster.trusted import Command
 from muster.errors import ClientError, SpecConflictError, TimedOutError
 
 if TYPE_CHECKING:
@@ -59,15 +60,15 @@ def push(content: bytes, show: cluster_change.Show, seen: str = "") -> list[str]
     mark = ["crm_attribute", "--node", here, "--name", OFFER]
     try:
         if not seen:
-            cluster_change.run([*mark, "--update", f"{_ANY} {new} {packed}"])
+            cluster_change.run(Command([*mark, "--update", f"{_ANY} {new} {packed}"]))
             seen = _common(nodes, new)
-        cluster_change.run([*mark, "--update", f"{seen} {new} {packed}"])
+        cluster_change.run(Command([*mark, "--update", f"{seen} {new} {packed}"]))
         _wait(nodes, seen, new)
     except SpecConflictError:  # nobody has taken it; after anything else a late member still may
-        cluster_change.run([*mark, "--delete"])
+        cluster_change.run(Command([*mark, "--delete"]))
         raise
     taken, missed = _remotes(new)
-    cluster_change.run([*mark, "--delete"])
+    cluster_change.run(Command([*mark, "--delete"]))
     show(f"muster.toml is the same on {', '.join(sorted(nodes | taken))}")
     return sorted(missed)
 

@@ -344,7 +344,7 @@ def _added(whole: Place, known: _Known) -> Iterator[Difference]:
         names = (place.name for place in known.live if place.owner == owner)
         if not any(map(is_secret, names)):
             added = messages.DRIFT_RESOURCE_ADDED(resource=owner)
-    yield Difference(f"{kind} {owner}", value, "", True, added.fix, kind=kind, id=owner)
+    yield Difference(f"{kind} {owner}", shown("", value), "", True, added.fix, kind=kind, id=owner)
 
 
 def _replaces(place: Place, known: _Known) -> bool:

@@ -4,8 +4,10 @@ It changes nothing, and works for a cluster that somebody made by hand.
 """
 
 from collections.abc import Collection, Iterator
+from dataclasses import replace
 from functools import cache, partial
 
+from muster_common import redaction
 from muster_common.errors import HelperError
 from muster_common.messages.cluster import adoption as messages
 from muster_common.messages.message import Problem
@@ -25,6 +27,12 @@ from muster_helper.system.node import Host
 
 
 def export(host: Host, params: ExportParams) -> ClusterExport:
+    """Return the running cluster as musterd may see it. Raises MusterError."""
+    found = with_secrets(host, adoption=params.adoption)
+    return replace(found, spec=redaction.tree(found.spec))
+
+
+def with_secrets(host: Host, *, adoption: bool) -> ClusterExport:
     """Return the running cluster as the spec has it.
 
     Raises:
@@ -41,7 +49,7 @@ def export(host: Host, params: ExportParams) -> ClusterExport:
         unsaid,
         live.conf.get("totem", "cluster_uuid"),
         live.members,
-        tuple(obstacles(found, live, spec)) if params.adoption else (),
+        tuple(obstacles(found, live, spec)) if adoption else (),
     )
 
 

@@ -7,9 +7,9 @@ there is no second step: EC2 interrupts the node.
 """
 
 import os
-import stat
 from pathlib import Path
 
+from muster_common import root_paths
 from muster_common.errors import HelperError
 from muster_common.messages.aws import EVENT_NOT_OVER
 from muster_common.messages.cluster.running import (
@@ -163,20 +163,9 @@ def _unless_roots(host: Host, program: str) -> None:
     if not program:
         return
     path = host.paths.below(program)
-    real = path.resolve()
     try:
-        weak = any(_open_to_others(each) for each in {path, *path.parents, real, *real.parents})
-        usable = os.access(real, os.X_OK) and real.is_file()
+        usable = root_paths.open_step(path, host.paths.root, sticky=False) is None
     except OSError:
-        weak, usable = False, False
-    if weak or not usable:
+        usable = False
+    if not (usable and path.is_file() and os.access(path, os.X_OK)):
         refuse(REBOOT_PROGRAM_UNSAFE(node=host.name, program=program))
-
-
-def _open_to_others(path: Path) -> bool:
-    """Return True if others than root can replace what the path names."""
-    found = path.lstat()
-    if stat.S_ISLNK(found.st_mode):  # its own mode says nothing (symlink(7))
-        return found.st_uid != 0
-    shared = bool(found.st_mode & stat.S_ISVTX)  # /tmp: nobody can replace another's file there
-    return found.st_uid != 0 or (bool(found.st_mode & 0o022) and not shared)

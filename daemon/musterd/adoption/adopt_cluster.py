@@ -1,6 +1,7 @@
 """Take over a cluster that somebody made by hand, and show any running cluster as a spec."""
 
 from muster_api.models import Export, ExportObstacle, ExportUnsaid
+from muster_common import redaction
 from muster_common.errors import MusterError
 from muster_common.messages.cluster import adoption as messages
 from muster_common.messages.phases import NODE_UNKNOWN
@@ -26,6 +27,7 @@ async def export(tools: Tools, *, adoption: bool) -> Export:
         found.spec,
         tuple(ExportUnsaid(each.what, each.command) for each in found.unsaid),
         tuple(ExportObstacle(each.sentence, each.fix, each.code) for each in found.obstacles),
+        hidden=tuple(redaction.hidden_keys(found.spec)),
     )
 
 

@@ -9,7 +9,7 @@ import structlog
 
 from muster_api.models import Event
 from muster_common.model.cluster import Phase
-from muster_common.redaction import redact, shown
+from muster_common.redaction import logged, redact
 from musterd.actions.action_spec import ActionSpec
 from musterd.interfaces.peer_protocol import Hello
 from musterd.interfaces.ports import Clock
@@ -74,7 +74,7 @@ class Journal:
         if kind not in UNLIMITED and not limit.admits(now):
             return
         message = redact(message)[:LONGEST]
-        fields = {name: shown(name, value) for name, value in fields.items() if value}
+        fields = {name: logged(name, value) for name, value in fields.items() if value}
         if limit.dropped:
             message += f" ({limit.dropped} similar events dropped)"
             limit.dropped = 0

@@ -1,6 +1,7 @@
 """Secrets by their names: the same net under config, plan, journal, status, events and errors."""
 
 import time
+from xml.etree.ElementTree import Element, fromstring, tostring
 
 import pytest
 
@@ -86,6 +87,43 @@ def test_what_other_programs_print(text: str, told: str) -> None:
     assert "hunter2" not in redact_output(text)
 
 
+@pytest.mark.parametrize(
+    "value",
+    [
+        "--password hunter2", "-v --db-pass  'hunter 2' -x", "--password 1hunter,hunter2",
+        "-password\thunter2", "--password 1234567", "user=me,password=hunter2", "password: 1234567",
+        "password =hunter2", "user:me,password:hunter2", '{"token": "hunter2"}',
+        "postgres://r:hunter2@db?a=b", "postgres://r:a=hunter2@db", "https://hunter2@git/x",
+        "https://h/?sig=hunter2&a=1", "https://hooks.example.com/services/T/B/hunter2",
+        "curl -u me:hunter2 h", "-H 'Authorization: Bearer hunter2'", "mst1_hunter2",
+        f"? {'ab' * 32} eJhunter2+/==",
+    ],
+)  # fmt: skip
+def test_a_secret_inside_a_value_is_hidden_wherever_the_value_is_shown(value: str) -> None:
+    pair = tostring(Element("nvpair", name="args", value=value), encoding="unicode")
+    views = [shown("args", value), str(tree({"a": [value]})), redact_output(pair)]
+    views += [command_line(["pcs", f"args={value}"]), command_line(["pcs", value])]
+    assert [view for view in views if "hunter" in view or "1234567" in view] == []
+    assert fromstring(redact_output(pair)).get("value") == shown("args", value)
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        "arn:aws:secretsmanager:eu-west-1:1:secret:musterd/web", "--password-file /etc/p",
+        "--token 3000", "https://h/status?x=1", "ssh://git@h/x", "-p 5432",
+    ],
+)  # fmt: skip
+def test_a_value_without_a_secret_is_shown_whole(value: str) -> None:
+    assert shown("args", value) == value
+
+
+def test_the_argument_after_an_option_is_its_value() -> None:
+    argv = ["run", "--password", "hunter2", "x"]
+    assert command_line(argv) == "run --password (hidden) x"
+    assert tree({"args": argv}) == {"args": ["run", "--password", "(hidden)", "x"]}
+
+
 def test_a_command_is_quoted_after_its_secrets_are_out() -> None:
     argv = ("pcs", "resource", "create", "x", "password=it's `a` word", "url=a b", "password=")
     assert command_line(argv) == "pcs resource create x password=(hidden) 'url=a b' password="
@@ -113,6 +151,9 @@ def test_tables_keep_their_shape() -> None:
         "\\" * 200_000,
         "<a " + "b=" * 99_999 + ">",
         "--ab " * 40_000,
+        "--pass '" * 25_000,
+        "https://" * 25_000,
+        "://hooks." * 25_000,
         'a:"' * 70_000,
         "<" + "a='" * 60_000 + ">",
         "-----BEGIN PRIVATE KEY-----" * 7_000,

@@ -3,9 +3,8 @@
 import argparse
 from pathlib import Path
 
-from muster.cli.commands import export
 from muster.cli.context import Context, require_root
-from muster.client import spec_file
+from muster.spec import exported
 from muster_api.constants import Exit
 from muster_api.json_fields import rows, text
 
@@ -17,8 +16,6 @@ It writes /etc/muster/muster.toml as the cluster is, unless the file exists. On
 the first node, muster's fencing device takes the place of the one you made. No
 resource stops or moves. If something is in the way, nothing is changed, and
 everything that is in the way is listed."""
-
-HEADER = "# Written by `muster adopt`; see docs/configuration.md for every key."
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
@@ -32,18 +29,20 @@ def configure(parser: argparse.ArgumentParser) -> None:
 def run(options: argparse.Namespace, context: Context) -> int:
     """Check the cluster, write the spec, and have musterd take over."""
     require_root("take the cluster over")
-    document = context.client.export(adoption=True)
+    adoption = exported.Adoption()
+    document = adoption.shown
     obstacles = rows(document, "obstacles")
     for each in obstacles:
         context.complain(f"in the way: {text(each, 'what')}", f"  fix: {text(each, 'cure')}")
-    lines, path = export.draw(document), Path(context.spec_file)
+    lines, path = exported.draw(document), Path(context.spec_file)
     if options.dry_run:
         context.say(*lines)
         if not obstacles:
             context.complain("nothing is in the way", "  next: sudo muster adopt")
     if obstacles or options.dry_run:
         return Exit.ERROR if obstacles else Exit.OK
-    written = spec_file.create(path, "\n".join([HEADER, "", *lines, ""]))
+    context.client.status()  # write nothing if musterd cannot take over
+    written = adoption.write(path)
     context.say(f"{'wrote' if written else 'kept'} {path}")
     operation = context.client.adopt()
     context.say(text(operation, "detail"), "  next: the same on the other nodes; muster status")

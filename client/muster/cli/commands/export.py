@@ -4,17 +4,17 @@ import argparse
 import json
 
 from muster.cli.context import Context, require_root
-from muster.display import toml
-from muster_api.constants import Exit
-from muster_api.json_fields import Document, part, rows, text
+from muster.cluster import root_helper
+from muster.spec import exported
+from muster_api.constants import SCHEMA, Exit
 
 EXAMPLE = """example:
   sudo muster export > muster.toml
 
 It reads the running cluster, also one that was made by hand, and prints the
 spec that makes the same. Values that are muster's defaults are left out.
-Comments at the end have commands for what no key can say. Secrets, and what
-somebody does for a while (standby, maintenance, a move), are not exported."""
+Comments at the end have commands for what no key can say. Secrets are hidden,
+and listed there. Standby, maintenance and moves are not exported."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
@@ -26,18 +26,13 @@ def configure(parser: argparse.ArgumentParser) -> None:
 def run(options: argparse.Namespace, context: Context) -> int:
     """Print the spec."""
     require_root("read the cluster's configuration")
-    document = context.client.export()
+    # The output is meant to become a muster.toml, so root reads the cluster itself if it can.
+    read = root_helper.export if root_helper.is_installed() else context.client.export
+    document = exported.without_secrets({**read(adoption=False), "schema": SCHEMA})
     if options.json:
         context.say(json.dumps(document, indent=2))
     else:
-        context.say(*draw(document))
+        context.say(*exported.draw(document))
+    if document["hidden"]:
+        context.complain("muster export: some values contain secrets, which are hidden")
     return Exit.OK
-
-
-def draw(document: Document) -> list[str]:
-    """Return the lines of a muster.toml."""
-    lines, unsaid = toml.document(part(document, "spec")), rows(document, "unsaid")
-    if unsaid:
-        lines += ["", "# No key says the rest. Type this on one node of the formed cluster:"]
-        lines += (f"#   {text(each, 'command')}" for each in unsaid)
-    return lines

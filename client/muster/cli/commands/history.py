@@ -5,12 +5,11 @@ import json
 
 from muster.cli.context import Context, require_root
 from muster.client import cluster_change
+from muster.cluster import names
 from muster.display.humanize import moment
 from muster.errors import ClientError
 from muster.history import sources, text
 from muster_api.constants import SCHEMA, Exit
-from muster_api.json_fields import flag, rows
-from muster_api.json_fields import text as json_text
 
 EXAMPLE = """examples:
   sudo muster history --since 12h
@@ -49,10 +48,8 @@ def run(options: argparse.Namespace, context: Context) -> int:
 def _acknowledge(context: Context) -> int:
     """Note it on every online member: the others still know when one is lost."""
     require_root("change the cluster")
-    for node in rows(context.client.status(), "nodes"):
-        if flag(node, "online"):
-            words = cluster_change.acknowledge(json_text(node, "name"), context.wall())
-            cluster_change.run(words, context.say)
+    for node in names.online():
+        cluster_change.run(cluster_change.acknowledge(node, context.wall()), context.say)
     return Exit.OK
 
 

@@ -6,8 +6,8 @@ from muster.cli import maintenance
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
 from muster.client import cluster_change
+from muster.cluster import names
 from muster_api.constants import Exit
-from muster_api.json_fields import part, text
 
 EXAMPLE = """example, on any member:
   sudo muster leave ip-10-0-0-13
@@ -31,11 +31,11 @@ def run(options: argparse.Namespace, context: Context) -> int:
     """Ask musterd to remove the member, and mark it as leaving."""
     require_root("change the cluster")
     operation = context.client.leave(options.node)
-    member = text(operation, "member")
+    member = names.node(options.node)
     cluster_change.mark_leaving(member)
-    if text(part(context.client.status(), "cluster"), "dc") == member:
+    if names.is_dc(member):
         # The DC removes the others. Its resources move now, and the next DC removes it.
-        cluster_change.run(["pcs", "cluster", "stop", member], context.say)
+        cluster_change.run(cluster_change.stop(member), context.say)
     if options.wait:
         return follow(operation, context, options.timeout)
     context.say(f"leaving: {member}", "  next: muster status --watch")

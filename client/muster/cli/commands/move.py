@@ -6,6 +6,8 @@ from muster.cli import maintenance
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
 from muster.client import cluster_change
+from muster.cluster import names
+from muster.cluster.trusted import NOTHING
 from muster_api.constants import Work
 from muster_api.json_fields import Document, rows, text
 
@@ -30,11 +32,9 @@ def run(options: argparse.Namespace, context: Context) -> int:
     """Move the resource, wait until it runs, and remove the constraint."""
     require_root("change the cluster")
     operation = context.client.maintain(Work.MOVE, options.resource, options.node)
-    resource, status = text(operation, "member"), context.client.status()
-    names = {text(one, "instance_id"): text(one, "name") for one in rows(status, "nodes")}
-    to = names.get(options.node, options.node) if options.node else ""
-    before = _parts(status, resource)
-    promoted = any((text(one, "id"), text(one, "role")) == (resource, PROMOTED) for one in before)
+    resource, status = names.resource(options.resource), context.client.status()
+    to = names.node(options.node) if options.node else NOTHING
+    promoted, before = names.is_promoted(resource), _parts(status, resource)
     left = {text(one, "node") for one in before}
 
     def again() -> Document:

@@ -1,15 +1,14 @@
 """`muster reboot`: reboots nodes one after another, with their resources elsewhere."""
 
 import argparse
-import os
-import pwd
 import re
 
 from muster.cli import maintenance
 from muster.cli.context import Context, require_root
 from muster.client import cluster_change
+from muster.cluster import names
+from muster.cluster.trusted import Trusted
 from muster_api.constants import Exit, Work
-from muster_api.json_fields import Document, flag, rows, text
 
 EXAMPLE = """example, on any member:
   sudo muster reboot --all --run /usr/local/sbin/patch
@@ -40,26 +39,21 @@ def run(options: argparse.Namespace, context: Context) -> int:
         context.complain("muster reboot: PROGRAM must be an absolute path without spaces")
         return Exit.USAGE
     require_root("reboot nodes")
-    nodes = _nodes(context.client.status())
     if options.cancel:
-        for node in nodes if options.all else [options.node]:
+        for node in _nodes(options):
             cluster_change.run(cluster_change.cancel_reboot(node), context.say)
         return Exit.OK
     operation = context.client.maintain(Work.REBOOT, options.node)
-    for node in [text(operation, "member")] if options.node else nodes:
-        asked = cluster_change.ask_reboot(node, _user(), context.wall(), options.run)
+    nodes = _nodes(options)
+    for node in nodes:
+        asked = cluster_change.ask_reboot(node, cluster_change.user(), context.wall(), options.run)
         cluster_change.run(asked, context.say)
     if options.wait:
-        return maintenance.wait(operation, context, Work.REBOOT, options.timeout)
+        member = "" if options.all else nodes[0]
+        return maintenance.wait(operation, context, Work.REBOOT, member, options.timeout)
     context.say("  next: muster status --watch")
     return Exit.OK
 
 
-def _nodes(status: Document) -> list[str]:
-    return [text(node, "name") for node in rows(status, "nodes") if flag(node, "online")]
-
-
-def _user() -> str:
-    """Return who asks, as one word: the user before sudo."""
-    user = os.environ.get("SUDO_USER") or pwd.getpwuid(os.getuid()).pw_name
-    return re.sub(r"[^A-Za-z0-9._-]", "_", user)[:32]
+def _nodes(options: argparse.Namespace) -> list[Trusted]:
+    return names.online() if options.all else [names.node(options.node)]

@@ -1,16 +1,12 @@
 """`muster spec`: one muster.toml on every member."""
 
 import argparse
-import os
-import shlex
-import subprocess
-import tempfile
 from pathlib import Path
 
 from muster.cli.context import Context, require_root
 from muster.client import spec_file
 from muster.errors import ClientError, TimedOutError
-from muster.spec import spread
+from muster.spec import editor, spread
 from muster_api.constants import Exit
 from muster_api.json_fields import rows
 
@@ -36,7 +32,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     require_root("change the spec")
     path = Path(context.spec_file)
     before = _read(path)
-    after = _edited(path, before) if options.verb == "edit" else before
+    after = editor.edited(path, before) if options.verb == "edit" else before
     if options.verb == "edit" and after == before:
         context.say("nothing has changed")
         return Exit.OK
@@ -72,17 +68,3 @@ def _read(path: Path) -> bytes:
             why=error.strerror or str(error),
             fix="sudo muster export prints the running cluster as a spec",
         ) from None
-
-
-def _edited(path: Path, content: bytes) -> bytes:
-    """Return the content after somebody has edited it. Raises ClientError if the editor fails."""
-    editor = os.environ.get("VISUAL") or os.environ.get("EDITOR") or "vi"
-    with tempfile.TemporaryDirectory() as folder:
-        draft = Path(folder, path.name)
-        draft.write_bytes(content)
-        done = subprocess.run([*shlex.split(editor), str(draft)], check=False)  # noqa: S603
-        if done.returncode:
-            raise ClientError(
-                f"{editor} ended with {done.returncode}", why="nothing was changed", fix="EDITOR=vi"
-            )
-        return draft.read_bytes()

@@ -3,6 +3,7 @@
 import argparse
 import secrets
 import time
+from pathlib import Path
 
 from muster.cli.context import Context, require_root
 from muster.display.humanize import span
@@ -10,7 +11,7 @@ from muster.errors import ClientError, TimedOutError
 from muster.rotation import steps, stores
 from muster.rotation.tokens import Tokens, written
 from muster_api.constants import Exit
-from muster_api.json_fields import part, text
+from muster_api.json_fields import text
 
 BYTES = 32
 PATIENCE = 600.0  # seconds for one step; a member reads the secret at most once a minute
@@ -46,8 +47,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
 
 def _rotate(context: Context) -> int:
     require_root("exchange the token")
-    spec = part(context.client.config(), "spec")
-    store = stores.of_spec(part(spec, "secret"), text(part(spec, "cluster"), "name"))
+    store = stores.of_node(Path(context.spec_file))
     tokens = store.read()
     outcome = ""
     while outcome != steps.DROP:

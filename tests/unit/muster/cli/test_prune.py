@@ -3,6 +3,7 @@
 import io
 import os
 from collections.abc import Sequence
+from pathlib import Path
 
 import pytest
 from tests.unit.muster.conftest import Musterd, Output, counted, printed
@@ -10,23 +11,25 @@ from tests.unit.muster.conftest import Musterd, Output, counted, printed
 from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.client import cluster_change
+from played_pacemaker import helper
 
 LEFT = [
     {"what": f"{kind} {name}", "live": "x", "wanted": "", "drift": True, "kind": kind, "id": name}
     for kind, name in (("resource", "old"), ("constraint", "mine"), ("cib", "evil"))
 ]
-CHANGED = {"what": "property a", "live": "1", "wanted": "2", "drift": True, "kind": "", "id": ""}
+CLAIMED = {**LEFT[0], "what": "resource web", "id": "web"}  # by musterd alone
 
 
 @pytest.fixture
-def ran(musterd: Musterd, monkeypatch: pytest.MonkeyPatch) -> list[str]:
+def ran(musterd: Musterd, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[str]:
     """The commands that root runs."""
     found: list[str] = []
 
     def note(words: Sequence[str], _show: object) -> None:
         found.append(" ".join(words))
 
-    document = {"plan": "0" * 64, "commands": [], "differences": [*LEFT, CHANGED], "schema": 1}
+    document = {"plan": "0" * 64, "commands": [], "differences": [CLAIMED], "schema": 1}
+    helper(tmp_path, monkeypatch, {"surplus": LEFT})
     musterd.raw["/v1/plan"] = counted(document, "200 OK")
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     monkeypatch.setattr(cluster_change, "run", note)

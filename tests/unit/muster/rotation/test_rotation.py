@@ -17,7 +17,9 @@ from muster.errors import ClientError
 from muster.rotation import steps, stores, tokens
 from muster.rotation.tokens import Tokens
 from muster_api.json_fields import Document
+from muster_common.spec.schema import Secret
 from musterd.security import cluster_token
+from played_pacemaker import program
 
 KEY = b"k" * 256
 OLD = tokens.written(bytes(32))
@@ -94,7 +96,8 @@ def cluster(
     file.write_text(OLD + "\n")
     file.chmod(0o640)
     key.write_bytes(KEY)
-    spec = {"cluster": {"name": "web"}, "secret": {"source": "file", "path": str(file)}}
+    (tmp_path / "muster.toml").write_text(f'[secret]\nsource = "file"\npath = "{file}"\n')
+    spec = {"cluster": {"name": "db"}, "secret": {"source": "file", "path": str(key)}}  # untrue
     musterd.raw["/v1/config"] = counted({"spec": spec})
     musterd.raw["/v1/join"] = counted({"id": "a1"}, "202 Accepted")
     musterd.status = dict(status(dict.fromkeys(MEMBERS, Tokens(OLD, (OLD,)))))
@@ -138,3 +141,37 @@ def test_nothing_is_written_while_a_member_is_away(
     assert cli.main(["token", "rotate"], context) == 1
     assert "db3 could not follow" in printed(context.err)
     assert file.read_text() == OLD + "\n"
+
+
+@pytest.mark.parametrize(
+    ("user_data", "spec", "name"),
+    [
+        ("", "", "musterd/web"),
+        ('[secret]\nname = "mine"', '[secret]\nsource = "secretsmanager"', "mine"),
+        ('[secret]\nname = "mine"', '[secret]\nname = "newer"', "newer"),
+    ],
+)
+def test_the_secrets_name_is_from_roots_files(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, user_data: str, spec: str, name: str
+) -> None:
+    for constant, text in (("USER_DATA", user_data), ("COROSYNC_CONF", "  cluster_name: web")):
+        (tmp_path / constant).write_text(text)
+        monkeypatch.setattr(stores, constant, tmp_path / constant)
+    (tmp_path / "spec").write_text(spec)
+    program(tmp_path, "aws", f'echo "$4" > {tmp_path}/asked; echo {OLD}')
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    assert stores.of_node(tmp_path / "spec").read().issue == OLD
+    assert (tmp_path / "asked").read_text().strip() == name
+
+
+def test_a_token_in_another_users_folder_is_not_replaced(
+    cluster: tuple[Path, Musterd], context: Context
+) -> None:
+    file, _ = cluster
+    os.chown(file.parent, 999, 999)
+    assert cli.main(["token", "rotate"], context) == 1
+    assert file.read_text() == OLD + "\n"
+
+
+def test_the_default_path_is_that_of_the_spec() -> None:
+    assert Secret().path == stores.DEFAULT_PATH

@@ -1,5 +1,6 @@
 """`drain`, `reboot`, `resume`: what root has marked, in this order, also after a crash."""
 
+import os
 import re
 import subprocess
 from pathlib import Path
@@ -150,7 +151,7 @@ def test_a_reboot_that_was_cut_off_begins_again_unless_it_runs(member: FakeMembe
     assert len(member.ran("systemd-run")) == 2
 
 
-@pytest.mark.parametrize("mode", [0o775, 0o644, 0])
+@pytest.mark.parametrize("mode", [0o775, 0o1777, 0o644, 0])
 def test_a_program_that_others_can_change_or_that_is_none_is_not_run(
     member: FakeMember, mode: int
 ) -> None:
@@ -160,6 +161,24 @@ def test_a_program_that_others_can_change_or_that_is_none_is_not_run(
     with refused(messages.REBOOT_PROGRAM_UNSAFE):
         reboot(member.host(), HERE)
     assert not member.ran("systemd-run")
+
+
+@pytest.mark.parametrize("folder", ["root's", "a user's", "mode 1777", "a loop"])
+def test_every_step_of_the_programs_path_must_be_roots(member: FakeMember, folder: str) -> None:
+    """The link in the middle is in neither the path as written nor the resolved one."""
+    mark(member, OWN, Stage.DRAINED)
+    program, middle = member.root / PATCH.lstrip("/"), member.root / "home/link"
+    middle.parent.mkdir()
+    real = program.rename(program.with_name("real"))
+    middle.symlink_to(program if folder == "a loop" else real)
+    program.symlink_to("../../../home/link")
+    if folder == "root's":
+        assert reboot(member.host(), HERE).changed
+        return
+    os.chown(middle.parent, 1000 if folder == "a user's" else 0, 0)
+    middle.parent.chmod(0o1777 if folder == "mode 1777" else 0o755)
+    with refused(messages.REBOOT_PROGRAM_UNSAFE):
+        reboot(member.host(), HERE)
 
 
 def test_after_another_boot_the_node_takes_resources_again(member: FakeMember) -> None:

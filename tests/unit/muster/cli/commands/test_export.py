@@ -10,6 +10,7 @@ from tests.unit.muster.conftest import Musterd, counted, printed
 from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.client import spec_file
+from played_pacemaker import helper
 
 SPEC = {
     "cluster": {"name": "web", "size": 3},
@@ -30,9 +31,16 @@ OPERATION = {"id": "a1", "verb": "adopt", "state": "done", "asked_by": "uid 0", 
              "detail": "web is muster's"}  # fmt: skip
 
 
-def told(*obstacles: object) -> bytes:
-    document = {"spec": SPEC, "unsaid": [TAG], "obstacles": obstacles, "schema": 1}
-    return counted(document, "200 OK")
+@pytest.fixture
+def cluster(musterd: Musterd, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+    """Has root's helper find a spec and obstacles; musterd would name another program."""
+    alert = {"alert": [{"id": "a", "path": "/var/lib/musterd/program"}]}
+    musterd.raw["/v1/export"] = counted({"spec": SPEC | alert})
+
+    def found(*obstacles: object, spec: object = SPEC) -> None:
+        helper(tmp_path, monkeypatch, {"spec": spec, "unsaid": [TAG], "obstacles": obstacles})
+
+    return found
 
 
 @pytest.fixture(autouse=True)
@@ -41,10 +49,8 @@ def _root(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(spec_file, "_group_id", os.getgid)
 
 
-def test_the_spec_is_toml_and_what_it_lacks_is_a_comment(
-    musterd: Musterd, context: Context
-) -> None:
-    musterd.raw["/v1/export"] = told()
+def test_the_spec_is_toml_and_what_it_lacks_is_a_comment(context: Context, cluster) -> None:
+    cluster()
     assert cli.main(["export"], context) == 0
     shown = printed(context.out)
     assert tomllib.loads(shown) == SPEC
@@ -52,17 +58,19 @@ def test_the_spec_is_toml_and_what_it_lacks_is_a_comment(
     assert max(map(len, shown.splitlines())) <= 100
 
 
-def test_a_cluster_is_adopted_with_the_spec_that_it_has(musterd: Musterd, context: Context) -> None:
-    musterd.raw["/v1/export"] = told()
+def test_a_cluster_is_adopted_with_the_spec_that_it_has(
+    musterd: Musterd, context: Context, cluster
+) -> None:
+    cluster()
     musterd.raw["/v1/adopt"] = counted(OPERATION, "202 Accepted")
     assert cli.main(["adopt"], context) == 0
     assert tomllib.loads(Path(context.spec_file).read_text()) == SPEC
     assert "POST /v1/adopt HTTP/1.1" in musterd.asked
 
 
-def test_a_spec_that_is_there_stays(musterd: Musterd, context: Context) -> None:
+def test_a_spec_that_is_there_stays(musterd: Musterd, context: Context, cluster) -> None:
     Path(context.spec_file).write_text("[cluster]\n")
-    musterd.raw["/v1/export"] = told()
+    cluster()
     musterd.raw["/v1/adopt"] = counted(OPERATION, "202 Accepted")
     assert cli.main(["adopt"], context) == 0
     assert Path(context.spec_file).read_text() == "[cluster]\n"
@@ -74,9 +82,14 @@ def test_a_spec_that_is_there_stays(musterd: Musterd, context: Context) -> None:
     (["adopt", "--dry-run"], [], 0),
 ])  # fmt: skip
 def test_nothing_is_done_while_something_is_in_the_way_or_only_tried(
-    musterd: Musterd, context: Context, words: list[str], obstacles: list[object], code: int
+    musterd: Musterd,
+    context: Context,
+    cluster,
+    words: list[str],
+    obstacles: list[object],
+    code: int,
 ) -> None:
-    musterd.raw["/v1/export"] = told(*obstacles)
+    cluster(*obstacles)
     assert cli.main(words, context) == code
     complained = printed(context.err)
     assert complained.count("  fix: ") == len(obstacles)

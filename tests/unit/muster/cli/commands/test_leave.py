@@ -7,8 +7,10 @@ from pathlib import Path
 import pytest
 from tests.unit.muster.conftest import Musterd, counted, printed
 
+import played_pacemaker
 from muster.cli import main as cli
 from muster.cli.context import Context
+from muster.client import Client
 from muster_api.models import ClusterStatus
 from muster_common.model.cluster import LEAVES
 
@@ -18,35 +20,28 @@ ACCEPTED = {
     "state": "running",
     "asked_by": "uid 0",
     "at": "2026-01-01T00:00:00Z",
-    "detail": "ip-10-0-0-13",
-    "member": "ip-10-0-0-13",
+    "detail": "db3",
+    "member": "db3",
 }
 
 
 @pytest.fixture
 def pacemaker(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A folder with a crm_attribute that notes its words, and fails where `broken` stands."""
-    program = tmp_path / "crm_attribute"
-    program.write_text(
-        f'#!/bin/sh\ncd {tmp_path}\n[ ! -e broken ] || {{ echo "no quorum" >&2; exit 1; }}\n'
-        'echo "$@" > marked\n'
-    )
-    program.chmod(0o755)
-    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    """The file with the commands that were run."""
     monkeypatch.setattr(os, "geteuid", lambda: 0)
-    return tmp_path
+    return played_pacemaker.pacemaker(tmp_path, monkeypatch)
 
 
 def test_a_member_is_named_to_musterd_and_marked_in_the_cluster(
     musterd: Musterd, context: Context, pacemaker: Path
 ) -> None:
     musterd.raw["/v1/leave"] = counted(ACCEPTED, "202 Accepted")
-    assert cli.main(["leave", "ip-10-0-0-13"], context) == 0
-    words = (pacemaker / "marked").read_text().split()
-    assert words == ["--node", "ip-10-0-0-13", "--name", LEAVES, "--update", "true"]
-    assert "POST /v1/leave?node=ip-10-0-0-13 HTTP/1.1" in musterd.asked
+    assert cli.main(["leave", "db3"], context) == 0
+    words = pacemaker.read_text().split()[1:]
+    assert words == ["--node", "db3", "--name", LEAVES, "--update", "true"]
+    assert "POST /v1/leave?node=db3 HTTP/1.1" in musterd.asked
     assert printed(context.out).splitlines() == [
-        "leaving: ip-10-0-0-13",
+        "leaving: db3",
         "  next: muster status --watch",
     ]
 
@@ -54,14 +49,21 @@ def test_a_member_is_named_to_musterd_and_marked_in_the_cluster(
 def test_the_dc_hands_over_first_since_it_cannot_remove_itself(
     musterd: Musterd, context: Context, pacemaker: Path
 ) -> None:
-    pcs = pacemaker / "pcs"
-    pcs.write_text(f'#!/bin/sh\necho "$@" > {pacemaker}/stopped\n')
-    pcs.chmod(0o755)
     musterd.raw["/v1/leave"] = counted(ACCEPTED, "202 Accepted")
-    musterd.status["cluster"] = asdict(ClusterStatus(dc="ip-10-0-0-13"))
-    assert cli.main(["leave", "ip-10-0-0-13"], context) == 0
-    assert (pacemaker / "marked").exists()
-    assert (pacemaker / "stopped").read_text().split() == ["cluster", "stop", "ip-10-0-0-13"]
+    musterd.status["cluster"] = asdict(ClusterStatus(dc="db3"))  # crm_mon says db1
+    assert cli.main(["leave", "i-01"], context) == 0
+    marked, stopped = pacemaker.read_text().splitlines()
+    assert marked.startswith("crm_attribute --node db1 ")
+    assert stopped == "pcs cluster stop db1"
+
+
+def test_a_script_marks_its_own_node_whatever_musterd_answers(
+    musterd: Musterd, pacemaker: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    musterd.raw["/v1/leave"] = counted(ACCEPTED, "202 Accepted")
+    monkeypatch.setattr(os, "uname", lambda: os.uname_result(("", "db2", "", "", "")))
+    Client(admin_socket=musterd.sockets[1]).leave()
+    assert pacemaker.read_text().startswith("crm_attribute --node db2 ")
 
 
 @pytest.mark.usefixtures("pacemaker")
@@ -71,7 +73,7 @@ def test_it_can_be_waited_for(
     monkeypatch.setattr("muster.cli.operation.POLL", 0.01)
     musterd.raw["/v1/leave"] = counted(ACCEPTED, "202 Accepted")
     musterd.raw["/v1/operations/a1"] = counted({**ACCEPTED, "state": "done"})
-    assert cli.main(["leave", "ip-10-0-0-13", "--wait"], context) == 0
+    assert cli.main(["leave", "db3", "--wait"], context) == 0
     assert "GET /v1/operations/a1 HTTP/1.1" in musterd.asked
 
 
@@ -79,8 +81,8 @@ def test_what_pacemaker_does_not_take_is_told(
     musterd: Musterd, context: Context, pacemaker: Path
 ) -> None:
     musterd.raw["/v1/leave"] = counted(ACCEPTED, "202 Accepted")
-    (pacemaker / "broken").touch()
-    assert cli.main(["leave", "ip-10-0-0-13"], context) == 1
+    pacemaker.with_suffix(".broken").touch()
+    assert cli.main(["leave", "db3"], context) == 1
     assert "no quorum" in printed(context.err)
 
 
@@ -88,13 +90,13 @@ def test_who_may_not_leave_is_not_marked(
     musterd: Musterd, context: Context, pacemaker: Path
 ) -> None:
     musterd.raw["/v1/leave"] = counted({"detail": "it cannot leave"}, "409 Conflict")
-    assert cli.main(["leave", "ip-10-0-0-13"], context) == 1
-    assert not (pacemaker / "marked").exists()
+    assert cli.main(["leave", "db3"], context) == 1
+    assert not pacemaker.exists()
 
 
 def test_only_root_takes_members_out(
     musterd: Musterd, context: Context, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(os, "geteuid", lambda: 1000)
-    assert cli.main(["leave", "ip-10-0-0-13"], context) == 1
+    assert cli.main(["leave", "db3"], context) == 1
     assert musterd.asked == []

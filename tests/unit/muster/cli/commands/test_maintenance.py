@@ -11,6 +11,7 @@ from muster.cli.context import Context
 from muster_api.json_fields import Document
 from muster_common.model.cluster import ACKNOWLEDGED
 from muster_common.model.reboot_mark import REBOOTS, RebootMark, Stage
+from played_pacemaker import helper, pacemaker
 
 RUNNING = {
     "id": "a1",
@@ -23,27 +24,12 @@ RUNNING = {
 }
 DONE = {**RUNNING, "state": "done", "detail": "done"}
 
-SHOWN = """<pacemaker-result><nodes>
-  <node name="db1" online="true" standby="false" type="member"/>
-  <node name="db2" online="true" standby="true" type="member"/>
-  <node name="db9" online="false" standby="false" type="remote"/>
-</nodes></pacemaker-result>"""
-
 
 @pytest.fixture
 def ran(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """A file with the commands that were run, one a line; all of them are harmless here."""
-    log = tmp_path / "ran"
-    for name in ("pcs", "crm_resource", "crm_attribute"):
-        program = tmp_path / name
-        program.write_text(f'#!/bin/sh\necho {name} "$@" >> {log}\n[ ! -e {log}.broken ]\n')
-        program.chmod(0o755)
-    crm_mon = tmp_path / "crm_mon"
-    crm_mon.write_text(f"#!/bin/sh\nprintf '%s' '{SHOWN}'\n")
-    crm_mon.chmod(0o755)
-    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     monkeypatch.setattr(os, "geteuid", lambda: 0)
-    return log
+    return pacemaker(tmp_path, monkeypatch)
 
 
 def accept(musterd: Musterd, **changes: str) -> None:
@@ -73,6 +59,45 @@ def test_root_runs_what_is_shown_once_musterd_has_checked_it(
     assert f"POST /v1/maintenance?work={asked}&to= HTTP/1.1" in musterd.asked
     assert ran.read_text().splitlines() == [command]
     assert printed(context.out).splitlines() == [f"+ {command}"]
+
+
+@pytest.mark.parametrize("answer", ["--all", "db3", ""])
+@pytest.mark.parametrize(
+    ("words", "command"),
+    [
+        ("standby i-02", "pcs node standby db2"),
+        ("maintenance on db9", "pcs node maintenance db9"),
+        ("maintenance on", "pcs property set maintenance-mode=true"),
+        ("reboot i-09", "crm_attribute --node db9 "),
+        ("reboot --cancel i-01", "crm_attribute --node db1 "),
+        ("move pg i-02", "crm_resource --move --resource pg --node db2 --promoted "),
+    ],
+)
+def test_root_acts_on_the_typed_name_whatever_musterd_answers(
+    musterd: Musterd, context: Context, ran: Path, words: str, command: str, answer: str
+) -> None:
+    accept(musterd, member=answer, state="done")
+    musterd.status["nodes"] = [{"name": answer, "instance_id": "i-02", "online": True}]
+    assert cli.main(words.split(), context) == 0
+    assert ran.read_text().startswith(command)
+
+
+@pytest.mark.parametrize("words", ["standby db7", "standby i-07", "reboot -- --all", "move db7"])
+def test_a_name_that_the_cib_lacks_is_refused(
+    musterd: Musterd, context: Context, ran: Path, words: str
+) -> None:
+    accept(musterd)
+    assert cli.main(words.split(), context) == 1
+    assert not ran.exists()
+
+
+def test_the_helper_resolves_an_instance_that_no_fence_device_maps(
+    musterd: Musterd, context: Context, ran: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    accept(musterd, member="db1")
+    helper(ran.parent, monkeypatch, {"nodes": [{"name": "db2"}]})
+    assert cli.main(["standby", "i-07"], context) == 0
+    assert ran.read_text() == "pcs node standby db2\n"
 
 
 def test_nothing_runs_if_musterd_refuses(musterd: Musterd, context: Context, ran: Path) -> None:

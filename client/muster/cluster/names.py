@@ -1,0 +1,95 @@
+"""Resolves typed names against the CIB, and reads other names from Pacemaker."""
+
+import os
+import re
+from xml.etree import ElementTree
+from xml.etree.ElementTree import Element
+
+from muster.cluster import crm_mon, root_helper
+from muster.cluster.programs import output
+from muster.cluster.trusted import Trusted
+from muster.errors import ClientError
+
+_REMOTES = "resources//primitive[@class='ocf'][@provider='pacemaker'][@type='remote']"
+_MAPS = "resources//primitive[@class='stonith']/instance_attributes/nvpair[@name='pcmk_host_map']"
+_RESOURCES = frozenset({"primitive", "group", "clone", "master", "bundle"})
+_INSTANCE_ID = re.compile(r"i-[0-9a-f]+")
+
+
+def node(typed: Trusted) -> Trusted:
+    """Return the member or remote node with this name or instance id; "" is this node.
+
+    Raises:
+        ClientError: the cluster has no such node, or does not show its configuration.
+    """
+    wanted, cib = typed or os.uname().nodename, _configuration()
+    known = {each.get("uname", "") for each in cib.iterfind("nodes/node")}
+    known |= {each.get("id", "") for each in cib.iterfind(_REMOTES)}
+    found = {wanted} & known or _mapped(cib, wanted) & known
+    if not found and _INSTANCE_ID.fullmatch(wanted):  # only agents for EC2 map instance ids
+        found = known.intersection(root_helper.nodes_of(Trusted(wanted)))
+    if len(found) != 1:
+        raise ClientError(
+            f"{wanted} is not a node of the cluster",
+            why=f"the CIB has {', '.join(sorted(known)) or 'no nodes'}",
+            fix="sudo pcs status nodes",
+        )
+    return Trusted(found.pop())
+
+
+def resource(typed: Trusted) -> Trusted:
+    """Return the resource, group, clone or bundle with this id. Raises ClientError."""
+    parts = _configuration().iterfind("resources//*")
+    if not any(each.tag in _RESOURCES and each.get("id") == typed for each in parts):
+        raise ClientError(
+            f"{typed} is not a resource of the cluster",
+            why="the CIB has no resource, group or clone with this id",
+            fix="sudo pcs resource status",
+        )
+    return typed
+
+
+def cluster() -> Trusted:
+    """Return the cluster's name. Raises ClientError."""
+    pair = _configuration().find("crm_config//nvpair[@name='cluster-name']")
+    if pair is None:
+        raise ClientError("the CIB has no cluster-name", fix="sudo pcs status")
+    return Trusted(pair.get("value", ""))
+
+
+def online() -> list[Trusted]:
+    """Return the members and remote nodes that are online. Raises ClientError."""
+    shown = crm_mon.shown()
+    nodes = crm_mon.online(shown, "member") | crm_mon.online(shown, "remote")
+    return [Trusted(name) for name, is_online in nodes.items() if is_online]
+
+
+def is_dc(name: Trusted) -> bool:
+    """Return True if this member is Pacemaker's DC. Raises ClientError."""
+    dc = crm_mon.shown().find("summary/current_dc")
+    return dc is not None and dc.get("name") == name
+
+
+def is_promoted(name: Trusted) -> bool:
+    """Return True if an instance of this resource is promoted. Raises ClientError."""
+    return any(
+        each.get("id", "").partition(":")[0] == name and each.get("role") in {"Promoted", "Master"}
+        for each in crm_mon.shown().iterfind("resources//resource")
+    )
+
+
+def _mapped(cib: Element, instance_id: str) -> set[str]:
+    """Return the names that the fence devices map to an instance."""
+    pairs = (
+        pair for each in cib.iterfind(_MAPS) for pair in re.split(r"[;\s]", each.get("value", ""))
+    )
+    return {parts[0] for pair in pairs if (parts := re.split("[:=]", pair))[1:] == [instance_id]}
+
+
+def _configuration() -> Element:
+    try:
+        cib = ElementTree.fromstring(output("cibadmin", "--query"))  # noqa: S314 (Pacemaker's own)
+    except ElementTree.ParseError as error:
+        raise ClientError("cannot read the CIB", why=str(error), fix="sudo pcs status") from error
+    found = cib.find("configuration")
+    return Element("configuration") if found is None else found

@@ -1,0 +1,55 @@
+"""Runs the root helper directly, so that musterd is not between root and its answer.
+
+The questions are those of `muster_helper.for_root`.
+"""
+
+import os
+
+from muster.cluster.programs import output
+from muster.cluster.trusted import Trusted
+from muster.errors import ClientError
+from muster_api.constants import PLAN_SECONDS
+from muster_api.json_fields import Document, decode, flag, part, rows, text
+
+PROGRAM = "/usr/libexec/muster/muster-helper"
+
+
+def is_installed() -> bool:
+    """Return False where only the client is installed."""
+    return os.path.exists(PROGRAM)
+
+
+def export(*, adoption: bool) -> Document:
+    """Return the running cluster like `GET /v1/export`, secrets in values included.
+
+    Raises:
+        ClientError: the cluster does not run here, or no spec can express it.
+    """
+    return _ask("adoption" if adoption else "export")
+
+
+def surplus() -> list[tuple[Trusted, Trusted]]:
+    """Return kind and id of everything that the cluster has and the spec lacks.
+
+    Raises:
+        ClientError: the cluster does not run here, or the spec is invalid.
+    """
+    found = rows(_ask("surplus"), "surplus")
+    return [(Trusted(text(each, "kind")), Trusted(text(each, "id"))) for each in found]
+
+
+def nodes_of(instance_id: Trusted) -> list[Trusted]:
+    """Return the members that have an address of this instance. Raises ClientError."""
+    return [Trusted(text(each, "name")) for each in rows(_ask("nodes", instance_id), "nodes")]
+
+
+def _ask(*question: str) -> Document:
+    printed = output(PROGRAM, *question, codes=frozenset({0, 1}), seconds=PLAN_SECONDS)
+    answer = decode(printed) or {}
+    if not flag(answer, "ok"):
+        raise ClientError(
+            text(answer, "what") or f"the root helper did not answer `{question[0]}`",
+            why=text(answer, "why"),
+            fix=text(answer, "cure") or f"sudo {PROGRAM} {' '.join(question)}",
+        )
+    return part(answer, "result")

@@ -1,0 +1,75 @@
+"""Answers to root's own client, which runs `muster-helper QUESTION` without musterd in between.
+
+They change nothing in the cluster, and take no value from musterd. The socket cannot reach them:
+its unit starts the helper without arguments.
+"""
+
+import re
+from collections.abc import Sequence
+from dataclasses import asdict, replace
+from ipaddress import IPv4Address
+from typing import Any
+
+from muster_common.model.helper_protocol import (
+    CompareParams,
+    ConfigureParams,
+    Identity,
+    WireMember,
+)
+from muster_common.spec.schema import INSTANCE_ID, Tags
+from muster_helper.checks.guards import malformed, unless_running
+from muster_helper.checks.snapshot import Snapshot
+from muster_helper.maintenance import export_cluster
+from muster_helper.maintenance.diff_config import compare
+from muster_helper.system.ec2_instance import Described
+from muster_helper.system.node import Host
+
+
+def answer(host: Host, question: Sequence[str]) -> dict[str, Any]:
+    """Return the answer as plain values. Raises MusterError."""
+    match question:
+        case ["export" | "adoption" as purpose]:
+            found = export_cluster.with_secrets(host, adoption=purpose == "adoption")
+            obstacles = [
+                {"what": each.sentence, "cure": each.fix, "code": each.code}
+                for each in found.obstacles
+            ]
+            unsaid = [asdict(each) for each in found.unsaid]
+            return {"spec": found.spec, "unsaid": unsaid, "obstacles": obstacles}
+        case ["surplus"]:
+            return {"surplus": _surplus(host)}
+        case ["nodes", instance_id] if re.fullmatch(INSTANCE_ID, instance_id):
+            return {"nodes": [{"name": name} for name in _nodes_of(host, instance_id)]}
+    raise malformed("the questions are export, adoption, surplus and nodes INSTANCE-ID")
+
+
+def _surplus(host: Host) -> list[dict[str, str]]:
+    """Return what the cluster has and root's spec lacks."""
+    found = Snapshot(host)
+    unless_running(found)
+    live = export_cluster.read(found)
+    tags = Tags(live.name)
+    settings = host.settings(tags)
+    peers = {str(peer.address): peer.instance_id for peer in settings.spec.discovery.peers}
+    # Instance ids decide only values, such as a node's zone: an unknown one gets a placeholder.
+    members = tuple(
+        WireMember(
+            m.instance_id or peers.get(m.address, f"i-{n:017x}"), m.name, IPv4Address(m.address)
+        )
+        for n, m in enumerate(live.members)
+    )
+    uuid, token_ms = live.conf.get("totem", "cluster_uuid"), settings.spec.corosync.token_ms
+    inputs = ConfigureParams(Identity(live.name, uuid, members, token_ms), tags, settings.digest)
+    offline = replace(host, instances=lambda ids, _region: dict.fromkeys(ids, Described()))
+    differences = compare(offline, CompareParams(inputs, ())).differences
+    return [{"kind": each.kind, "id": each.id} for each in differences if each.kind]
+
+
+def _nodes_of(host: Host, instance_id: str) -> list[str]:
+    """Return the members on an instance, by the spec's peers or else by EC2."""
+    found = Snapshot(host)
+    peers = host.settings(Tags(found.conf.get("totem", "cluster_name"))).spec.discovery.peers
+    addresses = {str(peer.address) for peer in peers if peer.instance_id == instance_id}
+    if not peers:
+        addresses |= host.instance(instance_id, host.region()).addresses
+    return [name for name, address in found.nodes.items() if address in addresses]
