@@ -6,6 +6,7 @@ from dataclasses import replace
 from muster_common.cluster_settings import fence_devices
 from muster_common.errors import HelperError, NoClusterError, SettingsError
 from muster_common.messages.cluster.running import MOVE_PREFERS
+from muster_common.messages.fence_agent import FENCE_AWS_UNLIMITED
 from muster_common.messages.host import (
     AWS_PROFILE_WITHOUT_REGION,
     CLOUD_SETUP_ON,
@@ -18,7 +19,13 @@ from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import Identity, SurveyParams, members_of
 from muster_common.model.node_facts import CorosyncConfig, NodeFacts
 from muster_common.pacemaker_config import agent_checks, stonith
-from muster_common.pacemaker_config.fence_agents import EC2_AGENTS, stops_instances
+from muster_common.pacemaker_config.fence_agents import (
+    AWS_AGENT,
+    EC2_AGENTS,
+    SKIP_SHUTDOWN,
+    needs_deadline,
+    stops_instances,
+)
 from muster_common.pacemaker_config.pcs_arguments import fence_device
 from muster_common.spec.loader import Settings
 from muster_common.spec.schema import INSTANCE_ID, Spec
@@ -46,7 +53,8 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
     settings, complaint = _settings(host, params, edition)
     missing = tuple(requirements.missing(host, settings.spec if settings else None))
     unsuitable = () if missing or settings is None else _unsuitable(host, settings.spec)
-    left, pacemaker = unprepared(found), _printed(host, ["pacemakerd", "--features"])
+    spec = settings.spec if settings else None
+    left, pacemaker = unprepared(found, spec), _printed(host, ["pacemakerd", "--features"])
     facts = NodeFacts(
         instance_id=_instance_id(host, params),
         name=host.name,
@@ -71,6 +79,7 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
         offered=identity is not None and offered(found, identity),
         interface=host.interface(),
         start_owed=full_restart.owed(host),
+        skips_shutdown=_skips_shutdown(host, spec),
         is_remote=identity is not None and serves(found, identity),
         edition=edition,
     )
@@ -112,7 +121,7 @@ def _with_cluster(facts: NodeFacts, found: Snapshot, identity: Identity, spec: S
     )
 
 
-def unprepared(found: Snapshot) -> tuple[Problem, ...]:
+def unprepared(found: Snapshot, spec: Spec | None) -> tuple[Problem, ...]:
     """Return what `prepare` has to do; nothing when the node is ready for a cluster."""
     host, units, left = found.host, found.units, []
     if found.kind is CorosyncConfig.STUB:
@@ -126,9 +135,19 @@ def unprepared(found: Snapshot) -> tuple[Problem, ...]:
             left += [FIREWALL_CLOSED(zone=zone) for zone in firewalld.closed(host)]
         if not aws_cli_profile.region(host):
             left.append(AWS_PROFILE_WITHOUT_REGION(path=host.paths.aws_config))
+        if spec is not None and needs_deadline(spec) and aws_cli_profile.missing_limits(host):
+            left.append(FENCE_AWS_UNLIMITED(path=host.paths.aws_config))
     except HelperError as refused:  # prepare refuses too, with the reason
         left.append(refused.problem)
     return tuple(left)
+
+
+def _skips_shutdown(host: Host, spec: Spec | None) -> bool | None:
+    """Look for the option in the script of fence_aws: its metadata take a second to print."""
+    if spec is None or spec.fencing.agent != AWS_AGENT:
+        return None
+    script = host.read(host.paths.below(f"/usr/sbin/{AWS_AGENT}"))
+    return None if script is None else SKIP_SHUTDOWN in script
 
 
 def _unsuitable(host: Host, spec: Spec) -> tuple[Problem, ...]:

@@ -83,6 +83,14 @@ def test_nodes_may_do_what_the_daemon_and_the_agents_call(recorded: Recorded) ->
     assert allowed(stacked()["muster-node"]) == nodes(recorded)
 
 
+def test_nodes_may_do_what_musters_own_agents_call() -> None:
+    """They sign their calls themselves, so botocore records none of them."""
+    sources = (AWS.parents[1] / "daemon" / "muster_agent").glob("*.py")
+    text = "".join(path.read_text(encoding="utf-8") for path in sources)
+    called = {f"ec2:{action}" for action in re.findall(r'\.call\(\s*"(\w+)"', text)}
+    assert AGENTS["fence_aws"] < called <= allowed(shipped("node-policy.json"))
+
+
 def test_image_builders_may_do_what_muster_image_calls(recorded: Recorded) -> None:
     wanted = {action for call in recorded["image"] for action in needed(call)}
     assert allowed(shipped("image-policy.json")) == wanted

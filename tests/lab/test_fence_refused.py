@@ -24,8 +24,7 @@ agent = "muster"
 group = "net"
 """
 REFUSED = 60.0  # seconds
-SOON = 120.0
-"""Seconds: the agent waits for two minutes in all before it calls EC2 again."""
+SOON = 120.0  # seconds
 
 
 @pytest.fixture(scope="module")
@@ -42,7 +41,7 @@ def holder_and_another(grown: Grown) -> tuple[str, str, str]:
     return held, node, next(e.instance_id for e in grown.nodes if e.hostname != held)
 
 
-def test_a_refused_fence_is_tried_again_after_two_minutes(grown: Grown) -> None:
+def test_a_refused_fence_is_tried_again(grown: Grown) -> None:
     lab, (held, node, other) = grown.lab, holder_and_another(grown)
     lab.fault("StopInstances", code="ServiceUnavailable", status=503)
     healed = threading.Timer(REFUSED, lab.clear_faults)
@@ -65,7 +64,7 @@ def test_a_cluster_recovers_if_the_node_that_fences_is_lost_too(grown: Grown) ->
     wait_for(lab, "healthy", nodes)
 
 
-def test_the_work_of_a_terminated_node_moves_without_a_fence_that_works(grown: Grown) -> None:
+def test_the_work_of_a_terminated_node_moves(grown: Grown) -> None:
     lab, (held, node, other) = grown.lab, holder_and_another(grown)
     lab.terminate(node, wait=False)
     until(lab, other, lambda now: place(now) not in {"", held}, timeout=SOON)

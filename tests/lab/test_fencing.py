@@ -120,11 +120,13 @@ def test_the_address_works_and_the_cluster_is_one(web: Proven) -> None:
     assert len({status(web.lab, node)["cluster"]["uuid"] for node in web.ids}) == 1
 
 
-def test_agent_parameters_are_those_that_this_release_has(web: Proven) -> None:
+def test_pcs_knows_the_agent_and_every_stop_skips_the_shutdown(web: Proven) -> None:
     config = said(web.lab, web.ids[0], "pcs", "stonith", "config")
-    metadata = said(web.lab, web.ids[0], "fence_aws", "-o", "metadata")
+    assert "type=fence_muster" in config
     assert "region=eu-west-1" in config
-    assert ("skip_os_shutdown" in config) == ('name="skip_os_shutdown"' in metadata)
+    assert "api_timeout" in said(web.lab, web.ids[0], "pcs", "stonith", "describe", "fence_muster")
+    sent = [call for call in web.lab.calls(action="StopInstances") if call.outcome == "ok"]
+    assert {"SkipOsShutdown=true" in call.detail for call in sent} == {True}
 
 
 def test_a_fence_test_fences_one_node_and_dates_the_proof(web: Proven) -> None:
@@ -245,7 +247,7 @@ BAD: dict[str, tuple[str, dict[str, object], str]] = {
     "an option that the agent does not take": (
         "[fencing.options]\npwer_timeout = 9\n",
         {},
-        "fence_aws on this node does not take",
+        "fence_muster on this node does not take",
     ),
 }
 

@@ -201,7 +201,7 @@ def test_the_watch_saw_what_it_was_to_see(vault: Vault) -> None:
     for program in (
         b"muster-helper",
         b"pcs_forkserver_main.py",
-        b"fence_aws",
+        b"fence_muster",
         b"musterd.security.certificates",
     ):
         assert program in seen

@@ -1,6 +1,6 @@
-"""Why the fence agent fence_muster failed; Pacemaker has it in its log."""
+"""Why fence_muster failed, for Pacemaker's log, and what limits the fence agents of EC2."""
 
-from muster_common.messages.message import Message
+from muster_common.messages.message import Message, Severity
 
 FENCE_OPTION_WRONG = Message(
     "fence-option-wrong",
@@ -33,4 +33,29 @@ FENCE_STATE_NOT_REACHED = Message(
     "EC2 reports it as {state} after {seconds} s",
     "nothing to do at first: Pacemaker repeats a failed fence. Contact AWS Support about an"
     " instance that is stuck for ten minutes",
+)
+
+# --- muster doctor ----------------------------------------------------------------------------
+
+FENCE_AWS_UNLIMITED = Message(
+    "fence-aws-unlimited",
+    "{path} does not limit the calls of fence_aws",
+    "Pacemaker asks no other node after a fence has timed out",
+    "nothing to do: musterd adds the limits",
+    Severity.WARNING,
+)
+SHUTDOWN_NOT_SKIPPED = Message(
+    "fence-shutdown-not-skipped",
+    "fencing a hung node takes about four minutes",
+    "{why}, so EC2 waits for the operating system to shut down",
+    "{fix}",
+    Severity.WARNING,
+)
+SHUTDOWN_SKIP_REFUSED = Message(
+    "fence-shutdown-skip-refused",
+    "fence_aws may be unable to stop {instances}",
+    "Xen instance types refuse skip_os_shutdown, and fence_aws does not fall back",
+    'set agent = "fence_muster" in [fencing], or skip_os_shutdown = false in [fencing.options];'
+    " then run `muster plan`",
+    Severity.WARNING,
 )

@@ -75,9 +75,14 @@ class SurveyParams:
 
 @dataclass(frozen=True)
 class PrepareParams:
-    """`prepare`: stub cluster cleared, pcsd running, AWS profile, nm-cloud-setup, firewall."""
+    """`prepare`: stub cluster cleared, pcsd running, AWS profile, nm-cloud-setup, firewall.
+
+    `tags` and `edition` are those of `survey`: the profile depends on the spec's fence agent.
+    """
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
+    tags: Tags = field(default_factory=Tags)
+    edition: Edition = NEWEST
 
 
 @dataclass(frozen=True)

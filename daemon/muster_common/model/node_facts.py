@@ -91,6 +91,8 @@ class NodeFacts:
     start_owed: bool = False  # from here the whole cluster was stopped, and not started since
     # the cluster's nodes of Pacemaker Remote; without an instance where muster did not add one
     remotes: Many[Member] = ()
+    # whether the installed fence_aws has `skip_os_shutdown`; None if another agent fences
+    skips_shutdown: bool | None = None
     is_remote: bool = False  # this node runs resources for the cluster, and is no member
     edition: Annotated[int, Field(ge=0, le=9_999)] = 0  # that its CIB stores; 0 without resources
     terminated: Many[Word] = ()  # instance ids of the cluster's nodes that root has seen terminated

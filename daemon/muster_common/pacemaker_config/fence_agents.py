@@ -1,4 +1,4 @@
-"""The two fence agents that stop instances in EC2, and how long each may take (ADR 35)."""
+"""The two fence agents that stop instances in EC2, and how long each may take (ADR 38)."""
 
 import re
 from collections.abc import Collection

@@ -1,8 +1,10 @@
 """Root's AWS profile: the resource agents run the AWS command line with `--profile default`.
 
-The section and a region are all they need; keys come from the instance's role.
+The section and a region are all they need; keys come from the instance's role. fence_aws reads the
+same profile, which is the only place to limit how long it waits for EC2.
 """
 
+from collections.abc import Mapping
 from configparser import ConfigParser
 from configparser import Error as ConfigError
 
@@ -12,6 +14,9 @@ from muster_common.messages.host import AWS_PROFILE_BROKEN, AWS_PROFILE_REGION_E
 from muster_helper.system.node import Host
 
 _HEADER = "[default]"
+# botocore tries five times for 60 s each, and Pacemaker asks no other node after its own 150 s.
+# These make it two tries, with 3.1 s to connect and 60 s for the answer.
+_LIMITS = {"defaults_mode": "standard", "retry_mode": "standard", "max_attempts": "2"}
 
 
 def region(host: Host) -> str:
@@ -20,9 +25,20 @@ def region(host: Host) -> str:
     Raises:
         HelperError: the file is not one the AWS command line could read.
     """
-    text = host.read(host.paths.aws_config)
-    if text is None:
-        return ""
+    value = _profile(host).get("region")
+    if value is not None and not value.strip():
+        raise HelperError(AWS_PROFILE_REGION_EMPTY(path=host.paths.aws_config), refused=True)
+    return (value or "").strip()
+
+
+def missing_limits(host: Host) -> dict[str, str]:
+    """Return the limits for fence_aws that the profile does not set. Raises HelperError."""
+    profile = _profile(host)
+    return {name: value for name, value in _LIMITS.items() if name not in profile}
+
+
+def _profile(host: Host) -> Mapping[str, str]:
+    text = host.read(host.paths.aws_config) or ""
     # The AWS command line has no interpolation, and a `[default]` section is an ordinary one.
     parser = ConfigParser(interpolation=None, default_section="-", strict=False)
     try:
@@ -31,23 +47,18 @@ def region(host: Host) -> str:
         why = str(broken).splitlines()[0]
         problem = AWS_PROFILE_BROKEN(path=host.paths.aws_config, why=why)
         raise HelperError(problem, refused=True) from None
-    if not parser.has_option("default", "region"):
-        return ""
-    value = parser.get("default", "region").strip()
-    if not value:
-        raise HelperError(AWS_PROFILE_REGION_EMPTY(path=host.paths.aws_config), refused=True)
-    return value
+    return parser["default"] if parser.has_section("default") else {}
 
 
-def add_region(host: Host, name: str) -> None:
-    """Add the region to the default profile; every line of a user's stays as it is."""
+def add(host: Host, settings: Mapping[str, str]) -> None:
+    """Add settings to the default profile; every line of a user's stays as it is."""
     path = host.paths.aws_config
     lines = (host.read(path) or "").splitlines()
-    setting = f"region = {name}"
+    added = [f"{name} = {value}" for name, value in settings.items()]
     headers = [index for index, line in enumerate(lines) if line.strip() == _HEADER]
     if headers:
-        lines.insert(headers[0] + 1, setting)
+        lines[headers[0] + 1 : headers[0] + 1] = added
     else:
-        lines += [*([""] if lines else []), _HEADER, setting]
+        lines += [*([""] if lines else []), _HEADER, *added]
     path.parent.mkdir(mode=0o700, exist_ok=True)
     atomic_files.replace(path, ("\n".join(lines) + "\n").encode(), 0o600)

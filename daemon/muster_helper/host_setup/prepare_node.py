@@ -8,10 +8,12 @@ from collections.abc import Iterator
 from itertools import chain
 
 from muster_common.atomic_files import remove
+from muster_common.errors import SettingsError
 from muster_common.messages.cluster.files import STUB_CONFIGURED
 from muster_common.messages.host import SERVICE_MASKED
 from muster_common.model.helper_protocol import Done, PrepareParams
 from muster_common.model.node_facts import CorosyncConfig
+from muster_common.pacemaker_config.fence_agents import needs_deadline
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.host_setup import aws_cli_profile, firewalld
@@ -22,13 +24,13 @@ _START_PCSD = 90.0  # seconds; about two at rest
 _STOP_STUB = 150.0  # seconds; less than one at rest
 
 
-def prepare(host: Host, _params: PrepareParams) -> Done:
+def prepare(host: Host, params: PrepareParams) -> Done:
     """Do what is left to do. Idempotent."""
     found = Snapshot(host)
     steps = chain(
         _clear_stub(host, found),
         _pcsd(host, found),
-        _profile(host),
+        _profile(host, params),
         _cloud_setup(host, found),
         _firewall(host, found),
     )
@@ -81,11 +83,18 @@ def _pcsd(host: Host, found: Snapshot) -> Iterator[str]:
         yield "pcsd runs"
 
 
-def _profile(host: Host) -> Iterator[str]:
-    """Give root's AWS command line a default profile with a region."""
+def _profile(host: Host, params: PrepareParams) -> Iterator[str]:
+    """Give root a default profile with a region, and with limits for fence_aws."""
     if not aws_cli_profile.region(host):
-        aws_cli_profile.add_region(host, host.region())
+        aws_cli_profile.add(host, {"region": host.region()})
         yield f"{host.paths.aws_config} names the region {host.region()}"
+    try:
+        spec = host.settings(params.tags).in_edition(host.edition() or params.edition).spec
+    except SettingsError:
+        return  # the survey reports it, and asks for another run once the spec is readable
+    if needs_deadline(spec) and (limits := aws_cli_profile.missing_limits(host)):
+        aws_cli_profile.add(host, limits)
+        yield f"{host.paths.aws_config} limits the calls of fence_aws: {', '.join(limits)}"
 
 
 def _cloud_setup(host: Host, found: Snapshot) -> Iterator[str]:

@@ -173,6 +173,11 @@ class Examiner:
                 for instance, key in sorted((keys or {}).items())
                 if instance not in started
             ]
+        skips = state.facts.skips_shutdown if state.facts is not None else None
+        if stops_instances(spec):
+            asking_types = cloud.types(tuple({one.kind for one in instances}))
+            types, _ = await _tried(asking_types, "ec2:DescribeInstanceTypes")
+            found += instance_checks.shutdowns(spec, instances, types or {}, agent_skips=skips)
         return (*limits, *found), unread
 
     async def _device(self, spec: Spec | None) -> Mapping[int, Contact]:

@@ -7,10 +7,13 @@ DryRun tells neither: it tries permissions only. Volumes have checks of their ow
 from collections.abc import Collection, Iterator, Mapping
 
 from muster_common.messages import aws as messages
+from muster_common.messages.fence_agent import SHUTDOWN_NOT_SKIPPED, SHUTDOWN_SKIP_REFUSED
 from muster_common.messages.message import Problem, Problems, Severity
 from muster_common.messages.spec import ADDRESSES_TOO_MANY
 from muster_common.model.cloud import Attributes, Instance, InstanceType
-from muster_common.pacemaker_config.fence_agents import stops_instances
+from muster_common.pacemaker_config.fence_agents import OWN_AGENT, SKIP_SHUTDOWN, stops_instances
+from muster_common.pacemaker_config.pcs_arguments import scalar
+from muster_common.spec import editions
 from muster_common.spec.schema import AddressKind, Proof, Spec
 
 
@@ -41,6 +44,42 @@ def unfenceable(instances: Collection[Instance], attributes: Mapping[str, Attrib
         for one in instances
         for problem in _unfenceable(one, attributes.get(one.instance_id, Attributes()))
     )
+
+
+def shutdowns(
+    spec: Spec,
+    instances: Collection[Instance],
+    types: Mapping[str, InstanceType],
+    *,
+    agent_skips: bool | None,
+) -> Problems:
+    """Return why a fence waits for the shutdown of a hung node, or fails to skip it.
+
+    Args:
+        spec: the wanted cluster, which fences by stopping instances.
+        instances: founders or members.
+        types: instance type -> its properties, as far as known.
+        agent_skips: whether the installed fence_aws has the option; None if that does not apply.
+    """
+    xen = [one.instance_id for one in instances if not types.get(one.kind, InstanceType()).nitro]
+    given = scalar(spec.fencing.options.get(SKIP_SHUTDOWN, "")).lower()
+    disabled = given in {"0", "no", "off", "false"}
+    # From the second edition on, root disables it if its own instance runs on Xen.
+    automatic = spec.edition != editions.FIRST and not given and len(xen) == len(instances)
+    if xen and agent_skips and not disabled and not automatic:
+        return (SHUTDOWN_SKIP_REFUSED(instances=", ".join(xen)),)
+    if xen:
+        why = f"the instance type of {', '.join(xen)} runs on Xen"
+        fix = "use a Nitro instance type"
+    elif agent_skips is False:
+        why = f"the installed fence_aws has no {SKIP_SHUTDOWN}"
+        fix = f'set agent = "{OWN_AGENT}" in [fencing], then run `muster plan`'
+    elif disabled:
+        why = f"{SKIP_SHUTDOWN} is false"
+        fix = f"remove {SKIP_SHUTDOWN} from [fencing.options], then run `muster plan`"
+    else:
+        return ()
+    return (SHUTDOWN_NOT_SKIPPED(why=why, fix=fix),)
 
 
 def fences(spec: Spec) -> bool:

@@ -6,11 +6,12 @@ from ipaddress import IPv4Address
 import pytest
 
 from muster_common.messages import aws
+from muster_common.messages.fence_agent import SHUTDOWN_NOT_SKIPPED, SHUTDOWN_SKIP_REFUSED
 from muster_common.messages.message import Message
 from muster_common.messages.spec import ADDRESSES_TOO_MANY
 from muster_common.model.cloud import Attributes, Instance, InstanceType
 from muster_common.spec.schema import Address, AddressKind, Fencing, Proof
-from musterd.preflight.instance_checks import errors, limits
+from musterd.preflight.instance_checks import errors, limits, shutdowns
 from samples import instances, settings
 
 WELL = replace(instances()[0], kind="t3.micro", held=(instances()[0].address,))
@@ -52,3 +53,29 @@ def test_one_interface_must_have_room_for_every_floating_address() -> None:
     assert limits(replace(SPEC, address=(FIRST,)), (holder,), TYPES, {}) == ()
     overlay = Address(IPv4Address("192.168.1.1"), kind=AddressKind.OVERLAY)
     assert limits(replace(SPEC, address=(FIRST, overlay)), (WELL,), TYPES, {}) == ()
+
+
+@pytest.mark.parametrize(
+    ("agent_skips", "kinds", "edition", "options", "message"),
+    [
+        (None, "nitro", 2, {}, None),
+        (True, "nitro", 1, {}, None),
+        (False, "nitro", 1, {}, SHUTDOWN_NOT_SKIPPED),
+        (None, "nitro", 2, {"skip_os_shutdown": False}, SHUTDOWN_NOT_SKIPPED),
+        (None, "xen", 2, {}, SHUTDOWN_NOT_SKIPPED),
+        (True, "xen", 2, {}, SHUTDOWN_NOT_SKIPPED),
+        (True, "xen", 1, {"skip_os_shutdown": False}, SHUTDOWN_NOT_SKIPPED),
+        (True, "xen", 1, {}, SHUTDOWN_SKIP_REFUSED),
+        (True, "xen", 2, {"skip_os_shutdown": True}, SHUTDOWN_SKIP_REFUSED),
+        (True, "xen nitro", 2, {}, SHUTDOWN_SKIP_REFUSED),
+    ],
+)
+def test_a_fence_that_cannot_skip_the_shutdown_is_a_warning(
+    agent_skips, kinds, edition, options, message
+):
+    cluster = replace(SPEC.cluster, edition=edition)
+    spec = replace(SPEC, cluster=cluster, fencing=Fencing(options=options))
+    nodes = [replace(WELL, kind=kind) for kind in kinds.split()]
+    found = shutdowns(spec, nodes, {"xen": InstanceType(nitro=False)}, agent_skips=agent_skips)
+    assert [one.code for one in found] == ([message.code] if message else [])
+    assert errors(found) == ()

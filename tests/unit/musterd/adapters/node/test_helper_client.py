@@ -101,7 +101,8 @@ async def test_progress_is_heard_before_the_result(answering: Answering) -> None
     done = await helper.change(Verb.PREPARE, PrepareParams(), heard.append)
     assert done == Done(("pcsd runs",))
     assert heard == ["starting pcsd", "writing the AWS profile"]
-    assert asked == [{"verb": "prepare", "params": {}}]
+    params = {"tags": {"cluster": None, "size": None}, "edition": PrepareParams().edition}
+    assert asked == [{"verb": "prepare", "params": params}]
 
 
 async def test_a_probe_tells_each_members_status(answering: Answering) -> None:
