@@ -25,7 +25,7 @@ from musterd.events import notices, work
 from musterd.events.cloud import InstancesRead, LimitsRead
 from musterd.events.node import IdentityRead, PreflightDone, SpecRead, SurveyDone, TokenRead
 from musterd.events.peers import HelloReceived
-from musterd.lifecycle import discovery, identity, membership_inputs, next_step
+from musterd.lifecycle import discovery, identity, membership_inputs, next_step, readiness
 from musterd.operations import applied_spec
 from musterd.preflight import instance_checks
 from musterd.state import cluster_peers, provisioned, queries, required
@@ -227,6 +227,9 @@ def _read_every(state: NodeState) -> float:
     Who is new makes itself known: a call of an unknown instance has EC2 read at once.
     """
     unsure = bool(state.candidates.roster) and not (state.formed or state.confirmed_roster)
+    roster = state.candidates.roster
+    if unsure and discovery.too_close(state.reads, readiness.peer_reads(state), roster):
+        return discovery.CONFIRM_AFTER
     if unsure or cluster_peers.conducts(state):
         return discovery.READ_EVERY
     return discovery.READ_EVERY * queries.sharing(state)

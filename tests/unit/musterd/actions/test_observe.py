@@ -13,7 +13,7 @@ from muster_common.errors import MetadataError, PeerError, TagsOffError
 from muster_common.messages.message import Problem
 from muster_common.spec.loader import load
 from musterd.actions.action_spec import ActionSpec
-from musterd.actions.observe import GREET, PREFLIGHT, SPEC, TOKEN
+from musterd.actions.observe import GREET, INSTANCES, PREFLIGHT, SPEC, TOKEN
 from musterd.actions.tools import Tools
 from musterd.election import machine
 from musterd.election.messages import Durable
@@ -171,3 +171,12 @@ def test_a_large_founding_is_examined_early_only_if_a_node_is_missing(
     large = replace(state.settings, spec=replace(spec, cluster=replace(spec.cluster, size=16)))
     state = replace(state, settings=large, cluster=samples.cluster(*samples.NAMES[:online]))
     assert bool(list(PREFLIGHT.when_due(state.at(seconds)))) == looks
+
+
+@pytest.mark.parametrize(("own_reads", "heard", "pause"), [(1, 2, 2.0), (1, 1, 10.0), (2, 2, 10.0)])
+def test_founders_whose_first_reads_coincide_read_again_soon(own_reads, heard, pause):
+    state = replace(samples.founder(), confirmed_roster=(), hellos={})
+    state = replace(state, reads=state.reads[-1:] * own_reads)
+    for number in range(2, 2 + heard):
+        state = samples.heard(state, number, roster_age=0.5)
+    assert list(INSTANCES.when_due(state)) == [("", pause)]
