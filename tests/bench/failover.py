@@ -1,8 +1,8 @@
 """`make bench-failover`: how long a client misses the address when its node fails.
 
-On clusters of muster's, with its own agent and with the distribution's, and on the guide's own, in
-turn, in the same lab. What was measured is kept in a file: a run goes on where the last one ended,
-and `--minutes` ends it in time.
+On clusters of muster's, with the defaults and with the distribution's agents, and on the guide's
+own, in turn, in the same lab. What was measured is kept in a file: a run goes on where the last one
+ended, and `--minutes` ends it in time.
 """
 
 import json
@@ -29,7 +29,8 @@ from muster_lab.image import Image, newest_package
 from muster_lab.views import Node
 
 KEPT = CHECKOUT / "build" / "failover.json"
-AGENTS = {"muster": 'agent = "muster"', "distribution": 'agent = "distribution"'}
+# What each side adds to its spec, after `[[address]]`.
+AGENTS = {"muster": "", "distribution": 'agent = "distribution"\n[fencing]\nagent = "fence_aws"'}
 PACES = {"quick": (2.0, 1.0), "own": (20.0, 10.0)}  # seconds in which EC2 stops, starts
 
 

@@ -58,7 +58,7 @@ def main() -> int:
     parser.add_argument("--failures", type=int, default=200, help="in all (default 200)")
     parser.add_argument("--first", type=int, default=0, help="number of the first one in the file")
     parser.add_argument("--cases", default=",".join(WORDS), help=f"of {', '.join(WORDS)}")
-    parser.add_argument("--address", default='agent = "muster"', help="TOML for [[address]]")
+    parser.add_argument("--address", default="", help="TOML for [[address]]")
     parser.add_argument("--minutes", type=float, default=inf, help="begin none after these")
     parser.add_argument("--kept", type=Path, default=KEPT, help=f"what was seen ({KEPT})")
     asked = parser.parse_args()

@@ -27,7 +27,7 @@ def main() -> int:
     parser.add_argument("--sizes", default="3,5,8,16", help="(default: 3,5,8,16)")
     parser.add_argument("--rounds", type=int, default=1, help="of each size (default 1)")
     parser.add_argument("--rest", type=float, default=60.0, help="seconds at rest (default 60)")
-    parser.add_argument("--address", default='agent = "muster"', help="TOML for [[address]]")
+    parser.add_argument("--address", default="", help="TOML for [[address]]")
     parser.add_argument("--minutes", type=float, default=inf, help="begin no cluster after these")
     parser.add_argument("--kept", type=Path, default=KEPT, help=f"what was measured ({KEPT})")
     asked = parser.parse_args()

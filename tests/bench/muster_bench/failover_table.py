@@ -20,7 +20,7 @@ WORDS = {
     "terminate": "is terminated",
 }
 SIDES = {
-    "muster": "muster",
+    "muster": "muster's defaults",
     "distribution": "muster, the distribution's agents",
     "guide": "the guide's cluster",
 }
