@@ -19,6 +19,7 @@ from muster_bench import tables
 from muster_bench.visits import Visits, visited
 from muster_demo import cluster
 from muster_lab.client import CHECKOUT, Lab
+from muster_lab.image import newest_package
 from muster_lab.views import Node
 from observe import PATIENCE, ids, own_lab, status, story, tags, wait_for
 
@@ -77,9 +78,10 @@ class Day:
         return [node for node in self.nodes if node.instance_id not in ids(nodes)]
 
     def launch(self, count: int = 1) -> list[Node]:
-        """Launch more instances with the original user data, and add them to `nodes`."""
+        """Launch instances of the newest image with the original user data, into `nodes`."""
         given = tags(cluster.CLUSTER, self.size)
-        launched = self.lab.launch(count, tags=given, user_data=self.user_data)
+        built = self.lab.prepare(package=newest_package(CHECKOUT, self.lab.suite))
+        launched = self.lab.launch(count, tags=given, user_data=self.user_data, built=built)
         self.nodes += launched
         return launched
 

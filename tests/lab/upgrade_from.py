@@ -2,45 +2,103 @@
 
     make upgrade-from OLDER=muster_0.1.0_amd64.deb
 
-Three nodes form a cluster with the older package. Then each gets the newer one, one after the
-other. Corosync and Pacemaker must run on, and the floating address must not be away.
+Three nodes form a cluster with the older package. Each gets the newer one in turn, and a node of
+the newer image joins: nothing may restart or differ. Then the cluster moves to the newest edition,
+with at most one short interruption, and fails over with that edition's agents.
 """
 
+import json
 import sys
+import time
 from pathlib import Path
 
+from bad_day import Day, bad_day, record, spec
+from muster_common.spec.editions import NEWEST
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
-from observe import bring, ids, own_lab, said, spec_as_user_data, status, tags, until, wait_for
-from outages import watched
+from observe import bring, configuration, ids, said, status
 
-SIZE, ADDRESS = 3, "10.0.0.68"
-SPEC = f'[cluster]\nname = "web"\nsize = {SIZE}\n[[address]]\nprivate_ip = "{ADDRESS}"\n'
 UNITS = ("corosync.service", "pacemaker.service", "pcsd.service")
+SHORT = 15.0  # seconds of an interruption; a restart of the service takes about three
+MOVED = spec().replace("[cluster]", f"[cluster]\nedition = {NEWEST}")
 
 
-def main(older: Path) -> int:
-    """Return 0 if nothing but musterd was restarted and the address stayed."""
-    with own_lab("upgradefrom", with_muster=False) as lab:
-        built = lab.prepare(package=older)
-        data = spec_as_user_data(SPEC)
-        nodes = ids(lab.launch(SIZE, tags=tags("web", SIZE), user_data=data, built=built))
-        wait_for(lab, "healthy", nodes)
-        asked = ("systemctl", "show", "--property=Id,ActiveEnterTimestampMonotonic,MainPID", *UNITS)
-        before = {node: said(lab, node, *asked) for node in nodes}
-        uuid = status(lab, nodes[0])["cluster"]["uuid"]
-        with watched(lab, ADDRESS) as outages:
-            for node in nodes:
-                bring(lab, node, newest_package(CHECKOUT), "/root/newer.deb")
-                lab.run(node, "dpkg", "--install", "/root/newer.deb")
-                wait_for(lab, "healthy", nodes)
-                print(f"{node}: upgraded, every node is healthy")
-        until(lab, nodes[0], lambda now: now["cluster"]["uuid"] == uuid)
-        kept = {node: said(lab, node, *asked) for node in nodes} == before
-        print(f"Corosync, Pacemaker and pcsd {'ran on' if kept else 'WERE RESTARTED'}")
-        print(f"{ADDRESS}: {outages.told()}")
-        return 0 if kept and not outages.seconds else 1
+def main(older: Path) -> None:
+    """Run all steps; the first one that goes wrong raises."""
+    with bad_day("upgradefrom", package=older) as day:
+        began = time.time()
+        upgrade(day)
+        join(day)
+        assert day.interruptions(began) == []
+        print("no interruption")
+        outages = move(day)
+        print(f"moved to edition {NEWEST}; interruptions in seconds: {outages or 'none'}")
+        fail_over(day)
+        result = f"no outage; the move to edition {NEWEST}: {sum(outages):.1f} s"
+        record("Upgrade of all nodes, then a newcomer", result, "founded by 0.1.0")
+
+
+def upgrade(day: Day) -> None:
+    """Install the package on each node: only musterd restarts, and the spec still matches."""
+    lab, nodes = day.lab, ids(day.nodes)
+    asked = ("systemctl", "show", "--property=Id,ActiveEnterTimestampMonotonic,MainPID", *UNITS)
+    before = [(said(lab, node, *asked), _identity(day, node)) for node in nodes]
+    configured = configuration(lab, nodes[0])
+    for node in nodes:
+        bring(lab, node, newest_package(CHECKOUT), "/root/newer.deb")
+        lab.run(node, "dpkg", "--install", "/root/newer.deb")
+        day.healthy()
+        lab.run(node, "muster", "plan")
+        print(f"{node}: upgraded, every node is healthy, `muster plan` exits 0")
+    assert [(said(lab, node, *asked), _identity(day, node)) for node in nodes] == before
+    assert configuration(lab, nodes[0]) == configured
+    assert "edition-outdated" in lab.run(nodes[0], "muster", "doctor", "--json", check=False).stdout
+
+
+def join(day: Day) -> None:
+    """Launch a node of the newer image, which takes the cluster's edition."""
+    [newcomer] = ids(day.launch())
+    day.lab.wait_boot(newcomer)
+    day.healthy()
+    day.lab.run(newcomer, "muster", "plan")
+    config = json.loads(said(day.lab, newcomer, "muster", "config", "--json"))
+    assert config["spec"]["cluster"]["edition"] == 1
+    print(f"{newcomer}: joined from the newer image with edition 1")
+
+
+def move(day: Day) -> list[float]:
+    """Move to the newest edition as docs/upgrading.md says, and return the interruptions."""
+    lab, dc, began = day.lab, day.dc().instance_id, time.time()
+    lab.run(dc, "sh", "-c", "cat > /etc/muster/muster.toml", stdin=MOVED)
+    lab.run(dc, "muster", "spec", "push")
+    print(lab.run(dc, "muster", "plan", check=False).stdout)
+    lab.run(dc, "muster", "apply")
+    lab.run(dc, "crm_resource", "--wait")
+    day.healthy()
+    for node in ids(day.nodes):
+        lab.run(node, "muster", "plan")
+    configured = configuration(lab, dc)
+    assert all(agent in configured for agent in ("fence_muster", "awsaddress"))
+    assert not any(word in configured for word in ("fence_aws", "awsvip", "stop-orphan"))
+    assert lab.calls(action="UnassignPrivateIpAddresses") == []
+    day.holder()
+    outages = day.interruptions(began)
+    assert len(outages) <= 1
+    assert sum(outages) < SHORT
+    return outages
+
+
+def fail_over(day: Day) -> None:
+    """Crash the holder: the new agents fence it and move the address."""
+    holder, began = day.holder(), time.time()
+    day.lab.kill(holder.instance_id)
+    print(f"{holder.hostname} crashed; the service was back after {day.outage(began)} s")
+
+
+def _identity(day: Day, node: str) -> tuple[str, str]:
+    cluster = status(day.lab, node)["cluster"]
+    return cluster["uuid"], cluster["spec_digest"]
 
 
 if __name__ == "__main__":
-    sys.exit(main(Path(sys.argv[1])))
+    main(Path(sys.argv[1]))
