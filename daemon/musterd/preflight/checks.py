@@ -11,9 +11,11 @@ from dataclasses import replace
 from muster_common import corosync_timeouts
 from muster_common.messages import aws, peers, phases
 from muster_common.messages.dns_names import NAME_CHANGES_UNPROVEN
+from muster_common.messages.editions import EDITION_NEWEST, EDITION_OUTDATED
 from muster_common.messages.message import Problem, Severity
 from muster_common.messages.spec import ADDRESS_IN_SEVERAL_SUBNETS, SOURCE_DEST_CHECK_ON
 from muster_common.model.node_facts import CorosyncConfig
+from muster_common.spec.editions import NEWEST
 from muster_common.spec.schema import Address, AddressKind, SecretSource, Spec
 from musterd.preflight import instance_checks, network_checks
 from musterd.preflight.observations import Check, Observations
@@ -78,6 +80,13 @@ def loss_noticed(spec: Spec) -> Problem:
 def _detection(seen: Observations) -> Iterator[Problem]:
     if seen.spec is not None:
         yield loss_noticed(seen.spec)
+
+
+def _edition(seen: Observations) -> Iterator[Problem]:
+    if seen.spec is not None:
+        edition = seen.spec.edition
+        outdated = EDITION_OUTDATED(edition=edition, newest=NEWEST)
+        yield outdated if edition < NEWEST else EDITION_NEWEST(edition=edition)
 
 
 def _versions(seen: Observations) -> Iterator[Problem]:
@@ -206,6 +215,7 @@ _CHECKS: tuple[tuple[str, Callable[[Observations], Iterator[Problem]]], ...] = (
     ("preparation", _preparation),
     ("corosync", _corosync),
     ("detection", _detection),
+    ("edition", _edition),
     ("versions", _versions),
     ("endpoints", _services),
     ("profile", _profile),

@@ -37,6 +37,7 @@ def well() -> Observations:
     """A node of three where nothing is wrong, with an awsvip and an overlay address."""
     spec = replace(
         settings().spec,
+        cluster=replace(settings().spec.cluster, edition=2),
         address=(
             Address(IPv4Address("10.0.0.68")),
             Address(IPv4Address("192.168.1.1"), kind=AddressKind.OVERLAY, route_tables=("rtb-1",)),
@@ -99,6 +100,11 @@ def test_a_rule_for_a_prefix_list_leaves_the_port_unproven() -> None:
     assert problem.severity is Severity.UNPROVEN
 
 
+def test_a_cluster_of_an_older_edition_is_told_of_the_newest():
+    [found] = named(checks(replace(well(), spec=settings().spec)), "edition")
+    assert (found.code, found.severity) == ("edition-outdated", Severity.WARNING)
+
+
 def test_where_nothing_is_wrong_every_group_of_checks_says_ok() -> None:
     found = checks(well())
     bad = [check for check in found if check.problem.severity is not Severity.OK]
@@ -107,7 +113,7 @@ def test_where_nothing_is_wrong_every_group_of_checks_says_ok() -> None:
         *("other-controllers", "detection", "endpoints", "profile"),
         *("musterd", "software", "preparation", "corosync", "versions"),
         *("permissions", "metadata", "ports", "security-groups", "clock", "placement"),
-        *("source-dest-check", "limits"),
+        *("source-dest-check", "limits", "edition"),
     }
     ports = named(found, "ports")
     for source, target in ((NAMES[0], NAMES[1]), (NAMES[1], NAMES[0])):
