@@ -88,7 +88,7 @@ LAY = LayParams(IDENTITY, "1a" * 256, "2b" * 256)
 NO_TAGS = Tags()
 PROGRAMS = (
     *("pcs", "corosync", "pacemakerd", "cibadmin", "crm_diff", "crm_mon", "crm_verify"),
-    *("fence_aws", "aws", "curl"),
+    *("fence_aws", "fence_muster", "aws", "curl"),
 )
 
 

@@ -58,7 +58,7 @@ def form(folder: Path, *, tags_alone: bool = False) -> FakeMember:
     node.live = built.read_text()
     node.paths.cib.write_text(node.live)
     node.nodes = {member.name: {"online": "true", "unclean": "false"} for member in MEMBERS}
-    node.answers["fence_aws"] = Ran(0, "", "")
+    node.answers["fence_muster"] = Ran(0, "", "")
     node.calls.clear()
     node.stdins.clear()
     node.environments.clear()

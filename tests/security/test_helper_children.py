@@ -53,7 +53,7 @@ def everything(node: FakeNode) -> None:
     build(host, node.configure_params())
     configure(host, node.configure_params())
     trust(host, TrustParams(IDENTITY))
-    node.answers["fence_aws"] = Ran(0, "", "")
+    node.answers["fence_muster"] = Ran(0, "", "")
     probe(host, ProbeParams(IDENTITY, Tags()))
 
 
@@ -132,7 +132,8 @@ def test_an_answer_is_never_longer_than_its_line() -> None:
 # --- who may start processes -------------------------------------------------------------------
 
 STARTERS = {
-    "muster_agent/actions.py": {"run"},  # Pacemaker runs it as root
+    "muster_agent/aws_command.py": {"run"},
+    "muster_agent/cluster.py": {"run"},
     "muster_helper/__main__.py": {"fork"},
     "muster_helper/system/subprocesses.py": {"Popen"},
     "muster_helper/system/pcs_forkserver.py": {"Popen"},

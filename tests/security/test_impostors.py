@@ -151,7 +151,7 @@ def test_swapped_members_are_neither_fenced_nor_asked_for(node: FakeMember) -> N
     probed = probe(host(node), ProbeParams(said, Tags("web", 2)))
     assert probed.statuses == {}
     assert probed.map_faults
-    assert not node.ran("fence_aws")
+    assert not node.ran("fence_muster")
 
 
 def test_what_the_fencing_map_leaves_out_only_ec2_can_fill(node: FakeMember) -> None:

@@ -74,6 +74,12 @@ _TABLES = {
     OPERATION_DEFAULT: "resource-op-defaults",
 }
 
+# Options of the fence device that muster calculates from others: `fence_agents.own_timeout`.
+_DERIVED = {
+    name: {"fencing.options.power_timeout", "fencing.options.delay"}
+    for name in ("pcmk_reboot_timeout", "pcmk_off_timeout")
+}
+
 Values = Mapping[Place, str]
 Argv = tuple[str, ...]
 
@@ -159,11 +165,19 @@ class _Known:
 
     def explains(self, place: Place) -> bool:
         """Return True if a change of the spec can explain a difference at that place."""
-        if editions.KEY in self.changed and any(
+        by_edition = editions.KEY in self.changed and self._is_of_other_edition(place)
+        return by_edition or self._follows_keys(place)
+
+    def _is_of_other_edition(self, place: Place) -> bool:
+        whole = Place(place.kind, place.owner, _AGENT)
+        if len({side[whole] for side in (self.wanted, self.live) if whole in side}) > 1:
+            return False  # the values of one agent do not suit another
+        return any(
             normal(place, other.get(place, "")) == normal(place, live.get(place, ""))
             for other, live in self.other_editions
-        ):
-            return True
+        )
+
+    def _follows_keys(self, place: Place) -> bool:
         match place.kind:
             case "corosync":
                 return spec_keys.of_corosync(place) in self.changed
@@ -188,6 +202,7 @@ class _Known:
             case _:
                 keys = {"fencing.agent", f"fencing.options.{place.name}"}
                 keys.add(f"{_TABLES.get(place.kind)}.{place.name}")
+                keys |= _DERIVED.get(place.name, set())
                 return bool(keys & self.changed)
 
     def is_bundle(self, owner: str) -> bool:

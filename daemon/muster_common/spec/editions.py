@@ -28,7 +28,7 @@ FENCE_AGENT = "fence_muster"  # its default from edition 2 on
 # `[fencing.options]` that fence_muster accepts: Pacemaker's own, cluster options, and the agent's.
 _OWN_FENCE_OPTIONS = re.compile(
     r"pcmk_\w+|priority|provides|stonith-\S+|concurrent-fencing|fence-reaction"
-    r"|priority-fencing-delay|region|filter|power_timeout"
+    r"|priority-fencing-delay|region|filter|power_timeout|api_timeout|delay|skip_os_shutdown"
 )
 _DISTRIBUTION_AGENTS = re.compile(r"\b(awsvip|awseip|aws-vpc-move-ip|IPaddr2)\b")
 
@@ -50,7 +50,7 @@ def resolved(spec: Spec, named: Set[str], edition: int) -> Spec:
     own = edition > FIRST and _needs_role(spec)
     fencing = spec.fencing
     if FENCING_AGENT not in named and fencing.agent in {Fencing.agent, FENCE_AGENT}:
-        fits = False
+        fits = own and all(map(_OWN_FENCE_OPTIONS.fullmatch, fencing.options))
         fencing = replace(fencing, agent=FENCE_AGENT if fits else Fencing.agent)
     addresses = tuple(
         replace(each, agent=_agent(each, spec) if own else AddressAgent.DISTRIBUTION)

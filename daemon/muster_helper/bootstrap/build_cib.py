@@ -21,7 +21,13 @@ from muster_common.messages.message import Problem
 from muster_common.model.cluster import Member
 from muster_common.model.config_diff import PcsCommand
 from muster_common.model.helper_protocol import ConfigureParams, Done, Identity, members_of
-from muster_common.pacemaker_config import constraints, resources, shared_disks, stonith
+from muster_common.pacemaker_config import (
+    constraints,
+    fence_agents,
+    resources,
+    shared_disks,
+    stonith,
+)
 from muster_common.spec.schema import Spec
 from muster_helper.checks.ec2_resources import found
 from muster_helper.checks.guards import if_found, own_spec, refuse, unless_ours
@@ -158,6 +164,8 @@ def planned(
         for agent in dict.fromkeys((spec.fencing.agent, *(each.agent for each in spec.stonith)))
     }
     fence = fencing[spec.fencing.agent]
+    if (host.read(host.paths.below("/sys/hypervisor/type")) or "").strip() == "xen":
+        spec = fence_agents.on_xen(spec, fence)
     if_found((*stonith.refusals(spec, members, fence), *fence_devices.refusals(spec, fencing)))
     region, subnet, there = host.region(), host.subnet(), found(host, spec)
     own = resources.pcs_commands(spec, region, subnet, parameters, host.interface(), there)

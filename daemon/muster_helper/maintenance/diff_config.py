@@ -1,12 +1,10 @@
 """`compare`: where the running cluster differs from the root-owned spec. It changes nothing."""
 
-from collections.abc import Iterator
-from dataclasses import replace
+from collections.abc import Iterator, Sequence, Set
 from xml.etree.ElementTree import Element
 
 from muster_common.cluster_settings import corosync
-from muster_common.model.cluster import Member
-from muster_common.model.config_diff import Comparison, Place
+from muster_common.model.config_diff import Comparison, PcsCommand, Place
 from muster_common.model.helper_protocol import CompareParams, members_of
 from muster_common.pacemaker_config import drift, resources
 from muster_common.spec import editions
@@ -43,7 +41,8 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     whole = cib.parse(file.read_text(encoding="utf-8"))
     swap = agent_swap.planned(found.cib, whole, spec, params.changed)
     of_corosync = cib_values.of_corosync(found.conf)
-    beside = corosync.wanted_of_formed(spec, of_corosync, host.settings(inputs.tags).origins)
+    named = host.settings(inputs.tags).origins.keys()
+    beside = corosync.wanted_of_formed(spec, of_corosync, named)
     live = _ASSUMED | cib_values.values(swap.after) | of_corosync
     nodes = node_attributes.wanted(host, spec, members_of(inputs.identity))
     # Agents and people give nodes attributes too: those that the spec does not name are theirs.
@@ -52,7 +51,8 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     live |= {p: value for p, value in cib_values.of_nodes(found.cib).items() if p in nodes}
     defaults = {kind: cib.changing_defaults(found.cib, kind) for kind in drift.DEFAULTS}
     ours = cib_values.values(whole) | beside
-    others = [values | beside for values in _other_editions(host, params, spec, remotes)]
+    former = _other_editions(spec, named) if editions.KEY in params.changed else ()
+    others = [_values(host, planned(host, inputs, each, remotes)) | beside for each in former]
     rest = drift.compare(ours, live, commands, params.changed, _floating(spec), defaults, others)
     everything = (*swap.commands, *rest.commands)
     unfollowed = tuple(sorted({*swap.keys, *rest.unfollowed}))
@@ -60,15 +60,14 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     return Comparison(drift.digest(everything), everything, differences, unfollowed), swap.after
 
 
-def _other_editions(
-    host: Host, params: CompareParams, spec: Spec, remotes: tuple[Member, ...]
-) -> Iterator[dict[Place, str]]:
-    """Yield the CIB's values in each other edition, if the spec's edition has changed."""
+def _other_editions(spec: Spec, named: Set[str]) -> Iterator[Spec]:
     for edition in range(editions.FIRST, editions.NEWEST + 1):
-        if editions.KEY in params.changed and edition != spec.edition:
-            other = replace(spec, cluster=replace(spec.cluster, edition=edition))
-            made = made_of(host, cib.seed(host), planned(host, params.configure, other, remotes))
-            yield cib_values.values(cib.parse(made.decode()))
+        if edition != spec.edition:
+            yield editions.resolved(spec, named, edition)
+
+
+def _values(host: Host, commands: Sequence[PcsCommand]) -> dict[Place, str]:
+    return cib_values.values(cib.parse(made_of(host, cib.seed(host), commands).decode()))
 
 
 def _floating(spec: Spec) -> frozenset[str]:

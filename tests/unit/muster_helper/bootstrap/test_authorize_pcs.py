@@ -168,17 +168,17 @@ def test_no_trust_without_this_clusters_files(node: FakeNode) -> None:
         (Ran(2, "Status: OFF\n", ""), "off"),
         (
             Ran(1, "", "ERROR:root:Failed: Incorrect Access Key or Secret Key.\n"),
-            "fence_aws failed: ERROR:root:Failed: Incorrect Access Key or Secret Key.",
+            "fence_muster failed: ERROR:root:Failed: Incorrect Access Key or Secret Key.",
         ),
     ],
 )
 def test_the_agents_answer_for_each_other_member(member: FakeNode, ran: Ran, answer: str) -> None:
-    member.answers["fence_aws"] = ran
+    member.answers["fence_muster"] = ran
     assert probe(member.host(), PROBE).statuses == {"ip-10-0-0-12": answer}
 
 
 def test_the_agent_is_asked_with_the_devices_own_options(member: FakeNode) -> None:
-    member.answers["fence_aws"] = Ran(0, "", "")
+    member.answers["fence_muster"] = Ran(0, "", "")
     probe(member.host(), PROBE)
     asked = [stdin.decode() for stdin in member.stdins if b"action=status" in stdin]
     assert [line for line in asked[0].splitlines() if line.startswith("plug=")] == [

@@ -57,12 +57,12 @@ def test_no_difference_right_after_founding(member: FakeMember) -> None:
 
 
 def test_a_hand_made_change_is_drift_and_is_not_undone(member: FakeMember) -> None:
-    member._update_device({"power_timeout": "7"})
+    member._update_device({"pcmk_off_retries": "7"})
     found = compare(member.host(), params(member))
     assert found.commands == ()
     [difference] = found.differences
     assert difference.drift
-    assert (difference.live, difference.wanted) == ("7", "120")
+    assert (difference.live, difference.wanted) == ("7", "1")
     apply(member.host(), ApplyParams(params(member), found.digest, restart=False))
     assert writes(member) == []
 
@@ -78,7 +78,8 @@ def test_the_plan_that_was_seen_is_run_and_a_second_one_is_empty(member: FakeMem
     asked = params(member, "fencing.options.power_timeout")
     found = compare(member.host(), asked)
     done = apply(member.host(), ApplyParams(asked, found.digest, restart=False))
-    assert done.changed == (f"pcs stonith update {DEVICE} power_timeout=99",)
+    limits = "pcmk_off_timeout=114 pcmk_reboot_timeout=114"  # they follow from the agent's
+    assert done.changed == (f"pcs stonith update {DEVICE} {limits} power_timeout=99",)
     assert [("pcs", *command.argv) for command in found.commands] == writes(member)
     assert member.device["power_timeout"] == "99"
     again = compare(member.host(), asked)

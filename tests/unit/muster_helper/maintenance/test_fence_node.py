@@ -29,7 +29,7 @@ from refused import failed, refused
 
 OTHER = FenceParams(IDENTITY, MEMBERS[1].instance_id)
 DEVICE = (
-    '<resources><primitive id="fence-web" class="stonith" type="fence_aws">'
+    '<resources><primitive id="fence-web" class="stonith" type="fence_muster">'
     '<instance_attributes id="a"><nvpair id="b" name="pcmk_host_map" value="{map}"/>'
     "</instance_attributes></primitive></resources>"
 )
@@ -50,7 +50,7 @@ def configured(member: FakeMember, host_map: str) -> FakeMember:
     """The same with this map in the running cluster's stonith device."""
     device = DEVICE.format(map=host_map)
     member.live = EMPTY_CIB.format(epoch=1, nodes="").replace("<resources/>", device)
-    member.answers["fence_aws"] = Ran(0, "", "")
+    member.answers["fence_muster"] = Ran(0, "", "")
     return member
 
 

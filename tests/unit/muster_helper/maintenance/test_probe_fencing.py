@@ -39,7 +39,7 @@ def test_the_agent_is_asked_through_pacemakers_proxy(node: FakeMember) -> None:
     node.variables = 'HTTPS_PROXY=http://old:3128 "NO_PROXY=10.0.0.11, 10.0.0.12"'
     defaults(node, '# a comment\nHTTPS_PROXY="http://proxy:3128"\n; another\nPCMK_debug=no\n')
     assert probe(host(node), PROBE).statuses == {"ip-10-0-0-12": "on"}
-    assert given(node, "fence_aws") == {
+    assert given(node, "fence_muster") == {
         "HTTPS_PROXY": "http://proxy:3128",
         "NO_PROXY": "10.0.0.11, 10.0.0.12",
         "PCMK_debug": "no",
@@ -88,8 +88,8 @@ def test_the_agent_is_started_again_only_for_members_that_its_list_leaves_open(
         asked.append(dict(line.split("=", 1) for line in stdin.decode().splitlines()))
         return Ran(0, listed if asked[-1]["action"] == "list-status" else "Status: ON\n", "")
 
-    del node.answers["fence_aws"]
-    monkeypatch.setattr(node, "_fence_aws", agent, raising=False)
+    del node.answers["fence_muster"]
+    monkeypatch.setattr(node, "_fence_muster", agent, raising=False)
     assert probe(host(node), PROBE).statuses == {"ip-10-0-0-12": answer}
     assert [each["action"] for each in asked] == ["list-status", "status"][:starts]
     assert asked[0]["filter"] == "tag:muster:cluster=web"

@@ -44,7 +44,7 @@ def found(node: FakeNode) -> list[str]:
     """Perform every verb as one founding does; return the points in the order of reaching."""
     reached: list[str] = []
     host = replace(node.host(), reach=reached.append)
-    node.answers["fence_aws"] = Ran(0, "", "")
+    node.answers["fence_muster"] = Ran(0, "", "")
     for verb, params in _founding(node):
         if verb is Verb.CONFIGURE:
             node.live = EMPTY_CIB.format(epoch=3, nodes='<node id="1"/>')

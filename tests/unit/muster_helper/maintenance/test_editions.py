@@ -1,0 +1,98 @@
+"""An upgraded cluster keeps its edition, and moves to another one through plan and apply."""
+
+from xml.etree import ElementTree
+
+import pytest
+from tests.unit.muster_helper.maintenance.test_apply_plan import params, run_cluster
+
+from fake_member import DEVICE, FakeMember
+from muster_common.spec import editions
+from muster_helper.cluster import agent_swap, cib
+from muster_helper.maintenance.diff_config import compare
+from played_pcs import configure
+
+PRIVIP, VIP, GROUP = "privip-10-0-0-68", "vip-10-0-0-68", "networking-group"
+SERVICE = f'[[resource]]\nid = "web"\nagent = "ocf:heartbeat:Dummy"\ngroup = "{GROUP}"\n'
+
+
+def set_edition(node, edition):
+    lines = [each for each in node.paths.spec.read_text().splitlines() if "edition" not in each]
+    named = f"[cluster]\nedition = {edition}" if edition else "[cluster]"
+    node.paths.spec.write_text("\n".join(lines).replace("[cluster]", named) + "\n")
+
+
+def by_hand(node, command):
+    root = ElementTree.fromstring(node.live)
+    configure(root, command.split())
+    node.live = ElementTree.tostring(root, encoding="unicode")
+
+
+@pytest.fixture
+def old(tmp_path):
+    """A member of a cluster that 0.1.0 has founded; its spec names no edition."""
+    node = FakeMember(tmp_path / "node")
+    node.paths.spec.write_text(node.paths.spec.read_text() + SERVICE)
+    set_edition(node, 1)
+    run_cluster(node)
+    node.paths.cib.write_text(node.live)
+    set_edition(node, None)
+    return node
+
+
+def moving(node):
+    set_edition(node, 2)
+    return compare(node.host(), params(node, editions.KEY))
+
+
+def test_an_upgraded_cluster_has_no_difference(old):
+    assert "awsvip" in old.live
+    found = compare(old.host(), params(old))
+    assert (found.commands, found.differences) == ((), ())
+
+
+def test_musterd_cannot_move_a_cluster_whose_spec_does_not_ask_for_it(old):
+    assert compare(old.host(), params(old, editions.KEY, "address")).commands == ()
+
+
+def test_the_move_replaces_the_agents_without_stopping_the_old_ones(old):
+    found = moving(old)
+    swap = [each.element or each.line[-2:] for each in found.commands if each.program != "pcs"]
+    assert swap == [
+        ("--update", "false"),
+        DEVICE,
+        GROUP,
+        ("--resource", PRIVIP),
+        ("stop-orphan-resources", "--delete"),
+    ]
+    assert any(f"{editions.MARK}=2" in each.argv for each in found.commands)
+    assert not any(each.drift for each in found.differences)
+    assert found.unfollowed == (editions.KEY,)
+
+
+def test_the_move_leaves_changes_by_hand_alone(old):
+    by_hand(old, "resource defaults update resource-stickiness=7 failure-timeout=1h")
+    found = moving(old)
+    drift = {each.place.name for each in found.differences if each.drift}
+    assert drift == {"resource-stickiness", "failure-timeout"}
+    words = [word for each in found.commands for word in each.argv]
+    assert not any(word.startswith(tuple(drift)) for word in words)
+
+
+def test_a_resource_that_a_constraint_names_is_not_replaced(old):
+    by_hand(old, f"constraint location add here {PRIVIP} ip-10-0-0-11 50")
+    found = moving(old)
+    assert GROUP not in {each.element for each in found.commands}
+    assert any(each.drift and VIP in each.what for each in found.differences)
+
+
+def test_the_new_agent_keeps_the_position_and_a_disabled_state(old):
+    by_hand(old, f"resource meta {VIP} target-role=Stopped")
+    moving(old)
+    [built] = old.paths.state.glob("cib-*.xml")
+    spec = old.host().settings(params(old).configure.tags).spec
+    swap = agent_swap.planned(
+        cib.parse(old.live), cib.parse(built.read_text()), spec, {editions.KEY}
+    )
+    members = agent_swap.element(swap.after, GROUP).findall("primitive")
+    assert [each.get("type") for each in members] == ["awsaddress", "Dummy"]
+    assert cib.pairs(members[0], "meta_attributes")["target-role"] == "Stopped"
