@@ -8,7 +8,7 @@ from muster_common.pacemaker_config.pcs_arguments import scalar
 from muster_common.spec import editions
 from muster_common.spec.schema import Spec
 
-OWN_AGENT = "fence_muster"
+OWN_AGENT = editions.FENCE_AGENT
 AWS_AGENT = "fence_aws"  # the distribution's
 EC2_AGENTS = frozenset({OWN_AGENT, AWS_AGENT})
 SKIP_SHUTDOWN = "skip_os_shutdown"  # a parameter of ours, and of recent versions of fence_aws

@@ -11,14 +11,14 @@ from xml.etree.ElementTree import Element, SubElement
 
 from muster_common import spec_keys
 from muster_common.model.config_diff import Difference, PlannedCommand
-from muster_common.pacemaker_config import resources, stonith
+from muster_common.pacemaker_config import resources
+from muster_common.pacemaker_config.fence_agents import EC2_AGENTS
 from muster_common.pacemaker_config.pcs_arguments import fence_device
 from muster_common.redaction import shown
 from muster_common.spec import editions
 from muster_common.spec.schema import Address, AddressAgent, Spec
 from muster_helper.cluster import cib
 
-_FENCE_AGENTS = frozenset({stonith.AWS_AGENT, editions.FENCE_AGENT})
 _ADDRESS_AGENTS = frozenset({"awsaddress", "IPaddr2", *resources.AWS_AGENTS})
 _STOP_ORPHANS = "stop-orphan-resources"
 _REFERENCES = "configuration/constraints", "configuration/tags", "configuration/acls"
@@ -95,7 +95,7 @@ def element(root: Element, name: str) -> Element | None:
 def _device(live: Element, wanted: Element, spec: Spec) -> Iterator[_Replacement]:
     name = fence_device(spec)
     old, new = element(live, name), element(wanted, name)
-    if old is not None and new is not None and {old.get("type"), new.get("type")} == _FENCE_AGENTS:
+    if old is not None and new is not None and {old.get("type"), new.get("type")} == EC2_AGENTS:
         keys = frozenset({editions.KEY, editions.FENCING_AGENT})
         yield _Replacement(f"stonith {name}", name, (old,), (new,), keys)
 
