@@ -69,10 +69,7 @@ def planned(live: Element, wanted: Element, spec: Spec, changed: Collection[str]
     bans = [ban for each in found for ban in _remove_bans(after, each)]
     for each in found:
         _put(after, each)
-    differences = tuple(
-        Difference(each.what, _described(each.old), _described(each.new), drift=False, cure="")
-        for each in found
-    )
+    differences = tuple(map(_difference, found))
     reasons: dict[str, list[str]] = {}
     for each, difference in zip(found, differences, strict=True):
         why = f"{each.what} is {difference.live}, becomes {difference.wanted}"
@@ -181,16 +178,21 @@ def _without_stopping(
     yield PlannedCommand((*option, *restore), f"restores {_STOP_ORPHANS}", program="crm_attribute")
 
 
-def _described(primitives: tuple[Element, ...]) -> str:
-    """Return each agent with its options, so that the plan shows any that were set by hand."""
-    return ", ".join(
-        " ".join(
-            [each.get("type", "")]
-            + [
-                f"{name}={shown(name, value)}"
-                for path in ("instance_attributes", "meta_attributes")
-                for name, value in sorted(cib.pairs(each, path).items())
-            ]
-        )
-        for each in primitives
-    )
+def _difference(replacement: _Replacement) -> Difference:
+    """Name both sides' agents with the options that differ, which shows any set by hand."""
+    old, new = replacement.old, replacement.new
+    return Difference(replacement.what, _described(old, new), _described(new, old), False, "")
+
+
+def _described(primitives: tuple[Element, ...], others: tuple[Element, ...]) -> str:
+    shared = {option for each in others for option in _options(each)}
+    words = ((each.get("type", ""), *sorted(_options(each) - shared)) for each in primitives)
+    return " + ".join(map(" ".join, words))
+
+
+def _options(primitive: Element) -> set[str]:
+    return {
+        f"{name}={shown(name, value)}"
+        for path in ("instance_attributes", "meta_attributes")
+        for name, value in cib.pairs(primitive, path).items()
+    }
