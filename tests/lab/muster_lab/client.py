@@ -238,6 +238,10 @@ class Lab:
         """StopInstances."""
         return self._act(node, "stop", force=force, wait=wait)
 
+    def retire(self, node: str) -> Node:
+        """A scheduled stop by EC2: a clean shutdown with the reason `Server.ScheduledStop`."""
+        return self._act(node, "retire")
+
     def start_node(self, node: str, *, wait: bool = True) -> Node:
         """StartInstances."""
         return self._act(node, "start", wait=wait)

@@ -132,6 +132,9 @@ class Control:
                 self._hypervisor.thaw(instance_id)
             case "stop":
                 await self._region.stop_instance(instance_id, force=options.get("force", False))
+            case "retire":
+                await self._region.stop_instance(instance_id, force=False)
+                instance.state_reason = ("Server.ScheduledStop", "Server.ScheduledStop: retired")
             case "start":
                 await self._region.start_instance(instance_id)
             case "reboot":
