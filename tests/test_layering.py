@@ -28,7 +28,7 @@ LAYERS = {
         spec
         model
         spec_keys
-        pacemaker_config
+        pacemaker_config repair
         cluster_settings
     """,
     "musterd": """
@@ -106,6 +106,7 @@ COMPOSITION = {"app", "__main__"}
 PURE = (
     "muster_common.redaction", "muster_common.messages", "muster_common.errors",
     "muster_common.shapes", "muster_common.spec", "muster_common.model",
+    "muster_common.repair",
     "muster_common.pacemaker_config", "musterd.election", "musterd.preflight",
     "musterd.security.cluster_token", "musterd.security.cluster_keys",
     "musterd.security.certificates", "musterd.state", "musterd.lifecycle", "musterd.operations",

@@ -32,6 +32,7 @@ from muster_common.model.helper_protocol import (
     ProbeParams,
     ProbeResult,
     RebootParams,
+    RepairParams,
     StartParams,
     SurveyParams,
     TakeSpecParams,
@@ -39,6 +40,7 @@ from muster_common.model.helper_protocol import (
     WithdrawParams,
 )
 from muster_common.model.node_facts import NodeFacts
+from muster_common.model.repair import RepairResult
 from muster_common.model.steps import Verb
 from muster_common.shapes import adapter
 from muster_helper.bootstrap.authorize_pcs import trust
@@ -63,10 +65,11 @@ from muster_helper.membership import add_remote, remove_remote
 from muster_helper.membership.add_node import admit
 from muster_helper.membership.join_token import offer, withdraw
 from muster_helper.membership.remove_node import expel
+from muster_helper.membership.repair import repair
 from muster_helper.survey import survey
 from muster_helper.system.node import Host
 
-Result = NodeFacts | Done | ProbeResult | Comparison | ClusterExport
+Result = NodeFacts | Done | ProbeResult | Comparison | ClusterExport | RepairResult
 
 _ODD = re.compile(r"[^A-Za-z0-9_.-]")  # in an unknown key, which goes into the journal
 
@@ -110,6 +113,7 @@ VERBS: dict[Verb, Entry] = {
     Verb.WITHDRAW: Entry(WithdrawParams, withdraw, BLANK | FOUNDER | REMOTE, JOIN_NOT_UNDONE),
     Verb.ADD_REMOTE: Entry(AddRemoteParams, add_remote.add, MEMBER),
     Verb.REMOVE_REMOTE: Entry(ExpelParams, remove_remote.remove, MEMBER),
+    Verb.REPAIR: Entry(RepairParams, repair, MEMBER),
     Verb.COMPARE: Entry(CompareParams, compare, MEMBER),
     Verb.APPLY: Entry(ApplyParams, apply, MEMBER),
     Verb.DRAIN: Entry(RebootParams, drain, MEMBER),

@@ -75,6 +75,9 @@ def honest(node: FakeMember) -> dict[Verb, tuple[Any, ...]]:
             for leaving in (OTHER, NEWCOMER)
             for asked in (False, True)
         ),
+        Verb.REPAIR: (
+            wire.RepairParams(IDENTITY, TAGS, (wire.Offer(NEWCOMER.instance_id, OFFERED),)),
+        ),
         Verb.COMPARE: (compare,),
         Verb.APPLY: (wire.ApplyParams(compare, "0" * 64, restart=True),),
         Verb.DRAIN: (wire.RebootParams(IDENTITY, OTHER.name),),

@@ -33,6 +33,7 @@ from muster_common.model.helper_protocol import (
     TrustParams,
 )
 from muster_common.model.node_facts import CorosyncConfig, NodeFacts
+from muster_common.model.repair import RepairResult
 from muster_common.model.steps import Verb
 
 if TYPE_CHECKING:
@@ -231,6 +232,11 @@ class FakeHost:
         members = getattr(params, "identity").members  # noqa: B009 -- any params with an identity
         everybody = (*members, *self.cluster.remotes.of(self))
         return ProbeResult({node.name: "on" for node in everybody})
+
+    async def repair(self, params: Params, progress: Callable[[str], None]) -> RepairResult:
+        """Nothing to repair: `muster_sim.voting` has the cluster for which root does."""
+        del params, progress
+        return RepairResult()
 
     async def compare(self, params: Params) -> Comparison:
         """The cluster is as the spec says: nobody changes either in a simulation."""

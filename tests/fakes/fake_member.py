@@ -1,13 +1,14 @@
 """A node of a running cluster: what pcs and Pacemaker's tools do to its members, played."""
 
 import json
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address
 from xml.etree import ElementTree
 
 from fake_node import EMPTY_CIB, MEMBERS, FakeNode
 from muster_common.model.helper_protocol import WireMember
 from muster_helper.system.ec2_instance import Described
+from muster_helper.system.subprocesses import Ran
 from played_pcs import configure
 
 DEVICE = "fence-web"
@@ -34,6 +35,48 @@ class FakeMember(FakeNode):
     fences: dict[str, str] = field(default_factory=dict)  # target -> status, as crm_mon shows it
     dc: str = MEMBERS[0].name
     quorate: bool = False
+    ring: int = 9
+    flags: str = "2Node WaitForAll"
+    loaded: list[str] | None = None  # the names that Corosync has loaded, if not those of its file
+    tagged: dict[str, Described] = field(default_factory=dict)  # what EC2 lists with the tag
+    blank: set[str] = field(default_factory=set)  # addresses whose pcsd has no cluster files
+    started: list[str] = field(default_factory=list)  # instances that root has tried to start
+    has_capacity: bool = True
+
+    def __getattr__(self, name):
+        """Find the methods that play programs with a hyphen in their name."""
+        return object.__getattribute__(self, name.replace("-", "_"))
+
+    def host(self):
+        """The node as the verbs see it, with the EC2 and the pcsd of the repair rules."""
+        return replace(
+            super().host(),
+            tagged=lambda _key, _value, _region: self.tagged,
+            start_instance=lambda one, _region: self.started.append(one) or self.has_capacity,
+            is_blank=lambda address, _token: address in self.blank,
+        )
+
+    def _corosync_quorumtool(self, *_):
+        rows = (
+            f"{number:10} {1:10} {name}\n"
+            for number, name in enumerate(self.loaded or self.listed(), 1)
+            if self.nodes.get(name, {}).get("online") == "true"
+        )
+        head = (
+            f"Ring ID:          1.{self.ring:x}\nQuorate:          {('No', 'Yes')[self.quorate]}\n"
+        )
+        flags = f"Flags:            {self.flags} \n\n    Nodeid      Votes Name\n"
+        return Ran(0 if self.quorate else 2, head + flags + "".join(rows), "")
+
+    def _corosync_cmapctl(self, words, _):
+        if words[0] == "-s":
+            self.quorate = True
+        keys = (
+            f"nodelist.node.{place}.name (str) = {name}\n"
+            f"nodelist.node.{place}.nodeid (u32) = {place + 1}\n"
+            for place, name in enumerate(self.loaded or self.listed())
+        )
+        return Ran(0, "".join(keys), "")
 
     @property
     def device(self) -> dict[str, str]:

@@ -280,6 +280,31 @@ class AvoidParams:
     spec_digest: Digest
 
 
+MOST_OFFERS = 16
+
+
+@dataclass(frozen=True)
+class Offer:
+    """The token by which a newcomer's pcsd lets this cluster in."""
+
+    __pydantic_config__: ClassVar[ConfigDict] = STRICT
+    instance_id: Annotated[str, Field(pattern=INSTANCE_ID)]
+    pcsd_token: PcsdToken = field(repr=False)
+
+
+@dataclass(frozen=True)
+class RepairParams:
+    """`repair`: root applies the repair rules to facts that it reads itself.
+
+    With the offers it can ask newcomers whether they have cluster files.
+    """
+
+    __pydantic_config__: ClassVar[ConfigDict] = STRICT
+    identity: Identity
+    tags: Tags
+    offers: Annotated[tuple[Offer, ...], Field(max_length=MOST_OFFERS)] = ()
+
+
 Params = (
     SurveyParams
     | PrepareParams
@@ -300,6 +325,7 @@ Params = (
     | ExportParams
     | TakeSpecParams
     | AvoidParams
+    | RepairParams
 )
 
 

@@ -33,13 +33,14 @@ class Verb(StrEnum):
     ADOPT = "adopt"
     TAKE_SPEC = "take-spec"
     AVOID = "avoid"
+    REPAIR = "repair"
 
 
 DAY_TWO = frozenset(
     {
         Verb.OFFER, Verb.ADMIT, Verb.EXPEL, Verb.WITHDRAW, Verb.COMPARE, Verb.APPLY,
         Verb.DRAIN, Verb.REBOOT, Verb.RESUME, Verb.EXPORT, Verb.ADOPT,
-        Verb.TAKE_SPEC, Verb.AVOID, Verb.ADD_REMOTE, Verb.REMOVE_REMOTE,
+        Verb.TAKE_SPEC, Verb.AVOID, Verb.ADD_REMOTE, Verb.REMOVE_REMOTE, Verb.REPAIR,
     }
 )  # fmt: skip
 """What no founding needs: verbs that change a formed cluster, or look what there is to change."""

@@ -179,10 +179,12 @@ class ReplaceMode(StrEnum):
 
 @dataclass(frozen=True)
 class Replace:
-    """`[replace]`: what happens when EC2 calls a member terminated."""
+    """`[replace]`: what happens when a member is terminated, or cannot be started."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     mode: ReplaceMode = ReplaceMode.AUTO
+    start_timeout_s: Annotated[int, Field(ge=120, le=604_800)] = 600
+    accept_data_loss: bool = False
 
 
 class ScheduledEventsMode(StrEnum):

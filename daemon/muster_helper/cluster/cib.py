@@ -109,9 +109,14 @@ def remote_nodes(root: ElementTree.Element) -> dict[str, str]:
 
 def leaving(root: ElementTree.Element) -> frozenset[str]:
     """Return the names of the nodes that `muster leave` has marked; only root can."""
-    marked = f"instance_attributes/nvpair[@name='{LEAVES}'][@value='true']"
+    return marked(root, LEAVES)
+
+
+def marked(root: ElementTree.Element, attribute: str) -> frozenset[str]:
+    """Return the names of the nodes on which an attribute is "true", offline ones too."""
+    pair = f"instance_attributes/nvpair[@name='{attribute}'][@value='true']"
     nodes = root.iterfind("configuration/nodes/node")
-    return frozenset(node.get("uname", "") for node in nodes if node.find(marked) is not None)
+    return frozenset(node.get("uname", "") for node in nodes if node.find(pair) is not None)
 
 
 def reboot_mark(root: ElementTree.Element, node: str) -> RebootMark | None:

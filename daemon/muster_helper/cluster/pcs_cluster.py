@@ -84,6 +84,12 @@ def unstandby(host: Host, name: str) -> None:
     )
 
 
+def set_attribute(host: Host, node: str, name: str, value: str | None) -> None:
+    """Set a permanent attribute of a node; None deletes it."""
+    words = ["--update", value] if value is not None else ["--delete"]
+    _run(host, "crm_attribute", "--node", node, "--name", name, *words)
+
+
 def mark_reboot(host: Host, node: str, mark: RebootMark | None) -> None:
     """Set the mark by which all members see how far a node's reboot is; None removes it."""
     words = ["--update", mark.text] if mark is not None else ["--delete"]

@@ -24,6 +24,10 @@ class Described:
     # the private addresses of each network interface, by device index, the primary ones first
     interfaces: tuple[tuple[str, ...], ...] = ()
     zone: str = ""
+    vpc_id: str = ""
+    address: str = ""  # the primary private one
+    launched: float = 0.0  # LaunchTime (seconds since 1970)
+    reason: str = ""  # StateReason.Code
 
 
 @dataclass(frozen=True)
@@ -67,6 +71,37 @@ def described_together(instance_ids: Iterable[str], region: str) -> dict[str, De
         answer = client.describe_instances(Filters=[named])
     found = (one for each in answer["Reservations"] for one in each["Instances"])
     return {one["InstanceId"]: _described(one) for one in found}
+
+
+def tagged(key: str, value: str, region: str) -> dict[str, Described]:
+    """Return the instances that have a tag, by id.
+
+    Raises:
+        HelperError: EC2 did not answer.
+    """
+    named: FilterTypeDef = {"Name": f"tag:{key}", "Values": [value]}
+    with _asked(region, "the instances of the cluster") as client:
+        pages = client.get_paginator("describe_instances").paginate(Filters=[named])
+        groups = (group for page in pages for group in page["Reservations"])
+        return {one["InstanceId"]: _described(one) for each in groups for one in each["Instances"]}
+
+
+def start(instance_id: str, region: str) -> bool:
+    """Start an instance; return False if EC2 declines, as it does without capacity.
+
+    Raises:
+        HelperError: EC2 did not answer, or throttled the call.
+    """
+    from botocore.exceptions import ClientError
+
+    with _asked(region, f"whether {instance_id} can be started") as client:
+        try:
+            client.start_instances(InstanceIds=[instance_id])
+        except ClientError as error:
+            if error.response.get("Error", {}).get("Code") == "RequestLimitExceeded":
+                raise
+            return False
+    return True
 
 
 def owned(region: str, *, addresses: bool, volumes: bool) -> tuple[Owned, ...]:
@@ -132,6 +167,10 @@ def _described(instance: "InstanceTypeDef") -> Described:
         _tags(instance.get("Tags")),
         private,
         instance.get("Placement", {}).get("AvailabilityZone", ""),
+        instance.get("VpcId", ""),
+        instance.get("PrivateIpAddress", ""),
+        instance["LaunchTime"].timestamp() if "LaunchTime" in instance else 0.0,
+        instance.get("StateReason", {}).get("Code", ""),
     )
 
 

@@ -52,6 +52,7 @@ _MIDDLES: Mapping[Verb, tuple[str, ...]] = {
     Verb.ADOPT: ("middle",),
     Verb.TAKE_SPEC: ("middle",),  # every member can take it, and this one has not
     Verb.AVOID: ("middle",),  # the event is known, and the node is not marked
+    Verb.REPAIR: ("middle",),  # absent members are confirmed to be off, and still counted
     Verb.WITHDRAW: ("middle",),  # corosync.conf is gone, keys are there
     # The remote node can be fenced and is none yet; it is one, and musterd has not heard of it.
     Verb.ADD_REMOTE: ("middle-mapped", "middle-added"),

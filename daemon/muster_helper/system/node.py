@@ -21,7 +21,7 @@ from muster_common.messages.host import CLUSTER_USER_MISSING, SUBNET_UNKNOWN
 from muster_common.spec import editions
 from muster_common.spec.loader import Settings, load
 from muster_common.spec.schema import Tags
-from muster_helper.system import ec2_instance, imds, stored_edition
+from muster_helper.system import ec2_instance, imds, pcsd, stored_edition
 from muster_helper.system.ec2_instance import Described, Owned
 from muster_helper.system.paths import Paths
 from muster_helper.system.subprocesses import Runner
@@ -51,6 +51,12 @@ class Host:
         default=ec2_instance.described_together
     )
     """Return what EC2 says of several instance ids in a region."""
+    tagged: Callable[[str, str, str], Mapping[str, Described]] = field(default=ec2_instance.tagged)
+    """Return the instances that have a tag with a value in a region, by id."""
+    start_instance: Callable[[str, str], bool] = field(default=ec2_instance.start)
+    """Start an instance id in a region; return False if EC2 declines."""
+    is_blank: Callable[[str, bytes], bool] = field(default=pcsd.is_blank)
+    """Return True if the pcsd at an address, asked with a token, reports no cluster files."""
     owned: Callable[..., tuple[Owned, ...]] = field(
         default_factory=lambda: cache(ec2_instance.owned)
     )

@@ -96,6 +96,13 @@ def started(run: Runner) -> str:
     return run(words, timeout=_ASK).out.strip()
 
 
+def invocations(run: Runner, names: Sequence[str]) -> list[str]:
+    """Return the id that systemd gave each unit at its last start. Raises HelperError."""
+    words = ["systemctl", "show", "--property=InvocationID", *names]
+    lines = must(run(words, timeout=_ASK), SYSTEMD_NOT_ANSWERING()).out.split()
+    return [line.partition("=")[2] for line in lines] or [""]
+
+
 def environment(run: Runner, name: str) -> tuple[list[str], list[str]]:
     """Return a unit's variables, as NAME=VALUE, and its environment files, as systemctl shows them.
 

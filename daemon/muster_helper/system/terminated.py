@@ -30,7 +30,7 @@ def among(host: Host, instance_ids: Collection[str]) -> frozenset[str]:
     others = {*instance_ids} - known
     answer = host.instances(others, host.region()) if others else {}
     seen = {one for one in others if one in answer and answer[one].state == TERMINATED}
-    _remember(host, seen)
+    remember(host, seen)
     return known | seen
 
 
@@ -40,11 +40,12 @@ def state(host: Host, instance_id: str) -> str:
         return TERMINATED
     found = host.instance(instance_id, host.region()).state
     if found == TERMINATED:
-        _remember(host, {instance_id})
+        remember(host, {instance_id})
     return found
 
 
-def _remember(host: Host, instance_ids: Collection[str]) -> None:
+def remember(host: Host, instance_ids: Collection[str]) -> None:
+    """Note instances that EC2 has just shown to root as terminated."""
     if not instance_ids:
         return
     folder = _folder(host)

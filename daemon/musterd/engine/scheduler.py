@@ -19,6 +19,7 @@ from musterd.actions.observe import (
 )
 from musterd.actions.plan_apply import APPLY
 from musterd.actions.provision import DISKS, ELASTICS
+from musterd.actions.repair import REPAIR
 from musterd.actions.steps import REBOOT, STEP, TAKE_SPEC
 from musterd.state.node_state import NodeState, Topic
 
@@ -26,6 +27,7 @@ from musterd.state.node_state import NodeState, Topic
 ACTIONS = (
     IDENTITY, SPEC, SURVEY, TOKEN, INSTANCES, GREET, LIMITS, PREFLIGHT, ELASTICS, DISKS, ALLOCATION,
     REACH, HOLDERS, NAMES, APPLY, STEP, TAKE_SPEC, REBOOT, FENCE, FENCED, START, NOTICES,
+    REPAIR,
 )  # fmt: skip
 BACK_OFF = (0.0, 1.0, 2.0, 4.0, 8.0, 15.0)  # seconds, by failures in a row; the last for any more
 

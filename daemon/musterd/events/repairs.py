@@ -3,7 +3,9 @@
 from dataclasses import dataclass
 
 from muster_common.messages.message import Problem
+from muster_common.model.repair import RepairResult
 from musterd.events.event import Event
+from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState
 
 KIND = "repair"  # of the public event
@@ -30,3 +32,25 @@ class Repaired(Event):
     def fields(self) -> dict[str, str]:
         """Return the fields of the public event."""
         return {"node": self.node, "what": self.repair.what, "why": self.repair.why}
+
+
+@dataclass(frozen=True)
+class RepairsChecked(Event):
+    """Root has applied the repair rules.
+
+    Attributes:
+        result: its answer.
+        situation: `state.repairs.situation` when it was asked.
+    """
+
+    result: RepairResult
+    situation: tuple[object, ...]
+
+    def _after(self, state: NodeState) -> NodeState:
+        return evolve(
+            state,
+            repair=self.result,
+            repair_asked=self.situation,
+            progress="",
+            facts_stale=state.facts_stale or self.result.repair is not None,
+        )

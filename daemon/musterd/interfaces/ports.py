@@ -18,6 +18,7 @@ from muster_common.model.cluster_export import ClusterExport
 from muster_common.model.config_diff import Comparison
 from muster_common.model.helper_protocol import Done, Params, ProbeResult
 from muster_common.model.node_facts import NodeFacts
+from muster_common.model.repair import RepairResult
 from muster_common.model.steps import Verb
 from muster_common.spec.loader import Settings
 from muster_common.spec.schema import DnsName, NewVolume, Spec, Tags
@@ -265,6 +266,9 @@ class Helper(Protocol):
 
     async def probe(self, params: Params) -> ProbeResult:
         """Ask the fencing agent for each member's status."""
+
+    async def repair(self, params: Params, progress: Callable[[str], None]) -> RepairResult:
+        """Have root apply the repair rules."""
 
     async def compare(self, params: Params) -> Comparison:
         """Compare the running cluster with the spec."""

@@ -3,9 +3,11 @@
 from dataclasses import replace
 
 from muster_common.messages.cluster import membership as messages
+from muster_common.messages.cluster.repairs import CLUSTER_FORGOTTEN
 from muster_common.messages.message import Problem
-from muster_common.model.cluster import FoundingDecision, Member, Membership
-from muster_common.model.node_facts import CorosyncConfig
+from muster_common.model.cluster import FoundingDecision, Member, Membership, Phase
+from muster_common.model.node_facts import CorosyncConfig, NodeFacts
+from muster_common.spec.schema import ReplaceMode
 from musterd.election import machine
 from musterd.election.messages import State
 from musterd.lifecycle import membership
@@ -50,7 +52,11 @@ def follow(state: NodeState) -> tuple[NodeState, Problem | None]:
             listed=listed,
             facts_stale=state.facts_stale or admitted_or_removed,
         )
-    return _joined(state) if not state.formed else _followed(state)
+    if state.formed:
+        return _followed(state)
+    if uuid := _extinct(state):
+        return _forgotten(state), CLUSTER_FORGOTTEN(uuid=uuid[:8])
+    return _joined(state)
 
 
 def form(state: NodeState) -> NodeState:
@@ -77,6 +83,38 @@ def leave_behind(state: NodeState) -> NodeState:
 
 def _since(state: NodeState, before: float | None) -> float:
     return state.now if before is None else before
+
+
+def _extinct(state: NodeState) -> str:
+    """Return the uuid of the cluster that this newcomer waits for, if nothing is left of it.
+
+    Every member that it has heard of is terminated, and every other instance says that it has no
+    cluster files. Without that cluster the node knows as much as one that was launched just now.
+    """
+    gone = state.candidates.gone
+    if not gone or state.election.durable.decided is not None or state.settings is None:
+        return ""
+    formed = [one.hello for one in state.hellos.values() if one.hello.phase is Phase.FORMED]
+    members = {member.instance_id for member in state.members} - {state.own_id}
+    members |= {hello.instance_id for hello in formed}
+    members |= {one.instance_id for hello in formed for one in hello.members} - {state.own_id}
+    if not members or not members <= gone or state.settings.spec.replace.mode != ReplaceMode.AUTO:
+        return ""
+    listed = {one.instance_id for one in state.candidates.instances}
+    hellos = (state.recent(peer) for peer in listed - {state.own_id})
+    nodes = (state.facts, *(hello.facts if hello is not None else None for hello in hellos))
+    if state.own_id not in listed or not all(map(_is_blank, nodes)):
+        return ""
+    return state.membership.uuid if state.membership is not None else formed[0].uuid
+
+
+def _is_blank(facts: NodeFacts | None) -> bool:
+    return facts is not None and facts.corosync is CorosyncConfig.ABSENT and not facts.cib
+
+
+def _forgotten(state: NodeState) -> NodeState:
+    hellos = {peer: one for peer, one in state.hellos.items() if peer not in state.candidates.gone}
+    return evolve(state, hellos=hellos, membership=None, joining=False, facts_stale=True, offer="")
 
 
 def _joined(state: NodeState) -> tuple[NodeState, Problem | None]:

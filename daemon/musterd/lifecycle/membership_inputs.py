@@ -161,14 +161,23 @@ def leaver(state: NodeState, name: str) -> Member:
 def offer_to(state: NodeState, peer: str) -> str:
     """Return the token by which this node's pcsd lets the cluster's conductor in.
 
+    A cluster without quorum has no conductor. Then a member gets the token, so that its root can
+    verify that this node has no cluster files.
+
     Raises:
         PeerError: another one asks, or there is none (yet).
     """
-    if cluster_peers.recent_conductors(state) != {peer}:
+    conductors, hello = cluster_peers.recent_conductors(state), state.recent(peer)
+    is_member = hello is not None and hello.phase is Phase.FORMED and peer in _roster(state)
+    if conductors != {peer} and (conductors or not is_member):
         raise PeerError(messages.OFFER_TO_STRANGER(peer=peer), rejected=True)
     if not state.offer:
         raise PeerError(messages.OFFER_MISSING(), rejected=True)
     return state.offer
+
+
+def _roster(state: NodeState) -> tuple[str, ...]:
+    return state.membership.roster if state.membership is not None else ()
 
 
 @once

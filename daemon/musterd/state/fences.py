@@ -73,6 +73,7 @@ def to_start(state: NodeState) -> Iterator[str]:
     if not state.fences or not stops_instances(state.settings.spec):
         return
     spared = {state.own_id, *cluster_peers.leaving_members(state), *state.candidates.gone}
+    spared.update(state.repair.retiring)
     shown = state.cluster
     fencing = shown.being_fenced.difference(shown.abandoned) if shown is not None else frozenset()
     everybody = cluster_peers.everybody(state)

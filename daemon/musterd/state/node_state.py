@@ -21,6 +21,7 @@ from muster_common.messages.message import Problem, Problems, Severity, sentence
 from muster_common.model.cloud import Node, Volume
 from muster_common.model.cluster import Candidates, ClusterState, Member, Membership, Phase, Read
 from muster_common.model.node_facts import NodeFacts
+from muster_common.model.repair import RepairResult
 from muster_common.model.steps import Step
 from muster_common.spec.loader import Settings
 from muster_common.spec.schema import ALLOCATE, Address, DnsName, Tags
@@ -298,6 +299,8 @@ class NodeState:
     # terminated instance -> when this node told Pacemaker that it is off (monotonic)
     confirmed: Mapping[str, float] = field(default_factory=dict)
     fence_ended: float | None = None  # when Pacemaker last knew a lost node to be off (monotonic)
+    repair: RepairResult = field(default_factory=RepairResult)  # root's latest answer
+    repair_asked: tuple[object, ...] = ()  # the situation that it is about
 
     # --- what administrators asked for on this node
     fence_test: FenceTest | None = None  # the latest

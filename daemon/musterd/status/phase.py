@@ -16,9 +16,9 @@ from musterd.election import machine
 from musterd.lifecycle import bootstrap, next_step
 from musterd.lifecycle.completion import unverified
 from musterd.lifecycle.readiness import decided_elsewhere, disagreement, formed_elsewhere
-from musterd.state import cluster_peers, fencing_proofs, queries
+from musterd.state import cluster_peers, fencing_proofs, queries, repairs
 from musterd.state.node_state import RECENT, NodeState, Outlook, Topic, Trouble
-from musterd.status.problems import absence
+from musterd.status.problems import absence, without_quorum
 
 SEEN_WITHIN = 20.0  # seconds after the daemon's start until Pacemaker must have answered
 ELECTED_WITHIN = 20.0  # seconds with the token; without problems there is a leader by then
@@ -232,14 +232,18 @@ def _of_cluster(state: NodeState, cluster: ClusterState) -> Problems:
 
 
 def _without_quorum(state: NodeState, cluster: ClusterState) -> Problems:
-    """Name the missing members. Of two, the one that restarts waits for the other, dead or not.
+    """Return what root waits for; until it has looked, name the missing members.
+
+    Of two, the one that restarts waits for the other, dead or not.
 
     Source: votequorum(5), two_node sets wait_for_all; pcs(8), quorum unblock.
     """
+    if waiting := repairs.waiting(state):
+        return (without_quorum(state), *waiting)
     lost = _terminated(state)
     if lost and len(state.members) == PAIR:
         return (phases.QUORUM_BLOCKED(members=_named(lost)),)
-    return (phases.CLUSTER_NOT_QUORATE(), *_offline(state, cluster))
+    return (without_quorum(state), *_offline(state, cluster))
 
 
 def _offline(state: NodeState, cluster: ClusterState) -> Problems:

@@ -1,6 +1,7 @@
 """What is wrong now, as findings of the public status: each said once, with what to type."""
 
 from collections.abc import Iterator, Set
+from dataclasses import replace
 
 from muster_api.models import FindingStatus
 from muster_common.messages import phases
@@ -26,7 +27,7 @@ from muster_common.model.cluster import ClusterState, Member, NodeCondition, Res
 from muster_common.pacemaker_config import constraints, resources
 from musterd.lifecycle import bootstrap
 from musterd.preflight.observations import TCP_PORTS
-from musterd.state import cluster_peers, fences, fencing_proofs, queries
+from musterd.state import cluster_peers, fences, fencing_proofs, queries, repairs
 from musterd.state.node_state import Moving, NodeState, Topic
 from musterd.status.addresses import addresses, names
 
@@ -138,7 +139,8 @@ def _of_cluster(state: NodeState) -> Iterator[Problem]:
 
 def _members(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
     if not cluster.quorate:
-        yield phases.CLUSTER_NOT_QUORATE()
+        yield without_quorum(state)
+    yield from repairs.waiting(state)
     device = queries.quorum_device(state)
     if device.algorithm and not device.votes:
         yield QUORUM_DEVICE_SILENT()
@@ -147,6 +149,15 @@ def _members(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
             yield absence(state, node)
     yield from cluster.hindered
     yield from cluster.moves
+
+
+def without_quorum(state: NodeState) -> Problem:
+    """Return the loss of quorum. Its general advice gives way to root's, and to `terminated`."""
+    problem, gone = phases.CLUSTER_NOT_QUORATE(), state.candidates.gone
+    online = state.cluster.online if state.cluster is not None else ()
+    away = {member.instance_id for member in state.members if member.name not in online}
+    is_wrong = repairs.waiting(state) or (away and away <= gone)
+    return replace(problem, fix="") if is_wrong else problem
 
 
 _CONDITIONS = {

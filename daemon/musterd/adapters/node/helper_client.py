@@ -17,6 +17,7 @@ from muster_common.model.cluster_export import ClusterExport
 from muster_common.model.config_diff import Comparison
 from muster_common.model.helper_protocol import ANSWER_LIMIT, Done, Params, ProbeResult
 from muster_common.model.node_facts import NodeFacts
+from muster_common.model.repair import RepairResult
 from muster_common.model.steps import Verb
 from muster_common.shapes import adapter
 from musterd.interfaces.ports import Helper
@@ -48,6 +49,7 @@ TIMEOUTS: Mapping[Verb, float] = {
     Verb.TAKE_SPEC: 60.0,
     Verb.ADOPT: 300.0,  # as configure, and a fencing device starts
     Verb.AVOID: 60.0,
+    Verb.REPAIR: 600.0,  # as admit
 }
 # systemd resets a connection too many, and counts one until its process is gone.
 _PAUSES = (0.2, 0.5, 1.0, 2.0)  # seconds before asking again after a reset
@@ -120,6 +122,10 @@ class SocketHelper(Helper):
     async def probe(self, params: Params) -> ProbeResult:
         turn = self._probing
         return await self._ask(Verb.PROBE_FENCING, params, ProbeResult, _nobody_listens, turn)
+
+    @override
+    async def repair(self, params: Params, progress: Callable[[str], None]) -> RepairResult:
+        return await self._ask(Verb.REPAIR, params, RepairResult, progress)
 
     @override
     async def compare(self, params: Params) -> Comparison:

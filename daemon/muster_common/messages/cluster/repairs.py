@@ -1,0 +1,169 @@
+"""Automatic repairs of a cluster that has lost members: what was done, and what is awaited."""
+
+from muster_common.messages.message import Message, Severity
+
+# --- what was done -------------------------------------------------------------------------------
+
+RESUMED_ALONE = Message(
+    "repair-resumed-alone",
+    "{node} resumed without {member}",
+    "it ran last, and the other member has been stopped since",
+    severity=Severity.OK,
+)
+QUORUM_RESTORED = Message(
+    "repair-quorum-restored",
+    "restored quorum by removing {members}",
+    "every missing member is terminated",
+    severity=Severity.OK,
+)
+QUORUM_RESTORED_WITH_LOSS = Message(
+    "repair-quorum-restored-with-loss",
+    "restored quorum by removing {members}",
+    "every missing member is terminated. {resources} may have lost data, which"
+    " `[replace] accept_data_loss` allows",
+    severity=Severity.OK,
+)
+REMOVED_TOGETHER = Message(
+    "repair-removed-together",
+    "removed {members}",
+    "they are terminated, and the expected votes were lowered by hand",
+    severity=Severity.OK,
+)
+UNSTARTABLE_REMOVED = Message(
+    "repair-unstartable-removed",
+    "removed {member} ({instance}) to let a spare join",
+    "it could not be started for {seconds} s. The instance is kept, stopped; terminate it once you"
+    " no longer need its disks",
+    severity=Severity.OK,
+)
+RETIRED_STARTED = Message(
+    "repair-retired-started",
+    "started {member} ({instance})",
+    "EC2 had stopped it for a scheduled event",
+    severity=Severity.OK,
+)
+CLUSTER_FORGOTTEN = Message(
+    "repair-cluster-forgotten",
+    "stopped waiting to join cluster {uuid}",
+    "all of its members are terminated, so the remaining instances form a new cluster",
+    severity=Severity.OK,
+)
+
+# --- without quorum ------------------------------------------------------------------------------
+
+DC_DECIDES = Message(
+    "repair-dc-decides",
+    "{dc}, the DC of this partition, checks whether it may go on without the missing members",
+    fix="type `muster status` on {dc} to see what it waits for",
+    severity=Severity.WARNING,
+)
+MAJORITY_AWAITED = Message(
+    "repair-majority-awaited",
+    "waiting for members that may still return",
+    "{states}",
+    "start or reconnect them. If they are lost for good, type `aws ec2 terminate-instances"
+    " --instance-ids {instances}`, and muster goes on without them. For an instance that EC2 no"
+    " longer knows, see recovery.md",
+)
+PEER_NOT_STOPPED = Message(
+    "repair-peer-not-stopped",
+    "waiting for {member} ({instance}), which may be running",
+    "its state in EC2 is {state}",
+    "start the cluster there with `sudo pcs cluster start`, or repair the network between the"
+    " two. Only if you are sure that it is off, type `sudo pcs quorum unblock` here",
+)
+PEER_AWAITED = Message(
+    "repair-peer-awaited",
+    "waiting for {member} ({instance}), which is stopped and may have newer data",
+    "{why}",
+    "type `aws ec2 start-instances --instance-ids {instance}`. To go on with this node's data"
+    " instead, type `sudo pcs quorum unblock`",
+)
+SUCCESSOR_POSSIBLE = Message(
+    "repair-successor-possible",
+    "waiting for {instances} to report that they have no cluster files",
+    "the missing members are terminated, but may have replaced this node while it was off",
+    "wait for instances that are booting. If one of them runs the cluster, terminate this node;"
+    " terminate any that is a former member, or remove its cluster tag",
+)
+SUCCESSORS_UNKNOWN = Message(
+    "repair-successors-unknown",
+    "cannot tell whether other instances run this cluster",
+    "the missing members are terminated, but EC2 does not list this node under the cluster's tag",
+    "restore the tag. If you are sure that no other instance runs the cluster, type `{commands}`",
+)
+LIST_AWAITED = Message(
+    "repair-list-awaited",
+    "about to go on without the terminated {members}",
+    "EC2 must first list no other instance with cluster files for {seconds} s",
+    severity=Severity.WARNING,
+)
+REPLICA_MAY_BE_BEHIND = Message(
+    "repair-replica-may-be-behind",
+    "not going on without {members}, because that could lose data",
+    "the replica of {resources} here may be behind: it is not known to have been promoted last",
+    "recover the newest data from their volumes or a backup. To go on with the data that is here,"
+    " type `{commands}`",
+)
+REPAIR_MANUAL = Message(
+    "repair-manual",
+    "this partition could go on safely without the missing members",
+    '`[replace] mode = "manual"` leaves that to you',
+    "type `{commands}`",
+)
+REPAIR_IN_MAINTENANCE = Message(
+    "repair-in-maintenance",
+    "this partition could go on safely without the missing members",
+    "muster repairs nothing while the cluster or a node is in maintenance mode",
+    "type `sudo pcs property set maintenance-mode=false` and `sudo pcs node unmaintenance --all`",
+)
+REPAIR_UNSUPPORTED = Message(
+    "repair-unsupported",
+    "not going on without {members}",
+    "muster does that only with fencing enabled, and without a quorum device, a tie breaker or"
+    " `wait_for_all = false`",
+    "bring them back, or see recovery.md",
+)
+
+# --- a member that cannot be started -------------------------------------------------------------
+
+SPARE_AWAITED = Message(
+    "repair-spare-awaited",
+    "{members} has not started, and no spare instance is ready to replace it",
+    fix="launch an instance with the cluster's tag, for example of another type or in another zone",
+    severity=Severity.WARNING,
+)
+START_AWAITED = Message(
+    "repair-start-awaited",
+    "{members} has not started",
+    "a spare replaces it after {seconds} s (`[replace] start_timeout_s`)",
+    severity=Severity.WARNING,
+)
+RETIRING = Message(
+    "repair-retiring",
+    "{members} is about to be replaced by a spare",
+    "muster no longer starts it, and removes it if it stays stopped",
+    severity=Severity.WARNING,
+)
+REPLACEMENT_NEEDS_MEMBERS = Message(
+    "repair-members-awaited",
+    "no spare replaces {members}",
+    "muster replaces a member only while all others are online",
+    "start them, or terminate those that are lost for good",
+    Severity.WARNING,
+)
+FORMER_MEMBER_EXISTS = Message(
+    "repair-former-member-exists",
+    "no spare replaces {members}",
+    "{instances} may have cluster files, and former members together could get quorum",
+    "wait for instances that are booting; terminate any that is a former member",
+    Severity.WARNING,
+)
+
+# --- failures ------------------------------------------------------------------------------------
+
+VOTES_NOT_SHOWN = Message(
+    "repair-votes-not-shown",
+    "cannot read the quorum state from Corosync",
+    fix="type `sudo corosync-quorumtool -s`",
+)

@@ -1,0 +1,107 @@
+"""The input of the repair rules: facts that root reads from Corosync, Pacemaker, EC2 and pcsd."""
+
+from collections.abc import Mapping, Set
+from dataclasses import dataclass, field
+from functools import cached_property
+
+from muster_common.model.cloud import InstanceState
+from muster_common.model.cluster import ClusterState, Member
+from muster_common.spec.schema import Replace
+
+PAIR = 2  # members for which Corosync has its own rules (votequorum(5), two_node)
+
+
+@dataclass(frozen=True)
+class Votes:
+    """Corosync's view on this node.
+
+    Attributes:
+        quorate: whether this partition has quorum.
+        ring: the ring's sequence number, which Corosync keeps across restarts.
+        present: names of the members in the ring.
+        loaded: names in the node list that Corosync has loaded.
+        is_plain: only a majority, or two members that have met, can get quorum. False with a quorum
+            device, a tie breaker, or `wait_for_all` switched off.
+    """
+
+    quorate: bool
+    ring: int
+    present: frozenset[str]
+    loaded: frozenset[str]
+    is_plain: bool = True
+
+
+@dataclass(frozen=True)
+class Machine:
+    """An instance as EC2 describes it. The description may be minutes old."""
+
+    state: InstanceState = InstanceState.UNKNOWN
+    launched: float = 0.0  # LaunchTime, which moves at every start (seconds since 1970)
+    reason: str = ""  # StateReason.Code
+
+
+@dataclass(frozen=True)
+class Facts:
+    """One look at the cluster.
+
+    Attributes:
+        now: seconds since boot.
+        boot: identifies this boot.
+        run: identifies this uninterrupted run of Corosync and Pacemaker; "" if a fence could leave
+            them running.
+        own: this node's name.
+        members: those in corosync.conf, with the instance ids of the fencing map.
+        votes: Corosync's view.
+        cluster: Pacemaker's view.
+        policy: `[replace]` of the spec.
+        leaving: names of members that `muster leave` has marked.
+        retiring: names of members that are marked for replacement.
+        promotable: ids of the resources that can be promoted.
+        histories: node name -> the last operation of each promotable resource there.
+        machines: instance id -> description, of the absent members.
+        others: instance id -> whether its pcsd reports no cluster files, for each instance with the
+            cluster's tag that is neither terminated nor a node. None if EC2 gave no usable list.
+    """
+
+    now: float
+    boot: str
+    run: str
+    own: str
+    members: tuple[Member, ...]
+    votes: Votes
+    cluster: ClusterState
+    policy: Replace
+    leaving: Set[str] = frozenset()
+    retiring: Set[str] = frozenset()
+    promotable: Set[str] = frozenset()
+    histories: Mapping[str, str] = field(default_factory=dict)
+    machines: Mapping[str, Machine] = field(default_factory=dict)
+    others: Mapping[str, bool] | None = None
+
+    @cached_property
+    def absent(self) -> tuple[Member, ...]:
+        """The members outside this node's ring."""
+        return tuple(one for one in self.members if one.name not in self.votes.present)
+
+    @property
+    def is_dc(self) -> bool:
+        """Whether this node is Pacemaker's DC, with or without quorum."""
+        return self.cluster.dc == self.own
+
+    @property
+    def is_half_of_pair(self) -> bool:
+        """Whether the cluster has two members, and the other one is absent."""
+        return len(self.members) == PAIR and len(self.absent) == 1
+
+    @property
+    def unexplained(self) -> tuple[str, ...]:
+        """The other instances that may have cluster files."""
+        return tuple(sorted(one for one, blank in (self.others or {}).items() if not blank))
+
+    def machine(self, member: Member) -> Machine:
+        """Return EC2's description of an absent member; its state is unknown without one."""
+        return self.machines.get(member.instance_id, Machine())
+
+    def is_terminated(self, member: Member) -> bool:
+        """Return True if a member can never return."""
+        return self.machine(member).state is InstanceState.TERMINATED

@@ -1,0 +1,208 @@
+"""Root's memory between two looks at the cluster, and what it proves.
+
+Root looks only when musterd asks, so the memory may be arbitrarily old. Each use of it is therefore
+checked against something that changes without muster: the ring number, the run of the services,
+Pacemaker's operation history, or EC2's LaunchTime.
+"""
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+
+from muster_common.model.cloud import InstanceState
+from muster_common.model.cluster import Member, NodeCondition
+from muster_common.repair.facts import Facts
+
+# Each new membership raises the ring number by at least this much (exec/totemsrp.c).
+RING_STEP = 4
+LONGEST_GAP = 180.0  # seconds between two looks; after a longer one the timers start again
+UNRIVALLED = "unrivalled"  # timer: the absent members are terminated, and no successor shows
+RETIRED_BY_EC2 = "Server.ScheduledStop"
+# EC2 stopped the instance, or accepted a start and then failed it (API reference, StateReason).
+_NOT_BY_OWNER = {
+    RETIRED_BY_EC2,
+    "Server.InsufficientInstanceCapacity",
+    "Server.InternalError",
+    "Client.InternalError",
+}
+_OFF = {InstanceState.STOPPING, InstanceState.STOPPED}
+
+
+@dataclass(frozen=True)
+class LastQuorum:
+    """The cluster as root last saw it with quorum, and with every absent member known to be off.
+
+    Attributes:
+        run: of Corosync and Pacemaker on this node.
+        ring: the ring number.
+        present: names of the members in that ring.
+        promoted: resource id -> the nodes on which it was promoted.
+        histories: as in `Facts`.
+        stopped: instance id -> LaunchTime, of the absent members that EC2 showed as off.
+        cleared: terminated members whose data was found not to be newer. Confirming their fence
+            erases the history that proved it.
+    """
+
+    run: str
+    ring: int
+    present: tuple[str, ...]
+    promoted: dict[str, tuple[str, ...]] = field(default_factory=dict)
+    histories: dict[str, str] = field(default_factory=dict)
+    stopped: dict[str, float] = field(default_factory=dict)
+    cleared: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class Memory:
+    """Everything that root keeps for the rules.
+
+    Attributes:
+        last: None before the first look with quorum.
+        fenced: instance id -> LaunchTime, of members that were fenced and not started since.
+            Pacemaker forgets its fences when the last node stops.
+        started: instance id -> LaunchTime before root started it.
+        removing: names of the members that root is removing, until Corosync has dropped them.
+        boot: the boot that the timers belong to.
+        looked: when the timers were last updated (seconds since boot).
+        since: timer -> since when its condition has held at every look (seconds since boot).
+    """
+
+    last: LastQuorum | None = None
+    fenced: dict[str, float] = field(default_factory=dict)
+    started: dict[str, float] = field(default_factory=dict)
+    removing: tuple[str, ...] = ()
+    boot: str = ""
+    looked: float = 0.0
+    since: dict[str, float] = field(default_factory=dict)
+
+    def age(self, timer: str, facts: Facts) -> float:
+        """Return the seconds for which a timer has run, 0 if it does not."""
+        return facts.now - self.since.get(timer, facts.now)
+
+
+def down_timer(member: Member) -> str:
+    """Return the timer that runs while a member should be running and is not."""
+    return f"down {member.instance_id}"
+
+
+def retiring_timer(member: Member) -> str:
+    """Return the timer that runs while a member is marked for replacement."""
+    return f"retiring {member.instance_id}"
+
+
+def updated(before: Memory, facts: Facts) -> Memory:
+    """Return the memory after a look."""
+    ids = {member.instance_id for member in facts.members}
+    missing = facts.votes.loaded - facts.votes.present
+    memory = Memory(
+        last=_last_quorum(before.last, facts),
+        fenced=dict(_fenced(before, facts)),
+        started={one: at for one, at in before.started.items() if one in ids},
+        removing=tuple(name for name in before.removing if name in missing),
+    )
+    is_recent = before.boot == facts.boot and facts.now - before.looked <= LONGEST_GAP
+    running = before.since if is_recent else {}
+    since = {timer: running.get(timer, facts.now) for timer in _timers(memory, facts)}
+    return replace(memory, boot=facts.boot, looked=facts.now, since=since) if since else memory
+
+
+def is_settled(facts: Facts) -> bool:
+    """Return True if this partition has quorum, and no member outside it can be running anything.
+
+    Both halves of a split pair have quorum, and each shows the other as unclean.
+    """
+    states = (facts.cluster.node(member.name).state for member in facts.absent)
+    are_off = all(state is NodeCondition.OFFLINE for state in states)
+    return facts.votes.quorate and facts.cluster.quorate and are_off and not facts.cluster.unfenced
+
+
+def nobody_came(last: LastQuorum, facts: Facts) -> bool:
+    """Return True if the present ring is the remembered one, or the very next."""
+    return 0 <= facts.votes.ring - last.ring < 2 * RING_STEP
+
+
+def never_left(memory: Memory, facts: Facts) -> bool:
+    """Return True if this node has had quorum since Corosync and Pacemaker started here.
+
+    The others remove a member only once it has been fenced or has stopped. So this node was not
+    removed, and no node was added without it.
+    """
+    return memory.last is not None and bool(facts.run) and memory.last.run == facts.run
+
+
+def should_run(memory: Memory, facts: Facts, member: Member) -> bool:
+    """Return True if a member is off because of a fence or of EC2, not because of its owner."""
+    machine = facts.machine(member)
+    by_ec2 = machine.state is InstanceState.STOPPED and machine.reason in _NOT_BY_OWNER
+    return by_ec2 or member.instance_id in memory.fenced
+
+
+def possibly_behind(memory: Memory, facts: Facts) -> tuple[str, ...]:
+    """Return the promotable resources whose newest data may be outside this partition."""
+    last, present = memory.last, facts.votes.present
+    if last is None:
+        return tuple(sorted(facts.promotable))
+    outside = {*last.histories, *facts.histories, *(one.name for one in facts.absent)} - present
+    is_current = all(was_idle(last, facts, node) for node in outside.difference(last.cleared))
+    return tuple(
+        resource
+        for resource in sorted(facts.promotable)
+        if not (is_current and was_promoted_here(last, facts, resource))
+    )
+
+
+def was_promoted_here(last: LastQuorum, facts: Facts, resource: str) -> bool:
+    """Return True if a resource was last seen promoted, and only within this partition."""
+    nodes = last.promoted.get(resource, ())
+    return bool(nodes) and facts.votes.present.issuperset(nodes)
+
+
+def was_idle(last: LastQuorum, facts: Facts, node: str) -> bool:
+    """Return True if nothing was promoted on a node outside this partition since the last look."""
+    history = last.histories.get(node)
+    if history and history == facts.histories.get(node):
+        return True
+    is_member = any(member.name == node for member in facts.members)
+    return is_member and node not in last.present and nobody_came(last, facts)
+
+
+def _last_quorum(last: LastQuorum | None, facts: Facts) -> LastQuorum | None:
+    present = tuple(sorted(facts.votes.present))
+    if not is_settled(facts):
+        # Follow a ring with the same members, so that the evidence survives the next boot too.
+        follows = last is not None and last.present == present and nobody_came(last, facts)
+        return replace(last, ring=facts.votes.ring) if last is not None and follows else last
+    promoted: dict[str, tuple[str, ...]] = {}
+    for one in facts.cluster.resources:
+        if one.role == "Promoted":
+            promoted[one.id] = (*promoted.get(one.id, ()), one.node)
+    stopped = {
+        member.instance_id: facts.machine(member).launched
+        for member in facts.absent
+        if facts.machine(member).state in _OFF
+    }
+    histories = dict(facts.histories)
+    return LastQuorum(facts.run, facts.votes.ring, present, promoted, histories, stopped)
+
+
+def _fenced(before: Memory, facts: Facts) -> Iterator[tuple[str, float]]:
+    for member in facts.absent:
+        machine, known = facts.machine(member), before.fenced.get(member.instance_id)
+        if machine.state is InstanceState.UNKNOWN and known is not None:
+            yield member.instance_id, known
+        elif machine.state in _OFF:
+            fenced_at = facts.cluster.fenced.get(member.name, 0.0)
+            if fenced_at > machine.launched or known == machine.launched:
+                yield member.instance_id, machine.launched
+
+
+def _timers(memory: Memory, facts: Facts) -> Iterator[str]:
+    are_gone = bool(facts.absent) and all(map(facts.is_terminated, facts.absent))
+    if are_gone and facts.others is not None and not facts.unexplained:
+        yield UNRIVALLED
+    for member in facts.absent:
+        # A start that EC2 accepts and then fails passes through `pending`.
+        is_tried = facts.machine(member).state is InstanceState.PENDING
+        if is_tried or should_run(memory, facts, member):
+            yield down_timer(member)
+            if member.name in facts.retiring:
+                yield retiring_timer(member)

@@ -1,0 +1,58 @@
+"""Corosync's ring and quorum, as corosync-quorumtool(8) and cmap_keys(7) show them."""
+
+import re
+
+from muster_common.errors import HelperError
+from muster_common.messages.cluster.repairs import VOTES_NOT_SHOWN
+from muster_common.messages.cluster.running import COMMAND_FAILED
+from muster_common.repair.facts import PAIR, Votes
+from muster_helper.system.node import Host
+from muster_helper.system.subprocesses import must
+
+_TIMEOUT = 15.0  # seconds; some milliseconds at rest
+_RING = re.compile(r"^Ring ID:\s+\w+\.([0-9a-f]+)$", re.MULTILINE)
+_QUORATE = re.compile(r"^Quorate:\s+(Yes|No)$", re.MULTILINE)
+_FLAGS = re.compile(r"^Flags:(.*)$", re.MULTILINE)
+_MEMBER = re.compile(r"^\s*([1-9]\d*)\s+(\d+)\s+\S", re.MULTILINE)  # node id, votes
+_NODE_KEY = re.compile(r"^nodelist\.node\.(\d+)\.(name|nodeid) \(\w+\) = (.*)$", re.MULTILINE)
+_PLAIN_FLAGS = {"2Node", "Quorate", "WaitForAll", "LastManStanding"}
+
+
+def votes(host: Host) -> Votes:
+    """Return Corosync's view.
+
+    Raises:
+        HelperError: Corosync does not answer, or the answer is not understood.
+    """
+    # Its exit status is not 0 without quorum.
+    shown = host.run(["corosync-quorumtool", "-s"], timeout=_TIMEOUT).out
+    ring, quorate, flags = (each.search(shown) for each in (_RING, _QUORATE, _FLAGS))
+    members, names = dict(_MEMBER.findall(shown)), _names(host)
+    if not (ring and quorate and flags and members and members.keys() <= names.keys()):
+        raise HelperError(VOTES_NOT_SHOWN(), refused=False)
+    flagged = set(flags[1].split())
+    waits = len(names) != PAIR or {"2Node", "WaitForAll"} <= flagged
+    return Votes(
+        quorate=quorate[1] == "Yes",
+        ring=int(ring[1], 16),
+        present=frozenset(names[node_id] for node_id in members),
+        loaded=frozenset(names.values()),
+        is_plain=waits and flagged <= _PLAIN_FLAGS and set(members.values()) == {"1"},
+    )
+
+
+def cancel_wait_for_all(host: Host) -> None:
+    """Let one member of a pair have quorum before it has met the other. Raises HelperError."""
+    argv = ["corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1"]
+    must(host.run(argv, timeout=_TIMEOUT), COMMAND_FAILED(command=" ".join(argv[:3])))
+
+
+def _names(host: Host) -> dict[str, str]:
+    """Return node id -> name, from the node list that Corosync has loaded."""
+    ran = must(
+        host.run(["corosync-cmapctl", "nodelist.node."], timeout=_TIMEOUT), VOTES_NOT_SHOWN()
+    )
+    nodes: dict[str, dict[str, str]] = {}
+    for place, key, value in _NODE_KEY.findall(ran.out):
+        nodes.setdefault(place, {})[key] = value
+    return {node.get("nodeid", ""): node.get("name", "") for node in nodes.values()}

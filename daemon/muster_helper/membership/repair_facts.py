@@ -1,0 +1,153 @@
+"""Reads the facts for the repair rules from root's own sources."""
+
+import re
+import time
+from collections.abc import Mapping
+from dataclasses import replace
+from xml.etree.ElementTree import Element
+
+from muster_common.errors import HelperError
+from muster_common.messages.cluster.running import STATE_NOT_SHOWN
+from muster_common.model.cloud import InstanceState
+from muster_common.model.cluster import Member
+from muster_common.model.helper_protocol import RepairParams
+from muster_common.model.repair import RETIRING
+from muster_common.pacemaker_config import crm_mon
+from muster_common.pacemaker_config.pcs_arguments import fence_device
+from muster_common.repair.facts import Facts, Machine
+from muster_common.spec.schema import INSTANCE_ID, DiscoverySource, Spec
+from muster_helper.checks.snapshot import Snapshot
+from muster_helper.cluster import cib, corosync_conf, stonith_device, votequorum
+from muster_helper.membership import join_token
+from muster_helper.system import systemd, terminated
+from muster_helper.system.node import Host
+
+_TRUE = {"true", "yes", "on", "y", "1"}  # Pacemaker's booleans
+_ASLEEP = 10.0  # seconds of hibernation that are told from none
+
+
+def gather(found: Snapshot, spec: Spec, params: RepairParams) -> Facts:
+    """Return the facts. Only the DC asks EC2, and only while a member is absent.
+
+    Raises:
+        HelperError: Corosync, Pacemaker or EC2 does not answer.
+    """
+    host = found.host
+    votes = votequorum.votes(host)  # first: an old ring number errs on the safe side
+    cluster = crm_mon.read(found.cluster)
+    if cluster is None:
+        raise HelperError(STATE_NOT_SHOWN(), refused=False)
+    live = found.cib
+    mapped = stonith_device.host_map(live, fence_device(spec))
+    ids = {name: one for name, one in mapped.items() if re.fullmatch(INSTANCE_ID, one)}
+    promotable = _promotable(live)
+    has_device = any(corosync_conf.device(found.conf))
+    facts = Facts(
+        now=time.clock_gettime(time.CLOCK_BOOTTIME),
+        boot=found.boot_id,
+        run=_run(host, live),
+        own=host.name,
+        members=tuple(Member(ids.get(name, ""), name, at) for name, at in found.nodes.items()),
+        votes=replace(votes, is_plain=votes.is_plain and not has_device),
+        cluster=cluster,
+        policy=spec.replace,
+        leaving=cib.leaving(live),
+        retiring=cib.marked(live, RETIRING),
+        promotable=promotable,
+        histories=_histories(live, promotable),
+    )
+    if not (facts.is_dc and facts.absent):
+        return facts
+    facts = replace(facts, machines=_machines(host, facts))
+    return replace(facts, others=_others(found, spec, params, facts))
+
+
+def _run(host: Host, live: Element) -> str:
+    """Return a name for this run of the cluster's services that no fence leaves unchanged.
+
+    A further fence device may only cut a node off. A fence also succeeds for an instance that its
+    owner has hibernated, which then resumes with the same processes.
+    """
+    if len(live.findall("configuration/resources//primitive[@class='stonith']")) > 1:
+        return ""
+    awake = time.monotonic()
+    asleep = max(0.0, time.clock_gettime(time.CLOCK_BOOTTIME) - awake)
+    invocations = systemd.invocations(host.run, systemd.CLUSTER)
+    return f"{'/'.join(invocations)}/{asleep // _ASLEEP:.0f}" if all(invocations) else ""
+
+
+def _promotable(live: Element) -> frozenset[str]:
+    """Return the ids of the primitives in promotable clones and bundles."""
+    found: set[str] = set()
+    for parent in live.iterfind("configuration/resources/*"):
+        flags = parent.iterfind("meta_attributes/nvpair[@name='promotable']")
+        counts = (each.get("promoted-max") or each.get("masters") or "0" for each in parent)
+        if (
+            parent.tag == "master"
+            or any(flag.get("value", "").lower() in _TRUE for flag in flags)
+            or (parent.tag == "bundle" and any(count != "0" for count in counts))
+        ):
+            found.update(each.get("id", "") for each in parent.iter("primitive"))
+    return frozenset(found)
+
+
+def _histories(live: Element, promotable: frozenset[str]) -> dict[str, str]:
+    """Return node name -> the last operation there on each of these resources.
+
+    The status section keeps it for a lost node until that is fenced, and a pending one counts.
+    """
+    found = {}
+    for node in live.iterfind("status/node_state"):
+        operations = sorted(
+            ":".join(last.get(key, "") for key in ("operation_key", "call-id", "last-rc-change"))
+            for resource in node.iterfind("lrm/lrm_resources/lrm_resource")
+            if resource.get("id", "").partition(":")[0] in promotable
+            for last in resource.iterfind("lrm_rsc_op")
+            if last.get("id", "").endswith(("_last_0", "_last_failure_0"))
+        )
+        if operations:
+            found[node.get("uname", "")] = " ".join(operations)
+    return found
+
+
+def _machines(host: Host, facts: Facts) -> dict[str, Machine]:
+    ids = {member.instance_id for member in facts.absent} - {""}
+    ended = terminated.remembered(host) & ids
+    told = host.instances(ids - ended, host.region()) if ids - ended else {}
+    machines = {
+        one: Machine(InstanceState(each.state), each.launched, each.reason)
+        for one, each in told.items()
+    }
+    terminated.remember(host, [one for one in told if told[one].state == terminated.TERMINATED])
+    return machines | dict.fromkeys(ended, Machine(InstanceState.TERMINATED))
+
+
+def _others(
+    found: Snapshot, spec: Spec, params: RepairParams, facts: Facts
+) -> Mapping[str, bool] | None:
+    """Return the other instances with the cluster's tag in this VPC, and whether each is blank.
+
+    musterd supplies only the tokens that newcomers have offered. The address is EC2's, and the
+    answer is pcsd's.
+    """
+    host = found.host
+    if spec.discovery.source is not DiscoverySource.EC2_TAGS:
+        return None
+    try:
+        listed = host.tagged(spec.discovery.tag, spec.cluster.name, host.region())
+    except HelperError:
+        return None  # not every rule needs the list
+    own = next(member.instance_id for member in facts.members if member.name == facts.own)
+    if own not in listed:
+        return None
+    nodes = (*facts.members, *stonith_device.remote_nodes(found.cib, spec))
+    known = {node.instance_id for node in nodes} | terminated.remembered(host)
+    tokens = {offer.instance_id: offer.pcsd_token for offer in params.offers}
+    return {
+        one: one in tokens
+        and each.state == InstanceState.RUNNING
+        and host.is_blank(each.address, join_token.worded(params.identity, tokens[one]))
+        for one, each in listed.items()
+        if one not in known and each.state != terminated.TERMINATED
+        if each.vpc_id in {"", listed[own].vpc_id}
+    }

@@ -1,0 +1,31 @@
+"""Asks another instance's pcsd, which runs as root there, whether it has cluster files."""
+
+import json
+import ssl
+from base64 import b64encode
+from contextlib import closing
+from http import HTTPStatus
+from http.client import HTTPException, HTTPSConnection
+
+PORT = 2224
+_TIMEOUT = 10.0  # seconds; about one at rest
+_LONGEST = 65_536  # bytes of the answer
+
+
+def is_blank(address: str, token: bytes, port: int = PORT) -> bool:
+    """Return True only if pcsd answers that there is neither a corosync.conf nor a CIB.
+
+    This is the check of `pcs cluster node add` (check_host in pcsd/remote.rb). Like pcs, it does
+    not verify pcsd's self-signed certificate.
+    """
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    cookie = {"Cookie": f"token={b64encode(token).decode()}"}
+    try:
+        with closing(HTTPSConnection(address, port, timeout=_TIMEOUT, context=context)) as pcsd:
+            pcsd.request("GET", "/remote/check_host", headers=cookie)
+            response = pcsd.getresponse()
+            told = json.loads(response.read(_LONGEST)) if response.status == HTTPStatus.OK else None
+    except (OSError, HTTPException, ValueError):
+        return False
+    return isinstance(told, dict) and told.get("cluster_configuration_exists") is False

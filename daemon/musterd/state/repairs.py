@@ -1,0 +1,79 @@
+"""When root is asked to look at the cluster for repairs, and what it last answered.
+
+Root decides. musterd only asks after each change that can matter, and holds back during a failover.
+"""
+
+from muster_common.messages.message import Problems
+from muster_common.model.cluster import Phase
+from muster_common.pacemaker_config import fence_agents
+from musterd.state import cluster_peers, fences
+from musterd.state.node_state import NodeState, once
+
+KIND = "repair"  # of the action
+CHANGED = 1.0  # seconds between two looks while things change
+PENDING = 15.0  # while time alone may change root's decision
+ABSENT = 60.0  # while a member is absent
+WHOLE = 900.0  # otherwise
+
+
+@once
+def situation(state: NodeState) -> tuple[object, ...]:
+    """Return a value that changes whenever root's facts may have."""
+    cluster = state.cluster
+    if cluster is None:
+        return ()
+    absent = {member.instance_id for member in state.members if member.name in cluster.offline}
+    return (
+        cluster.quorate,
+        cluster.dc,
+        cluster.online,
+        cluster.offline,
+        cluster.unclean,
+        cluster.maintained,
+        tuple((one.id, one.node, one.role) for one in cluster.resources if one.promotable),
+        tuple(one.state for one in state.candidates.known if one.instance_id in absent),
+        absent & state.candidates.gone,
+        spares(state),
+        state.settings.spec.replace if state.settings is not None else None,
+    )
+
+
+def spares(state: NodeState) -> tuple[str, ...]:
+    """Return the instances that ask to join, while this node is the DC and misses a member."""
+    cluster = state.cluster
+    if cluster is None or cluster.dc != state.own_name or not cluster.offline:
+        return ()
+    inside = {node.instance_id for node in cluster_peers.everybody(state)}
+    hellos = (state.hellos[peer].hello for peer in cluster_peers.callers(state))
+    return tuple(
+        hello.instance_id
+        for hello in hellos
+        if hello.phase is Phase.JOINING and hello.facts is not None and hello.facts.offered
+        if hello.instance_id not in inside
+    )
+
+
+def interval(state: NodeState) -> float | None:
+    """Return the seconds between two looks, None while root is not to look."""
+    cluster = state.cluster
+    if not state.formed or state.removed or cluster_peers.is_remote(state):
+        return None
+    if cluster is None or not cluster.dc or state.settings is None:
+        return None
+    if not fence_agents.stops_instances(state.settings.spec):
+        return None
+    if cluster.quorate and (cluster.unclean or fences.recovering(state)):
+        return None  # the helper stays free to confirm a fence
+    if cluster_peers.is_removed_while_away(state):
+        return None
+    if state.repair_asked != situation(state):
+        return CHANGED
+    if state.repair.is_pending:
+        return PENDING
+    return ABSENT if cluster.offline else WHOLE
+
+
+def waiting(state: NodeState) -> Problems:
+    """Return what root waits for, unless quorum or the members have changed since it said so."""
+    wait, asked = state.repair.waiting, state.repair_asked
+    return (wait,) if wait is not None and asked[:4] == situation(state)[:4] else ()
