@@ -107,11 +107,15 @@ def test_the_defaults_are_those_of_the_code() -> None:
     assert f"| `size` | `{DEFAULT_SIZE}` |" in words
     assert f"| `token_ms` | `{whole.corosync.token_ms}` |" in words
     assert f'| `prove` | `"{whole.fencing.prove}"` |' in words
-    told = dict(re.findall(r"^\| `(\w+)` \| `(\d+)`", words, re.MULTILINE))
-    for setting in stonith.device_options(whole, members, "eu-west-1", AGENT):
-        assert f"| `{setting.name}` |" in words or setting.name == "pcmk_host_map"
-        if setting.value.isdigit():
-            assert told[setting.name] == setting.value
+    rows = [line.split("|")[1:] for line in sections()["[fencing]"].splitlines()]
+    told = {row[0].strip(" `"): [cell.strip(" `") for cell in row[1:]] for row in rows if row}
+    for column, (agent, edition) in enumerate(
+        [("fence_muster", 2), ("fence_aws", 2), ("fence_aws", 1)]
+    ):
+        spec = schema.Spec(schema.Cluster("web", 2, edition), fencing=schema.Fencing(agent))
+        for setting in stonith.device_options(spec, members, "eu-west-1", AGENT):
+            if setting.name not in {"pcmk_host_map", "region", "filter"}:
+                assert told[setting.name][column] == setting.value
     for option in stonith.CLUSTER_OPTIONS:
         assert f"`{option}`" in words
 

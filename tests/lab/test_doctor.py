@@ -222,7 +222,7 @@ def test_an_instance_without_a_profile_is_named(two: Waiting) -> None:
 
 
 AWAY: dict[str, tuple[str, str]] = {
-    "fence agent": ("/usr/sbin/fence_aws", "fence agent fence_aws is not installed"),
+    "fence agent": ("/usr/sbin/fence_muster", "fence agent fence_muster is not installed"),
     "address agent": (
         "/usr/lib/ocf/resource.d/heartbeat/awsvip",
         "resource agent awsvip is not installed",
