@@ -10,7 +10,7 @@ import pytest
 
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.image import newest_package
-from observe import bring, configuration, epoch, ids, own_lab, said, status, tags, wait_for
+from observe import bring, configuration, epoch, ids, own_lab, said, status, tags, until, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
 
@@ -119,6 +119,22 @@ def test_an_upgrade_restarts_musterd_and_nothing_else(pair: Pair) -> None:
         after = status(pair.lab, node)
         assert (after["phase"], after["since"]) == ("formed", before["since"])
         assert after["cluster"]["uuid"] == before["cluster"]["uuid"]
+
+
+def test_the_package_stays_until_another_agent_fences(pair: Pair) -> None:
+    lab, node = pair.lab, pair.nodes[0]
+    refused = lab.run(node, "dpkg", "--remove", "muster", check=False)
+    assert (refused.returncode, "other agents" in refused.stderr) == (1, True)
+    now = status(lab, node)
+    [dc] = [each["instance_id"] for each in now["nodes"] if each["name"] == now["cluster"]["dc"]]
+    spec = '[fencing]\nagent = "fence_aws"\n'
+    lab.run(dc, "sh", "-c", "cat > /etc/muster/muster.toml", stdin=spec)
+    lab.run(dc, "muster", "spec", "push")
+    lab.run(dc, "muster", "apply")
+    wait_for(lab, "healthy", pair.nodes)
+    assert "fence_muster" not in configuration(lab, node)
+    limited = ("grep", "-q", "max_attempts", "/root/.aws/config")
+    until(lab, node, lambda _: lab.run(node, *limited, check=False).returncode == 0)
 
 
 def test_removed_and_installed_again_the_cluster_runs_on(pair: Pair) -> None:

@@ -15,8 +15,8 @@ from muster_helper.system.node import Host
 
 _HEADER = "[default]"
 # botocore tries five times for 60 s each, and Pacemaker asks no other node after its own 150 s.
-# These make it two tries, with 3.1 s to connect and 60 s for the answer.
-_LIMITS = {"defaults_mode": "standard", "retry_mode": "standard", "max_attempts": "2"}
+# These make it two tries. No setting shortens a try: boto3's resources ignore `defaults_mode`.
+_LIMITS = {"retry_mode": "standard", "max_attempts": "2"}
 
 
 def region(host: Host) -> str:

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from botocore.session import Session
+from boto3 import Session
 
 from fake_node import SPEC
 from muster_common.messages.fence_agent import FENCE_AWS_UNLIMITED
@@ -29,8 +29,8 @@ def test_botocore_gives_up_before_pacemaker_does(stock, monkeypatch):
     assert prepare(host, PrepareParams()).changed == ()
     monkeypatch.setenv("AWS_CONFIG_FILE", str(host.paths.aws_config))
     keys = {"aws_access_key_id": "a", "aws_secret_access_key": "b"}
-    config = Session().create_client("ec2", **keys).meta.config
-    each = config.connect_timeout + config.read_timeout
+    config = Session().resource("ec2", **keys).meta.client.meta.config  # as fence_aws does
+    each = max(config.connect_timeout, config.read_timeout)
     assert config.retries["total_max_attempts"] * each < 150
 
 
@@ -49,7 +49,7 @@ def test_an_administrators_own_limit_stays(stock):
     prepare(host, PrepareParams())
     lines = host.paths.aws_config.read_text().splitlines()
     assert [line for line in lines if "max_attempts" in line] == ["max_attempts = 7"]
-    assert "defaults_mode = standard" in lines
+    assert "retry_mode = standard" in lines
 
 
 def test_a_formed_member_adds_them_after_a_move_to_edition_2(stock):
