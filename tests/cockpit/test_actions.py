@@ -39,6 +39,10 @@ def operation(state: str, detail: str, verb: str = "fence-test") -> dict[str, ob
 def client(host: Host) -> Host:
     """A host with a pcs that writes down what it is asked."""
     host.command("pcs", f'echo "$*" >> "{host.commands}/asked"')
+    parts = f'<nodes><node uname="{NODE}"/></nodes><resources><group id="networking-group"/>'
+    cib = f"<cib><configuration>{parts}</resources></configuration></cib>"
+    host.command("cibadmin", f"echo '{cib}'")
+    host.command("crm_mon", f"""echo '<x><nodes><node name="{NODE}" online="true"/></nodes></x>'""")
     return host
 
 
@@ -88,7 +92,6 @@ def test_standby_is_begun_by_the_command_line(client: Host, visit: Open) -> None
         operation("running", "waiting for vip to leave", "standby"), "202 Accepted"
     )
     client.musterd.raw["/v1/operations/7"] = counted(operation("done", "done", "standby"))
-    client.command("crm_mon", "echo '<pacemaker-result/>'")  # no other member is on standby
     seen = visit(client.page)
     seen.choose("Put on standby", NODE)
     seen.confirm("Put on standby")
@@ -119,6 +122,15 @@ def test_planned_work_shows_its_steps(
     assert runs in told
     assert "waiting for vip to leave" in told
     assert told.endswith("Done\nClose")
+
+
+def test_a_name_from_musterd_is_never_an_option(client: Host, visit: Open) -> None:
+    client.musterd.status["nodes"][1]["name"] = "--all"
+    client.musterd.raw["/v1/maintenance"] = counted(operation("done", "done"), "202 Accepted")
+    seen = visit(client.page)
+    seen.choose("Reboot", "--all")
+    seen.confirm("Reboot")
+    seen.shows("--all is not a node of the cluster")
 
 
 def test_refused_standby_changes_nothing(client: Host, visit: Open) -> None:

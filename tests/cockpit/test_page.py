@@ -147,6 +147,15 @@ def test_last_status_is_read_from_its_file_when_musterd_is_down(host: Host, visi
     visit(host.page).shows(OUTDATED, "ip-10-0-0-12")
 
 
+def test_a_link_in_the_place_of_the_last_status_is_not_followed(host: Host, visit: Open) -> None:
+    host.musterd.stop()
+    (host.last / "roots.json").write_text(json.dumps(asdict(formed())), encoding="utf-8")
+    (host.last / "status.json").symlink_to("roots.json")
+    seen = visit(host.page)
+    seen.shows("musterd does not answer, and has left no status")
+    assert "ip-10-0-0-12" not in seen.page.locator("body").inner_text()
+
+
 def test_user_without_the_group_sees_why_nothing_is_shown(start: Start, visit: Open) -> None:
     seen = visit(start(NOBODY).page)
     seen.shows("You may not see the cluster", "sudo usermod -aG muster $USER")

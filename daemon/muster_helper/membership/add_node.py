@@ -155,7 +155,8 @@ def _steps(
     if stonith_device.map_hosts(host, found.cib, spec, after):
         yield f"the stonith device knows {name}"
     host.reach("admit:middle-mapped")
-    yield from stonith_device.follow_size(host, found.cib, spec, before, after)
+    if name not in found.nodes or name not in present.instances:  # else it is counted already
+        yield from stonith_device.follow_size(host, found.cib, spec, before, after)
     if name not in found.nodes:
         yield from purge_stale_nodes.forget(host, found.nodes)  # the newcomer may get their id
         token = join_token.worded(params.identity, params.pcsd_token or "")

@@ -151,3 +151,14 @@ async def test_nodes_without_an_agent_are_named_with_what_they_need(
 async def test_a_cluster_that_does_not_exist_is_a_typing_error(muster: Any) -> None:
     said = await muster("roll", "--cluster", "wbe", "--image", NEW)
     assert "there is no cluster wbe" in said.err
+
+
+async def test_the_old_instance_leaves_whatever_musterd_calls_it(
+    muster: Any, cluster: Cluster, region: Region, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    first, _, third = running(region)
+    member = replace.members.member
+    monkeypatch.setattr(replace.members, "member", lambda *asked: member(*asked) and first.hostname)
+    monkeypatch.setattr(replace.members, "cost", lambda _, one: one != third.instance_id)
+    await muster(*ROLL, "--canary")
+    assert cluster.left == [third.instance_id]

@@ -45,6 +45,7 @@ from musterd.lifecycle.membership import (
     member_step,
     newcomer_step,
     next_change,
+    serving_step,
 )
 from samples import codes, task, verb
 
@@ -267,6 +268,18 @@ def test_a_newcomer_offers_then_waits_then_starts_trusts_and_proves() -> None:
     assert [step.verb for step in steps if step] == [Verb.START, Verb.TRUST, Verb.PROBE_FENCING]
     done = replace(LAID, running=True, enabled=True, trusted=True, built=True)
     assert own(TOLD, done) == NextStep()
+
+
+def test_a_newcomer_with_pacemaker_remote_and_no_offer_starts_over() -> None:
+    assert verb(own(CLUSTER, replace(FACTS, is_remote=True))) is Verb.WITHDRAW
+    assert verb(own(CLUSTER, replace(OFFERED, is_remote=True))) is None
+
+
+def test_a_remote_node_ends_its_joining_token_once() -> None:
+    joined = replace(FACTS, is_remote=True, trusted=False)
+    assert verb(serving_step(joined, removed=False)) is Verb.TRUST
+    assert serving_step(replace(joined, trusted=True), removed=False) == NextStep()
+    assert verb(serving_step(joined, removed=True)) is Verb.WITHDRAW
 
 
 def test_a_newcomer_that_could_not_have_the_disks_offers_nothing() -> None:
