@@ -77,11 +77,17 @@ def _remotes(found: Snapshot) -> tuple[Member, ...]:
 def outdated_remotes(
     host: Host, identity: Identity, remotes: Collection[Member]
 ) -> tuple[Member, ...]:
-    """Return the remote nodes for which pcs has the joining token, or one from an earlier key."""
-    presented = pcs_tokens.presented(host, remotes)
-    ours = {name: token for name, token in presented.items() if join_token.is_replaceable(token)}
-    current = _remote_token(host, identity) if ours else ""
-    return tuple(node for node in remotes if current and ours.get(node.name, current) != current)
+    """Return the remote nodes for which pcs has no token, the joining one, or an earlier key's."""
+    current = _remote_token(host, identity) if remotes else ""
+    if not current:
+        return ()
+    tokens = pcs_tokens.by_name(host)
+    return tuple(
+        node
+        for node in remotes
+        if (token := tokens.get(node.name, "")) != current
+        if not token or join_token.is_replaceable(token)
+    )
 
 
 def _remote_token(host: Host, identity: Identity) -> str:

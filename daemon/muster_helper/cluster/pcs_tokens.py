@@ -144,7 +144,7 @@ def accepted(host: Host) -> frozenset[str]:
     return frozenset(token for token in tokens if isinstance(token, str))
 
 
-def presented(host: Host, members: Iterable[Member | WireMember]) -> dict[str, str]:
+def presented(host: Host, members: Iterable[WireMember]) -> dict[str, str]:
     """Return member name -> token (base64) that root's pcs presents to it, if it has one."""
     known, found = _known(_json(host, host.paths.known_hosts)), {}
     for member in members:
@@ -155,6 +155,12 @@ def presented(host: Host, members: Iterable[Member | WireMember]) -> dict[str, s
         if isinstance(destinations, list) and destinations[:1] == [wanted] and token:
             found[member.name] = str(token)
     return found
+
+
+def by_name(host: Host) -> dict[str, str]:
+    """Return name -> token (base64) of every host that root's pcs knows, at whatever address."""
+    known = _known(_json(host, host.paths.known_hosts))
+    return {name: str(entry.get("token") or "") for name, entry in known.items()}
 
 
 def is_from_file(token: str) -> bool:

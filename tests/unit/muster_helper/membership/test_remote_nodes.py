@@ -253,13 +253,15 @@ def test_the_joining_token_ends_and_the_members_know_the_next(
     assert not Request(Verb.TRUST, TrustParams(IDENTITY)).perform(remote.host())["changed"]
 
 
-@pytest.mark.parametrize("old", ["joining token of 0.1.0", "another key"])
+@pytest.mark.parametrize("old", ["joining token of 0.1.0", "another key", "none"])
 def test_a_member_replaces_an_outdated_token_of_a_remote_node(
     conductor: FakeMember, old: str
 ) -> None:
     perform(conductor, Verb.ADD_REMOTE)
     if old == "another key":
         conductor.paths.pacemaker_key.write_bytes(b"n" * 256)
+    elif old == "none":  # another member has added it
+        pcs_tokens.forget(conductor.host(), [THIRD.name])
     else:
         pcs_tokens.authorize(conductor.host(), [THIRD], worded(IDENTITY, OFFERED))
     before = pcs_tokens.presented(conductor.host(), [THIRD])
