@@ -55,6 +55,7 @@ LAYERS = {
         bootstrap
         maintenance
         survey connection rejoin_delay
+        supervisor
         dispatcher for_root
         __main__
     """,

@@ -68,6 +68,7 @@ LAUNCHERS = {
     "/usr/sbin/musterd": ("musterd.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-helper": ("muster_helper.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-rejoin": ("muster_helper.rejoin_delay", [APPLICATION, LIBRARIES]),
+    f"{STARTED}/muster-supervisor": ("muster_helper.supervisor.service", [APPLICATION]),
     USER_DATA: ("muster_user_data.__main__", [APPLICATION]),
     **{
         f"{STARTED}/muster-alert-{kind}": ("muster_alerts.__main__", [APPLICATION])

@@ -53,6 +53,7 @@ PROGRAMS = {
     "usr/libexec/muster/muster-aws",
     "usr/libexec/muster/muster-helper",
     "usr/libexec/muster/muster-rejoin",
+    "usr/libexec/muster/muster-supervisor",
     "usr/libexec/muster/muster-user-data",
     "usr/sbin/fence_muster",
     "usr/sbin/musterd",

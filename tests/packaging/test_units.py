@@ -18,6 +18,7 @@ THRESHOLDS = {
     "musterd.service": 16,
     "muster-helper@.service": 28,
     "muster-rejoin.service": 16,
+    "muster-supervisor.service": 18,
     "muster-watch.service": 16,
     "muster-watch-remote.service": 16,
     "muster-user-data.service": 16,

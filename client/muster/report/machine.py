@@ -22,6 +22,7 @@ MUSTER_UNITS = (
     "muster-watch",
     "muster-watch-remote",
     "muster-rejoin",
+    "muster-supervisor",
     "muster-reboot",
     "muster-user-data",
     "muster-imds-guard",

@@ -23,6 +23,7 @@ OUR_UNITS = (
     "musterd-admin.socket",
     "muster-helper.socket",
     "musterd.service",
+    "muster-supervisor.service",
     "muster-watch.service",
     "muster-watch-remote.service",
 )

@@ -71,6 +71,16 @@ def nodes(conf: Section) -> list[tuple[str, str]]:
     ]
 
 
+def names_by_id(conf: Section) -> dict[int, str]:
+    """Return the name of each listed node that has a name and an id."""
+    listed = (node.values for nodelist in conf.all("nodelist") for node in nodelist.all("node"))
+    return {
+        int(node["nodeid"]): node["name"]
+        for node in listed
+        if "name" in node and node.get("nodeid", "").isdecimal()
+    }
+
+
 def links(conf: Section, name: str) -> list[str]:
     """Return a node's address on each link, in their order."""
     found = (node for listed in conf.all("nodelist") for node in listed.all("node"))

@@ -1,0 +1,79 @@
+"""What muster-supervisor reports to musterd: a file that exists while the supervisor runs."""
+
+from dataclasses import dataclass, field
+from enum import StrEnum
+
+REPORT_FILE = "/run/muster-supervisor/report.json"
+
+
+class Fault(StrEnum):
+    """What is wrong with this node's cluster stack."""
+
+    PACEMAKER_HUNG = "pacemaker-hung"
+    COROSYNC_HUNG = "corosync-hung"
+    UNIT_FAILED = "unit-failed"
+    VIEW_STALE = "view-stale"  # muster-watch no longer follows the cluster
+
+    @property
+    def stack(self) -> str:
+        """Return the name of what hangs."""
+        return "Corosync" if self is Fault.COROSYNC_HUNG else "Pacemaker"
+
+
+class Remedy(StrEnum):
+    """What the supervisor does about a fault."""
+
+    RESUME = "resume"  # SIGCONT
+    KILL = "kill"  # SIGKILL; systemd or a later START starts the unit again
+    START = "start"
+
+
+class Hold(StrEnum):
+    """Why the supervisor does not act."""
+
+    UNMANAGED = "unmanaged"  # muster has neither formed nor adopted this cluster
+    MAINTENANCE = "maintenance"
+    FENCING_OFF = "fencing-off"
+    OTHER_NODE = "other-node"
+    QUORUM = "quorum"
+
+
+@dataclass(frozen=True)
+class Repair:
+    """A remedy that was applied; `at` is in seconds since 1970."""
+
+    at: float
+    fault: Fault
+    remedy: Remedy
+    parts: tuple[str, ...]  # the daemons or units concerned
+
+
+@dataclass(frozen=True)
+class Departure:
+    """A node's departure from Corosync's membership, in monotonic seconds."""
+
+    noticed: float
+    silent_since: float  # if it left without a word: one token and one consensus timeout earlier
+
+
+@dataclass(frozen=True)
+class Supervision:
+    """The report.
+
+    Attributes:
+        running: False if there is no report.
+        fault: of this node, once it has lasted.
+        parts: the daemons that do not answer, or the units that have failed.
+        hold: why the fault is not repaired now.
+        hung_peers: other nodes whose supervisor announces a hung Pacemaker.
+        departures: of the nodes that are away now, by name.
+        repairs: the latest ones since Pacemaker was started, oldest first.
+    """
+
+    running: bool = True
+    fault: Fault | None = None
+    parts: tuple[str, ...] = ()
+    hold: Hold | None = None
+    hung_peers: tuple[str, ...] = ()
+    departures: dict[str, Departure] = field(default_factory=dict)
+    repairs: tuple[Repair, ...] = ()

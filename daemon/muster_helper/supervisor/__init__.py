@@ -1,0 +1,1 @@
+"""muster-supervisor: notices a hung or failed Pacemaker or Corosync, and recovers it."""

@@ -1,0 +1,90 @@
+"""Whether the daemons of Pacemaker and Corosync answer, and their processes."""
+
+import os
+import socket
+import time
+from collections.abc import Iterator, Mapping
+from contextlib import ExitStack, suppress
+from pathlib import Path
+from typing import NamedTuple
+
+# Daemon -> the name of its libqb server; the same from Pacemaker 2.0 to 3.0.
+PACEMAKER = {
+    "pacemakerd": "pacemakerd",
+    "pacemaker-based": "cib_ro",
+    "pacemaker-fenced": "stonith-ng",
+    "pacemaker-execd": "lrmd",
+    "pacemaker-attrd": "attrd",
+    "pacemaker-schedulerd": "pengine",
+    "pacemaker-controld": "crmd",
+}
+COROSYNC = {"corosync": "cpg"}
+_SUN_PATH = 108  # bytes; libqb pads an abstract name to this length
+_COMM = 15  # characters of a program's name that the kernel keeps
+
+
+class Process(NamedTuple):
+    """A daemon's process."""
+
+    pid: int
+    suspended: bool
+
+
+def unresponsive(servers: Mapping[str, str], seconds: float) -> tuple[str, ...]:
+    """Return the daemons whose main loop does not serve a new connection in time.
+
+    A server closes a connection that ends before the handshake, and logs nothing. Pacemaker's own
+    tools would do for some daemons, but each call is logged and ignores its timeout on a hang.
+    """
+    deadline = time.monotonic() + seconds
+    with ExitStack() as stack:
+        calls = {daemon: _call(stack, name) for daemon, name in servers.items()}
+        return tuple(daemon for daemon, call in calls.items() if not _is_served(call, deadline))
+
+
+def _call(stack: ExitStack, name: str) -> socket.socket | None:
+    abstract = f"\0{name}"
+    # The last is for /etc/libqb/force-filesystem-sockets.
+    for address in (abstract.ljust(_SUN_PATH, "\0"), abstract, f"/run/{name}"):
+        call = stack.enter_context(socket.socket(socket.AF_UNIX))
+        call.setblocking(False)  # a hung server's backlog fills up
+        with suppress(OSError):
+            call.connect(address)
+            call.shutdown(socket.SHUT_WR)
+            return call
+    return None
+
+
+def _is_served(call: socket.socket | None, deadline: float) -> bool:
+    if call is None:
+        return False
+    call.settimeout(max(deadline - time.monotonic(), 0.001))
+    try:
+        call.recv(1)
+    except TimeoutError:
+        return False
+    except ConnectionError:
+        pass
+    return True
+
+
+def processes(
+    unit: str, programs: tuple[str, ...], proc: Path = Path("/proc")
+) -> Iterator[Process]:
+    """Yield these programs' processes in a unit; what resource agents started is in it as well."""
+    names = {program[:_COMM] for program in programs}
+    for folder in proc.glob("[0-9]*"):
+        with suppress(OSError):  # it has ended
+            name, _, rest = (folder / "stat").read_text(errors="replace").rpartition(") ")
+            if name.partition("(")[2] not in names:
+                continue
+            groups = (folder / "cgroup").read_text(errors="replace").splitlines()
+            if any(group.endswith(f"/{unit}") for group in groups):
+                yield Process(int(folder.name), rest.startswith("T"))
+
+
+def send(unit: str, programs: tuple[str, ...], signal: int) -> None:
+    """Send a signal to these programs in a unit, the oldest first: it would respawn the others."""
+    for process in sorted(processes(unit, programs)):
+        with suppress(ProcessLookupError):
+            os.kill(process.pid, signal)

@@ -1,0 +1,236 @@
+"""The supervisor's loop: observe, decide, report, act.
+
+It runs as root from the start of pacemaker.service until somebody stops Pacemaker or Corosync
+(PartOf=), so it cannot undo a stop. It takes no input from musterd.
+"""
+
+import json
+import os
+import signal
+import socket
+import time
+from contextlib import suppress
+from dataclasses import asdict, replace
+from pathlib import Path
+
+from muster_common import atomic_files
+from muster_common.errors import HelperError
+from muster_common.model.supervision import (
+    REPORT_FILE,
+    Departure,
+    Fault,
+    Remedy,
+    Repair,
+    Supervision,
+)
+from muster_helper.cluster import corosync_conf
+from muster_helper.rejoin_delay import given_up_after
+from muster_helper.supervisor import liveness, readers, rules
+from muster_helper.supervisor.announcer import Announcer
+from muster_helper.supervisor.rules import Memory, Observation, Options, Placement, Ring, Signal
+from muster_helper.system.paths import Paths
+from muster_helper.system.subprocesses import Children
+from muster_helper.system.systemd import CLUSTER, COROSYNC, PACEMAKER
+
+EVERY = 10.0  # seconds from one observation to the next
+ANSWER = 5.0  # seconds for a daemon or a tool to answer
+RECENT = 30.0  # seconds until every peer has announced a change of the CIB
+NOTICE = 1.5  # seconds for musterd to log a kill; this node may be fenced for it
+KEPT = 16  # repairs in the report
+WATCH = ("muster-watch.service", ("crm_mon",))
+VIEW_FILE = "/run/muster-watch/crm_mon.xml"
+MEMORY_FILE = "/run/muster-supervisor/memory.json"
+RECORD_FILE = "/var/lib/musterd/record.json"  # only a node of one of muster's clusters has it
+TARGETS = {
+    Fault.PACEMAKER_HUNG: (PACEMAKER, tuple(liveness.PACEMAKER)),
+    Fault.COROSYNC_HUNG: (COROSYNC, tuple(liveness.COROSYNC)),
+    Fault.VIEW_STALE: WATCH,
+}
+
+
+class Supervisor:
+    """Supervises the cluster stack of this node."""
+
+    def __init__(self, paths: Paths, announcer: Announcer) -> None:
+        self._paths, self._announcer, self._run = paths, announcer, Children()
+        self._memory, self._repairs = recall(paths.below(MEMORY_FILE))
+        self._names: dict[int, str] = {}
+        self._ring: Ring | None = None
+        self._departures: dict[str, Departure] = {}
+        self._placement: Placement | None = None
+        self._options: tuple[int, Options] | None = None  # with the time of their file
+        self._doubted: bytes | None = None  # the view that was outdated at the last look
+        self._reported: Supervision | None = None
+        self._report(Supervision(repairs=self._repairs))
+
+    def turn(self) -> None:
+        """Look at the node once, and do what is due."""
+        seen = self._observe()
+        decision = rules.decide(self._memory, seen)
+        self._memory, self._announcer.group = decision.memory, decision.signal or ""
+        own_id = seen.ring.own_id if seen.ring is not None else None
+        hung = (node for node, said in seen.signals.items() if said is Signal.HUNG)
+        report = Supervision(
+            fault=decision.fault,
+            parts=seen.parts if decision.fault else (),
+            hold=decision.hold,
+            hung_peers=tuple(sorted(self._name(node) for node in hung if node != own_id)),
+            departures=dict(self._departures),
+            repairs=self._repairs,
+        )
+        self._report(report)
+        if decision.fault is not None and decision.remedy is not None:
+            self._repair(report, Repair(time.time(), decision.fault, decision.remedy, seen.parts))
+        elif seen.fault is None and self._is_view_stale():
+            self._repair(report, Repair(time.time(), Fault.VIEW_STALE, Remedy.KILL, WATCH[1]))
+
+    def _observe(self) -> Observation:
+        began = time.monotonic()
+        silent = liveness.unresponsive(liveness.PACEMAKER | liveness.COROSYNC, ANSWER)
+        fault, parts = None, tuple[str, ...]()
+        if silent:
+            units = self._output("systemctl", "show", readers.UNIT_PROPERTIES, *CLUSTER)
+            fault, parts = readers.fault(silent, units)
+        signals = {}
+        if "corosync" in silent:
+            self._ring = None
+        else:
+            if silent or self._ring is None or self._announcer.changed.is_set():
+                self._read_ring()
+            signals = readers.signals(self._output("corosync-cpgtool", "-e"))
+        found = liveness.processes(*TARGETS[fault]) if fault in TARGETS else ()
+        return Observation(
+            at=began,
+            now=time.monotonic(),
+            fault=fault,
+            parts=parts,
+            suspended=any(process.suspended for process in found),
+            managed=self._paths.below(RECORD_FILE).exists() and self._paths.corosync_conf.exists(),
+            options=self._read_options(),
+            ring=self._ring,
+            signals=signals,
+            placement=self._placement,
+        )
+
+    def _read_ring(self) -> None:
+        self._announcer.changed.clear()
+        ring = readers.ring(self._output("corosync-quorumtool", "-s"))
+        before, self._ring = self._ring, ring
+        try:
+            text = self._paths.corosync_conf.read_text(encoding="utf-8")
+            silence = given_up_after(text)
+            self._names = corosync_conf.names_by_id(corosync_conf.parse(text))
+        except (OSError, ValueError):
+            return  # Corosync runs on with what it has read; ids stand in for names
+        for node in self._ring.votes if self._ring is not None else ():
+            self._departures.pop(self._name(node), None)
+        if before is not None and self._ring is not None:
+            noticed = self._announcer.changed_at
+            for node in before.votes.keys() - self._ring.votes.keys():
+                self._departures[self._name(node)] = Departure(noticed, noticed - silence)
+
+    def _name(self, node: int) -> str:
+        return self._names.get(node, f"node {node}")
+
+    def _read_options(self) -> Options:
+        try:
+            written = self._paths.cib.stat().st_mtime_ns
+            if self._options is None or self._options[0] != written:
+                cib = readers.xml(self._paths.cib.read_bytes())
+                self._options = written, readers.options(cib, recent=False)
+        except FileNotFoundError:
+            return Options()  # Pacemaker has never run here
+        except OSError:
+            return readers.options(None, recent=True)
+        return replace(self._options[1], recent=time.time() - written / 1e9 < RECENT)
+
+    def _is_view_stale(self) -> bool:
+        """Ask Pacemaker; return True if muster-watch has missed a change since the last look."""
+        status = readers.xml(self._output("crm_mon", "--output-as=xml"))
+        doubted, self._doubted = self._doubted, None
+        if status is None or status.find("nodes") is None or self._ring is None:
+            return False
+        ids = {name: node for node, name in self._names.items()}
+        self._placement = readers.placement(status, ids, self._name(self._ring.own_id))
+        watchers = list(liveness.processes(*WATCH))
+        view = b""
+        with suppress(OSError):
+            view = self._paths.below(VIEW_FILE).read_bytes()
+        current = readers.outline(readers.xml(view)) == readers.outline(status)
+        if not watchers or (current and not any(one.suspended for one in watchers)):
+            return False
+        self._doubted = None if view == doubted else view
+        return view == doubted
+
+    def _repair(self, report: Supervision, repair: Repair) -> None:
+        print(f"{repair.fault} ({', '.join(repair.parts)}): {repair.remedy}", flush=True)
+        self._repairs = (*self._repairs, repair)[-KEPT:]
+        # A restart of Pacemaker restarts this unit too.
+        with suppress(OSError):
+            remember(self._paths.below(MEMORY_FILE), self._memory, self._repairs)
+        self._report(replace(report, repairs=self._repairs))
+        if repair.remedy is Remedy.START:
+            self._output("systemctl", "reset-failed", *CLUSTER)
+            # A stop that somebody has just requested wins.
+            self._output("systemctl", "start", "--no-block", "--job-mode=fail", *CLUSTER)
+        elif repair.remedy is Remedy.RESUME:
+            liveness.send(*TARGETS[repair.fault], signal.SIGCONT)
+        else:
+            time.sleep(NOTICE)
+            liveness.send(*TARGETS[repair.fault], signal.SIGKILL)
+
+    def _report(self, report: Supervision) -> None:
+        if report != self._reported:
+            with suppress(OSError):  # /run is full: recovery goes on, and the next turn tries again
+                content = json.dumps(asdict(report)).encode()
+                atomic_files.replace(self._paths.below(REPORT_FILE), content, 0o644)
+                self._reported = report
+
+    def _output(self, *words: str) -> str:
+        """Return a tool's output, "" if it hangs. Exit codes say too much: 2 is "not quorate"."""
+        try:
+            return self._run(words, timeout=ANSWER).out
+        except HelperError:
+            return ""
+
+
+def remember(path: Path, memory: Memory, repairs: tuple[Repair, ...]) -> None:
+    """Keep the pauses and the repairs across a restart of the supervisor. Raises OSError."""
+    pauses = memory.attempts, memory.not_before, memory.restarted
+    kept = {"pauses": pauses, "repairs": [asdict(repair) for repair in repairs]}
+    atomic_files.replace(path, json.dumps(kept).encode(), 0o600)
+
+
+def recall(path: Path) -> tuple[Memory, tuple[Repair, ...]]:
+    """Return what `remember` has kept, or a fresh start."""
+    now = time.monotonic()
+    try:
+        kept = json.loads(path.read_bytes())
+        attempts, not_before, restarted = kept["pauses"]
+        repairs = tuple(
+            Repair(one["at"], Fault(one["fault"]), Remedy(one["remedy"]), tuple(one["parts"]))
+            for one in kept["repairs"]
+        )
+    except (OSError, ValueError, KeyError, TypeError):
+        return Memory(since=now), ()
+    return Memory(since=now, attempts=attempts, not_before=not_before, restarted=restarted), repairs
+
+
+def _feed_watchdog() -> None:
+    """Tell systemd that this loop still turns (sd_notify(3))."""
+    address = os.environ.get("NOTIFY_SOCKET", "")
+    with suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as notify:
+        notify.sendto(b"WATCHDOG=1", address.replace("@", "\0", 1))
+
+
+def main() -> None:
+    """Supervise until systemd ends this process."""
+    announcer = Announcer()
+    announcer.start()
+    supervisor = Supervisor(Paths(), announcer)
+    while True:
+        began = time.monotonic()
+        _feed_watchdog()
+        supervisor.turn()
+        time.sleep(0.2)  # bounds the rate while the membership flaps
+        announcer.changed.wait(max(0.0, began + EVERY - time.monotonic()))
