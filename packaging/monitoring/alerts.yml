@@ -52,6 +52,34 @@ groups:
         annotations:
           summary: "{{ $labels.resource }} is not started"
           next: "on any node: sudo crm_mon -1rf -n"
+      - alert: MusterStackDown
+        expr: muster_finding{code=~"stack-hung|stack-failed|member-hung|cluster-view-missing"} == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.code }}, and recovery has not helped"
+          next: "on it: muster status says which node, and what the recovery waits for"
+      - alert: MusterFenceStuck
+        expr: muster_finding{code=~"member-unclean|fence-awaits-ec2|fence-failing"} == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "resources wait for a fence that does not end ({{ $labels.code }})"
+          next: "on any node: muster status says what the fence waits for"
+      - alert: MusterAddressUnreachable
+        expr: muster_finding{code="address-unreachable"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "a floating address does not answer, although Pacemaker runs it"
+          next: "on {{ $labels.instance }}: muster status"
+      - alert: MusterNotWhole
+        expr: muster_finding{code=~"cluster-below-size|instance-cannot-join|supervisor-not-running"} == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has reported {{ $labels.code }} for 15 minutes"
+          next: "on it: muster status"
       - alert: MusterFinding
         expr: muster_findings{severity="error"} > 0
         for: 5m

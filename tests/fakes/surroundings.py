@@ -92,6 +92,9 @@ class Surroundings:
     def close(self) -> None:
         """Nothing is open."""
 
+    def supervision(self):
+        return None
+
     def holds(self, address: str) -> bool:
         del address
         return False

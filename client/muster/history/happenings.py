@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 from muster_api.json_fields import Document, text
 
 # The kinds of events that are read.
-KINDS = ("lost", "fenced", "failover", "moved", "promoted", "recovered", "work", "repair")
+KINDS = ("lost", "fenced", "failover", "moved", "promoted", "recovered", "work", "repair", "outage")
 REPAIR = "repair"
 FAILOVER, FENCED, FENCE_FAILED = "failover", "fenced", "fence-failed"
 LOST, STOPPED, MOVED, PROMOTED, WORK = "lost", "stopped", "moved", "promoted", "work"
@@ -52,11 +52,14 @@ class Started:
         name: an address, or a promoted resource.
         node: where it runs now.
         after: seconds from the loss to its start; from its stop, if no node was lost.
+        outage: after a crash, seconds from the node's last sign of life until the address and its
+            whole group ran again; None if that is not known.
     """
 
     name: str
     node: str
     after: float | None
+    outage: float | None = None
 
 
 @dataclass
@@ -146,9 +149,31 @@ class _Collector:
                 target = Started(text(event.fields, "target"), text(event.fields, "to"), None)
                 self.all.append(Happening(event.at, WORK, cause=work, by=by, started=[target]))
             case "repair":
-                said = (text(event.fields, name) for name in ("what", "why"))
-                code, detail = text(event.fields, "code"), ": ".join(filter(None, said))
-                self.all.append(Happening(event.at, REPAIR, node, code, detail=detail))
+                self._repair(node, event)
+            case "outage":
+                self._end_outage(event)
+
+    def _repair(self, node: str, event: Event) -> None:
+        """Add a repair. Each start of musterd repeats those of the supervisor, with their time."""
+        said = (text(event.fields, name) for name in ("what", "why"))
+        code, detail = text(event.fields, "code"), ": ".join(filter(None, said))
+        at = _seconds(event.fields, "when") or event.at
+        at = min(at, event.at)
+        if not any((one.kind, one.at, one.cause) == (REPAIR, at, code) for one in self.all):
+            self.all.append(Happening(at, REPAIR, node, code, detail=detail))
+
+    def _end_outage(self, event: Event) -> None:
+        """Add its length to the failover; without one, the address is back on the same node."""
+        fields = event.fields
+        address, source, outage = text(fields, "address"), text(fields, "from"), _seconds(fields)
+        loss = self._losses.get(source)
+        if loss is None or any(one.name == address and one.outage for one in loss.started):
+            loss = self._lose(source, event.at - (outage or 0.0), FAILOVER)
+        if all(one.name != address for one in loss.started):
+            loss.started.append(Started(address, text(fields, "to"), event.at - loss.at))
+        loss.started = [
+            replace(one, outage=outage) if one.name == address else one for one in loss.started
+        ]
 
     def _see_lost(self, node: str, event: Event) -> None:
         """Note how a node was lost; on a busy machine its fence or a failover comes first."""
@@ -170,7 +195,8 @@ class _Collector:
         loss = self._losses.get(node)
         if loss is None or loss.fenced is not None or loss.back is not None:
             loss = self._lose(node, event.at, FENCED)
-        loss.fenced = event.at - loss.at
+        # The loss and the fence both reach musterd late, and not equally so.
+        loss.fenced = _seconds(event.fields) or event.at - loss.at
         loss.by = text(event.fields, "by")
         loss.kind = loss.kind if loss.kind == FAILOVER else FENCED
 
@@ -206,9 +232,9 @@ class _Collector:
         self.all.append(Happening(fence.at, kind, fence.node, fence.reason, fence.by, fenced))
 
 
-def _seconds(fields: Document) -> float | None:
+def _seconds(fields: Document, name: str = "seconds") -> float | None:
     try:
-        seconds = float(text(fields, "seconds"))
+        seconds = float(text(fields, name))
     except ValueError:
         return None
     return seconds if 0 <= seconds < float("inf") else None

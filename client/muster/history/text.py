@@ -96,6 +96,8 @@ def _by_cluster(one: Happening) -> bool:
 
 
 def _after(each: Started) -> str:
+    if each.outage is not None:
+        return f" after an outage of {each.outage:.1f} s"
     return f" after {each.after:.1f} s" if each.after is not None else ""
 
 

@@ -179,6 +179,14 @@ class PastFence:
 
 
 @dataclass(frozen=True)
+class Start:
+    """The latest start of a resource, as Pacemaker has recorded it."""
+
+    at: float  # whole seconds since 1970
+    took: float  # seconds
+
+
+@dataclass(frozen=True)
 class ClusterState:
     """The running cluster, from crm_mon's XML. `online` and `offline` are members only."""
 
@@ -207,6 +215,10 @@ class ClusterState:
     fenced: Mapping[str, float] = field(default_factory=dict)
     # lost node -> this moment (the same), if its fence has not worked and no quorum is left
     abandoned: Mapping[str, float] = field(default_factory=dict)
+    # node -> why its latest fence has failed, unless one has succeeded since
+    fence_failures: Mapping[str, str] = field(default_factory=dict)
+    blocked: frozenset[str] = frozenset()  # resources that Pacemaker neither stops nor recovers
+    starts: Mapping[str, Start] = field(default_factory=dict)  # by resource, where it runs
 
     @property
     def standby(self) -> frozenset[str]:

@@ -35,6 +35,7 @@ from muster_common.model.cluster import (
     NodeCondition,
     PastFence,
     ResourceState,
+    Start,
 )
 from muster_common.model.reboot_mark import REBOOTS, RebootMark, Stage
 from muster_common.model.spec_offer import HELD, OFFER
@@ -104,7 +105,48 @@ def read(root: Element) -> ClusterState | None:
         being_fenced=being_fenced(root),
         fenced=_rebooted(root),
         abandoned=_abandoned(root),
+        fence_failures=_fence_failures(root),
+        blocked=frozenset(
+            each.get("id", "") for each in root.iterfind("resources//resource[@blocked='true']")
+        ),
+        starts=dict(_starts(root)),
     )
+
+
+def _fence_failures(root: Element) -> dict[str, str]:
+    ended = root.iterfind("fence_history/fence_event[@completed]")
+    in_order = sorted(ended, key=lambda event: _moment(event.get("completed", "")))
+    latest = {event.get("target", ""): event for event in in_order}
+    return {
+        name: event.get("exit-reason") or "Pacemaker gives no reason"
+        for name, event in latest.items()
+        if event.get("status") == "failed"
+    }
+
+
+def _starts(root: Element) -> Iterator[tuple[str, Start]]:
+    running = {
+        (resource.get("id", ""), node.get("name"))
+        for resource in root.iterfind("resources//resource")
+        for node in resource.iterfind("node")
+    }
+    for node in root.iterfind("node_history/node"):
+        for history in node.iterfind("resource_history"):
+            name = history.get("id", "")
+            start = history.find("operation_history[@task='start'][@rc='0']")
+            if start is None or (name, node.get("name")) not in running:
+                continue
+            at, took = _ctime(start.get("last-rc-change", "")), start.get("exec-time", "")
+            if at and took.removesuffix("ms").isdecimal():
+                yield name, Start(at, int(took.removesuffix("ms")) / 1000)
+
+
+def _ctime(text: str) -> float:
+    """Return a local time as ctime(3) writes it, in seconds since 1970; 0 if it cannot be read."""
+    try:
+        return datetime.strptime(text, "%a %b %d %H:%M:%S %Y").astimezone().timestamp()
+    except ValueError:
+        return 0.0
 
 
 def _past_fences(root: Element) -> Iterator[PastFence]:
@@ -121,6 +163,11 @@ def _unseen(root: Element, fences: tuple[PastFence, ...]) -> tuple[PastFence, ..
     return tuple(
         fence for fence in fences if fence.by == _CLUSTER and _moment(fence.at) > acknowledged
     )
+
+
+def completed(fence: PastFence) -> float:
+    """Return the end of a fence in seconds since 1970; 0 if it cannot be read."""
+    return _moment(fence.at)
 
 
 def _is(element: Element, attribute: str) -> bool:
@@ -178,16 +225,13 @@ def _abandoned(root: Element) -> dict[str, float]:
     fences nobody again: it goes on showing the fence as pending, or in the end as failed.
     """
     update = root.find("summary/last_update")
-    if quorate(root) or update is None:
-        return {}
-    try:  # as ctime(3) writes it, in this node's time zone
-        now = datetime.strptime(update.get("time", ""), "%a %b %d %H:%M:%S %Y").astimezone()
-    except ValueError:
+    now = _ctime(update.get("time", "")) if update is not None else 0.0
+    if quorate(root) or not now:
         return {}
     lost = {name for name, state in node_states(root).items() if state is NodeCondition.UNCLEAN}
     events = root.iterfind("fence_history/fence_event[@action='reboot']")
     begun = {each.get("target", "") for each in events if each.get("status") != "success"}
-    return dict.fromkeys(lost & begun, now.timestamp())
+    return dict.fromkeys(lost & begun, now)
 
 
 def _moment(text: str) -> float:

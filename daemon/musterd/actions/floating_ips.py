@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from muster_api.models import NameStatus
+from muster_common.errors import PeerError
 from muster_common.messages.dns_names import RECORD_CREATED
 from muster_common.messages.phases import ELASTIC_IP_FOUND
 from muster_common.pacemaker_config import floating_ip_checks
@@ -13,7 +14,7 @@ from musterd.actions.provision import LOOK_MAKING
 from musterd.actions.tools import Tools
 from musterd.events.cloud import AllocationRead, HoldersRead, NamesRead
 from musterd.events.event import Event
-from musterd.events.peers import AddressReached
+from musterd.events.peers import AddressMissed, AddressReached
 from musterd.lifecycle import next_step, readiness
 from musterd.state import provisioned, queries, required
 from musterd.state.node_state import FloatingIp, NodeState
@@ -24,6 +25,8 @@ Due = Iterator[tuple[str, float]]
 HOLDERS_BEFORE = 15.0  # seconds between reads of who holds them while that keeps a cluster from it
 HOLDERS_EVERY = 60.0  # and otherwise
 HOLDERS_DOUBTED = 10.0  # while EC2 names another holder than Pacemaker: the address has moved
+REACH_EVERY = 20.0  # seconds between calls of an address that has answered
+REACH_MISSED = 5.0  # and of one that has not
 
 
 def _allocations_due(state: NodeState) -> Due:
@@ -48,18 +51,36 @@ ALLOCATION = ActionSpec(
 
 
 def _reach_due(state: NodeState) -> Due:
-    """Yield the addresses on other nodes that this one has not reached yet."""
+    """Yield the addresses on other nodes; in a formed cluster again and again."""
     for known in _known(state):
         holder = queries.floating_node(state, str(known.address.private_ip))
-        if holder and holder != state.own_name and not known.reached:
+        if not holder or holder == state.own_name:
+            continue
+        if known.unreachable:
+            yield str(known.address.private_ip), REACH_MISSED
+        elif not known.reached:
             yield str(known.address.private_ip), 0.0
+        elif state.formed:
+            yield str(known.address.private_ip), REACH_EVERY * queries.sharing(state)
 
 
 async def _reach(tools: Tools, state: NodeState, address: str, _: Progress) -> Event:
     """Call the holder at its floating address; its certificate says who answered."""
     name = queries.floating_node(state, address)
     holder = next((m.instance_id for m in state.members if m.name == name), "")
-    answered = await greet(tools, state, holder, address)
+    try:
+        answered = await greet(tools, state, holder, address)
+    except PeerError as missed:
+        known = state.floating_ips.get(address)
+        if not state.formed or known is None:
+            raise
+        try:
+            await greet(tools, state, holder)
+        except PeerError:
+            if not (known.reached or known.unreachable):
+                raise missed from None
+            return AddressMissed(address, name, node_answers=False)
+        return AddressMissed(address, name, node_answers=True)
     return AddressReached(answered.peer, answered.hello, address, name)
 
 

@@ -49,11 +49,13 @@ class Engine(Loop):
     def metrics(self) -> str:
         """Return Prometheus text."""
         term = self._state.election.durable.term
-        last = self.journal.last("failover")
+        failover, outage = self._seconds_of("failover"), self._seconds_of("outage")
+        return metrics_of(self.status(), term, self.journal.counts(), failover, outage)
+
+    def _seconds_of(self, kind: str) -> float | None:
+        last = self.journal.last(kind)
         seconds = last.fields.get("seconds") if last is not None else None
-        return metrics_of(
-            self.status(), term, self.journal.counts(), float(seconds) if seconds else None
-        )
+        return float(seconds) if seconds else None
 
     def operation(self, operation_id: str) -> Operation | None:
         """Return an operation with its progress."""

@@ -141,7 +141,7 @@ class Loop:
         before, news = self._state, event.is_news(self._state, now)
         self._become(event.reduce(before, now))
         if isinstance(event, ClusterSeen):
-            for each in cluster_news.news(before, self._state):
+            for each in cluster_news.news(before, self._state, self._wall()):
                 self._say(each.kind, each.problem, **each.fields)
         if isinstance(event, repairs.Repaired):
             self._say(repairs.KIND, event.repair, **event.fields)
@@ -206,7 +206,7 @@ class Loop:
         while True:
             seen, settings = cluster.state(), self._state.settings
             here = self._tools.addresses_here(settings.spec if settings is not None else None)
-            await self._inbox.put(ClusterSeen(seen, here))
+            await self._inbox.put(ClusterSeen(seen, here, cluster.supervision()))
             await cluster.changed()
 
     # --- a turn -----------------------------------------------------------------------------

@@ -3,10 +3,14 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
+from muster_common.messages.cluster import health
 from muster_common.messages.cluster import running as messages
 from muster_common.messages.message import Problem
-from muster_common.model.cluster import ClusterState
-from muster_common.pacemaker_config import resources
+from muster_common.model.cluster import ClusterState, PastFence
+from muster_common.model.supervision import Fault, Remedy
+from muster_common.pacemaker_config import crm_mon, resources
+from musterd.events import outages
+from musterd.events.repairs import Repaired
 from musterd.state import queries
 from musterd.state.node_state import Moving, NodeState
 
@@ -20,13 +24,57 @@ class News:
     fields: Mapping[str, str] = field(default_factory=dict)
 
 
-def news(before: NodeState, after: NodeState) -> Iterator[News]:
-    """Yield what has happened since the state before, as this node's Pacemaker shows it."""
+def news(before: NodeState, after: NodeState, wall: float) -> Iterator[News]:
+    """Yield what has happened since the state before; `wall` is now, in seconds since 1970."""
+    yield from _repairs(before, after)
     earlier_ones = {**before.floating_ips, **before.dns_names}
     for address, known in {**after.floating_ips, **after.dns_names}.items():
         earlier = earlier_ones.get(address)
         if earlier is not None and earlier.runs_on not in {"", known.runs_on}:
             yield _moved(address, earlier, known, before, after)
+    yield from _of_nodes(before, after, wall)
+    for address, outage in after.outages.items():
+        if outage.target and outage != before.outages.get(address):
+            source, target = outage.source, outage.target
+            seconds = f"{outages.seconds(after, address, wall):.1f}"
+            ended = health.OUTAGE_ENDED(
+                address=address, node=target, source=source, seconds=seconds
+            )
+            fields = {"address": address, "from": source, "to": target, "seconds": seconds}
+            yield News("outage", ended, fields)
+
+
+_REMEDIES = {
+    Remedy.RESUME: health.STACK_RESUMED,
+    Remedy.KILL: health.STACK_RESTARTED,
+    Remedy.START: health.STACK_STARTED,
+}
+
+
+def _repairs(before: NodeState, after: NodeState) -> Iterator[News]:
+    """Yield the supervisor's new repairs; after a start of musterd, all that it remembers."""
+    known = before.supervision.repairs if before.supervision is not None else ()
+    for one in after.supervision.repairs if after.supervision is not None else ():
+        if one not in known:
+            message = _REMEDIES[one.remedy]
+            message = health.VIEW_RESTARTED if one.fault is Fault.VIEW_STALE else message
+            node, parts = after.own_name or "this node", ", ".join(one.parts)
+            repair = message(stack=one.fault.stack, node=node, parts=parts)
+            fields = Repaired(repair, after.own_name).fields
+            yield News("repair", repair, {**fields, "when": f"{one.at:.3f}"})
+
+
+def _fenced_after(state: NodeState, fence: PastFence, wall: float) -> str:
+    """Return the seconds from Corosync's loss of a node to the end of its fence, "" if unknown."""
+    left, ended = outages.departure(state, fence.node), crm_mon.completed(fence)
+    if left is None or not ended:
+        return ""
+    ended += outages.ROUNDING if ended.is_integer() else 0.0
+    seconds = state.now - left.noticed - max(0.0, wall - ended)
+    return f"{seconds:.1f}" if seconds > 0 else ""  # else the fence made it leave
+
+
+def _of_nodes(before: NodeState, after: NodeState, wall: float) -> Iterator[News]:
     if before.cluster is None or after.cluster is None:
         return  # nobody saw when it happened
     for node in sorted(after.lost - before.lost):
@@ -35,6 +83,8 @@ def news(before: NodeState, after: NodeState) -> Iterator[News]:
     for fence in sorted(set(after.cluster.fences) - set(before.cluster.fences)):
         fenced = messages.NODE_FENCED(node=fence.node, at=fence.at)
         fields = {"node": fence.node, "completed": fence.at, "by": fence.by}
+        if seconds := _fenced_after(after, fence, wall):
+            fields["seconds"] = seconds
         yield News("fenced", fenced, fields)
     earlier_promoted = _promoted(before.cluster)
     for resource, nodes in _promoted(after.cluster).items():

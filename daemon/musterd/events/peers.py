@@ -5,6 +5,8 @@ from dataclasses import dataclass, replace
 from typing import TypeVar
 
 from muster_common.model.cluster import ClusterState
+from muster_common.model.supervision import Supervision
+from musterd.events import outages
 from musterd.events.event import Event
 from musterd.interfaces.peer_protocol import Hello, differ
 from musterd.state import cluster_peers, fences, queries
@@ -59,8 +61,30 @@ class AddressReached(HelloReceived):
         known = state.floating_ips.get(self.address)
         if known is None or queries.floating_node(state, self.address) != self.node:
             return state  # it has moved since
-        reached = {self.address: replace(known, reached=True)}
+        reached = {self.address: replace(known, reached=True, unreachable=False)}
         return evolve(state, floating_ips={**state.floating_ips, **reached})
+
+
+@dataclass(frozen=True)
+class AddressMissed(Event):
+    """Nobody has answered at a floating address.
+
+    Attributes:
+        address: the floating address.
+        node: where Pacemaker runs it.
+        node_answers: at its own address. Otherwise only its musterd may be down.
+    """
+
+    address: str
+    node: str
+    node_answers: bool
+
+    def _after(self, state: NodeState) -> NodeState:
+        known = state.floating_ips.get(self.address)
+        if known is None or queries.floating_node(state, self.address) != self.node:
+            return state
+        missed = {self.address: replace(known, unreachable=self.node_answers)}
+        return evolve(state, floating_ips={**state.floating_ips, **missed})
 
 
 @dataclass(frozen=True)
@@ -86,11 +110,13 @@ class ClusterSeen(Event):
 
     cluster: ClusterState | None
     here: Set[str]
+    supervision: Supervision | None = None
 
     def _after(self, state: NodeState) -> NodeState:
         after = evolve(
             state,
             cluster=self.cluster,
+            supervision=self.supervision,
             # Members came or went, or the cluster stopped: survey who is who. Or somebody holds
             # something: survey who does.
             facts_stale=state.facts_stale
@@ -108,12 +134,14 @@ class ClusterSeen(Event):
         floating_ips = {}
         for address, known in state.floating_ips.items():
             moved = queries.floating_node(after, address) != queries.floating_node(state, address)
-            known = replace(known, reached=False, holder=None) if moved else known
+            known = (
+                replace(known, reached=False, unreachable=False, holder=None) if moved else known
+            )
             followed = self._followed(after, address, known)
             floating_ips[address] = replace(followed, here=address in self.here)
         names = {name: self._followed(after, name, one) for name, one in state.dns_names.items()}
         after = evolve(after, floating_ips=floating_ips, dns_names=names)
-        return fences.noted(after, state.cluster)
+        return fences.noted(outages.followed(state, after), state.cluster)
 
     def _followed(self, after: NodeState, address: str, known: Followed) -> Followed:
         """Return an address or name with the node where it runs, or since when it does not."""

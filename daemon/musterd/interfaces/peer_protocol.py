@@ -95,6 +95,7 @@ class Hello:
     code: Word = ""  # of the message that matters most in `reason`
     tokens: Many[Word] = ()  # names of the cluster tokens that it trusts, the issuing one first
     remotes: Many[WireMember] = ()  # the cluster's remote nodes; only members send them
+    misses: Many[Word] = ()  # floating addresses that do not answer it, although their node does
 
 
 def differ(one: Hello, other: Hello, but: tuple[str, ...]) -> bool:

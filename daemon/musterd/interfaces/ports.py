@@ -20,6 +20,7 @@ from muster_common.model.helper_protocol import Done, Params, ProbeResult
 from muster_common.model.node_facts import NodeFacts
 from muster_common.model.repair import RepairResult
 from muster_common.model.steps import Verb
+from muster_common.model.supervision import Supervision
 from muster_common.spec.loader import Settings
 from muster_common.spec.schema import DnsName, NewVolume, Spec, Tags
 from musterd.election.messages import Durable, Message
@@ -282,6 +283,9 @@ class Cluster(Protocol):
 
     def state(self) -> ClusterState | None:
         """Return the latest state, None while there is none (not running, or not written yet)."""
+
+    def supervision(self) -> Supervision | None:
+        """Return the supervisor's report as of the last `state`; None if there can be none."""
 
     async def changed(self) -> None:
         """Return when the file may have changed."""

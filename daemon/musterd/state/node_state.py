@@ -23,6 +23,7 @@ from muster_common.model.cluster import Candidates, ClusterState, Member, Member
 from muster_common.model.node_facts import NodeFacts
 from muster_common.model.repair import RepairResult
 from muster_common.model.steps import Step
+from muster_common.model.supervision import Supervision
 from muster_common.spec.loader import Settings
 from muster_common.spec.schema import ALLOCATE, Address, DnsName, Tags
 from musterd.election.messages import State
@@ -152,6 +153,16 @@ class Moving:
 
 
 @dataclass(frozen=True)
+class Outage:
+    """The latest crash of the node that had an address or name. Times are monotonic seconds."""
+
+    source: str  # that node
+    since: float  # when this node saw the address go down
+    silent_since: float | None = None  # the last sign of life of that node, if known
+    target: str = ""  # where its whole group runs again, "" until it does
+
+
+@dataclass(frozen=True)
 class NameRecord(Moving):
     """One DNS name of the spec, and the addresses that it leads to."""
 
@@ -173,6 +184,7 @@ class FloatingIp(Moving):
     elastic_holder: str | None = None  # where the elastic address leads
     here: bool = False  # this node's kernel has it
     reached: bool = False  # this node has reached it on another one
+    unreachable: bool = False  # its node answers this one, but not at this address
 
     @classmethod
     def of(cls, address: Address) -> "FloatingIp":
@@ -286,6 +298,8 @@ class NodeState:
     # The spec that the cluster was last made to follow: dotted key -> short hash.
     applied: Mapping[str, str] = field(default_factory=dict)
     cluster: ClusterState | None = None
+    supervision: Supervision | None = None  # None: not read yet
+    outages: Mapping[str, Outage] = field(default_factory=dict)  # by address or name
     quorate_since: float | None = None
     lost: frozenset[str] = frozenset()  # names of nodes that were online, and are not now
 

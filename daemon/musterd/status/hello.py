@@ -42,6 +42,7 @@ def hello_of(state: NodeState) -> Hello | None:
         proofs=fencing_proofs.rehearsed(state.proofs),
         holds=tuple(address for address, known in addresses if known.here),
         reaches=tuple(address for address, known in addresses if known.reached),
+        misses=tuple(address for address, known in addresses if known.unreachable),
         real=fenced,
         real_for=fencing_proofs.fingerprint(state) if fenced else "",
         disks=state.disks.visible,

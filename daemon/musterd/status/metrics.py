@@ -22,7 +22,11 @@ class Family:
 
 
 def metrics_of(
-    status: Status, term: int, events: Mapping[str, int], last_failover: float | None = None
+    status: Status,
+    term: int,
+    events: Mapping[str, int],
+    last_failover: float | None = None,
+    last_outage: float | None = None,
 ) -> str:
     """Return the text of `GET /metrics`.
 
@@ -31,11 +35,17 @@ def metrics_of(
         term: the election's present term.
         events: how many events of each kind there were since the start.
         last_failover: seconds for which the address was down that failed over last.
+        last_outage: seconds from a crashed node's last sign of life until its service ran again.
     """
     families = (
         *_of_node(status, term),
         *_of_cluster(status),
         *_of_failovers(events.get("failover", 0), last_failover),
+        _gauge(
+            "muster_last_outage_seconds",
+            "From the last sign of life of a crashed node until its address and group ran again.",
+            [({}, last_outage)] if last_outage is not None else [],
+        ),
         _events(events),
     )
     return "".join(_written(family) for family in families if family.samples)
@@ -73,6 +83,12 @@ def _of_node(status: Status, term: int) -> Iterable[Family]:
         "muster_findings",
         "Findings that a person should look at.",
         [({"severity": severity}, count) for severity, count in counted.items()],
+    )
+    present = sorted({(finding.code, finding.severity) for finding in status.findings})
+    yield _gauge(
+        "muster_finding",
+        "A finding by the code of its message; always 1.",
+        [({"code": code, "severity": severity}, 1) for code, severity in present],
     )
 
 

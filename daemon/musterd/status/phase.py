@@ -18,6 +18,7 @@ from musterd.lifecycle.completion import unverified
 from musterd.lifecycle.readiness import decided_elsewhere, disagreement, formed_elsewhere
 from musterd.state import cluster_peers, fencing_proofs, queries, repairs
 from musterd.state.node_state import RECENT, NodeState, Outlook, Topic, Trouble
+from musterd.status import stack
 from musterd.status.problems import absence, without_quorum
 
 SEEN_WITHIN = 20.0  # seconds after the daemon's start until Pacemaker must have answered
@@ -203,13 +204,13 @@ def _formed(state: NodeState) -> Outlook:
     if starting:
         found: Problems = (phases.PACEMAKER_READ(),)
     elif state.cluster is not None:
-        found = _of_cluster(state, state.cluster)
+        found = (*stack.hung_peers(state), *_of_cluster(state, state.cluster))
     elif state.facts is not None and state.facts.start_owed:
         found = (phases.RESTARTING(),)
     elif cluster_peers.is_remote(state):
         found = (REMOTE_UNCONNECTED(),)
     else:
-        found = (phases.PACEMAKER_SILENT(),)
+        found = (stack.no_view(state),)
     if not found:
         return Outlook(Phase.FORMED, (phases.HEALTHY(cluster=name),))
     return Outlook(Phase.FORMED, (phases.IS_FORMED(cluster=name), *found))

@@ -29,6 +29,7 @@ from musterd.lifecycle import bootstrap
 from musterd.preflight.observations import TCP_PORTS
 from musterd.state import cluster_peers, fences, fencing_proofs, queries, repairs
 from musterd.state.node_state import Moving, NodeState, Topic
+from musterd.status import service, stack, wholeness
 from musterd.status.addresses import addresses, names
 
 # Troubles of these actions are the phase's reason, not findings beside it.
@@ -38,7 +39,9 @@ _MOVE = 60.0  # seconds until every node and EC2 have said where an address is, 
 
 
 def _is_over(state: NodeState, topic: Topic) -> bool:
-    """Return True if a member could not be started, and need not be any more."""
+    """Return True if what failed is no longer needed: a start, or a call of an address."""
+    if topic.kind == "reach":
+        return queries.floating_node(state, topic.target) in {"", state.own_name}
     return topic.kind == fences.START and topic.target not in fences.to_start(state)
 
 
@@ -48,9 +51,9 @@ def _is_shown_as_reason(state: NodeState, topic: Topic) -> bool:
     return topic.kind in _SHOWN_AS_REASON and not known
 
 
-def findings(state: NodeState) -> tuple[FindingStatus, ...]:
+def findings(state: NodeState, wall: float) -> tuple[FindingStatus, ...]:
     """Return what is wrong now, as the public status lists it: errors first."""
-    problems = (*_troubles(state), *_of_cluster(state))
+    problems = (*_troubles(state), *_of_cluster(state, wall))
     known = {(one.code, *sorted(one.params.items())): one for one in problems}
     found = [_with_its_beginning(state, one) for one in known.values()]
     found.sort(key=lambda problem: problem.severity is not Severity.ERROR)
@@ -121,13 +124,16 @@ def _has_started(state: NodeState, problem: Problem) -> bool:
     return facts is not None and facts.prepared
 
 
-def _of_cluster(state: NodeState) -> Iterator[Problem]:
+def _of_cluster(state: NodeState, wall: float) -> Iterator[Problem]:
     """Yield what is wrong with a formed cluster, from what this node sees of it."""
     if state.formed and not state.removed:
-        if state.cluster is None:
-            remote = cluster_peers.is_remote(state)
-            yield (REMOTE_UNCONNECTED if remote else phases.PACEMAKER_SILENT)()
-        else:
+        if not cluster_peers.is_remote(state):
+            yield from stack.findings(state)
+            yield from wholeness.size(state)
+            yield from wholeness.newcomers(state, wall)
+        elif state.cluster is None:
+            yield REMOTE_UNCONNECTED()
+        if state.cluster is not None:
             yield from _members(state, state.cluster)
             yield from _resources(state, state.cluster)
         yield from _unproven(state)
@@ -147,6 +153,8 @@ def _members(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
     for node in cluster_peers.everybody(state):
         if node.name not in cluster.usable:
             yield absence(state, node)
+    yield from wholeness.fences(state, cluster)
+    yield from wholeness.strangers(state, cluster)
     yield from cluster.hindered
     yield from cluster.moves
 
@@ -201,6 +209,7 @@ def _resources(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
     for name, states in down.items():
         shown = ", ".join(dict.fromkeys(states))
         yield phases.RESOURCE_NOT_RUNNING(resource=name, state=shown)
+    yield from service.findings(state, cluster)
     yield from _held(cluster)
     yield from _unpromoted(cluster, known - down.keys())
     idle = {one.id for one in cluster.resources if one.state is ResourceState.STOPPED}

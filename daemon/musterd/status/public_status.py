@@ -50,7 +50,7 @@ def status_of(state: NodeState, wall: float) -> Status:
         names=names(state),
         resources=_resources(state),
         held=_held(state),
-        findings=findings(state),
+        findings=findings(state, wall),
         unseen=unseen(state),
         written=rfc3339(wall),
     )

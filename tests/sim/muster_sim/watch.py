@@ -27,5 +27,8 @@ class Watch:
         while self._node.region.cluster.state_of(self._node.host) == self._told:  # noqa: ASYNC110 -- time changes it
             await asyncio.sleep(0.5)
 
+    def supervision(self):
+        """A simulated Pacemaker does not hang."""
+
     def holds(self, address: str) -> bool:
         return self._node.holds(address)

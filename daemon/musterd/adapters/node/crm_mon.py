@@ -1,4 +1,8 @@
-"""The running cluster, read from the file that crm_mon keeps (muster-watch.service)."""
+"""The running cluster, read from the file that crm_mon keeps (muster-watch.service).
+
+crm_mon writes only on a change, so the file of a hung Pacemaker looks like that of a quiet cluster.
+The supervisor's report tells them apart.
+"""
 
 import asyncio
 import errno
@@ -6,10 +10,13 @@ import socket
 from pathlib import Path
 from xml.etree import ElementTree
 
+from pydantic import ValidationError
 from typing_extensions import override
 
 from muster_common.model.cluster import ClusterState
+from muster_common.model.supervision import REPORT_FILE, Supervision
 from muster_common.pacemaker_config.crm_mon import read
+from muster_common.shapes import adapter
 from musterd.interfaces.ports import Cluster
 
 CRM_MON_FILE = Path("/run/muster-watch/crm_mon.xml")
@@ -19,14 +26,22 @@ _LOOK_EVERY = 0.5  # seconds; costs 0.05 % of a core (docs/adr/0022)
 class CrmMonFile(Cluster):
     """The latest state. crm_mon rewrites its file in place, so a reader may see half of it."""
 
-    def __init__(self, path: Path = CRM_MON_FILE) -> None:
-        self._path = path
-        self._read: object = None  # what the file was when `state` read it
+    def __init__(self, path: Path = CRM_MON_FILE, report: Path = Path(REPORT_FILE)) -> None:
+        self._path, self._report = path, report
+        self._supervision = Supervision(running=False)
+        self._read: object = None  # what the files were when `state` read them
         self._latest: ClusterState | None = None
 
     @override
     def state(self) -> ClusterState | None:
         self._read = self._stamp()
+        try:
+            self._supervision = adapter(Supervision).validate_json(self._report.read_bytes())
+        except (OSError, ValidationError):
+            self._supervision = Supervision(running=False)
+        if self._supervision.fault is not None:
+            self._latest = None
+            return None
         try:
             document = self._path.read_bytes()
         except OSError:
@@ -43,6 +58,10 @@ class CrmMonFile(Cluster):
         return self._latest
 
     @override
+    def supervision(self) -> Supervision:
+        return self._supervision
+
+    @override
     async def changed(self) -> None:
         while True:
             await asyncio.sleep(_LOOK_EVERY)
@@ -50,11 +69,7 @@ class CrmMonFile(Cluster):
                 return
 
     def _stamp(self) -> object:
-        try:
-            found = self._path.stat()
-        except OSError:
-            return None
-        return found.st_ino, found.st_size, found.st_mtime_ns
+        return _stamp(self._path), _stamp(self._report)
 
     @override
     def holds(self, address: str) -> bool:
@@ -66,3 +81,11 @@ class CrmMonFile(Cluster):
                     return False
                 raise
         return True
+
+
+def _stamp(path: Path) -> object:
+    try:
+        found = path.stat()
+    except OSError:
+        return None
+    return found.st_ino, found.st_size, found.st_mtime_ns

@@ -175,3 +175,19 @@ def test_times_that_people_type(words: str, expected: float | None) -> None:
 def test_no_time_is_refused(context: Context) -> None:
     assert cli.main(["history", "--since", "later"], context) == 1
     assert "next:" in printed(context.err)
+
+
+def test_the_outage_and_the_length_of_the_fence_are_taken_as_measured():
+    lost, fenced, taken, _, back = failover()
+    measured = Event(fenced.at, fenced.kind, {**fenced.fields, "seconds": "2.6"})
+    ended = event(17, "outage", address=VIP, source=C, to=A, seconds="21.0")
+    [one] = happenings([lost, measured, taken, ended, back])
+    assert (one.fenced, one.started[0].after, one.started[0].outage) == (2.6, 14.2, 21.0)
+    assert "fenced after 2.6 s" in sentence(one)
+    assert "after an outage of 21.0 s" in sentence(one)
+
+
+def test_a_repair_that_musterd_repeats_at_its_start_is_one_line():
+    fields = {"code": "mended", "what": "restarted", "when": f"{NOW - 5}"}
+    [one] = happenings([Event(NOW, "repair", fields), Event(NOW + 900, "repair", fields)])
+    assert one.at == NOW - 5

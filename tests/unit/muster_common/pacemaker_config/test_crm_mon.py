@@ -356,3 +356,23 @@ def test_a_fence_that_the_cluster_wanted_is_unseen_until_somebody_acknowledges_i
     )
     assert state is not None
     assert [fence.node for fence in state.unseen] == (["db2"] if unseen else [])
+
+
+def test_failed_fences_blocked_resources_and_starts_are_read():
+    start = '<operation_history task="start" rc="0" last-rc-change="Fri Dec 25 20:18:28 2026"'
+    state = parsed(
+        f"""<r><summary/><nodes/>
+        <resources><resource id="web" blocked="true"><node name="a"/></resource></resources>
+        <node_history>
+        <node name="a"><resource_history id="web">{start} exec-time="2705ms"/>
+        </resource_history></node>
+        <node name="b"><resource_history id="web">{start} exec-time="9ms"/>
+        </resource_history></node>
+        </node_history><fence_history>
+        <fence_event target="b" status="success" completed="2026-12-25 20:30:39Z"/>
+        <fence_event target="b" status="failed" completed="2026-12-25 20:30:38Z"/>
+        <fence_event target="c" status="failed" completed="2026-12-25 20:30:38Z" exit-reason="no"/>
+        </fence_history></r>""".encode()
+    )
+    assert (state.fence_failures, state.blocked) == ({"c": "no"}, {"web"})
+    assert state.starts["web"].took == 2.705

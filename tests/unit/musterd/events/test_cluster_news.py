@@ -42,7 +42,7 @@ def told(*steps: tuple[ClusterState | None, float]) -> list[News]:
     happened: list[News] = []
     for seen, seconds in steps:
         after = ClusterSeen(seen, frozenset()).reduce(state, NOW + seconds)
-        happened += news(state, after)
+        happened += news(state, after, 0.0)
         state = after
     return happened
 

@@ -58,6 +58,6 @@ def test_an_announcement_is_a_finding_until_it_is_over() -> None:
     [notice] = notices_from(found, "a")
     assert notice.params["time"] == "2027-01-21T09:00:43Z"
     state = NoticesRead((notice,)).reduce(replace(founder(), formed=True), NOW)
-    assert notice.code in {one.code for one in findings(state)}
+    assert notice.code in {one.code for one in findings(state, 0.0)}
     after = NoticesRead(()).reduce(state, NOW)
-    assert notice.code not in {one.code for one in findings(after)}
+    assert notice.code not in {one.code for one in findings(after, 0.0)}

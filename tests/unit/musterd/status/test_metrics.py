@@ -67,7 +67,7 @@ def test_a_name_cannot_break_out_of_its_label() -> None:
 
 
 def families() -> set[str]:
-    text = metrics_of(formed(), 7, EVENTS)
+    text = metrics_of(fenced(), 7, EVENTS, 5.5, 14.0)
     told = set(re.findall(r"^# HELP (\w+) .+\.$", text, re.MULTILINE))
     assert told == set(re.findall(r"^# TYPE (\w+) (?:gauge|counter)$", text, re.MULTILINE))
     return told
@@ -96,7 +96,7 @@ def test_every_metric_that_is_watched_exists(name: str) -> None:
 
 @pytest.mark.parametrize("name", ["alerts.yml", "grafana-dashboard.json"])
 def test_every_label_that_is_watched_exists(name: str) -> None:
-    text = metrics_of(formed(), 7, EVENTS)
+    text = metrics_of(fenced(), 7, EVENTS)
     for expression in expressions(name):
         for metric, matchers in re.findall(r"\b(muster_\w+)\{([^}]*)\}", expression):
             for label in re.findall(r"(\w+)[!=]", matchers):
@@ -113,3 +113,9 @@ def test_a_failover_is_counted_with_the_time_for_which_the_address_was_down() ->
     assert "muster_failovers_total 2\n" in text
     assert "muster_last_failover_seconds 21.5\n" in text
     assert "muster_last_failover_seconds" not in metrics_of(formed(), 7, {})
+
+
+def test_the_outage_is_a_metric_of_its_own():
+    text = metrics_of(formed(), 7, {}, 5.5, 14.0)
+    assert "muster_last_failover_seconds 5.5\n" in text
+    assert "muster_last_outage_seconds 14\n" in text

@@ -87,3 +87,16 @@ def test_the_kernel_tells_which_addresses_are_here() -> None:
     cluster = CrmMonFile()
     assert cluster.holds("127.0.0.1")
     assert not cluster.holds("192.0.2.1")
+
+
+def test_the_file_of_a_hung_pacemaker_is_no_state(tmp_path):
+    view, report = tmp_path / "crm_mon.xml", tmp_path / "report.json"
+    view.write_bytes(RUNNING)
+    cluster = CrmMonFile(view, report)
+    for content, has_state, running in (
+        ("{}", True, True),
+        ('{"fault": "pacemaker-hung", "parts": ["pacemakerd"]}', False, True),
+        ("{", True, False),
+    ):
+        report.write_text(content)
+        assert (cluster.state() is not None, cluster.supervision().running) == (has_state, running)

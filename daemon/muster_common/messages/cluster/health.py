@@ -1,0 +1,186 @@
+"""A hung or failed cluster stack and its recovery; outages; a cluster that is not whole."""
+
+from muster_common.messages.message import Message, Severity
+
+_LOG = "`journalctl -u muster-supervisor -u pacemaker -u corosync -n 50`"
+
+# --- faults of the cluster stack ---
+
+STACK_HUNG = Message(
+    "stack-hung",
+    "{stack} hangs on this node, so the state of the cluster is unknown here",
+    "no answer from {parts}",
+    f"muster-supervisor recovers it after a minute; type {_LOG} to look for the cause",
+)
+STACK_FAILED = Message(
+    "stack-failed",
+    "{parts} has failed on this node",
+    fix=f"muster-supervisor starts it again, with growing pauses; type {_LOG} for the cause",
+)
+PEER_HUNG = Message(
+    "member-hung",
+    "Pacemaker hangs on {member}",
+    "it is still listed as online, but takes no part in a failover and may block one",
+    "type `muster status` on {member}; muster-supervisor recovers it after a minute",
+)
+VIEW_MISSING = Message(
+    "cluster-view-missing",
+    "the state of the cluster is unknown on this node",
+    "Pacemaker or muster-watch.service is not running",
+    "type `systemctl status pacemaker muster-watch`",
+)
+SUPERVISOR_MISSING = Message(
+    "supervisor-not-running",
+    "a hang of Pacemaker on this node would go unnoticed",
+    "muster-supervisor.service is not running",
+    "type `systemctl start muster-supervisor`",
+    Severity.WARNING,
+)
+
+# --- why the supervisor waits ---
+
+_HELD = "muster does not recover this node now"
+_BY_HAND = "type `systemctl reboot --force` here"
+HELD_UNMANAGED = Message(
+    "recovery-unmanaged",
+    _HELD,
+    "the node has no record of a cluster that muster has formed or adopted",
+    f"to recover it yourself, {_BY_HAND}",
+    Severity.WARNING,
+)
+HELD_MAINTENANCE = Message(
+    "recovery-in-maintenance",
+    _HELD,
+    "the cluster or one of its nodes is in maintenance mode",
+    "type `muster maintenance off` on a healthy node when the maintenance is over",
+    Severity.WARNING,
+)
+HELD_FENCING_OFF = Message(
+    "recovery-without-fencing",
+    _HELD,
+    "stonith-enabled is false, so after a restart its resources could run twice",
+    f"to recover it yourself, {_BY_HAND}",
+    Severity.WARNING,
+)
+HELD_OTHER_NODE = Message(
+    "recovery-queued",
+    _HELD,
+    "Pacemaker is restarted on one node at a time, and it is not this node's turn",
+    "nothing to do: this node follows",
+    Severity.WARNING,
+)
+HELD_QUORUM = Message(
+    "recovery-needs-quorum",
+    _HELD,
+    "it may be fenced for a restart of Pacemaker, and the cluster needs its vote for quorum",
+    f"start the members that are offline; to accept an outage instead, {_BY_HAND}",
+    Severity.WARNING,
+)
+
+# --- repairs ---
+
+STACK_RESUMED = Message(
+    "repair-stack-resumed",
+    "{stack} on {node} was resumed with SIGCONT",
+    "it was stopped by a signal, and {parts} did not answer for a minute",
+    severity=Severity.OK,
+)
+STACK_RESTARTED = Message(
+    "repair-stack-restarted",
+    "{stack} on {node} was killed and restarted",
+    "{parts} did not answer for a minute",
+    severity=Severity.OK,
+)
+STACK_STARTED = Message(
+    "repair-stack-started",
+    "the cluster services on {node} were started again",
+    "{parts} had failed",
+    severity=Severity.OK,
+)
+VIEW_RESTARTED = Message(
+    "repair-view-restarted",
+    "muster-watch on {node} was restarted",
+    "it no longer followed the cluster",
+    severity=Severity.OK,
+)
+
+# --- fences that do not end ---
+
+FENCE_AWAITS_EC2 = Message(
+    "fence-awaits-ec2",
+    "the fence of {member} waits for EC2 to call {instance} stopped or terminated",
+    "EC2 says {state}, and nothing else proves that the node is off",
+    "type `aws ec2 stop-instances --force --instance-ids {instance}`; if the state lasts for ten"
+    " minutes, open a case with AWS Support",
+)
+FENCE_FAILING = Message(
+    "fence-failing",
+    "the fence of {member} has failed, and its resources wait for one that succeeds",
+    "{reason}",
+    "type `pcs stonith history` and `muster doctor`: a member must reach EC2 and be allowed to"
+    " stop {instance}",
+)
+FENCE_PENDING = Message(
+    "fence-pending",
+    "{member} is online, but a fence of it is pending",
+    fix="type `pcs stonith history` to see who asked for it",
+    severity=Severity.WARNING,
+)
+
+# --- the service ---
+
+ADDRESS_UNREACHABLE = Message(
+    "address-unreachable",
+    "{address} does not answer, although Pacemaker runs it on {node}",
+    "{seen_by} cannot reach it, but can reach that node at its own address",
+    "check the firewall and `ip address` on {node}, or type `muster move {address}`",
+)
+RESOURCE_BLOCKED = Message(
+    "resource-blocked",
+    "resource {resource} is blocked",
+    "Pacemaker cannot stop it or does not know its state, and will not recover it",
+    "type `crm_mon -1rf` to see why, then `pcs resource cleanup {resource}`",
+)
+RESOURCE_DUPLICATE = Message(
+    "resource-multiple-active",
+    "resource {resource} runs on more than one node: {nodes}",
+    fix="type `crm_mon -1rf`; check that nothing but Pacemaker starts it, such as systemd at boot",
+)
+UNMANAGED_DOWN = Message(
+    "resource-unmanaged-down",
+    "resource {resource} is not running, and Pacemaker will not start it",
+    "it is unmanaged or in maintenance mode, and Pacemaker says {state}",
+    "type `muster maintenance off` or `pcs resource manage {resource}` when it may run again",
+)
+OUTAGE_ENDED = Message(
+    "outage-ended",
+    "{address} and its group run on {node}, {seconds} s after the last sign of life of {source}",
+    severity=Severity.OK,
+)
+
+# --- a cluster that is not whole ---
+
+MEMBERS_TOO_FEW = Message(
+    "cluster-below-size",
+    "the cluster has {count} members, and its size is {size}",
+    fix="launch an instance with the cluster's tag; or, if the cluster is to stay smaller, set"
+    " [cluster] size and type `muster spec push`",
+)
+STRANGER_UNSETTLED = Message(
+    "node-unknown-unsettled",
+    "Pacemaker lists {node}, which is no member, as {state}",
+    fix="type `crm_mon -1n`; if the node is gone for good, type `crm_node --remove {node} --force`",
+)
+NEWCOMER_STUCK = Message(
+    "instance-cannot-join",
+    "{instance} has the cluster's tag, and has not joined",
+    "{reason}",
+    "type `muster status` on that instance; if it is not meant to join, remove its tag",
+    Severity.WARNING,
+)
+NEWCOMERS_STUCK = Message(
+    "instances-cannot-join",
+    "{count} more instances have the cluster's tag, and have not joined",
+    fix="type `muster status --all` to list them",
+    severity=Severity.WARNING,
+)

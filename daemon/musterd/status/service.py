@@ -1,0 +1,49 @@
+"""Findings on a service that does not answer, although no resource is simply stopped or failed."""
+
+from collections.abc import Iterator
+
+from muster_common.messages.cluster import health
+from muster_common.messages.message import Problem
+from muster_common.model.cluster import ClusterState, ResourceState
+from muster_common.pacemaker_config import resources
+from musterd.state import queries
+from musterd.state.node_state import FloatingIp, NodeState
+
+
+def findings(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
+    """Yield blocked, duplicate and abandoned resources, and addresses that cannot be reached."""
+    for name in sorted(cluster.blocked):
+        yield health.RESOURCE_BLOCKED(resource=name)
+    places: dict[str, set[str]] = {}
+    for one in cluster.resources:
+        if one.node and not one.clone:
+            places.setdefault(one.id, set()).add(one.node)
+    for name, nodes in places.items():
+        if len(nodes) > 1:
+            yield health.RESOURCE_DUPLICATE(resource=name, nodes=", ".join(sorted(nodes)))
+    yield from _unmanaged(state, cluster)
+    for address, known in state.floating_ips.items():
+        if seen_by := _missed_by(state, address, known):
+            node = queries.floating_node(state, address)
+            yield health.ADDRESS_UNREACHABLE(address=address, node=node, seen_by=seen_by)
+
+
+def _unmanaged(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
+    """Yield the unmanaged resources that have failed, or are stopped in an address's group."""
+    ids = set(resources.address_ids(queries.spec_of(state)).values())
+    groups = {one.group for one in cluster.resources if one.id in ids and one.group}
+    for one in cluster.resources:
+        needed = one.id in ids or one.group in groups
+        down = one.state is ResourceState.FAILED or (needed and one.state is ResourceState.STOPPED)
+        if down and one.unmanaged and not one.disabled:
+            yield health.UNMANAGED_DOWN(resource=one.id, state=one.state)
+
+
+def _missed_by(state: NodeState, address: str, known: FloatingIp) -> str:
+    """Return who cannot reach an address. Its holder cannot try, and has the peers' word."""
+    if queries.floating_node(state, address) != state.own_name:
+        return "this node" if known.unreachable else ""
+    online = state.cluster.online if state.cluster is not None else ()
+    heard = (one for one in state.hellos.values() if one.at > (known.runs_since or 0.0))
+    names = {one.hello.name for one in heard if address in one.hello.misses}
+    return ", ".join(sorted(names.intersection(online)))

@@ -1,0 +1,46 @@
+"""Findings and repairs from the supervisor's report on Pacemaker and Corosync."""
+
+from collections.abc import Iterator
+
+from muster_common.messages import phases
+from muster_common.messages.cluster import health
+from muster_common.messages.message import Problem
+from muster_common.model.supervision import Fault, Hold
+from musterd.state.node_state import NodeState
+
+_HOLDS = {
+    Hold.UNMANAGED: health.HELD_UNMANAGED,
+    Hold.MAINTENANCE: health.HELD_MAINTENANCE,
+    Hold.FENCING_OFF: health.HELD_FENCING_OFF,
+    Hold.OTHER_NODE: health.HELD_OTHER_NODE,
+    Hold.QUORUM: health.HELD_QUORUM,
+}
+
+
+def no_view(state: NodeState) -> Problem:
+    """Return why a member has no current view of the cluster."""
+    report = state.supervision
+    if report is None or not report.running:
+        return phases.PACEMAKER_SILENT()
+    if report.fault is None:
+        return health.VIEW_MISSING()
+    message = health.STACK_FAILED if report.fault is Fault.UNIT_FAILED else health.STACK_HUNG
+    return message(stack=report.fault.stack, parts=", ".join(report.parts))
+
+
+def hung_peers(state: NodeState) -> tuple[Problem, ...]:
+    """Return the other members whose Pacemaker hangs."""
+    names = state.supervision.hung_peers if state.supervision is not None else ()
+    return tuple(health.PEER_HUNG(member=name) for name in names)
+
+
+def findings(state: NodeState) -> Iterator[Problem]:
+    """Yield what is wrong with the cluster stack, on this member and on the others."""
+    report = state.supervision
+    if state.cluster is None:
+        yield no_view(state)
+    elif report is not None and not report.running:
+        yield health.SUPERVISOR_MISSING()
+    if report is not None and report.hold is not None:
+        yield _HOLDS[report.hold]()
+    yield from hung_peers(state)
