@@ -40,6 +40,7 @@ EXPOSURE = {
     "musterd.service": 1.6,
     "muster-helper@0.service": 2.8,
     "muster-rejoin.service": 1.6,
+    "muster-supervisor.service": 1.8,
     "muster-watch.service": 1.6,
     "muster-watch-remote.service": 1.6,
     "muster-user-data.service": 1.6,
