@@ -63,7 +63,7 @@ class MetadataError(MusterError):
 
 
 class UnfitError(MetadataError):
-    """IMDS shows that this instance can never belong to a cluster."""
+    """IMDS or EC2 shows that an instance is unfit for a cluster; only a person can change that."""
 
 
 class TagsOffError(MetadataError):

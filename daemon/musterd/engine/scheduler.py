@@ -5,6 +5,7 @@ from math import inf
 
 from musterd.actions.action_spec import Action, Needs
 from musterd.actions.fencing import FENCE, FENCED, START
+from musterd.actions.fencing_recheck import RECHECK_FENCING
 from musterd.actions.floating_ips import ALLOCATION, HOLDERS, NAMES, REACH
 from musterd.actions.observe import (
     GREET,
@@ -25,9 +26,11 @@ from musterd.state.node_state import NodeState, Topic
 
 # In this order the helper serves those that need it.
 ACTIONS = (
-    IDENTITY, SPEC, SURVEY, TOKEN, INSTANCES, GREET, LIMITS, PREFLIGHT, ELASTICS, DISKS, ALLOCATION,
+    IDENTITY, SPEC, SURVEY,
+    TOKEN, INSTANCES, GREET, LIMITS, PREFLIGHT, ELASTICS, DISKS, ALLOCATION,
     REACH, HOLDERS, NAMES, APPLY, STEP, TAKE_SPEC, REBOOT, FENCE, FENCED, START, NOTICES,
     REPAIR,
+    RECHECK_FENCING,
 )  # fmt: skip
 BACK_OFF = (0.0, 1.0, 2.0, 4.0, 8.0, 15.0)  # seconds, by failures in a row; the last for any more
 

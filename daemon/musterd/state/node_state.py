@@ -310,6 +310,8 @@ class NodeState:
     proofs: Mapping[str, FencingProof] = field(default_factory=dict)  # by instance id
     fenced: Mapping[str, FencedMember] = field(default_factory=dict)  # by instance id
     fences: Mapping[str, Fence] = field(default_factory=dict)  # the latest, by instance id
+    rechecked_at: float | None = None  # when the daily dry run last succeeded (monotonic)
+    recheck_refused: bool = False  # EC2 has refused it since
     # terminated instance -> when this node told Pacemaker that it is off (monotonic)
     confirmed: Mapping[str, float] = field(default_factory=dict)
     fence_ended: float | None = None  # when Pacemaker last knew a lost node to be off (monotonic)

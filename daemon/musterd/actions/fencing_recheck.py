@@ -1,0 +1,77 @@
+"""Checks daily that EC2 would still stop and start every node.
+
+A role, a tag or stop protection can be changed at any time, and only the next fence would show it.
+An outage proves nothing either way: the check is repeated, and a finding stays as it is.
+"""
+
+from collections.abc import Iterator
+from typing import NoReturn
+
+from muster_common.errors import CloudError, CloudErrorKind, UnfitError
+from muster_common.messages.fencing_recheck import FENCING_RIGHT_LOST
+from muster_common.messages.message import Problem
+from muster_common.model.cloud import InstanceState
+from musterd.actions.action_spec import ActionSpec, Progress
+from musterd.actions.tools import Tools
+from musterd.events.event import Event
+from musterd.events.fencing_recheck import FencingInDoubt, FencingRechecked
+from musterd.preflight import instance_checks
+from musterd.state import cluster_peers, queries, required
+from musterd.state.node_state import NodeState, Topic
+
+DAY = 86_400.0
+FIRST = 3600.0  # seconds after the daemon's start, so that daily reboots do not prevent the check
+STAGGER = 60.0  # seconds between two members: an account may make five dry runs a second
+AGAIN = 300.0  # seconds until a check that has not succeeded is repeated
+TOPIC = Topic("recheck-fencing")
+_ENDED = {InstanceState.SHUTTING_DOWN, InstanceState.TERMINATED}
+
+
+def _due(state: NodeState) -> Iterator[tuple[str, float]]:
+    if not state.formed or state.removed or cluster_peers.is_remote(state):
+        return
+    wanted = instance_checks.fences(queries.spec_of(state))
+    if TOPIC in state.troubles or (wanted and _is_time(state)):
+        yield "", AGAIN
+
+
+def _is_time(state: NodeState) -> bool:
+    if state.rechecked_at is not None:
+        return state.moment.passed(state.rechecked_at, DAY)
+    place = sum(member.instance_id < state.own_id for member in state.members)
+    return state.moment.passed(state.started, FIRST + place * STAGGER)
+
+
+async def _recheck(tools: Tools, state: NodeState, _target: str, _: Progress) -> Event:
+    """Repeat the dry run, and read each instance's stop protection.
+
+    Raises:
+        UnfitError: EC2 would not stop or start an instance.
+    """
+    if not instance_checks.fences(queries.spec_of(state)):  # the spec has changed since a finding
+        return FencingRechecked(frozenset(), tools.ports.clock.wall())
+    cloud = tools.cloud(required.node(state))
+    nodes = {node.instance_id for node in cluster_peers.everybody(state)} - state.candidates.gone
+    try:
+        described = await cloud.described(tuple(sorted(nodes)))
+        alive = tuple(one for one in described if one.state not in _ENDED)
+        await cloud.may_fence(tuple(one.instance_id for one in alive))
+        attributes = await cloud.attributes(alive)
+    except CloudError as error:
+        refused = error.kind is CloudErrorKind.REFUSED
+        # One refusal may be a role's keys that are being replaced, or a policy on its way.
+        if refused and state.recheck_refused:
+            _lost(error.problem)
+        if TOPIC in state.troubles:
+            raise UnfitError(state.troubles[TOPIC].problem) from error
+        return FencingInDoubt(refused)
+    for problem in instance_checks.errors(instance_checks.unfenceable(alive, attributes)):
+        _lost(problem)
+    return FencingRechecked(frozenset(one.instance_id for one in alive), tools.ports.clock.wall())
+
+
+def _lost(cause: Problem) -> NoReturn:
+    raise UnfitError(FENCING_RIGHT_LOST(why=cause.sentence, fix=cause.fix))
+
+
+RECHECK_FENCING = ActionSpec(TOPIC.kind, _due, _recheck, from_end=True)
