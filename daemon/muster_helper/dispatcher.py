@@ -26,6 +26,7 @@ from muster_common.model.helper_protocol import (
     ExportParams,
     FenceParams,
     Identity,
+    InheritSpecParams,
     LayParams,
     OfferParams,
     PrepareParams,
@@ -33,6 +34,8 @@ from muster_common.model.helper_protocol import (
     ProbeResult,
     RebootParams,
     RepairParams,
+    SharedSpec,
+    ShareSpecParams,
     StartParams,
     SurveyParams,
     TakeSpecParams,
@@ -58,6 +61,7 @@ from muster_helper.maintenance.avoid_interruption import avoid
 from muster_helper.maintenance.diff_config import compare
 from muster_helper.maintenance.export_cluster import export
 from muster_helper.maintenance.fence_node import fence
+from muster_helper.maintenance.inherit_spec import inherit, share
 from muster_helper.maintenance.probe_fencing import probe
 from muster_helper.maintenance.reboot_node import drain, reboot, resume
 from muster_helper.maintenance.take_spec import take
@@ -69,7 +73,7 @@ from muster_helper.membership.repair import repair
 from muster_helper.survey import survey
 from muster_helper.system.node import Host
 
-Result = NodeFacts | Done | ProbeResult | Comparison | ClusterExport | RepairResult
+Result = NodeFacts | Done | ProbeResult | Comparison | ClusterExport | SharedSpec | RepairResult
 
 _ODD = re.compile(r"[^A-Za-z0-9_.-]")  # in an unknown key, which goes into the journal
 
@@ -122,6 +126,8 @@ VERBS: dict[Verb, Entry] = {
     Verb.EXPORT: Entry(ExportParams, export, MEMBER),
     Verb.ADOPT: Entry(ConfigureParams, adopt, MEMBER),
     Verb.TAKE_SPEC: Entry(TakeSpecParams, take, MEMBER | REMOTE),
+    Verb.SHARE_SPEC: Entry(ShareSpecParams, share, MEMBER),
+    Verb.INHERIT_SPEC: Entry(InheritSpecParams, inherit, BLANK | FOUNDER),
     Verb.AVOID: Entry(AvoidParams, avoid, MEMBER | REMOTE),
 }
 

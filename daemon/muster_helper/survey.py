@@ -1,6 +1,7 @@
 """`survey`: what this node is, has and lacks. Reads files; never runs pcs, which takes 0.5 s."""
 
 import re
+from contextlib import suppress
 from dataclasses import replace
 
 from muster_common.cluster_settings import fence_devices
@@ -37,7 +38,7 @@ from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_metadata, cib, stonith_device
 from muster_helper.host_setup import aws_cli_profile, firewalld
 from muster_helper.membership.join_token import offered, serves
-from muster_helper.system import systemd
+from muster_helper.system import spec_file, systemd, terminated
 from muster_helper.system.node import Host
 
 _VERSION_TIMEOUT = 10.0  # seconds; each takes about 10 ms
@@ -82,11 +83,27 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
         skips_shutdown=_skips_shutdown(host, spec),
         is_remote=identity is not None and serves(found, identity),
         edition=edition,
+        terminated=_terminated(found, params),
+        spec_rewritten=spec_file.follow(host),
     )
     ours = corosync.kind is CorosyncConfig.OURS and found.running
     if not ours or identity is None or settings is None:
         return facts
     return _with_cluster(facts, found, identity, settings.spec)
+
+
+def _terminated(found: Snapshot, params: SurveyParams) -> tuple[str, ...]:
+    """Return the cluster's nodes that root has seen terminated, now or before."""
+    host = found.host
+    with suppress(HelperError):  # the next survey asks again
+        terminated.among(host, params.terminated)
+    known = terminated.remembered(host)
+    if not known or params.identity is None:
+        return ()
+    nodes = {member.instance_id for member in params.identity.members}
+    # Remote nodes are only in the stonith device's map.
+    nodes.update(re.findall(r"\bi-[0-9a-f]+\b", host.read(host.paths.cib) or ""))
+    return tuple(sorted(known & nodes))
 
 
 def _with_cluster(facts: NodeFacts, found: Snapshot, identity: Identity, spec: Spec) -> NodeFacts:

@@ -86,6 +86,8 @@ def honest(node: FakeMember) -> dict[Verb, tuple[Any, ...]]:
         Verb.EXPORT: (wire.ExportParams(adoption=True),),
         Verb.ADOPT: (compare.configure,),
         Verb.TAKE_SPEC: (wire.TakeSpecParams(IDENTITY),),
+        Verb.SHARE_SPEC: (wire.ShareSpecParams(IDENTITY, "0" * 64),),
+        Verb.INHERIT_SPEC: (wire.InheritSpecParams(OTHER, wire.SharedSpec("AAAA", "AAAA")),),
         Verb.AVOID: (wire.AvoidParams(IDENTITY, TAGS, "0" * 64),),
     }
 
@@ -109,6 +111,7 @@ VALUES: Mapping[Any, tuple[Any, ...]] = {
     CLUSTER_NAME: ("web", "db"),
     _pattern(get_type_hints(wire.Identity, include_extras=True)["uuid"]): ("cd" * 16,),
     _pattern(wire.Digest): ("0" * 64,),
+    wire.BASE64: ("BBBB", "="),
     _pattern(wire.Key): ("3c" * 256,),
     _pattern(wire.PcsdToken): (SHARED, OFFERED, "x" * 128),
     _pattern(wire.SpecKey): ("fencing.options.pcmk_host_map", "address"),

@@ -10,6 +10,7 @@ from muster_api.models import Status
 from muster_common.errors import PeerError
 from muster_common.messages.message import Problem
 from muster_common.model.cloud import Contact
+from muster_common.model.helper_protocol import SharedSpec
 from muster_fuzz.daemon import FIRST, SECOND, ShiftedClock, hello_of, mint_here
 from musterd.adapters.node.clock import SystemClock, SystemRandom
 from musterd.adapters.peers.client import HttpPeers
@@ -70,6 +71,9 @@ class Door:
     async def probe(self, sender: str, probe: Probe) -> Probed:
         self.probes.append((sender, probe.nonce))
         return Probed({"2224": Contact.OPEN}, True, 1.0, 2.0)
+
+    async def share_spec(self, _peer: str, challenge: str) -> SharedSpec:
+        return SharedSpec("AAAA", challenge)
 
     def offer(self, peer: str) -> str:
         if peer != self.conductor:

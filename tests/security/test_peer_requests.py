@@ -380,6 +380,14 @@ async def test_a_newcomer_tells_its_offer_to_the_conductor_alone(
     assert await caller.offer(SERVER, "127.0.0.1") == OFFER
 
 
+async def test_a_newcomer_gets_the_spec_that_is_signed_for_it(open_port, make_caller) -> None:
+    port = await open_port()
+    caller = await make_caller(port.listener.port)
+    assert (await caller.spec(SERVER, "127.0.0.1", "ab" * 32)).signature == "ab" * 32
+    asked = replace(ENVELOPE, type="spec", body={"challenge": "../etc"})
+    assert await post(port, asked, "spec") == (400, "malformed")
+
+
 async def test_who_asks_for_an_offer_says_nothing_with_it(open_port: "OpenPort") -> None:
     port = await open_port()
     port.door.conductor = CALLER

@@ -24,7 +24,7 @@ SCRIPTS = sorted(
 BANNED = {
     "TLS without verification": r"ssl\s*=\s*False|verify_ssl|verify\s*=\s*False|CERT_NONE"
     r"|CERT_OPTIONAL|_create_unverified_context|check_hostname\s*=\s*False"
-    r"|_create_default_https_context|assert_hostname",
+    r"|_create_default_https_context|assert_hostname|get_server_certificate",
     "proxies for peers or metadata": r"trust_env\s*=\s*True",
     "a shell": r"shell\s*=\s*True|os\.system\(|os\.popen\(|create_subprocess_shell",
     "code as data": r"\bpickle\b|yaml\.load\(|\beval\(|\bexec\(|\bmarshal\b",
@@ -51,6 +51,8 @@ ARGUED = {
     'pcs_cluster.run(host, "stop", name, "--force", timeout=_STOPS)',
     'host.run(["crm_node", "--force", "--remove", name], timeout=_TIMEOUT),',
     'fix="type `crm_node --force --remove {node}` on this node; " + _AGAIN,',
+    # ADR 41: it only fetches pcsd's certificate, from an address that EC2 has confirmed.
+    "return ssl.get_server_certificate((address, port), timeout=_TIMEOUT)",
     # Not of the environment: the keys of `route_table_role`, which STS gives out for an hour.
     "aws_secret_access_key=keys[1],",
     # What an administrator types whose own credentials may write the cluster's secret.

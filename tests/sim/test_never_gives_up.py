@@ -1,6 +1,7 @@
 """A daemon whose disk is full, or that cannot read the token, goes on without a restart."""
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 
@@ -99,4 +100,25 @@ async def test_without_the_token_a_terminated_member_is_removed_and_nobody_is_ad
     assert not region.broken
 
     del first.token, second.token
+    await whole(region)
+
+
+async def test_what_root_remembers_counts_when_ec2_has_forgotten_the_instance(
+    region: SimRegion,
+) -> None:
+    *survivors, victim = region.nodes
+    for node in survivors:
+        node.kill()
+    victim.terminate()
+    for node in survivors:
+        region.ec2.hidden[node.instance_id] = frozenset({victim.instance_id})
+
+        async def survey(params, plain=node.host.survey):
+            return replace(await plain(params), terminated=(victim.instance_id,))
+
+        async def described(ids, plain=node.described):
+            return await plain(tuple(one for one in ids if one != victim.instance_id))
+
+        node.host.survey, node.described = survey, described
+        node.boot()
     await whole(region)

@@ -1,8 +1,10 @@
 """The files of a backup, and the archive they are in."""
 
+import json
 import re
 import tarfile
 from collections.abc import Mapping
+from contextlib import suppress
 from pathlib import Path
 
 from muster.client import plain_files
@@ -19,6 +21,7 @@ FILES: Mapping[str, str] = {
     "record.json": "/var/lib/musterd/record.json",
     COROSYNC: "/etc/corosync/corosync.conf",
 }
+INHERITED = "/etc/muster/inherited.json"  # the members' user data, on a node that had other
 CIB_ON_DISK = "/var/lib/pacemaker/cib/cib.xml"
 LARGEST = 16 * 1024 * 1024  # bytes of one file
 
@@ -37,6 +40,8 @@ def collect() -> dict[str, str]:
             found[name] = plain_files.read(path)
         except OSError:
             continue  # not every node has each
+    with suppress(OSError, ValueError, KeyError):
+        found[USER_DATA] = json.loads(plain_files.read(INHERITED))["user_data"]
     if SPEC not in found and USER_DATA in found:
         found[SPEC] = found[USER_DATA]  # a new node takes either
     try:

@@ -185,6 +185,8 @@ FILES = (
     Trace("/root/.pcs/known-hosts", "pcs's tokens for other nodes"),
     Trace("/home/*/.pcs/known-hosts", "pcs's tokens for other nodes"),
     Trace(TOKEN, "a cluster token"),
+    Trace("/etc/muster/inherited.json", "the tags and user data of a cluster's members"),
+    Trace("/etc/muster/muster.toml.replaced", "an earlier spec"),
     Trace("/var/lib/muster-helper/*", "a built cluster configuration"),
     Trace("/var/lib/cloud/instance", "cloud-init's state of an instance"),
     Trace("/var/lib/cloud/instances/*", "cloud-init's state of an instance, with its user data"),

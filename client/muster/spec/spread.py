@@ -20,7 +20,7 @@ from muster.errors import ClientError, SpecConflictError, TimedOutError
 if TYPE_CHECKING:
     from xml.etree.ElementTree import Element
 
-OFFER, HELD = "muster-spec", "muster-spec-held"  # node attributes
+OFFER, HELD, MISSED = "muster-spec", "muster-spec-held", "muster-spec-missed"  # node attributes
 _ANY = "?"  # asks members which file they have
 PATIENCE = 60.0  # seconds; a few at rest
 REMOTE_PATIENCE = 30.0  # seconds more for remote nodes; those added by hand never answer
@@ -34,7 +34,9 @@ def digest(content: bytes) -> str:
 
 
 def push(content: bytes, show: cluster_change.Show, seen: str = "") -> list[str]:
-    """Have every member take a file in the place of the one that it has.
+    """Have every online member take a file in the place of the one that it has.
+
+    The offer is left for each node that has not taken it: root there takes it on its return.
 
     Args:
         content: the new file, which this member may have already.
@@ -43,10 +45,10 @@ def push(content: bytes, show: cluster_change.Show, seen: str = "") -> list[str]
             same on all of them.
 
     Returns:
-        The remote nodes that have not taken it. They follow the members, and stop nothing.
+        The offline members, and the remote nodes that have not taken it.
 
     Raises:
-        ClientError: a member is away, has another file, or does not take this one in time.
+        ClientError: an online member has another file, or does not take this one in time.
     """
     _unless_secret(content)
     here, nodes = _nodes()
@@ -68,9 +70,19 @@ def push(content: bytes, show: cluster_change.Show, seen: str = "") -> list[str]
         cluster_change.run(Command([*mark, "--delete"]))
         raise
     taken, missed = _remotes(new)
+    missed |= crm_mon.online(crm_mon.shown(), "member").keys() - nodes
+    _leave_for(missed, f"{_ANY} {new} {packed}")
     cluster_change.run(Command([*mark, "--delete"]))
     show(f"muster.toml is the same on {', '.join(sorted(nodes | taken))}")
     return sorted(missed)
+
+
+def _leave_for(nodes: set[str], offer: str) -> None:
+    """Leave an offer for these nodes, and withdraw earlier ones from all others."""
+    earlier = {name for name, _ in _attributes(crm_mon.shown(), MISSED)}
+    for name in sorted(nodes | earlier):
+        change = ["--update", offer] if name in nodes else ["--delete"]
+        cluster_change.run(Command(["crm_attribute", "--node", name, "--name", MISSED, *change]))
 
 
 def _remotes(new: str) -> tuple[set[str], set[str]]:
@@ -158,17 +170,16 @@ def _held(nodes: set[str]) -> dict[str, str]:
 
 
 def _nodes() -> tuple[str, set[str]]:
-    """Return this node's name and those of all members. Raises ClientError if one is away."""
+    """Return this node's name and those of the online members. Raises ClientError."""
     shown, here = crm_mon.shown(), output("crm_node", "--name").strip()
-    nodes = crm_mon.online(shown, "member")
-    away = sorted(name for name, online in nodes.items() if not online)
-    if away:
+    nodes = {name for name, online in crm_mon.online(shown, "member").items() if online}
+    if here not in nodes:
         raise ClientError(
-            f"{', '.join(away)} is not online",
-            why="every member must take the new muster.toml",
-            fix="muster status, and this command again when all are online",
+            f"{here} is not an online member",
+            why="only such a node can offer the others a new muster.toml",
+            fix="muster status, and this command again on a member that is online",
         )
-    return here, {*nodes}
+    return here, nodes
 
 
 def _attributes(shown: "Element", name: str) -> list[tuple[str, str]]:

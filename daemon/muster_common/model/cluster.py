@@ -204,6 +204,7 @@ class ClusterState:
     reboots: Mapping[str, RebootMark] = field(default_factory=dict)  # of online nodes, by name
     spec_offer: str = ""  # digest of the muster.toml that root offers to every member, if any
     specs: Mapping[str, str] = field(default_factory=dict)  # node -> digest of the one it has
+    missed_spec: frozenset[str] = frozenset()  # online nodes that were away during a push
     nodes: tuple[ClusterNode, ...] = ()
     banned: tuple[tuple[str, str], ...] = ()  # resources, and where they may not run
     moves: tuple[Problem, ...] = ()  # constraints that `pcs resource ban` or `move` have left

@@ -24,8 +24,11 @@ LINE_LIMIT = 65_536  # bytes of a request
 # Pacemaker manages a few thousand.
 ANSWER_LIMIT = 2 * 1024 * 1024
 
+SHARED_SPEC_LIMIT = 60_000  # characters; a request and a message between nodes have room for it
+
 Digest = Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]
 Key = Annotated[str, Field(pattern=r"^[0-9a-f]{512}$")]  # 256 bytes, pcs's own size
+BASE64 = r"^[A-Za-z0-9+/=]+$"
 PcsdToken = Annotated[str, Field(pattern=r"^[A-Za-z0-9_-]{64,200}$")]
 
 
@@ -260,6 +263,33 @@ class TakeSpecParams:
 
 
 @dataclass(frozen=True)
+class ShareSpecParams:
+    """`share-spec`: the conductor's spec, signed for one boot of a newcomer."""
+
+    __pydantic_config__: ClassVar[ConfigDict] = STRICT
+    identity: Identity
+    challenge: Digest
+
+
+@dataclass(frozen=True)
+class SharedSpec:
+    """The result of `share-spec`. musterd only carries it; it may hold an inline token."""
+
+    __pydantic_config__: ClassVar[ConfigDict] = STRICT
+    packed: Annotated[str, Field(pattern=BASE64, max_length=SHARED_SPEC_LIMIT)] = field(repr=False)
+    signature: Annotated[str, Field(pattern=BASE64, max_length=2_800)]
+
+
+@dataclass(frozen=True)
+class InheritSpecParams:
+    """`inherit-spec`: a node that joins takes the spec that root on a member has signed."""
+
+    __pydantic_config__: ClassVar[ConfigDict] = STRICT
+    member: WireMember
+    spec: SharedSpec
+
+
+@dataclass(frozen=True)
 class ExportParams:
     """`export`: a running cluster as a spec, also one made by hand. Only looks.
 
@@ -324,6 +354,8 @@ Params = (
     | RebootParams
     | ExportParams
     | TakeSpecParams
+    | ShareSpecParams
+    | InheritSpecParams
     | AvoidParams
     | RepairParams
 )

@@ -16,6 +16,8 @@ OFFER = "muster-spec"
 """The node attribute with the offer; `muster.spec.spread` writes it."""
 HELD = "muster-spec-held"
 """The attribute of each node that has its own file's digest; it ends when the node stops."""
+MISSED = "muster-spec-missed"
+"""The lasting attribute of a node that was away: the offer, until that node has taken it."""
 
 ABSENT = "-"  # the digest of a file that does not exist
 ANY = "?"  # in the place of a digest: the members only say which file they have
@@ -25,6 +27,11 @@ _WORDS = 3
 def digest(content: bytes | None) -> str:
     """Return what names a file's content."""
     return ABSENT if content is None else hashlib.sha256(content).hexdigest()
+
+
+def challenge(boot_id: str) -> str:
+    """Return what names one boot of a newcomer in the spec that is signed for it."""
+    return digest(boot_id.encode())
 
 
 @dataclass(frozen=True)

@@ -32,6 +32,8 @@ class Verb(StrEnum):
     EXPORT = "export"
     ADOPT = "adopt"
     TAKE_SPEC = "take-spec"
+    SHARE_SPEC = "share-spec"
+    INHERIT_SPEC = "inherit-spec"
     AVOID = "avoid"
     REPAIR = "repair"
 
@@ -40,6 +42,7 @@ DAY_TWO = frozenset(
     {
         Verb.OFFER, Verb.ADMIT, Verb.EXPEL, Verb.WITHDRAW, Verb.COMPARE, Verb.APPLY,
         Verb.DRAIN, Verb.REBOOT, Verb.RESUME, Verb.EXPORT, Verb.ADOPT,
+        Verb.SHARE_SPEC, Verb.INHERIT_SPEC,
         Verb.TAKE_SPEC, Verb.AVOID, Verb.ADD_REMOTE, Verb.REMOVE_REMOTE, Verb.REPAIR,
     }
 )  # fmt: skip

@@ -38,7 +38,7 @@ from muster_common.model.cluster import (
     Start,
 )
 from muster_common.model.reboot_mark import REBOOTS, RebootMark, Stage
-from muster_common.model.spec_offer import HELD, OFFER
+from muster_common.model.spec_offer import HELD, MISSED, OFFER
 
 _CLUSTER = "pacemaker-controld"  # asks for the fences that nobody else wants
 _INFINITY = 1_000_000  # Pacemaker's
@@ -94,6 +94,7 @@ def read(root: Element) -> ClusterState | None:
         ),
         spec_offer=next((v.split(" ")[1:2] for _, v in attributes(root, OFFER)), [""])[0],
         specs=dict(attributes(root, HELD)),
+        missed_spec=frozenset(name for name, _ in attributes(root, MISSED)),
         reboots={name: mark for name, mark in reboots.items() if mark is not None},
         fences=fences,
         unseen=_unseen(root, fences),

@@ -2,7 +2,8 @@
 
 Later sources win: defaults, instance tags, user data (`/run/muster/user-data.toml`, written by a
 root unit before musterd starts), `/etc/muster/muster.toml`. Daemon and root helper both call
-`load`: the helper does not trust what the daemon read.
+`load`: the helper does not trust what the daemon read. On a node that has inherited the members'
+tags and user data, those replace its own.
 """
 
 import hashlib
@@ -24,6 +25,7 @@ from muster_common.messages.message import Message
 from muster_common.shapes import adapter
 from muster_common.spec import editions, mistakes
 from muster_common.spec.digest import beyond_defaults
+from muster_common.spec.inherited import FILE_NAME, Inherited
 from muster_common.spec.schema import ALLOCATE, Address, DiscoverySource, SecretSource, Spec, Tags
 
 USER_DATA_FILE = Path("/run/muster/user-data.toml")
@@ -47,6 +49,7 @@ class Settings:
     origins: dict[str, str]  # dotted key -> source, in words
     digest: str  # sha256 of what the spec says beyond the defaults
     keys: dict[str, str]  # dotted key of that -> short hash, to name what differs between two nodes
+    sources: str = ""  # sha256 of what tags and user data say, and of muster.toml byte for byte
 
     def in_edition(self, stored: int) -> "Settings":
         """Return the settings for a cluster of this edition; the digest stays the same."""
@@ -62,7 +65,12 @@ class Settings:
         return replace(self, spec=spec, keys=keys)
 
 
-def load(tags: Tags, user_data: Path = USER_DATA_FILE, spec_file: Path = SPEC_FILE) -> Settings:
+def load(
+    tags: Tags,
+    user_data: Path = USER_DATA_FILE,
+    spec_file: Path = SPEC_FILE,
+    inherited: Path | None = None,
+) -> Settings:
     """Read, merge and validate the sources. `Settings.in_edition` adds the cluster's edition.
 
     Raises:
@@ -71,11 +79,14 @@ def load(tags: Tags, user_data: Path = USER_DATA_FILE, spec_file: Path = SPEC_FI
     """
     values: dict[str, Any] = {"cluster": {"size": DEFAULT_SIZE}}
     origins = {"cluster.size": DEFAULT}
-    for source, table in (
-        ("instance tags", _from_tags(tags)),
-        (f"user data ({user_data})", _of_user_data(_read(user_data), spec_file)),
-        (str(spec_file), _read(spec_file)),
-    ):
+    inherited, text = inherited or spec_file.with_name(FILE_NAME), _text(spec_file)
+    own = _parsed(text, spec_file)
+    launch = _inherited(inherited, tags, user_data, own) or {
+        "instance tags": _from_tags(tags),
+        f"user data ({user_data})": _of_user_data(_read(user_data), spec_file),
+    }
+    sources = _hash([*launch.values(), text])
+    for source, table in (*launch.items(), (str(spec_file), own)):
         _merge(values, table)
         origins.update({key: source for key, _ in _flatten(table)})
     cluster = values["cluster"]
@@ -89,8 +100,39 @@ def load(tags: Tags, user_data: Path = USER_DATA_FILE, spec_file: Path = SPEC_FI
     said = dict(_flatten(cast("dict[str, Any]", beyond_defaults(spec))))
     keys = {key: _hash(said[key])[:12] for key in said}
     origins |= dict(_origins_of_entries(values, origins))
-    settings = Settings(spec, origins, _hash(said), keys)
+    settings = Settings(spec, origins, _hash(said), keys, sources)
     return settings._resolved(spec.edition) if editions.KEY in origins else settings
+
+
+def read_inherited(path: Path) -> Inherited | None:
+    """Return the members' tags and user data, if this node has them. Raises SettingsError."""
+    text = _text(path)
+    try:
+        return Inherited.parse(text.encode()) if text else None
+    except ValueError:
+        why = "it is not as muster wrote it"
+        raise SettingsError(messages.FILE_UNREADABLE(file=path, why=why)) from None
+
+
+def _inherited(
+    path: Path, tags: Tags, user_data: Path, own: Mapping[str, Any]
+) -> dict[str, dict[str, Any]]:
+    """Return the inherited sources by origin; none if this node is given another cluster."""
+    members = read_inherited(path)
+    if members is None:
+        return {}
+    for table in (own, _read(user_data), _from_tags(tags)):
+        cluster = table.get("cluster")
+        if isinstance(cluster, dict) and "name" in cluster:
+            if cluster["name"] != members.cluster:
+                return {}
+            break
+    mapping = _parsed(members.user_data, path)
+    mapping.pop("awaited", None)
+    return {
+        f"the members' tags ({path})": _from_tags(members.tags),
+        f"the members' user data ({path})": mapping,
+    }
 
 
 def of_tables(tables: Mapping[str, Any]) -> Spec:
@@ -153,11 +195,22 @@ def _from_tags(tags: Tags) -> dict[str, Any]:
 
 
 def _read(path: Path) -> dict[str, Any]:
+    return _parsed(_text(path), path)
+
+
+def _parsed(text: str, path: Path) -> dict[str, Any]:
     try:
-        return tomllib.loads(path.read_text(encoding="utf-8"))
+        return tomllib.loads(text)
+    except tomllib.TOMLDecodeError as broken:
+        raise SettingsError(messages.FILE_NOT_TOML(file=path, why=broken)) from None
+
+
+def _text(path: Path) -> str:
+    try:
+        return path.read_text(encoding="utf-8")
     except FileNotFoundError:
-        return {}
-    except (tomllib.TOMLDecodeError, UnicodeDecodeError) as broken:
+        return ""
+    except UnicodeDecodeError as broken:
         raise SettingsError(messages.FILE_NOT_TOML(file=path, why=broken)) from None
     except OSError as unreadable:
         why = unreadable.strerror or unreadable

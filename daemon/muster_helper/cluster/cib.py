@@ -14,7 +14,7 @@ from muster_common.messages.cluster.files import CIB_INVALID
 from muster_common.messages.cluster.running import CIB_NOT_SHOWN, COMMAND_FAILED
 from muster_common.model.cluster import LEAVES
 from muster_common.model.reboot_mark import REBOOTS, RebootMark
-from muster_common.model.spec_offer import OFFER, SpecOffer
+from muster_common.model.spec_offer import MISSED, OFFER, SpecOffer
 from muster_common.pacemaker_config import drift
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
@@ -132,6 +132,14 @@ def spec_offer(root: ElementTree.Element) -> SpecOffer | None:
     """Return the muster.toml that root has offered to every member, None without one."""
     found = root.iterfind(f"configuration/nodes/node/instance_attributes/nvpair[@name='{OFFER}']")
     return next((SpecOffer.parse(each.get("value", "")) for each in found), None)
+
+
+def missed_spec(root: ElementTree.Element, node: str) -> str | None:
+    """Return the offer that root has left for a node that was away, None without one."""
+    for each in root.iterfind("configuration/nodes/node"):
+        if each.get("uname") == node:
+            return pairs(each, "instance_attributes").get(MISSED)
+    return None
 
 
 def preferences(root: ElementTree.Element) -> Iterator[tuple[str, str, str]]:

@@ -13,7 +13,7 @@ from muster_common.cluster_settings import properties
 from muster_common.model.cluster import LEAVES, Member
 from muster_common.model.config_diff import Place
 from muster_common.model.reboot_mark import REBOOTS
-from muster_common.model.spec_offer import OFFER
+from muster_common.model.spec_offer import MISSED, OFFER
 from muster_common.pacemaker_config import drift, stonith
 from muster_common.pacemaker_config.pcs_arguments import fence_device
 from muster_common.pacemaker_config.stonith import CLUSTER_OPTIONS, UNSETTABLE, Setting
@@ -28,7 +28,7 @@ _NOT_OF_SPEC = UNSETTABLE | {
     *("cluster-infrastructure", "cluster-name", "dc-version", "have-watchdog"),
     "last-lrm-refresh",
 }
-_OF_NODES = frozenset({drift.ZONE, "maintenance", "standby", LEAVES, REBOOTS, OFFER})
+_OF_NODES = frozenset({drift.ZONE, "maintenance", "standby", LEAVES, REBOOTS, OFFER, MISSED})
 _MAP = "pcmk_host_map"
 
 

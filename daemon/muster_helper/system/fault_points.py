@@ -51,6 +51,8 @@ _MIDDLES: Mapping[Verb, tuple[str, ...]] = {
     # The new fencing device runs beside the old one.
     Verb.ADOPT: ("middle",),
     Verb.TAKE_SPEC: ("middle",),  # every member can take it, and this one has not
+    Verb.SHARE_SPEC: ("middle",),  # the sources are read, and not signed
+    Verb.INHERIT_SPEC: ("middle",),  # muster.toml is the members', tags and user data are not
     Verb.AVOID: ("middle",),  # the event is known, and the node is not marked
     Verb.REPAIR: ("middle",),  # absent members are confirmed to be off, and still counted
     Verb.WITHDRAW: ("middle",),  # corosync.conf is gone, keys are there

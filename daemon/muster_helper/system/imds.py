@@ -7,8 +7,11 @@ from http.client import HTTPConnection, HTTPException
 
 from muster_common.errors import HelperError
 from muster_common.interruption import PATHS
+from muster_common.messages.cluster.spreading import TAGS_UNKNOWN
 from muster_common.messages.host import ANNOUNCEMENTS_UNKNOWN, REGION_UNKNOWN
 from muster_common.messages.message import Message
+from muster_common.spec.loader import CLUSTER_TAG, SIZE_TAG, tags_of
+from muster_common.spec.schema import Tags
 
 _SERVICE = "169.254.169.254"
 _TIMEOUT = 2.0  # seconds for each answer; a millisecond at rest
@@ -40,6 +43,21 @@ def announcements(service: str = _SERVICE) -> Mapping[str, str]:
     """
     with _visit(service, ANNOUNCEMENTS_UNKNOWN) as visit:
         return {key: visit.get(path, absent="") for key, path in PATHS.items()}
+
+
+def tags(service: str = _SERVICE) -> Tags:
+    """Return the tags that are a source of the spec; none if the metadata has no tags.
+
+    Args:
+        service: as for `region`.
+
+    Raises:
+        HelperError: it did not answer.
+        SettingsError: a tag is invalid.
+    """
+    with _visit(service, TAGS_UNKNOWN) as visit:
+        found = {key: visit.get(f"tags/instance/{key}", "") for key in (CLUSTER_TAG, SIZE_TAG)}
+    return tags_of({key: value for key, value in found.items() if value})
 
 
 class _Visit:

@@ -21,7 +21,7 @@ from muster_common.messages.host import CLUSTER_USER_MISSING, SUBNET_UNKNOWN
 from muster_common.spec import editions
 from muster_common.spec.loader import Settings, load
 from muster_common.spec.schema import Tags
-from muster_helper.system import ec2_instance, imds, pcsd, stored_edition
+from muster_helper.system import ec2_instance, imds, pcsd, pcsd_key, stored_edition
 from muster_helper.system.ec2_instance import Described, Owned
 from muster_helper.system.paths import Paths
 from muster_helper.system.subprocesses import Runner
@@ -43,6 +43,10 @@ class Host:
     """Called at each of `fault_points.POINTS`."""
     region: Callable[[], str] = field(default_factory=lambda: cache(imds.region))
     """Return this instance's region, from the metadata service."""
+    tags: Callable[[], Tags] = field(default=imds.tags)
+    """Return this instance's tags, from the metadata service."""
+    certificate: Callable[[str], str] = field(default=pcsd_key.certificate)
+    """Return the certificate of the pcsd at an address."""
     announcements: Callable[[], Mapping[str, str]] = field(default=imds.announcements)
     """Return what the metadata service says of interruptions, by the keys of its `PATHS`."""
     instance: Callable[[str, str], Described] = field(default=ec2_instance.described)
@@ -123,7 +127,7 @@ class Host:
             tags: as the request has them.
             spec: a file in the place of `muster.toml`.
         """
-        written = load(tags, self.paths.user_data, spec or self.paths.spec)
+        written = load(tags, self.paths.user_data, spec or self.paths.spec, self.paths.inherited)
         return written.in_edition(self.edition() or editions.NEWEST)
 
     def edition(self) -> int:

@@ -3,6 +3,8 @@
 from dataclasses import dataclass
 from pathlib import Path
 
+from muster_common.spec import inherited
+
 
 @dataclass(frozen=True)
 class Paths:
@@ -71,6 +73,11 @@ class Paths:
         return self.below("/var/lib/pcsd/pcs_users.conf")
 
     @property
+    def pcsd_key(self) -> Path:
+        """The private key of this node's pcsd (root, 0600)."""
+        return self.below("/var/lib/pcsd/pcsd.key")
+
+    @property
     def state(self) -> Path:
         """The helper's own folder (root, 0700): the lock, temporary files, the built CIB."""
         return self.below("/var/lib/muster-helper")
@@ -84,3 +91,8 @@ class Paths:
     def spec(self) -> Path:
         """The spec."""
         return self.below("/etc/muster/muster.toml")
+
+    @property
+    def inherited(self) -> Path:
+        """The members' tags and user data, where this node was launched with others."""
+        return self.spec.with_name(inherited.FILE_NAME)

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 from muster_common.errors import MusterError
 from muster_common.messages.cluster.membership import NEWCOMER_GONE
+from muster_common.messages.cluster.spreading import SPEC_CAUGHT_UP, SPEC_RESTORED
 from muster_common.model.cluster import Member, Membership
 from muster_common.model.helper_protocol import (
     AddRemoteParams,
@@ -28,7 +29,7 @@ from muster_common.spec.schema import Tags
 from musterd.actions.action_spec import ActionSpec, Progress
 from musterd.actions.fencing import rehearse
 from musterd.actions.tools import Tools
-from musterd.events import work
+from musterd.events import repairs, work
 from musterd.events.event import Event
 from musterd.lifecycle import membership, membership_inputs, next_step
 from musterd.operations import reboots, spec_offer
@@ -152,8 +153,12 @@ def _offer_due(state: NodeState) -> Iterator[tuple[str, float]]:
 async def _take_spec(tools: Tools, state: NodeState, _target: str, progress: Progress) -> Event:
     """Have root take the muster.toml that root has offered on some member."""
     params = TakeSpecParams(required.identity(state))
-    await tools.ports.helper.change(Verb.TAKE_SPEC, params, progress)
-    return work.SpecTaken()
+    done = await tools.ports.helper.change(Verb.TAKE_SPEC, params, progress)
+    is_rewritten = spec_offer.is_rewritten(state)
+    if not (done.changed and (is_rewritten or spec_offer.is_missed(state))):
+        return work.SpecTaken(survey=False)
+    repair = SPEC_RESTORED if is_rewritten else SPEC_CAUGHT_UP
+    return repairs.Repaired(repair(node=state.own_name), state.own_name, work.SpecTaken())
 
 
 TAKE_SPEC = ActionSpec(

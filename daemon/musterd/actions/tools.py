@@ -6,6 +6,7 @@ from typing import Generic, TypeVar
 
 from muster_common.model.cloud import Node
 from muster_common.model.config_diff import Comparison
+from muster_common.model.helper_protocol import SharedSpec
 from muster_common.spec.loader import Settings
 from muster_common.spec.schema import Spec
 from musterd.actions.run_preflight import Examiner
@@ -54,12 +55,14 @@ class Tools:
     Attributes:
         comparisons: of the running cluster with the spec on disk.
         examinations: two at a time, so that musterd's own does not delay the administrator's.
+        signing: the spec that root signs, or has just signed, by the newcomer's instance id.
     """
 
     def __init__(self, ports: Ports) -> None:
         self.ports = ports
         self.comparisons = SharedRuns[tuple[Settings, Comparison]](at_once=1)
         self.examinations = SharedRuns[tuple[Check, ...]](at_once=2)
+        self.signing: dict[str, asyncio.Task[SharedSpec]] = {}
         self.examiner = Examiner(ports, self.cloud, self.zones)
         self._cloud: Cloud | None = None
         self._zones: HostedZones | None = None
@@ -68,6 +71,8 @@ class Tools:
         """End the looks that are under way."""
         self.comparisons.close()
         self.examinations.close()
+        for task in self.signing.values():
+            task.cancel()
 
     def cloud(self, node: Node) -> Cloud:
         """Return EC2 in the node's region."""

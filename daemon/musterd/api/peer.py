@@ -1,4 +1,4 @@
-"""The HTTP API for other nodes: five routes, behind TLS, membership and address."""
+"""The HTTP API for other nodes: six routes, behind TLS, membership and address."""
 
 import asyncio
 from dataclasses import replace
@@ -33,6 +33,7 @@ def peer_application(door: PeerDoor, refusals: Refusals) -> web.Application:
     application.router.add_post("/peer/v1/probe", _probe)
     application.router.add_post("/peer/v1/offer", _offer)
     application.router.add_post("/peer/v1/status", _status)
+    application.router.add_post("/peer/v1/spec", _spec)
     return application
 
 
@@ -94,6 +95,13 @@ async def _offer(request: web.Request) -> web.Response:
     if envelope.body:
         raise ValueError("the body of an offer must be empty")
     return _answer(door, peer, envelope, peer_protocol.offered_body(Offered(door.offer(peer))))
+
+
+async def _spec(request: web.Request) -> web.Response:
+    door = request.app[_DOOR]
+    peer, envelope = await _read(request, "spec")
+    shared = await door.share_spec(peer, peer_protocol.read_spec_wanted(envelope.body).challenge)
+    return _answer(door, peer, envelope, peer_protocol.spec_body(shared))
 
 
 async def _status(request: web.Request) -> web.Response:

@@ -10,7 +10,8 @@ from muster_common.messages.cluster.adoption import ADOPTED
 from muster_common.messages.cluster.running import WORK_ASKED
 from muster_common.messages.phases import NODE_UNKNOWN
 from muster_common.model.cluster import Member
-from musterd.actions import plan_apply
+from muster_common.model.helper_protocol import SharedSpec
+from musterd.actions import inherit_spec, plan_apply
 from musterd.actions.observe import SURVEY
 from musterd.adoption import adopt_cluster
 from musterd.election.messages import Message, State
@@ -192,6 +193,10 @@ class Engine(Loop):
     async def probe(self, sender: str, probe: Probe) -> Probed:
         """Try the ports of a member that asks for it."""
         return await self._tools.examiner.answer(self._state, sender, probe)
+
+    async def share_spec(self, peer: str, challenge: str) -> SharedSpec:
+        """Return the spec as root has signed it for a newcomer."""
+        return await inherit_spec.share(self._tools, self._state, peer, challenge)
 
     def offer(self, peer: str) -> str:
         """Return the token by which this node's pcsd lets the cluster's conductor in."""

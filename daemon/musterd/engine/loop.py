@@ -40,7 +40,7 @@ from musterd.events.event import Event
 from musterd.events.peers import ClusterSeen, HelloReceived
 from musterd.interfaces.peer_protocol import Hello
 from musterd.interfaces.ports import Ports, Store
-from musterd.lifecycle import completion, follow_cluster, identity, readiness
+from musterd.lifecycle import completion, follow_cluster, identity, inheritance, readiness
 from musterd.operations import applied_spec, fence_verification, reboots, spec_offer
 from musterd.operations.requests import Requests
 from musterd.state import fencing_proofs, queries
@@ -220,6 +220,7 @@ class Loop:
             self._follow_cluster()
             self._elect()
             state = applied_spec.follow(fencing_proofs.adopt(self._state, self._wall()))
+            state = inheritance.check(state)
             self._become(spec_offer.check(reboots.check(fence_verification.check(state))))
             if completion.may_say_formed(self._state):
                 self._form()

@@ -7,6 +7,7 @@ from musterd.actions.action_spec import Action, Needs
 from musterd.actions.fencing import FENCE, FENCED, START
 from musterd.actions.fencing_recheck import RECHECK_FENCING
 from musterd.actions.floating_ips import ALLOCATION, HOLDERS, NAMES, REACH
+from musterd.actions.inherit_spec import INHERIT_SPEC
 from musterd.actions.observe import (
     GREET,
     IDENTITY,
@@ -26,7 +27,7 @@ from musterd.state.node_state import NodeState, Topic
 
 # In this order the helper serves those that need it.
 ACTIONS = (
-    IDENTITY, SPEC, SURVEY,
+    IDENTITY, SPEC, SURVEY, INHERIT_SPEC,
     TOKEN, INSTANCES, GREET, LIMITS, PREFLIGHT, ELASTICS, DISKS, ALLOCATION,
     REACH, HOLDERS, NAMES, APPLY, STEP, TAKE_SPEC, REBOOT, FENCE, FENCED, START, NOTICES,
     REPAIR,

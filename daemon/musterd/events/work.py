@@ -149,10 +149,14 @@ class RebootStepDone(Event):
 
 @dataclass(frozen=True)
 class SpecTaken(Event):
-    """Root has written the muster.toml that it spreads, if every member could take it."""
+    """Root may have written another spec; with `survey`, what it has found no longer holds."""
+
+    survey: bool = True
 
     def _after(self, state: NodeState) -> NodeState:
-        return evolve(state, progress="", spec_stale=True)
+        facts = replace(state.facts, spec_rewritten=False) if state.facts is not None else None
+        stale = state.facts_stale or self.survey
+        return evolve(state, progress="", spec_stale=True, facts=facts, facts_stale=stale)
 
 
 @dataclass(frozen=True)

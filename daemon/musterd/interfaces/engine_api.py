@@ -5,6 +5,7 @@ from typing import Protocol
 
 from muster_api.constants import Work
 from muster_api.models import Event, Export, MemberStatus, Operation, Plan, Preflight, Status
+from muster_common.model.helper_protocol import SharedSpec
 from musterd.election.messages import Message
 from musterd.interfaces.peer_protocol import Hello, Probe, Probed
 
@@ -157,6 +158,9 @@ class PeerDoor(Protocol):
 
     async def probe(self, sender: str, probe: Probe) -> Probed:
         """Try the ports of a member that asks for it."""
+
+    async def share_spec(self, peer: str, challenge: str) -> SharedSpec:
+        """Return the spec as root has signed it for a newcomer. Raises MusterError."""
 
     def offer(self, peer: str) -> str:
         """Return the token by which this node's pcsd lets the cluster's conductor in.

@@ -13,7 +13,7 @@ from pydantic_core import from_json
 from muster_api.models import Status
 from muster_common.model.cloud import Contact
 from muster_common.model.cluster import Phase
-from muster_common.model.helper_protocol import PcsdToken, WireMember
+from muster_common.model.helper_protocol import Digest, PcsdToken, SharedSpec, WireMember
 from muster_common.model.node_facts import NodeFacts
 from muster_common.shapes import adapter
 from muster_common.spec.bounds import (
@@ -47,7 +47,7 @@ BODY_LIMIT = 65_536  # bytes
 PORT = 7224  # TCP
 MISDIRECTED = 421  # RFC 9110: ask again on another connection; this one is of an earlier token
 
-Kind = Literal["hello", "message", "probe", "offer", "status"]
+Kind = Literal["hello", "message", "probe", "offer", "status", "spec"]
 Shape = TypeVar("Shape")
 
 
@@ -96,6 +96,7 @@ class Hello:
     tokens: Many[Word] = ()  # names of the cluster tokens that it trusts, the issuing one first
     remotes: Many[WireMember] = ()  # the cluster's remote nodes; only members send them
     misses: Many[Word] = ()  # floating addresses that do not answer it, although their node does
+    spec_sources: Word = ""  # `Settings.sources`; "" from a release that cannot share its spec
 
 
 def differ(one: Hello, other: Hello, but: tuple[str, ...]) -> bool:
@@ -129,6 +130,14 @@ class Offered:
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     pcsd_token: PcsdToken = field(repr=False)
+
+
+@dataclass(frozen=True)
+class SpecWanted:
+    """A newcomer asks the conductor for the spec, signed for this boot (`spec_offer.challenge`)."""
+
+    __pydantic_config__: ClassVar[ConfigDict] = STRICT
+    challenge: Digest
 
 
 @dataclass(frozen=True)
@@ -189,6 +198,11 @@ def probed_body(probed: Probed) -> dict[str, object]:
 def offered_body(offered: Offered) -> dict[str, object]:
     """Return the body of the answer to the conductor."""
     return cast("dict[str, object]", adapter(Offered).dump_python(offered, mode="json"))
+
+
+def spec_body(said: SpecWanted | SharedSpec) -> dict[str, object]:
+    """Return the body of a question for the spec, or of its answer."""
+    return dict(vars(said))
 
 
 def message_body(message: Message) -> dict[str, object]:
@@ -252,6 +266,16 @@ def read_probed(body: dict[str, object]) -> Probed:
 def read_offered(body: dict[str, object]) -> Offered:
     """Read the answer to the conductor. Raises ValueError as `decode`."""
     return _validated(Offered, body)
+
+
+def read_spec_wanted(body: dict[str, object]) -> SpecWanted:
+    """Read a question for the spec. Raises ValueError as `decode`."""
+    return _validated(SpecWanted, body)
+
+
+def read_shared_spec(body: dict[str, object]) -> SharedSpec:
+    """Read the answer to it. Raises ValueError as `decode`."""
+    return _validated(SharedSpec, body)
 
 
 def read_message(body: dict[str, object]) -> Message:

@@ -16,7 +16,7 @@ from muster_common.model.cloud import (
 from muster_common.model.cluster import ClusterState, FoundingDecision, Member
 from muster_common.model.cluster_export import ClusterExport
 from muster_common.model.config_diff import Comparison
-from muster_common.model.helper_protocol import Done, Params, ProbeResult
+from muster_common.model.helper_protocol import Done, Params, ProbeResult, SharedSpec
 from muster_common.model.node_facts import NodeFacts
 from muster_common.model.repair import RepairResult
 from muster_common.model.steps import Verb
@@ -231,6 +231,9 @@ class Peers(Protocol):
     async def offer(self, instance_id: str, address: str) -> str:
         """Return the token by which a newcomer's pcsd accepts this node, the conductor."""
 
+    async def spec(self, instance_id: str, address: str, challenge: str) -> SharedSpec:
+        """Return the conductor's spec, as its root has signed it for this node."""
+
     async def ask_status(self, instance_id: str, address: str) -> dict[str, object]:
         """Return what the peer shows its own users; its version may have other keys."""
 
@@ -273,6 +276,9 @@ class Helper(Protocol):
 
     async def compare(self, params: Params) -> Comparison:
         """Compare the running cluster with the spec."""
+
+    async def share(self, params: Params) -> SharedSpec:
+        """Return this node's spec, signed for a newcomer."""
 
     async def export(self, params: Params) -> ClusterExport:
         """Return the running cluster as a spec."""

@@ -13,7 +13,7 @@ from muster_common.spec import editions
 from muster_common.spec.digest import differing
 from muster_common.spec.schema import DiscoverySource, Proof, ReplaceMode
 from musterd.interfaces.peer_protocol import Hello
-from musterd.lifecycle import membership
+from musterd.lifecycle import inheritance, membership
 from musterd.lifecycle.membership import Newcomer, Register, Remotes
 from musterd.state import cluster_peers, fences, fencing_proofs, provisioned, queries
 from musterd.state.node_state import NodeState, once
@@ -27,8 +27,8 @@ def newcomer_next(state: NodeState) -> NextStep:
     if cluster is None:
         name = state.settings.spec.cluster.name
         return NextStep(waiting_for=(messages.MEMBER_ANSWER_AWAITED(cluster=name),))
-    if cluster.spec_digest != state.settings.digest:
-        return NextStep(waiting_for=(messages.JOINS_WITH_OTHER_SPEC(keys=_differing_keys(state)),))
+    if other_spec := inheritance.obstacle(state):
+        return NextStep(waiting_for=other_spec)
     if cluster_peers.lists_as_remote(state):
         usable = state.cluster.usable if state.cluster is not None else ()
         return membership.remote_step(facts, online=state.own_name in usable)
@@ -267,13 +267,3 @@ def _newcomer(state: NodeState, hello: Hello) -> Newcomer:
     ):
         differs = (editions.KEY,)  # an older release, which lacks the edition's agents
     return Newcomer(hello.instance_id, hello.name, hello.phase, differs, hello.facts)
-
-
-def _differing_keys(state: NodeState) -> str:
-    keys = {
-        key
-        for received in cluster_peers.formed_peers(state)
-        if state.settings is not None
-        for key in differing(state.settings.keys, received.hello.spec_keys)
-    }
-    return ", ".join(sorted(keys))

@@ -73,9 +73,10 @@ def may_be_outdated(state: NodeState) -> bool:
         return False
     hellos = (state.recent(peer) for peer in cluster_peers.callers(state))
     return any(
-        hello.phase is Phase.JOINING and hello.spec_digest != state.settings.digest
+        hello.spec_digest != state.settings.digest
+        or hello.spec_sources not in {"", state.settings.sources}
         for hello in hellos
-        if hello is not None
+        if hello is not None and hello.phase is Phase.JOINING
     )
 
 

@@ -7,11 +7,24 @@ TOPIC = Topic("take-spec")
 
 
 def is_open(state: NodeState) -> bool:
-    """Return True if the cluster has an offer that this node has not taken."""
+    """Return True if the cluster has an offer that this node has not taken, or had one."""
     cluster = state.cluster
+    if is_rewritten(state):
+        return True
     if not state.formed or state.removed or cluster is None or not cluster.quorate:
         return False
-    return cluster.spec_offer not in {"", cluster.specs.get(state.own_name)}
+    return is_missed(state) or cluster.spec_offer not in {"", cluster.specs.get(state.own_name)}
+
+
+def is_missed(state: NodeState) -> bool:
+    """Return True if this node was away during a push."""
+    return state.cluster is not None and state.own_name in state.cluster.missed_spec
+
+
+def is_rewritten(state: NodeState) -> bool:
+    """Return True if cloud-init has replaced the file that this node had from the cluster."""
+    facts = state.facts
+    return state.formed and not state.removed and facts is not None and facts.spec_rewritten
 
 
 def check(state: NodeState) -> NodeState:

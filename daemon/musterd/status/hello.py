@@ -36,6 +36,7 @@ def hello_of(state: NodeState) -> Hello | None:
         roster_age=round(state.now - latest.at, 1) if latest is not None else 0.0,
         spec_digest=state.settings.digest,
         spec_keys=state.settings.keys,
+        spec_sources=state.settings.sources,
         uuid=cluster.uuid if cluster is not None else "",
         facts=state.facts,
         online=state.cluster.online if state.cluster is not None else (),

@@ -88,12 +88,13 @@ def _said() -> tuple[dict[str, Any], ...]:
         _envelope("probe", peer_protocol.probe_body(Probe("0" * 32))),
         _envelope("offer", {}),
         _envelope("status", {}),
+        _envelope("spec", {"challenge": "0" * 64}),
         *(_envelope("message", peer_protocol.message_body(said), said.term) for said in messages),
     )
 
 
 SAID = _said()
-ROUTES = ("hello", "message", "probe", "offer", "status")
+ROUTES = ("hello", "message", "probe", "offer", "status", "spec")
 ODD_LINES = (
     b"X: \x00",
     b"X: " + b"y" * 9000,

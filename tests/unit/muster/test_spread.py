@@ -22,6 +22,8 @@ here, name = Path("{folder}"), Path(sys.argv[0]).name
 offer, two = here / "offer", here / "two"
 if name == "crm_node":
     print("one")
+elif name == "crm_attribute" and sys.argv[4] == "muster-spec-missed":
+    (here / f"missed-{{sys.argv[2]}}").write_text(sys.argv[-1])
 elif name == "crm_attribute":
     with (here / "offers").open("a") as log:
         log.write(sys.argv[-1][:70] + "\\n")
@@ -39,6 +41,8 @@ else:
     print("<x><nodes>")
     for node in ("one", "two"):
         print(f'<node name="{{node}}" online="{{online}}"/>')
+    if (here / "third").exists():
+        print('<node name="three" online="false"/>')
     if (here / "remote").exists():  # whether it is online, and whether it takes the file
         online, takes = (here / "remote").read_text().split()
         print(f'<node name="far" type="remote" online="{{online}}"/>')
@@ -85,6 +89,7 @@ def held(member: Path) -> tuple[bytes, str]:
 
 def test_the_marks_are_those_that_root_reads_on_the_other_side() -> None:
     assert (spread.OFFER, spread.HELD) == (spec_offer.OFFER, spec_offer.HELD)
+    assert spread.MISSED == spec_offer.MISSED
 
 
 def test_an_edit_reaches_every_member(member: Path, context: Context) -> None:
@@ -133,7 +138,26 @@ def test_a_token_does_not_go_into_pacemakers_configuration(member: Path, context
     assert "file" in printed(context.err)
 
 
-def test_every_member_must_be_there(member: Path, context: Context) -> None:
+def test_the_offer_is_left_for_a_member_that_is_off(member: Path, context: Context) -> None:
+    (member / "third").touch()
+    assert cli.main(["spec", "edit"], context) == 0
+    assert held(member) == (NEW, spread.digest(NEW))
+    [left] = member.glob("missed-*")
+    assert (left.name, spec_offer.SpecOffer.parse(left.read_text()).content) == (
+        "missed-three",
+        NEW,
+    )
+    assert "three" in printed(context.err)
+
+
+def test_nothing_is_left_for_it_if_the_others_do_not_take_the_file(member, context) -> None:
+    (member / "third").touch()
+    (member / "two").write_text(spread.digest(b"other"))
+    assert cli.main(["spec", "edit"], context) == 1
+    assert not list(member.glob("missed-*"))
+
+
+def test_the_node_that_pushes_must_be_online(member: Path, context: Context) -> None:
     (member / "online").write_text("false")
     assert cli.main(["spec", "push"], context) == 1
     assert not (member / "offers").exists()
@@ -162,6 +186,7 @@ def test_a_remote_node_that_does_not_follow_is_named_and_stops_nothing(
     assert held(member) == (NEW, spread.digest(NEW))
     assert not (member / "offer").exists()
     assert "far" in printed(context.err)
+    assert [one.name for one in member.glob("missed-*")] == ["missed-far"]
     assert "bundle" not in printed(context.err)
 
 

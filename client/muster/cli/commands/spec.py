@@ -14,9 +14,10 @@ EXAMPLE = """example, on any member of a formed cluster:
   sudo muster spec edit      # opens $EDITOR; then every member gets the file
   sudo muster spec push      # every member gets the file of this one
 
-muster checks the new file first. Then either every member takes it, or none: a
-member whose file somebody has changed meanwhile keeps all others from it.
-Remote nodes follow the members. The cluster changes only with `muster apply`."""
+muster checks the new file first. Then either every online member takes it, or
+none: a member whose file somebody has changed meanwhile keeps all others from
+it. Remote nodes follow the members. Nodes that are offline, or join later, get
+the file by themselves. The cluster changes only with `muster apply`."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
@@ -50,9 +51,9 @@ def run(options: argparse.Namespace, context: Context) -> int:
         raise
     if missed:
         context.complain(
-            f"muster spec: remote nodes have not taken the file: {', '.join(missed)}",
+            f"muster spec: these nodes have not taken the file yet: {', '.join(missed)}",
             "  why: they are offline, or run an older musterd or none",
-            "  next: sudo muster spec push, when they are online and upgraded",
+            "  next: nothing; each takes it once it is online and upgraded",
         )
     if rows(plan, "commands"):
         context.say("  next: muster plan, then sudo muster apply on the conductor")

@@ -1,6 +1,6 @@
 """`muster spec`: one muster.toml on every member."""
 
-from muster_common.messages.message import Message
+from muster_common.messages.message import Message, Severity
 
 SPEC_NOT_AS_SEEN = Message(
     "spec-not-as-seen",
@@ -18,4 +18,75 @@ SPEC_OF_OTHER_CLUSTER = Message(
     "spec-of-other-cluster",
     "the new muster.toml is for cluster {wanted}, not {cluster}",
     fix="correct [cluster] name, then type `sudo muster spec push` again",
+)
+SPEC_INHERITING = Message(
+    "spec-inheriting", "taking the cluster's spec from {member}", severity=Severity.OK
+)
+SPEC_INHERITED = Message(
+    "spec-inherited",
+    "{node} took the cluster's spec from {member}",
+    "the one it was launched with differed in {keys}",
+    severity=Severity.OK,
+)
+SPEC_CAUGHT_UP = Message(
+    "spec-caught-up",
+    "{node} took the pushed muster.toml",
+    "it was away during `muster spec push`",
+    severity=Severity.OK,
+)
+SPEC_RESTORED = Message(
+    "spec-restored",
+    "{node} restored the cluster's muster.toml",
+    "cloud-init had replaced it; that file is now muster.toml.replaced",
+    severity=Severity.OK,
+)
+SPEC_NOT_INHERITED = Message(
+    "spec-not-inherited",
+    "this node does not take the spec of {member}",
+    "it differs in {keys}, which a node never takes from the members",
+    "make that the same (`muster config` shows it on both), then type `muster join`",
+)
+SPEC_NOT_SIGNED = Message(
+    "spec-not-signed",
+    "the spec that musterd has fetched is not signed by root on {member}",
+    "the signature does not match the certificate of pcsd there",
+    "if pcsd's key was replaced, type `systemctl restart pcsd` on {member}; else read the journal"
+    " of musterd on both nodes",
+)
+SPEC_NOT_SHARED = Message(
+    "spec-not-shared",
+    "{node} does not share the cluster's spec",
+    "it is not the conductor",
+    "wait: the node that joins asks the next conductor",
+)
+SPEC_BEHIND = Message(
+    "spec-behind",
+    "{node} does not share its spec yet",
+    "it was away during `muster spec push`, and has not caught up",
+    "wait; if it takes longer than a minute, type `muster status` there",
+)
+SPEC_TOO_LARGE = Message(
+    "spec-too-large-to-share",
+    "the spec is too large to be sent to a node that joins",
+    "packed it has {size} characters, and the limit is {most}",
+    "copy /etc/muster/muster.toml to that node, then type `muster join` there",
+)
+PCSD_KEY_UNUSABLE = Message(
+    "spec-signing-key-unusable",
+    "cannot sign the spec with {path}",
+    "{why}",
+    "type `systemctl restart pcsd`, which creates a missing key; or copy /etc/muster/muster.toml to"
+    " the node that joins",
+)
+PCSD_UNREACHABLE = Message(
+    "spec-certificate-unreachable",
+    "cannot get the certificate of pcsd at {address}",
+    "{why}",
+    "type `systemctl start pcsd` there, and open TCP 2224 between the nodes",
+)
+TAGS_UNKNOWN = Message(
+    "spec-tags-unknown",
+    "root cannot read this instance's tags from {service}",
+    "{why}",
+    "type `muster doctor`; musterd tries again by itself",
 )

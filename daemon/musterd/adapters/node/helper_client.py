@@ -15,7 +15,7 @@ from muster_common.messages import phases as messages
 from muster_common.messages.message import Problem
 from muster_common.model.cluster_export import ClusterExport
 from muster_common.model.config_diff import Comparison
-from muster_common.model.helper_protocol import ANSWER_LIMIT, Done, Params, ProbeResult
+from muster_common.model.helper_protocol import ANSWER_LIMIT, Done, Params, ProbeResult, SharedSpec
 from muster_common.model.node_facts import NodeFacts
 from muster_common.model.repair import RepairResult
 from muster_common.model.steps import Verb
@@ -47,6 +47,8 @@ TIMEOUTS: Mapping[Verb, float] = {
     Verb.RESUME: 60.0,
     Verb.EXPORT: 120.0,  # each agent is asked for its metadata
     Verb.TAKE_SPEC: 60.0,
+    Verb.SHARE_SPEC: 60.0,
+    Verb.INHERIT_SPEC: 120.0,  # EC2 and a member's pcsd are asked
     Verb.ADOPT: 300.0,  # as configure, and a fencing device starts
     Verb.AVOID: 60.0,
     Verb.REPAIR: 600.0,  # as admit
@@ -131,6 +133,10 @@ class SocketHelper(Helper):
     async def compare(self, params: Params) -> Comparison:
         async with self._comparing:
             return await self._ask(Verb.COMPARE, params, Comparison, _nobody_listens)
+
+    @override
+    async def share(self, params: Params) -> SharedSpec:
+        return await self._ask(Verb.SHARE_SPEC, params, SharedSpec, _nobody_listens)
 
     @override
     async def export(self, params: Params) -> ClusterExport:

@@ -12,6 +12,7 @@ from typing_extensions import override
 
 from muster_common.errors import PeerError
 from muster_common.messages import peers as messages
+from muster_common.model.helper_protocol import SharedSpec
 from musterd.adapters.peers.connections import Connections
 from musterd.election.messages import Message
 from musterd.interfaces import peer_protocol
@@ -117,6 +118,15 @@ class HttpPeers(Peers):
         try:
             body = await self._ask(instance_id, address, "offer", {})
             return peer_protocol.read_offered(body).pcsd_token
+        except ValueError as error:
+            raise _strange(instance_id, str(error)) from error
+
+    @override
+    async def spec(self, instance_id: str, address: str, challenge: str) -> SharedSpec:
+        asked = peer_protocol.spec_body(peer_protocol.SpecWanted(challenge))
+        try:
+            body = await self._ask(instance_id, address, "spec", asked)
+            return peer_protocol.read_shared_spec(body)
         except ValueError as error:
             raise _strange(instance_id, str(error)) from error
 

@@ -17,7 +17,7 @@ from muster_common.messages.cluster.spreading import (
     SPEC_OF_OTHER_CLUSTER,
 )
 from muster_common.model.helper_protocol import TakeSpecParams
-from muster_common.model.spec_offer import ANY, HELD, OFFER, SpecOffer, digest
+from muster_common.model.spec_offer import ANY, HELD, MISSED, OFFER, SpecOffer, digest
 from muster_helper.cluster import pcs_tokens
 from muster_helper.maintenance.take_spec import take
 from muster_helper.membership.join_token import worded
@@ -34,6 +34,9 @@ class Telling(FakeMember):
     held: dict[str, str]
 
     def _crm_attribute(self, words: list[str], _: bytes) -> None:
+        if words[3] == MISSED:
+            super()._crm_attribute(words, b"")
+            return
         assert words[:4] == ["--node", OWN, "--name", HELD]
         self.held[OWN] = words[-1]
 
@@ -111,6 +114,28 @@ def test_a_file_that_cannot_be_read_is_refused(node: Telling) -> None:
     node.held[OTHER] = offer(node, b"[cluster]\nnme = 1\n")
     with pytest.raises(SettingsError):
         take(node.host(), ASKED)
+
+
+def test_a_member_that_is_off_is_not_waited_for(node: Telling) -> None:
+    offer(node)
+    node.nodes[OTHER] = {"online": "false", "unclean": "false"}
+    assert take(node.host(), ASKED).changed
+    assert node.paths.spec.read_bytes() == NEW
+
+
+def test_a_member_that_was_off_takes_what_was_left_for_it_once(node: Telling) -> None:
+    before = node.paths.spec.read_bytes()
+    node._attribute(OWN, MISSED, SpecOffer(ANY, digest(NEW), NEW).value)
+    assert take(node.host(), ASKED).changed
+    assert node.paths.spec.read_bytes() == NEW
+    assert node.paths.spec.with_suffix(".toml.replaced").read_bytes() == before
+    assert MISSED not in node.live
+
+
+def test_what_was_left_for_another_node_is_not_taken(node: Telling) -> None:
+    node._attribute(OTHER, MISSED, SpecOffer(ANY, digest(NEW), NEW).value)
+    assert take(node.host(), ASKED).changed == ()
+    assert MISSED in node.live
 
 
 def test_a_torn_offer_is_none() -> None:

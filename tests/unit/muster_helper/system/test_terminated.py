@@ -4,7 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from fake_node import FakeNode
+from fake_node import IDENTITY, MEMBERS, FakeNode
+from muster_common.model.helper_protocol import SurveyParams
+from muster_helper.survey import survey
 from muster_helper.system import terminated
 from muster_helper.system.ec2_instance import Described
 
@@ -37,3 +39,11 @@ def test_the_answer_of_ec2_counts_when_the_note_cannot_be_written(node) -> None:
     host = host_of(node, {ENDED: "terminated"})
     assert terminated.state(host, ENDED) == "terminated"
     assert terminated.remembered(host) == frozenset()
+
+
+@pytest.mark.parametrize("state", ["terminated", "stopped"])
+def test_the_survey_remembers_what_ec2_confirms_and_reports_it_later(node, state) -> None:
+    other = MEMBERS[1].instance_id
+    survey(host_of(node, {other: state}), SurveyParams(IDENTITY, terminated=(other,)))
+    later = survey(host_of(node, {}), SurveyParams(IDENTITY))
+    assert later.terminated == ((other,) if state == "terminated" else ())

@@ -1,0 +1,37 @@
+"""The members' tags and user data, on a node that was launched with others (ADR 41).
+
+Neither can be changed from the node, and both are read again at each boot. So root stores the
+members' in `/etc/muster/inherited.json`, and the loader reads that file in their place.
+"""
+
+from dataclasses import dataclass
+
+from muster_common.shapes import adapter
+from muster_common.spec.schema import Tags
+
+FILE_NAME = "inherited.json"  # beside muster.toml
+
+
+@dataclass(frozen=True)
+class Inherited:
+    """The sources of a member's spec below its muster.toml.
+
+    Attributes:
+        cluster: its name; a node that is given another one ignores the file.
+        tags: the member's instance tags.
+        user_data: the `muster:` mapping of its user data, as TOML.
+    """
+
+    cluster: str
+    tags: Tags
+    user_data: str
+
+    @classmethod
+    def parse(cls, content: bytes) -> "Inherited":
+        """Return what a file says. Raises ValueError."""
+        return adapter(cls).validate_json(content)
+
+    @property
+    def content(self) -> bytes:
+        """Return the file."""
+        return adapter(Inherited).dump_json(self, indent=1) + b"\n"

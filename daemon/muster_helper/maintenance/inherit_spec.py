@@ -1,0 +1,151 @@
+"""`share-spec` and `inherit-spec`: a node that joins gets the spec from root on the DC (ADR 41).
+
+The two daemons only carry it. Root on the DC signs its own sources with pcsd's key. Root on the
+newcomer asks EC2 whether that instance has the cluster's tag, and fetches the certificate from its
+pcsd. The signature also covers the newcomer's boot, so that no older spec can be replayed.
+"""
+
+import zlib
+from base64 import b64decode, b64encode
+from dataclasses import dataclass, replace
+
+from muster_common import atomic_files
+from muster_common.errors import HelperError
+from muster_common.messages.cluster import spreading as messages
+from muster_common.messages.cluster.running import NOT_DC
+from muster_common.model.helper_protocol import (
+    SHARED_SPEC_LIMIT,
+    Done,
+    InheritSpecParams,
+    SharedSpec,
+    ShareSpecParams,
+)
+from muster_common.model.spec_offer import challenge
+from muster_common.pacemaker_config.crm_mon import quorate
+from muster_common.shapes import adapter
+from muster_common.spec import loader
+from muster_common.spec.inherited import Inherited
+from muster_common.spec.schema import Spec, Tags
+from muster_helper.checks import members, preconditions
+from muster_helper.checks.guards import own_spec, refuse, unless_ours, unless_running
+from muster_helper.checks.snapshot import Snapshot
+from muster_helper.cluster import cib
+from muster_helper.system import pcsd_key, spec_file
+from muster_helper.system.node import Host
+
+
+@dataclass(frozen=True)
+class _Sources:
+    """Everything that a member's spec is made of."""
+
+    launch: Inherited
+    file: str  # muster.toml, "" for none
+
+
+def share(host: Host, params: ShareSpecParams) -> SharedSpec:
+    """Return this node's spec, signed for one boot of a newcomer.
+
+    Raises:
+        HelperError: this node does not act for the cluster, or has yet to catch up with a push.
+        SettingsError: its spec cannot be read.
+    """
+    found = Snapshot(host, params.identity)
+    unless_ours(found, params.identity)
+    unless_running(found)
+    preconditions.unless_dc(found)
+    if not quorate(found.cluster):
+        raise HelperError(NOT_DC(dc="without quorum"), refused=False)
+    if cib.missed_spec(found.cib, host.name) is not None:
+        raise HelperError(messages.SPEC_BEHIND(node=host.name), refused=False)
+    spec_file.restore(host)
+    name, tags = params.identity.name, host.tags()
+    # Tags may have been changed since the founding; the name is the one in corosync.conf.
+    tags = replace(tags, cluster=name) if tags.cluster else tags
+    own_spec(host, params.identity, tags)
+    sources = _Sources(_launch(host, name, tags), spec_file.read(host).decode())
+    packed = b64encode(zlib.compress(adapter(_Sources).dump_json(sources))).decode()
+    if len(packed) > SHARED_SPEC_LIMIT:
+        refuse(messages.SPEC_TOO_LARGE(size=len(packed), most=SHARED_SPEC_LIMIT))
+    host.reach("share-spec:middle")
+    signature = pcsd_key.sign(host.paths.pcsd_key, _signed(params.challenge, packed))
+    return SharedSpec(packed, b64encode(signature).decode())
+
+
+def inherit(host: Host, params: InheritSpecParams) -> Done:
+    """Make the spec that a member's root has signed this node's own. Idempotent.
+
+    Raises:
+        HelperError: the signature is no member's, or name, discovery or secret differ.
+        SettingsError: this release cannot read the members' spec.
+    """
+    tags = host.tags()
+    own, member = host.settings(tags), params.member
+    if str(member.address) in host.addresses():
+        refuse(messages.SPEC_NOT_SIGNED(member=member.name))
+    members.unless_instance(host, own.spec, member)
+    sources = _verified(host, params)
+    with host.scratch() as folder:
+        file, launch = folder / "muster.toml", folder / "inherited.json"
+        file.write_bytes(sources.file.encode())
+        launch.write_bytes(sources.launch.content)
+        theirs = loader.load(Tags(), folder / "none", file, launch)
+    if keys := _disagreement(own.spec, theirs.spec):
+        refuse(messages.SPEC_NOT_INHERITED(member=member.name, keys=", ".join(keys)))
+    if theirs.sources == own.sources:
+        return Done()
+    _write(host, tags, sources)
+    return Done((f"the spec is the one of {member.name}",))
+
+
+def _launch(host: Host, name: str, tags: Tags) -> Inherited:
+    """Return the sources below muster.toml, which this node may have inherited itself."""
+    inherited = loader.read_inherited(host.paths.inherited)
+    if inherited is not None and inherited.cluster == name:
+        return inherited
+    return Inherited(name, tags, host.read(host.paths.user_data) or "")
+
+
+def _signed(boot: str, packed: str) -> bytes:
+    return f"{boot}\n{packed}".encode()
+
+
+def _verified(host: Host, params: InheritSpecParams) -> _Sources:
+    """Return the sources if the member's root has signed them for this boot. Raises HelperError."""
+    shared, member = params.spec, params.member
+    message = _signed(challenge(Snapshot(host).boot_id), shared.packed)
+    certificate = host.certificate(str(member.address))
+    try:
+        if pcsd_key.has_signed(certificate, message, b64decode(shared.signature)):
+            return adapter(_Sources).validate_json(zlib.decompress(b64decode(shared.packed)))
+    except (ValueError, zlib.error):
+        pass  # no base64, or the format of another release
+    raise HelperError(messages.SPEC_NOT_SIGNED(member=member.name), refused=True)
+
+
+def _disagreement(own: Spec, theirs: Spec) -> list[str]:
+    """Return the keys that differ among those that say which cluster a node belongs to.
+
+    An inline token changes with a rotation; the TLS handshake has shown that it is the cluster's.
+    """
+    pairs = {
+        "cluster.name": (own.cluster.name, theirs.cluster.name),
+        "discovery": (own.discovery, theirs.discovery),
+        "secret": (replace(own.secret, token=""), replace(theirs.secret, token="")),
+    }
+    return [key for key, (one, other) in pairs.items() if one != other]
+
+
+def _write(host: Host, tags: Tags, sources: _Sources) -> None:
+    """Write both files. In between the spec still names the cluster, so a crash is retried."""
+    path, launch = host.paths.inherited, sources.launch
+    user_data = host.read(host.paths.user_data) or ""
+    launched_alike = (launch.tags, launch.user_data) == (tags, user_data)
+    if sources.file:
+        spec_file.write(host, sources.file.encode(), backup=True)
+    host.reach("inherit-spec:middle")
+    if launched_alike and sources.file:
+        atomic_files.remove(path)  # later changes of tags and user data count, as on the members
+    else:
+        spec_file.write_for_daemon(host, path, launch.content)
+    if not sources.file:
+        spec_file.write(host, b"", backup=True)

@@ -1,0 +1,83 @@
+"""Carries the members' spec from root on the conductor to root on a node that joins."""
+
+import asyncio
+from collections.abc import Iterator
+
+from muster_common.errors import PeerError
+from muster_common.messages.cluster.spreading import SPEC_INHERITED, SPEC_NOT_SHARED
+from muster_common.model.cluster import Member
+from muster_common.model.helper_protocol import (
+    InheritSpecParams,
+    SharedSpec,
+    ShareSpecParams,
+    WireMember,
+)
+from muster_common.model.spec_offer import challenge
+from muster_common.model.steps import Verb
+from musterd.actions.action_spec import ActionSpec, Needs, Progress
+from musterd.actions.tools import Tools
+from musterd.events import work
+from musterd.events.event import Event
+from musterd.events.repairs import Repaired
+from musterd.lifecycle import inheritance
+from musterd.state import cluster_peers, required
+from musterd.state.node_state import NodeState
+
+AGAIN = 5.0  # seconds between two attempts
+KEPT = 20.0  # seconds for which a signed spec waits for the newcomer's next call
+
+
+def _due(state: NodeState) -> Iterator[tuple[str, float]]:
+    if inheritance.source(state) is not None and not state.spec_stale:
+        yield "", AGAIN
+
+
+async def _inherit(tools: Tools, state: NodeState, _target: str, progress: Progress) -> Event:
+    giver = inheritance.source(state)
+    if giver is None or state.facts is None:
+        return work.SpecTaken()
+    boot = challenge(state.facts.boot_id)
+    shared = await tools.ports.peers.spec(giver.instance_id, giver.address, boot)
+    member = WireMember.of(Member(giver.instance_id, giver.name, giver.address))
+    done = await tools.ports.helper.change(
+        Verb.INHERIT_SPEC, InheritSpecParams(member, shared), progress
+    )
+    keys = inheritance.differing_keys(state)
+    if not (done.changed and keys):
+        return work.SpecTaken()
+    repair = SPEC_INHERITED(node=state.own_name, member=giver.name, keys=", ".join(keys))
+    return Repaired(repair, state.own_name, work.SpecTaken())
+
+
+INHERIT_SPEC = ActionSpec(
+    inheritance.TOPIC.kind,
+    _due,
+    _inherit,
+    Needs.TOKEN,
+    exclusive=True,
+    from_end=True,
+    on_failure=lambda state: work.SpecTaken().reduce(state, state.now),
+)
+
+
+async def share(tools: Tools, state: NodeState, peer: str, boot: str) -> SharedSpec:
+    """Have root sign this node's spec for a newcomer.
+
+    The helper may be busy for longer than a call between nodes may take, so the answer is kept for
+    the newcomer's next call.
+
+    Raises:
+        MusterError: this node is not the conductor, or root refuses.
+    """
+    if not (state.formed and cluster_peers.conducts(state)):
+        raise PeerError(SPEC_NOT_SHARED(node=state.own_name), rejected=True)
+    if peer not in tools.signing:
+        asked = ShareSpecParams(required.identity(state), boot)
+        task = tools.signing[peer] = asyncio.create_task(tools.ports.helper.share(asked))
+
+        def forget_later(done: "asyncio.Task[SharedSpec]") -> None:
+            failed = done.cancelled() or done.exception() is not None
+            done.get_loop().call_later(0.0 if failed else KEPT, tools.signing.pop, peer)
+
+        task.add_done_callback(forget_later)
+    return await asyncio.shield(tools.signing[peer])

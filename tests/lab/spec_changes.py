@@ -1,0 +1,29 @@
+"""Changes the spec of a cluster in the lab, as its administrator would."""
+
+import json
+
+from muster_lab.client import Lab
+
+FILE = "/etc/muster/muster.toml"
+
+
+def write(lab: Lab, node: str, text: str, path: str = FILE) -> None:
+    """Replace a file's content on one node."""
+    lab.run(node, "sh", "-c", 'printf %s "$0" > "$1"', text, path)
+
+
+def push(lab: Lab, node: str, text: str) -> str:
+    """Have the cluster take a spec; return what the command warns of."""
+    write(lab, node, text)
+    return lab.run(node, "muster", "spec", "push").stderr
+
+
+def apply(lab: Lab, conductor: str) -> None:
+    """Have the cluster follow the conductor's spec."""
+    lab.run(conductor, "muster", "apply", "--allow-restart")
+
+
+def repairs(lab: Lab, node: str) -> list[str]:
+    """Return the codes of the automatic repairs in a node's history."""
+    history = json.loads(lab.run(node, "muster", "history", "--json").stdout)
+    return [one["cause"] for one in history["happenings"] if one["kind"] == "repair"]
