@@ -145,6 +145,8 @@ class FakeNode:
             self.said.append,
             MEMBERS[0].name,
             region=lambda: REGION,
+            tags=lambda: NO_TAGS,
+            certificate=lambda _address: "",  # no pcsd has signed anything
             announcements=lambda: self.announcements,
             owned=self._owned,
             instances=self._instances,
