@@ -199,6 +199,8 @@ class _Known:
                 return "stonith" in self.changed
             case _ if place.kind in spec_keys.WHOLE:
                 return spec_keys.explains_whole(place.kind, self.changed)
+            case _ if (place.kind, place.name) == (DEFAULT, failure_handling.FAILURE_TIMEOUT):
+                return bool(failure_handling.INPUTS & self.changed)
             case _:
                 keys = {"fencing.agent", f"fencing.options.{place.name}"}
                 keys.add(f"{_TABLES.get(place.kind)}.{place.name}")

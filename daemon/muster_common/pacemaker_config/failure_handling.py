@@ -1,8 +1,4 @@
-"""How soon a failure of a `[[resource]]` is noticed, and when it expires, since edition 2.
-
-The cluster-wide `failure-timeout` is a resource default (`stonith.resource_defaults`). This module
-has the defaults that depend on the resource.
-"""
+"""How soon a failure of a resource is noticed, and when it expires, since edition 2."""
 
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
@@ -11,12 +7,16 @@ from muster_common.pacemaker_config.pcs_arguments import interval
 from muster_common.spec.schema import Resource, Scalar, Spec
 
 FAILURE_TIMEOUT = "failure-timeout"
-EXPIRY = 120  # seconds; no action of muster's own resources may take longer
+EXPIRY = 150  # seconds, unless an action may take longer
+_MARGIN = 30  # seconds by which a failure outlasts the longest action
 # One D-Bus call in Pacemaker's executor. The timeout is Pacemaker's own recommendation.
 UNIT_MONITOR: Mapping[str, str] = {"interval": "2s", "timeout": "100s"}
-# Keys of the spec on which `own_timeout` depends.
+# Keys of the spec on which the failure timeouts depend.
 INPUTS = frozenset(
-    {"resource", "group", "bundle", "resource-defaults-set", f"resource-defaults.{FAILURE_TIMEOUT}"}
+    {
+        *("resource", "group", "bundle", f"resource-defaults.{FAILURE_TIMEOUT}"),
+        *("resource-defaults-set", "resource-op-defaults-set", "resource-op-defaults.timeout"),
+    }
 )
 _UNTIL_CLEANUP = frozenset({"block", "standby", "stop"})  # values of on-fail that expiry would undo
 
@@ -40,18 +40,35 @@ def with_defaults(spec: Spec, resource: Resource) -> Resource:
     return replace(resource, operations=operations, meta=meta)
 
 
+def expiry(spec: Spec) -> int:
+    """Return the seconds after which failures expire by default.
+
+    Pacemaker acts on no failure while any action runs, and drops one that has expired by then
+    (Pacemaker Explained, `failure-timeout`). So it exceeds the longest timeout of the spec.
+    """
+    operations = (
+        *(options for resource in spec.resource for _, options in resource.actions),
+        *(each.meta for each in spec.resource_op_defaults_set),
+        spec.resource_op_defaults,
+    )
+    return max(EXPIRY, *(_seconds(each, "timeout") + _MARGIN for each in operations))
+
+
 def own_timeout(spec: Spec, resource: Resource) -> str:
     """Return the failure timeout of a resource for which the cluster's is wrong, else "".
 
-    With slow operations a failure could expire before Pacemaker acts on it, or before the next one
-    is counted, so that the resource would never reach its migration threshold.
+    With a slow monitor each failure would expire before the next one is counted, and the resource
+    would never reach its migration threshold.
     """
     if any(FAILURE_TIMEOUT in meta for meta in _inherited(spec, resource)):
         return ""
     if any(options.get("on-fail") in _UNTIL_CLEANUP for _, options in resource.actions):
         return "0s"  # never
-    longest = max((_cycle(options) for _, options in resource.actions), default=0)
-    return f"{2 * longest}s" if longest > EXPIRY else ""
+    cycles = (
+        _seconds(each, "interval") + _seconds(each, "timeout") for _, each in resource.actions
+    )
+    longest = max(cycles, default=0)
+    return f"{2 * longest}s" if longest + _MARGIN > expiry(spec) else ""
 
 
 def _inherited(spec: Spec, resource: Resource) -> Iterator[Mapping[str, Scalar]]:
@@ -65,7 +82,7 @@ def _inherited(spec: Spec, resource: Resource) -> Iterator[Mapping[str, Scalar]]
     yield from (each for each in clones if isinstance(each, dict))
 
 
-def _cycle(options: Mapping[str, Scalar]) -> int:
-    """Return the seconds in which an operation finds a failure, as far as the spec says."""
-    times = (interval("", {"interval": options.get(key, 0)}) for key in ("interval", "timeout"))
-    return sum(each for each in times if isinstance(each, int)) // 1000
+def _seconds(options: Mapping[str, Scalar], key: str) -> int:
+    """Return a time of an operation; 0 if the spec has none, or none that is a plain duration."""
+    milliseconds = interval("", {"interval": options.get(key, 0)})
+    return milliseconds // 1000 if isinstance(milliseconds, int) else 0

@@ -19,7 +19,7 @@ from muster_common.messages.message import Problem
 from muster_common.model.cloud import Instance, InstanceState
 from muster_common.model.cluster import Member
 from muster_common.model.config_diff import PcsCommand
-from muster_common.pacemaker_config.failure_handling import EXPIRY, FAILURE_TIMEOUT
+from muster_common.pacemaker_config.failure_handling import EXPIRY, FAILURE_TIMEOUT, expiry
 from muster_common.pacemaker_config.fence_agents import (
     AWS_AGENT,
     EC2_AGENTS,
@@ -195,7 +195,8 @@ def resource_defaults(spec: Spec, size: int) -> tuple[Setting, ...]:
             Setting("priority", "1", "two nodes: priority-fencing-delay weighs resources by it")
         )
     if spec.edition != editions.FIRST:
-        settings.append(Setting(FAILURE_TIMEOUT, f"{EXPIRY}s", "what failed is tried again"))
+        why = "what failed is tried again; longer than any action, or a failure could be missed"
+        settings.append(Setting(FAILURE_TIMEOUT, f"{expiry(spec)}s", why))
         why = "the cluster keeps the defaults that it was founded with"
         settings.append(Setting(editions.MARK, str(spec.edition), why))
     return _override(settings, spec.resource_defaults, "[resource-defaults]")

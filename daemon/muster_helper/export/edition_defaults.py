@@ -1,12 +1,12 @@
 """Leaves out of an exported spec what muster adds by itself since edition 2."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 
 from muster_common.pacemaker_config import failure_handling, resources
 from muster_common.pacemaker_config.failure_handling import FAILURE_TIMEOUT, UNIT_MONITOR, is_unit
 from muster_common.spec.schema import Resource, Spec
-from muster_helper.export.operations import Recommended
+from muster_helper.export.operations import Recommended, plain
 
 
 def recommending(
@@ -21,10 +21,15 @@ def recommending(
     return usual
 
 
-def without_defaults(spec: Spec) -> Spec:
-    """Return the spec that muster expands to this one."""
+def without_defaults(spec: Spec, defaults: Mapping[str, str]) -> Spec:
+    """Return the spec that muster expands to this one; `defaults` are those in the CIB."""
     if spec.edition < 2:
         return spec
+    # Only now is every timeout known on which the default depends.
+    given = {**spec.resource_defaults, FAILURE_TIMEOUT: plain(defaults.get(FAILURE_TIMEOUT, ""))}
+    if given[FAILURE_TIMEOUT] == f"{failure_handling.expiry(spec)}s":
+        del given[FAILURE_TIMEOUT]
+    spec = replace(spec, resource_defaults=given)
     bans = {each.id for each in resources.start_bans(spec)}
     return replace(
         spec,

@@ -102,7 +102,7 @@ def exported(live: Live) -> tuple[Spec, tuple[Unsaid, ...]]:
     }
     spec = wanted_constraints.shortened(loader.of_tables(tables))
     spec, more = _with_settings(spec, live)
-    spec = edition_defaults.without_defaults(spec)
+    spec = edition_defaults.without_defaults(spec, cib.defaults(root))
     return spec, (*more, *left, *unsaid.of_corosync(live.conf))
 
 

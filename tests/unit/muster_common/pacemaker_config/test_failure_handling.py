@@ -13,7 +13,7 @@ from muster_helper.bootstrap.build_cib import refusals
 from muster_helper.cluster import cib_values
 
 OWN_TIMEOUT = Place("resource", "web", "meta", "failure-timeout")
-SLOW = {"start": {"timeout": "10min"}}
+SLOW = {"monitor": {"interval": "10min"}}
 HOUR = {"failure-timeout": "1h"}
 ADDRESSES = [
     {"private_ip": "10.0.0.68", "elastic_ip": "35.169.153.122", "agent": "distribution"},
@@ -58,7 +58,7 @@ def test_a_unit_gets_a_short_monitor(resource, operations):
 
 
 @pytest.mark.parametrize(
-    ("given", "value"), [({}, "120s"), (HOUR, "1h"), ({"failure-timeout": ""}, None)]
+    ("given", "value"), [({}, "150s"), (HOUR, "1h"), ({"failure-timeout": ""}, None)]
 )
 def test_failures_expire_unless_the_spec_says_otherwise(given, value):
     found = cib_values.values(made(spec(tables={"resource-defaults": given})))
@@ -70,6 +70,7 @@ def test_failures_expire_unless_the_spec_says_otherwise(given, value):
     [
         ({}, {}, None),
         ({"operations": SLOW}, {}, "1200s"),
+        ({"operations": {"start": {"timeout": "10min"}}}, {}, None),
         ({"operations": {"monitor": {"interval": "2min", "timeout": 60}}}, {}, "360s"),
         ({"operations": {"monitor": {"on-fail": "stop"}}}, {}, "0s"),
         ({"operations": SLOW, "meta": HOUR}, {}, "1h"),
@@ -86,6 +87,22 @@ def test_a_resource_gets_its_own_timeout_where_the_clusters_is_wrong(resource, t
     assert exported_from(root, wanted).resource[0].meta == wanted.resource[0].meta
 
 
+@pytest.mark.parametrize(
+    ("resource", "tables", "changed"),
+    [
+        ({"operations": {"start": {"timeout": "10min"}}}, {}, "resource"),
+        ({}, {"resource-op-defaults": {"timeout": 600}}, "resource-op-defaults.timeout"),
+    ],
+)
+def test_a_failure_outlasts_the_longest_action_of_any_resource(resource, tables, changed):
+    wanted = spec(resource, tables)
+    root = made(wanted)
+    assert cib_values.values(root)[Place("default", name="failure-timeout")] == "630s"
+    assert exported_from(root, wanted).resource_defaults == {}
+    planned = compared(wanted, made(spec()), root, changed)
+    assert any("failure-timeout=630s" in each.argv for each in planned.commands)
+
+
 def test_a_new_default_of_the_spec_replaces_a_derived_timeout():
     root = made(spec({"operations": SLOW}))
     after = spec({"operations": SLOW}, {"resource-defaults": HOUR})
@@ -99,7 +116,7 @@ def test_a_new_default_of_the_spec_replaces_a_derived_timeout():
 def test_no_action_of_an_address_outlasts_a_failure():
     found = cib_values.values(made(spec(tables={"address": ADDRESSES})))
     limits = [v for p, v in found.items() if p.kind == "resource" and p.name == "timeout"]
-    assert 0 < max(int(limit.removesuffix("s")) for limit in limits) <= EXPIRY
+    assert 0 < max(int(limit.removesuffix("s")) for limit in limits) < EXPIRY
 
 
 @pytest.mark.parametrize("name", ["privip-10-0-0-68", "elastic-10-0-0-68", "overlay-192-168-9-9"])
