@@ -6,7 +6,7 @@ from typing import Self
 
 from muster_lab.layout import CGROUPS, Layout
 
-SERVICES = ("musterd.service", "muster-watch.service")
+SERVICES = ("musterd.service", "muster-watch.service", "muster-supervisor.service")
 
 
 @dataclass(frozen=True)

@@ -206,3 +206,25 @@ def test_a_frozen_muster_watch_is_restarted(day):
     assert repairs(day, node, began) == ["repair-view-restarted"]
     day.healthy()
     record("muster-watch is frozen", f"restarted after {took:.0f} s")
+
+
+def test_pacemaker_is_frozen_on_the_holder(day):
+    holder, began = day.holder(), time.time()
+    suspend(day, holder)
+    reported(day, holder, *day.others(holder))
+    day.until(lambda: repairs(day, holder, began), "it is resumed", RECOVERED)
+    day.healthy()
+    assert day.interruptions(began) == []
+    record("Pacemaker is frozen (SIGSTOP) on the holder", "resumed; no interruption")
+
+
+def test_corosync_is_killed_on_one_node_and_frozen_on_another(day):
+    """The third has no quorum, so it fences neither."""
+    holder, began = day.holder(), time.time()
+    killed, frozen = day.others(holder)
+    run(day, frozen, "kill -STOP $(pidof corosync)")
+    run(day, killed, "kill -KILL $(pidof corosync)")
+    outage = day.outage(began, RECOVERED)
+    day.healthy()
+    assert "repair-stack-started" in repairs(day, killed, began)
+    record("Corosync is killed on one node and frozen on another", f"outage {outage:.0f} s")
