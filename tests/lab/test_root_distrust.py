@@ -111,6 +111,8 @@ def cluster():
 
 def test_the_remote_node_has_a_token_that_only_root_knows(cluster):
     cluster.until_root_only()
+    journal = said(cluster.lab, cluster.remote.instance_id, "journalctl", "--unit=muster-helper@*")
+    assert "refuses" not in journal  # an honest musterd asks for nothing that is refused
 
 
 @pytest.mark.parametrize("verb", ["offer", "lay", "withdraw"])

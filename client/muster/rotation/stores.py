@@ -19,6 +19,7 @@ from muster_common import root_paths
 COROSYNC_KEY = Path("/etc/corosync/authkey")
 COROSYNC_CONF = Path("/etc/corosync/corosync.conf")
 USER_DATA = Path("/run/muster/user-data.toml")
+INHERITED = "inherited.json"  # beside the spec: the members' user data, in place of this node's
 DEFAULT_PATH = "/etc/muster/token"  # of [secret] path
 _SECONDS = 60.0  # for one call to AWS
 _AWS = ("aws", "secretsmanager")
@@ -48,6 +49,9 @@ def of_node(spec: Path) -> Store:
         ClientError: the token is in the spec itself, or a file cannot be used.
     """
     sources = [_tables(USER_DATA), _tables(spec)]
+    inherited = plain_files.document(str(spec.with_name(INHERITED)))
+    if inherited is not None and text(inherited, "cluster") == _cluster(sources):
+        sources[0] = _tables(spec.with_name(INHERITED), str(inherited.get("user_data", "")))
     secret = {key: value for each in sources for key, value in part(each, "secret").items()}
     source = text(secret, "source")
     if source == "file":
@@ -80,9 +84,9 @@ def of_node(spec: Path) -> Store:
     )
 
 
-def _tables(path: Path) -> Document:
+def _tables(path: Path, content: str | None = None) -> Document:
     try:
-        return tomllib.loads(path.read_text(encoding="utf-8"))
+        return tomllib.loads(path.read_text(encoding="utf-8") if content is None else content)
     except FileNotFoundError:
         return {}
     except (OSError, ValueError) as error:

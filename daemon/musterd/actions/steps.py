@@ -34,7 +34,7 @@ from musterd.events.event import Event
 from musterd.lifecycle import membership, membership_inputs, next_step
 from musterd.operations import reboots, spec_offer
 from musterd.security import cluster_keys, cluster_token
-from musterd.state import queries, required
+from musterd.state import cluster_peers, queries, required
 from musterd.state.node_state import NodeState
 
 OFFER_EVERY = 2.0  # seconds until Pacemaker shows which file a node has
@@ -56,7 +56,8 @@ async def _perform(tools: Tools, state: NodeState, _target: str, progress: Progr
         return await rehearse(tools, state)
     if step.verb is Verb.START:
         tools.ports.network.close()
-    if step.verb in {Verb.BUILD, Verb.TRUST} and membership_inputs.need_proof(state):
+    proves = step.verb in {Verb.BUILD, Verb.TRUST} and not cluster_peers.is_remote(state)
+    if proves and membership_inputs.need_proof(state):
         return await _step_and_rehearse(tools, state, step, progress)
     changes = step.verb in {Verb.ADMIT, Verb.EXPEL} and not membership.only_confirms(step)
     changed = _after_change(state, step) if changes else None

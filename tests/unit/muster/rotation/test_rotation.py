@@ -17,7 +17,8 @@ from muster.errors import ClientError
 from muster.rotation import steps, stores, tokens
 from muster.rotation.tokens import Tokens
 from muster_api.json_fields import Document
-from muster_common.spec.schema import Secret
+from muster_common.spec.inherited import FILE_NAME, Inherited
+from muster_common.spec.schema import Secret, Tags
 from musterd.security import cluster_token
 from played_pacemaker import program
 
@@ -149,6 +150,7 @@ def test_nothing_is_written_while_a_member_is_away(
         ("", "", "musterd/web"),
         ('[secret]\nname = "mine"', '[secret]\nsource = "secretsmanager"', "mine"),
         ('[secret]\nname = "mine"', '[secret]\nname = "newer"', "newer"),
+        ('[secret]\nname = "mine"', "# inherited", "theirs"),
     ],
 )
 def test_the_secrets_name_is_from_roots_files(
@@ -158,6 +160,8 @@ def test_the_secrets_name_is_from_roots_files(
         (tmp_path / constant).write_text(text)
         monkeypatch.setattr(stores, constant, tmp_path / constant)
     (tmp_path / "spec").write_text(spec)
+    members = Inherited("web" if "inherited" in spec else "db", Tags(), 'secret.name = "theirs"')
+    (tmp_path / FILE_NAME).write_bytes(members.content)
     program(tmp_path, "aws", f'echo "$4" > {tmp_path}/asked; echo {OLD}')
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     assert stores.of_node(tmp_path / "spec").read().issue == OLD
