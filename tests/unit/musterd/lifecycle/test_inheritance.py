@@ -1,0 +1,54 @@
+"""When a node that joins asks for the members' spec, and when it may go on without."""
+
+from dataclasses import replace
+
+import pytest
+from tests.unit.musterd.lifecycle.test_membership_inputs import FORMED
+
+from muster_common.messages.cluster.membership import JOINS_WITH_OTHER_SPEC
+from muster_common.messages.cluster.spreading import (
+    PCSD_UNREACHABLE,
+    SPEC_INHERITING,
+)
+from musterd.lifecycle import inheritance
+from musterd.state.node_state import Trouble
+from samples import codes, decision, facts, founder, heard
+
+OTHER = {"spec_digest": "another", "spec_keys": {"resource": "abc"}, "spec_sources": "theirs"}
+FAILED = {inheritance.TOPIC: Trouble(PCSD_UNREACHABLE(address="10.0.0.12", why="refused"))}
+
+
+def newcomer(own=None, **said):
+    state = replace(founder(), joining=True, membership=decision().membership, facts=own or facts())
+    return heard(state, 2, **{**FORMED, "conductor": True, **said})
+
+
+@pytest.mark.parametrize("said", [OTHER, {"spec_sources": "with a comment"}])
+def test_a_node_with_other_sources_takes_the_conductors_first(said) -> None:
+    state = newcomer(**said)
+    assert inheritance.source(state).conductor
+    assert codes(inheritance.obstacle(state)) == (SPEC_INHERITING.code,)
+
+
+def test_after_a_failure_only_the_same_spec_joins() -> None:
+    other = replace(newcomer(**OTHER), troubles=FAILED)
+    assert codes(inheritance.obstacle(other)) == (JOINS_WITH_OTHER_SPEC.code, PCSD_UNREACHABLE.code)
+    assert inheritance.obstacle(replace(newcomer(spec_sources="commented"), troubles=FAILED)) == ()
+
+
+def test_an_older_conductor_is_not_asked() -> None:
+    state = newcomer(**OTHER | {"spec_sources": ""})
+    assert inheritance.source(state) is None
+    assert codes(inheritance.obstacle(state)) == (JOINS_WITH_OTHER_SPEC.code,)
+    assert inheritance.check(replace(state, troubles=FAILED)).troubles == {}
+
+
+def test_without_a_conductor_a_node_offers_itself_with_any_spec() -> None:
+    state = newcomer(**OTHER, conductor=False)
+    assert (inheritance.source(state), inheritance.obstacle(state)) == (None, ())
+
+
+@pytest.mark.parametrize("inside", [{"laid": True, "running": True}, {"is_remote": True}])
+def test_a_node_on_which_the_cluster_runs_inherits_nothing(inside) -> None:
+    state = newcomer(replace(facts(), **inside), **OTHER)
+    assert (inheritance.source(state), inheritance.obstacle(state)) == (None, ())
