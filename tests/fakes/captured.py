@@ -111,7 +111,7 @@ VALUES: Mapping[Any, tuple[Any, ...]] = {
     CLUSTER_NAME: ("web", "db"),
     _pattern(get_type_hints(wire.Identity, include_extras=True)["uuid"]): ("cd" * 16,),
     _pattern(wire.Digest): ("0" * 64,),
-    wire.BASE64: ("BBBB", "="),
+    wire.BASE64: ("BBBB", "CC=="),
     _pattern(wire.Key): ("3c" * 256,),
     _pattern(wire.PcsdToken): (SHARED, OFFERED, "x" * 128),
     _pattern(wire.SpecKey): ("fencing.options.pcmk_host_map", "address"),

@@ -84,6 +84,12 @@ GOOD: dict[Verb, dict[str, Any]] = {
     Verb.EXPORT: {"adoption": True},
     Verb.ADOPT: CONFIGURE,
     Verb.TAKE_SPEC: {"identity": IDENTITY},
+    Verb.SHARE_SPEC: {"identity": IDENTITY, "challenge": "0" * 64},
+    Verb.INHERIT_SPEC: {
+        "member": IDENTITY["members"][1],
+        "spec": {"packed": "AAAA", "signature": "AA=="},
+    },
+    Verb.REPAIR: {"identity": IDENTITY, "tags": TAGS},
     Verb.AVOID: {"identity": IDENTITY, "tags": TAGS, "spec_digest": "0" * 64},
 }
 GOOD[Verb.REMOVE_REMOTE] = GOOD[Verb.EXPEL]

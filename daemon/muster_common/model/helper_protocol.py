@@ -24,11 +24,11 @@ LINE_LIMIT = 65_536  # bytes of a request
 # Pacemaker manages a few thousand.
 ANSWER_LIMIT = 2 * 1024 * 1024
 
-SHARED_SPEC_LIMIT = 60_000  # characters; a request and a message between nodes have room for it
+SHARED_SPEC_LIMIT = 58_000  # characters; a request and a message between nodes have room for it
 
 Digest = Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]
 Key = Annotated[str, Field(pattern=r"^[0-9a-f]{512}$")]  # 256 bytes, pcs's own size
-BASE64 = r"^[A-Za-z0-9+/=]+$"
+BASE64 = r"^([A-Za-z0-9+/]{4})*[A-Za-z0-9+/]{2}[A-Za-z0-9+/=]{2}$"
 PcsdToken = Annotated[str, Field(pattern=r"^[A-Za-z0-9_-]{64,200}$")]
 
 

@@ -113,3 +113,23 @@ def test_a_member_that_was_off_during_a_push_catches_up(day: Day) -> None:
     assert "muster-spec-missed" not in said(lab, off.instance_id, "cibadmin", "--query")
     assert day.interruptions(since) == []
     record("A member is off during `spec push`", f"it has the spec {seconds:.0f} s after its start")
+
+
+def test_a_remote_node_takes_the_spec_when_it_joins_and_after_a_missed_push(day: Day) -> None:
+    lab, member = day.lab, day.holder().instance_id
+    text = said(lab, member, "cat", FILE) + "\n[remote]\nmax = 1\nmembers = 3\n"
+    push(lab, member, text)
+    [remote] = day.launch()
+    day.healthy(WHOLE)
+    assert has(day, remote, text)
+    assert lab.run(remote.instance_id, "systemctl", "is-active", "pacemaker_remote").stdout
+
+    lab.stop(remote.instance_id)
+    text += "# pushed while the remote node was off\n"
+    assert remote.hostname in push(lab, member, text)
+    lab.start_node(remote.instance_id)
+    day.until(lambda: has(day, remote, text), "the remote node has the pushed spec")
+    record(
+        "A remote node is launched from the original template, and is off during the next push",
+        "it gets the members' spec both times",
+    )
