@@ -49,6 +49,9 @@ ARGUED = {
     '_BESIDE_ONE_ALIKE = "--force"',
     '_UNREACHABLE = ("--skip-offline", "--force")',
     'pcs_cluster.run(host, "stop", name, "--force", timeout=_STOPS)',
+    'pcs_cluster.run(host, "node", "remove", *names, "--skip-offline", "--force")',
+    # pcsd's certificate is self-signed, and pcs sends the same token there without verifying it.
+    "context.check_hostname, context.verify_mode = False, ssl.CERT_NONE",
     'host.run(["crm_node", "--force", "--remove", name], timeout=_TIMEOUT),',
     'fix="type `crm_node --force --remove {node}` on this node; " + _AGAIN,',
     # ADR 41: it only fetches pcsd's certificate, from an address that EC2 has confirmed.

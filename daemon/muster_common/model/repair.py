@@ -16,12 +16,13 @@ class RepairResult:
         repair: what was repaired, and why.
         node: the member that the repair concerns, "" for several.
         waiting: why nothing is repaired.
-        retiring: instance ids of the members that nobody is to start.
+        spared: instance ids of the members that are not to be started after a fence: their owner
+            has stopped them, or a spare is about to replace them.
         is_pending: time alone may change the decision, so root should soon be asked again.
     """
 
     repair: Problem | None = None
     node: str = ""
     waiting: Problem | None = None
-    retiring: tuple[str, ...] = ()
+    spared: tuple[str, ...] = ()
     is_pending: bool = False

@@ -42,6 +42,6 @@ def look(
         repair=decision.repair if done else None,
         node=min(names) if len(names) == 1 else "",
         waiting=decision.waiting,
-        retiring=tuple(one.instance_id for one in facts.members if one.name in retiring),
+        spared=(*memory.resting, *(m.instance_id for m in facts.members if m.name in retiring)),
         is_pending=acts or bool(memory.since) or not memories.is_settled(facts),
     )

@@ -24,6 +24,7 @@ _NOT_BY_OWNER = {
     "Server.InternalError",
     "Client.InternalError",
 }
+_BY_OWNER = {"Client.UserInitiatedShutdown", "Client.InstanceInitiatedShutdown"}
 _OFF = {InstanceState.STOPPING, InstanceState.STOPPED}
 
 
@@ -59,8 +60,11 @@ class Memory:
         last: None before the first look with quorum.
         fenced: instance id -> LaunchTime, of members that were fenced and not started since.
             Pacemaker forgets its fences when the last node stops.
+        resting: instance id -> LaunchTime, of members that their owner has stopped. After a
+            restart of the whole cluster Pacemaker fences those too.
         started: instance id -> LaunchTime before root started it.
         removing: names of the members that root is removing, until Corosync has dropped them.
+        blank: instances that have reported no cluster files since the timer `UNRIVALLED` began.
         boot: the boot that the timers belong to.
         looked: when the timers were last updated (seconds since boot).
         since: timer -> since when its condition has held at every look (seconds since boot).
@@ -68,8 +72,10 @@ class Memory:
 
     last: LastQuorum | None = None
     fenced: dict[str, float] = field(default_factory=dict)
+    resting: dict[str, float] = field(default_factory=dict)
     started: dict[str, float] = field(default_factory=dict)
     removing: tuple[str, ...] = ()
+    blank: tuple[str, ...] = ()
     boot: str = ""
     looked: float = 0.0
     since: dict[str, float] = field(default_factory=dict)
@@ -93,15 +99,32 @@ def updated(before: Memory, facts: Facts) -> Memory:
     """Return the memory after a look."""
     ids = {member.instance_id for member in facts.members}
     missing = facts.votes.loaded - facts.votes.present
+    resting = dict(_unchanged(before.resting, facts))
+    fenced = dict(_unchanged(before.fenced, facts))
+    for member in facts.absent:
+        own, machine = member.instance_id, facts.machine(member)
+        if machine.state not in _OFF or own in resting or own in fenced:
+            continue
+        if facts.cluster.fenced.get(member.name, 0.0) > machine.launched:
+            fenced[own] = machine.launched
+        elif is_settled(facts) and machine.reason in _BY_OWNER:
+            resting[own] = machine.launched
     memory = Memory(
         last=_last_quorum(before.last, facts),
-        fenced=dict(_fenced(before, facts)),
+        fenced=fenced,
+        resting=resting,
         started={one: at for one, at in before.started.items() if one in ids},
         removing=tuple(name for name in before.removing if name in missing),
     )
     is_recent = before.boot == facts.boot and facts.now - before.looked <= LONGEST_GAP
     running = before.since if is_recent else {}
     since = {timer: running.get(timer, facts.now) for timer in _timers(memory, facts)}
+    # An instance that has answered once and is then slow does not restart this timer.
+    answered = before.blank if UNRIVALLED in running else ()
+    are_gone = bool(facts.absent) and all(map(facts.is_terminated, facts.absent))
+    if are_gone and facts.others is not None and set(facts.unexplained).issubset(answered):
+        since[UNRIVALLED] = running.get(UNRIVALLED, facts.now)
+        memory = replace(memory, blank=tuple(sorted(facts.others)))
     return replace(memory, boot=facts.boot, looked=facts.now, since=since) if since else memory
 
 
@@ -133,7 +156,7 @@ def should_run(memory: Memory, facts: Facts, member: Member) -> bool:
     """Return True if a member is off because of a fence or of EC2, not because of its owner."""
     machine = facts.machine(member)
     by_ec2 = machine.state is InstanceState.STOPPED and machine.reason in _NOT_BY_OWNER
-    return by_ec2 or member.instance_id in memory.fenced
+    return by_ec2 or (machine.state in _OFF and member.instance_id in memory.fenced)
 
 
 def possibly_behind(memory: Memory, facts: Facts) -> tuple[str, ...]:
@@ -184,21 +207,16 @@ def _last_quorum(last: LastQuorum | None, facts: Facts) -> LastQuorum | None:
     return LastQuorum(facts.run, facts.votes.ring, present, promoted, histories, stopped)
 
 
-def _fenced(before: Memory, facts: Facts) -> Iterator[tuple[str, float]]:
+def _unchanged(known: dict[str, float], facts: Facts) -> Iterator[tuple[str, float]]:
+    """Yield the entries of the absent members that are not known to have been started since."""
     for member in facts.absent:
-        machine, known = facts.machine(member), before.fenced.get(member.instance_id)
-        if machine.state is InstanceState.UNKNOWN and known is not None:
-            yield member.instance_id, known
-        elif machine.state in _OFF:
-            fenced_at = facts.cluster.fenced.get(member.name, 0.0)
-            if fenced_at > machine.launched or known == machine.launched:
-                yield member.instance_id, machine.launched
+        machine, launched = facts.machine(member), known.get(member.instance_id)
+        # An earlier LaunchTime is a stale answer, and an unknown instance has none.
+        if launched is not None and machine.launched <= launched:
+            yield member.instance_id, launched
 
 
 def _timers(memory: Memory, facts: Facts) -> Iterator[str]:
-    are_gone = bool(facts.absent) and all(map(facts.is_terminated, facts.absent))
-    if are_gone and facts.others is not None and not facts.unexplained:
-        yield UNRIVALLED
     for member in facts.absent:
         # A start that EC2 accepts and then fails passes through `pending`.
         is_tried = facts.machine(member).state is InstanceState.PENDING

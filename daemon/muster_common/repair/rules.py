@@ -1,7 +1,7 @@
 """The repair rules: facts and memory in, one action or the reason for waiting out.
 
 A rule is a tuple of conditions. Each returns None if it holds, and otherwise what status shows.
-The ADR "Root repairs a cluster that has lost members" has the argument for each.
+ADR 42 has the argument for each.
 """
 
 from collections.abc import Callable, Iterable

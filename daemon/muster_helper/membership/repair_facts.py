@@ -27,7 +27,7 @@ _ASLEEP = 10.0  # seconds of hibernation that are told from none
 
 
 def gather(found: Snapshot, spec: Spec, params: RepairParams) -> Facts:
-    """Return the facts. Only the DC asks EC2, and only while a member is absent.
+    """Return the facts. EC2 is asked only while a member is absent.
 
     Raises:
         HelperError: Corosync, Pacemaker or EC2 does not answer.
@@ -42,10 +42,11 @@ def gather(found: Snapshot, spec: Spec, params: RepairParams) -> Facts:
     ids = {name: one for name, one in mapped.items() if re.fullmatch(INSTANCE_ID, one)}
     promotable = _promotable(live)
     has_device = any(corosync_conf.device(found.conf))
+    now, asleep = uptime()
     facts = Facts(
-        now=time.clock_gettime(time.CLOCK_BOOTTIME),
+        now=now,
         boot=found.boot_id,
-        run=_run(host, live),
+        run=_run(host, live, asleep),
         own=host.name,
         members=tuple(Member(ids.get(name, ""), name, at) for name, at in found.nodes.items()),
         votes=replace(votes, is_plain=votes.is_plain and not has_device),
@@ -56,13 +57,19 @@ def gather(found: Snapshot, spec: Spec, params: RepairParams) -> Facts:
         promotable=promotable,
         histories=_histories(live, promotable),
     )
-    if not (facts.is_dc and facts.absent):
+    if not facts.absent:
         return facts
     facts = replace(facts, machines=_machines(host, facts))
-    return replace(facts, others=_others(found, spec, params, facts))
+    return replace(facts, others=_others(found, spec, params, facts)) if facts.is_dc else facts
 
 
-def _run(host: Host, live: Element) -> str:
+def uptime() -> tuple[float, float]:
+    """Return the seconds since boot, and how many of them the system was hibernated."""
+    awake, total = time.monotonic(), time.clock_gettime(time.CLOCK_BOOTTIME)
+    return total, max(0.0, total - awake)
+
+
+def _run(host: Host, live: Element, asleep: float) -> str:
     """Return a name for this run of the cluster's services that no fence leaves unchanged.
 
     A further fence device may only cut a node off. A fence also succeeds for an instance that its
@@ -70,8 +77,6 @@ def _run(host: Host, live: Element) -> str:
     """
     if len(live.findall("configuration/resources//primitive[@class='stonith']")) > 1:
         return ""
-    awake = time.monotonic()
-    asleep = max(0.0, time.clock_gettime(time.CLOCK_BOOTTIME) - awake)
     invocations = systemd.invocations(host.run, systemd.CLUSTER)
     return f"{'/'.join(invocations)}/{asleep // _ASLEEP:.0f}" if all(invocations) else ""
 

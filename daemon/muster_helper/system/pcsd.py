@@ -8,7 +8,7 @@ from http import HTTPStatus
 from http.client import HTTPException, HTTPSConnection
 
 PORT = 2224
-_TIMEOUT = 10.0  # seconds; about one at rest
+_TIMEOUT = 30.0  # seconds; about one at rest, pcsd asks each service for its state
 _LONGEST = 65_536  # bytes of the answer
 
 

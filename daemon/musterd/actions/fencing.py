@@ -21,7 +21,7 @@ from musterd.events import work
 from musterd.events.event import Event
 from musterd.operations import fence_verification
 from musterd.preflight import instance_checks
-from musterd.state import cluster_peers, fences, fencing_proofs, queries, required
+from musterd.state import cluster_peers, fences, fencing_proofs, queries, repairs, required
 from musterd.state.node_state import FencedMember, NodeState
 
 LOOK_AGAIN = 3.0  # seconds between looks at a fenced instance until it runs again
@@ -133,7 +133,7 @@ FENCED = ActionSpec("fenced", _return_due, _confirm_return)
 
 
 def _start_due(state: NodeState) -> Iterator[tuple[str, float]]:
-    for member in fences.to_start(state):
+    for member in fences.to_start(state) if not repairs.is_unasked(state) else ():
         yield member, LOOK_AGAIN
 
 

@@ -15,6 +15,7 @@ import structlog
 from muster_api.models import Status
 from muster_common.errors import MusterError
 from muster_common.messages import phases
+from muster_common.messages.cluster.repairs import CLUSTER_FORGOTTEN
 from muster_common.messages.message import Problem
 from musterd.actions.action_spec import Action
 from musterd.actions.observe import GREET
@@ -230,7 +231,11 @@ class Loop:
     def _follow_cluster(self) -> None:
         """Follow the running cluster: its members, and whether this node is one."""
         state, change = follow_cluster.follow(self._state)
-        if self._become(state) and change:
+        if not self._become(state) or change is None:
+            return
+        if change.code == CLUSTER_FORGOTTEN.code:
+            self._say(repairs.KIND, change, **repairs.Repaired(change).fields)
+        else:
             self._say("members", change)
 
     def _form(self) -> None:

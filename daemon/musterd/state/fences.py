@@ -73,7 +73,7 @@ def to_start(state: NodeState) -> Iterator[str]:
     if not state.fences or not stops_instances(state.settings.spec):
         return
     spared = {state.own_id, *cluster_peers.leaving_members(state), *state.candidates.gone}
-    spared.update(state.repair.retiring)
+    spared.update(state.repair.spared)
     shown = state.cluster
     fencing = shown.being_fenced.difference(shown.abandoned) if shown is not None else frozenset()
     everybody = cluster_peers.everybody(state)
@@ -139,6 +139,8 @@ def awaited(state: NodeState, member: Member) -> Fence | None:
     One that was started and stays away for long has a trouble of its own.
     """
     fence = state.fences.get(member.instance_id)
+    if member.instance_id in state.repair.spared:
+        return None
     if fence is None or (fence.started and state.moment.passed(fence.noticed, RETURN)):
         return None
     return fence

@@ -62,7 +62,7 @@ def interval(state: NodeState) -> float | None:
         return None
     if not fence_agents.stops_instances(state.settings.spec):
         return None
-    if cluster.quorate and (cluster.unclean or fences.recovering(state)):
+    if state.repair_asked and cluster.quorate and (cluster.unclean or fences.recovering(state)):
         return None  # the helper stays free to confirm a fence
     if cluster_peers.is_removed_while_away(state):
         return None
@@ -71,6 +71,12 @@ def interval(state: NodeState) -> float | None:
     if state.repair.is_pending:
         return PENDING
     return ABSENT if cluster.offline else WHOLE
+
+
+def is_unasked(state: NodeState) -> bool:
+    """Return True for a while after the daemon's start, until root has said whom not to start."""
+    is_due = not state.repair_asked and interval(state) is not None
+    return is_due and not all(state.moment.passed(f.noticed, ABSENT) for f in state.fences.values())
 
 
 def waiting(state: NodeState) -> Problems:

@@ -1,0 +1,184 @@
+"""`repair`: root reads the facts from its own sources, and runs the commands that the rules ask.
+
+The rules themselves are tried in tests/sim/test_bad_days.py.
+"""
+
+from dataclasses import replace
+from xml.etree import ElementTree
+
+import pytest
+
+from fake_node import IDENTITY, MEMBERS
+from formed import NEWCOMER, OFFERED, OTHER, TAGS, form
+from muster_common.errors import HelperError
+from muster_common.messages.cluster import repairs as messages
+from muster_common.model.helper_protocol import Offer, RepairParams
+from muster_helper.cluster import votequorum
+from muster_helper.membership.repair import repair
+from muster_helper.system.ec2_instance import Described
+from muster_helper.system.subprocesses import Ran
+
+OWN = MEMBERS[0]
+STOPPED = Described("stopped", launched=100.0, reason="Client.UserInitiatedShutdown")
+TERMINATED = Described("terminated")
+OFFLINE, UNCLEAN = ({"online": "false", "unclean": word} for word in ("false", "true"))
+
+
+class Survivor:
+    """The DC of a pair, what EC2 says of the other member, and a clock."""
+
+    def __init__(self, folder, monkeypatch):
+        self.node, self.peer, self.run, self.now = form(folder), STOPPED, "a", 1000.0
+        self.node.tagged = {OWN.instance_id: Described("running", vpc_id="vpc-1")}
+        self.resources = ""
+        shown = self.node._crm_mon
+        self.node.answers["crm_mon"] = lambda _: Ran(
+            0, shown().replace("</nodes>", f"</nodes><resources>{self.resources}</resources>"), ""
+        )
+        facts = "muster_helper.membership.repair_facts"
+        monkeypatch.setattr(f"{facts}.systemd.invocations", lambda *_: [self.run])
+        monkeypatch.setattr(f"{facts}.uptime", lambda: (self.now, 0.0))
+
+    def look(self, *offers):
+        host = replace(self.node.host(), instances=lambda *_: {OTHER.instance_id: self.peer})
+        return repair(host, RepairParams(IDENTITY, TAGS, offers))
+
+    def loses_quorum(self, *, reboots):
+        self.node.nodes[OTHER.name], self.node.quorate = dict(UNCLEAN), False
+        self.node.ring += 5
+        self.run += "+" if reboots else ""
+
+    def runs_alone(self):
+        self.node.nodes[OTHER.name] = dict(OFFLINE)
+        return self.look()
+
+    def has_database(self, *, promoted, operation):
+        live = ElementTree.fromstring(self.node.live)
+        if live.find(".//clone") is None:
+            clone = """<clone id="db-clone"><primitive id="db"/><meta_attributes>
+                <nvpair name="promotable" value="True"/></meta_attributes></clone>"""
+            live.find("configuration/resources").append(ElementTree.fromstring(clone))
+        for old in live.findall("status"):
+            live.remove(old)
+        status = f"""<status><node_state uname="{OTHER.name}"><lrm><lrm_resources>
+            <lrm_resource id="db"><lrm_rsc_op id="db_last_0" operation_key="db_{operation}_0"/>
+            </lrm_resource></lrm_resources></lrm></node_state></status>"""
+        live.append(ElementTree.fromstring(status))
+        self.node.live = ElementTree.tostring(live, encoding="unicode")
+        self.resources = f'<resource id="db" role="Promoted"><node name="{promoted}"/></resource>'
+
+    def changes(self):
+        changing = (("stonith_admin",), ("corosync-cmapctl", "-s"), ("pcs",), ("crm_attribute",))
+        return [" ".join(c) for c in self.node.calls if any(c[: len(w)] == w for w in changing)]
+
+
+@pytest.fixture
+def survivor(tmp_path, monkeypatch):
+    return Survivor(tmp_path / "node", monkeypatch)
+
+
+CONFIRM = f"stonith_admin --confirm {OTHER.name}"
+REMOVE = f"pcs cluster node remove {OTHER.name} --skip-offline --force"
+
+
+def test_the_last_of_a_pair_confirms_the_other_before_it_takes_quorum(survivor):
+    assert survivor.runs_alone().spared == (OTHER.instance_id,)
+    survivor.loses_quorum(reboots=True)
+    assert survivor.look().repair.code == messages.RESUMED_ALONE.code
+    assert survivor.changes() == [CONFIRM, "corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"]
+
+
+def test_a_damaged_note_is_no_evidence(survivor):
+    survivor.runs_alone()
+    [note] = survivor.node.paths.state.glob("repair-*.json")
+    note.write_text('{"last": {"ring"')
+    survivor.loses_quorum(reboots=True)
+    assert survivor.look().waiting.code == messages.PEER_AWAITED.code
+    assert survivor.changes() == []
+
+
+def test_pcs_forgets_a_terminated_member_before_it_removes_it(survivor):
+    survivor.look()
+    survivor.loses_quorum(reboots=False)
+    survivor.peer = TERMINATED
+    assert survivor.look().repair.code == messages.QUORUM_RESTORED.code
+    assert survivor.changes() == [CONFIRM, REMOVE]
+    assert OTHER.name not in survivor.node.known_at_removal
+
+
+def test_a_removal_that_corosync_has_not_loaded_is_completed(survivor):
+    survivor.node.loaded = survivor.node.listed()
+    test_pcs_forgets_a_terminated_member_before_it_removes_it(survivor)
+    survivor.look()
+    assert survivor.changes()[2:] == ["pcs cluster sync", "pcs cluster reload corosync"]
+
+
+def test_a_newcomer_counts_as_blank_only_by_the_answer_of_its_pcsd(survivor):
+    address, offer = str(NEWCOMER.address), Offer(NEWCOMER.instance_id, OFFERED)
+    survivor.node.tagged |= {
+        NEWCOMER.instance_id: Described("running", vpc_id="vpc-1", address=address),
+        "i-0000000000000beef": Described("running", vpc_id="vpc-2"),  # a namesake's
+    }
+    survivor.loses_quorum(reboots=True)
+    survivor.peer = TERMINATED
+    assert survivor.look(offer).waiting.params["instances"] == NEWCOMER.instance_id
+
+    survivor.node.blank.add(address)
+    assert survivor.look(offer).waiting.code == messages.LIST_AWAITED.code
+    survivor.now += 120
+    assert survivor.look().waiting.code == messages.SUCCESSOR_POSSIBLE.code
+    assert survivor.changes() == []
+    assert survivor.look(offer).repair.code == messages.QUORUM_RESTORED.code
+
+
+@pytest.mark.parametrize(
+    ("promoted", "operation", "goes_on"),
+    [(OWN.name, "start", True), (OTHER.name, "start", False), (OWN.name, "promote", False)],
+)
+def test_only_the_last_primary_goes_on(survivor, promoted, operation, goes_on):
+    survivor.has_database(promoted=promoted, operation="start")
+    survivor.look()
+    survivor.has_database(promoted="", operation=operation)
+    survivor.loses_quorum(reboots=False)
+    survivor.peer = TERMINATED
+    result = survivor.look()
+    wanted = messages.QUORUM_RESTORED if goes_on else messages.REPLICA_MAY_BE_BEHIND
+    assert (result.repair or result.waiting).code == wanted.code
+    assert bool(survivor.changes()) == goes_on
+
+
+def test_an_interrupted_removal_keeps_the_evidence_that_its_confirmation_erases(survivor):
+    survivor.has_database(promoted=OWN.name, operation="start")
+    survivor.look()
+    survivor.loses_quorum(reboots=False)
+    survivor.peer = TERMINATED
+    survivor.node.answers["pcs"] = Ran(1, "", "Error: pcsd is busy")
+    with pytest.raises(HelperError):
+        survivor.look()
+    del survivor.node.answers["pcs"]
+    survivor.has_database(promoted="", operation="erased")
+    assert survivor.look().repair.code == messages.QUORUM_RESTORED.code
+
+
+def test_a_start_that_ec2_declines_is_no_repair(survivor):
+    survivor.peer = replace(STOPPED, reason="Server.ScheduledStop")
+    survivor.node.has_capacity = False
+    assert survivor.runs_alone().repair is None
+    survivor.node.has_capacity = True
+    assert survivor.look().repair.code == messages.RETIRED_STARTED.code
+    survivor.look()  # a stale answer
+    assert survivor.node.started == [OTHER.instance_id] * 2
+
+
+@pytest.mark.parametrize("flags", ["2Node", "Qdevice", "WaitForAll AutoTieBreaker", "2Node New"])
+def test_other_rules_of_quorum_are_not_plain(survivor, flags):
+    assert votequorum.votes(survivor.node.host()).is_plain
+    survivor.node.flags = flags
+    assert not votequorum.votes(survivor.node.host()).is_plain
+
+
+def test_output_that_is_not_understood_decides_nothing(survivor):
+    survivor.node.answers["corosync-quorumtool"] = Ran(1, "Cannot initialize QUORUM service", "")
+    with pytest.raises(HelperError) as failed:
+        survivor.look()
+    assert failed.value.code == messages.VOTES_NOT_SHOWN.code
