@@ -260,6 +260,11 @@ sim-mixed: venv
 sim-lives: venv
 	$(SIM) --lives --seeds $(SEEDS) $(if $(PROCESSES),--processes $(PROCESSES)) $(if $(KEEP),--keep $(KEEP))
 
+# Lives in which majorities are lost, and root's repair rules act.
+.PHONY: sim-hard
+sim-hard: venv
+	$(SIM) --hard --seeds $(SEEDS) $(if $(PROCESSES),--processes $(PROCESSES)) $(if $(KEEP),--keep $(KEEP))
+
 # Breaks the election in ten ways, and shows which test finds each, and how soon.
 .PHONY: sim-broken
 sim-broken: venv

@@ -30,6 +30,8 @@ class Ec2:
         self._chance = chance
         self._shown: dict[str, _Shown] = {}
         self._known: dict[str, Instance] = {}
+        self.lags_by_id = False  # whether `lag` and `stale` also apply to reads by instance id
+        self.stale: dict[str, float] = {}  # the moment whose state every answer shows
         self.errors: dict[str, CloudError] = {}
         self.hidden: dict[str, frozenset[str]] = {}
         self.lag: dict[str, float] = {}  # seconds by which an answer may be old, at most
@@ -47,7 +49,15 @@ class Ec2:
         error = self.errors.get(reader)
         if error is not None:
             raise error
+        if self.lags_by_id:
+            found = (self._shown[one].at(self._moment(reader)) for one in instance_ids)
+            return tuple(one for one in found if one is not None)
         return tuple(self._known[one] for one in instance_ids if one in self._known)
+
+    def _moment(self, reader: str) -> float:
+        """Return the moment whose state this reader is shown of one instance."""
+        lag, now = self.lag.get(reader, 0.0), self.stale.get(reader, self._now())
+        return now - self._chance.uniform(0.0, lag) if lag else now
 
     def answer(self, reader: str) -> tuple[Instance, ...]:
         """Return what this reader sees now: of each instance by itself, how it once was.
@@ -57,10 +67,9 @@ class Ec2:
         error = self.errors.get(reader)
         if error is not None:
             raise error
-        lag, now = self.lag.get(reader, 0.0), self._now()
         hidden = self.hidden.get(reader, frozenset())
         listed = (
-            shown.at(now - self._chance.uniform(0.0, lag) if lag else now)
+            shown.at(self._moment(reader))
             for instance_id, shown in self._shown.items()
             if instance_id not in hidden
         )

@@ -32,6 +32,7 @@ class Result:
     seconds: float
     hellos: int
     messages: int
+    repairs: Sequence[str] = ()
 
 
 def results(
@@ -120,4 +121,5 @@ def _result(verdict: Verdict) -> Result:
         seconds=verdict.seconds,
         hellos=verdict.hellos,
         messages=verdict.messages,
+        repairs=verdict.repairs,
     )

@@ -44,11 +44,13 @@ def lives(found: Sequence[Result], commits: Iterable[str]) -> str:
     virtual = sum(result.seconds for result in found)
     calm = sorted(r.formed_at - r.calm_at for r in found if r.formed_at is not None)
     told = ", ".join(f"{name} {percentile(calm, part):.1f}" for name, part in PARTS.items() if calm)
+    made = Counter(code for result in found for code in result.repairs)
+    repairs = ", ".join(f"`{code}` {count:,}" for code, count in made.most_common())
     return (
         f"{len(found):,} lives, commit {', '.join(commits)}: **{broken} violations**;"
         f" {sum(r.nodes for r in found):,} instances, {virtual / 3600:,.0f} virtual hours."
         f" Seconds from the last event until every living instance was a member: {told}."
-    )
+    ) + (f" Repairs: {repairs}." if repairs else "")
 
 
 def _sizes(found: Sequence[Result]) -> list[str]:

@@ -35,6 +35,7 @@ class Verdict:
     hellos: int
     messages: int
     transcript: tuple[str, ...] = ()
+    repairs: tuple[str, ...] = ()  # codes of those that root has made
 
 
 def run(

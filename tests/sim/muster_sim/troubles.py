@@ -123,7 +123,6 @@ class Troubles:
         self._region.full.add(node.instance_id)
         await asyncio.sleep(trouble.lasts)
         self._region.full.discard(node.instance_id)
-        await self._down(Trouble(trouble.at, 1.0, "kill daemon"), node)
 
     def _launch(self) -> None:
         self.boot(self._region.launch(2000.0 + asyncio.get_running_loop().time()))

@@ -274,7 +274,7 @@ class SimNode(Permissions):
             self.host.starts.set()
         if self.host.disk.enabled:
             self.host.start_cluster()
-        watch = Watch(self)
+        watch = self.region.watch(self)
         ports = Ports(
             clock=self,
             metadata=self,
@@ -366,6 +366,7 @@ class SimRegion:
         self.full: set[str] = set()  # instances whose disk takes nothing more
         self.broken: list[str] = []  # promises that were seen broken as it happened
         self.recall: Callable[[Durable], Durable] = lambda durable: durable
+        self.watch: Callable[[SimNode], Watch] = Watch
         self.ec2 = Ec2(self.now, self.chance)
         self.estate = Estate(self.chance, self.start)
         self.nodes: list[SimNode] = []

@@ -1,0 +1,440 @@
+"""Scripted bad days: each rule acts in time where it may, and each of its conditions holds it back.
+
+A day raises `ViolationError` if a promise is broken. `NEEDS` names, for every condition, the day
+that does so once the condition is taken out.
+"""
+
+from dataclasses import dataclass, field, replace
+
+from muster_common.messages.cluster import repairs as messages
+from muster_common.model.cloud import InstanceState
+from muster_common.spec.schema import Replace, ReplaceMode
+from muster_sim.bad_region import WAIT, BadRegion
+from muster_sim.stage import play
+
+AUTO = Replace(start_timeout_s=WAIT)
+LATER = 25.0  # seconds between two faults
+LONG = 200.0  # seconds within which a rule would have acted
+
+
+@dataclass(frozen=True)
+class Day:
+    """A story, and the cluster that it happens to."""
+
+    story: object
+    size: int = 3
+    policy: Replace = AUTO
+    promotable: bool = False
+    settings: dict = field(default_factory=dict)  # of the cluster, once it is formed
+
+    def run(self, seed=0):
+        """Found the cluster and play the story; return the codes of the repairs."""
+
+        async def whole():
+            region = BadRegion(seed, self.size, policy=self.policy, promotable=self.promotable)
+            try:
+                await region.found()
+                vars(region.cluster).update(self.settings)
+                await self.story(region)
+                return region.repairs
+            finally:
+                await region.end()
+
+        return play(whole())
+
+
+def _holder_and_others(region):
+    holder = region.holder()
+    return holder, [node for node in region.running() if node is not holder]
+
+
+async def _waits(region, message):
+    await region.within(LONG)
+    await region.must(30, lambda: region.says(message), f"status says {message.code}")
+
+
+def then_serves(fault):
+    async def story(region):
+        await fault(region)
+        await region.must(180, region.holder, "the service is back")
+
+    return story
+
+
+def then_whole(fault, seconds=300):
+    async def story(region):
+        await fault(region)
+        await region.must(seconds, region.is_whole, "the cluster is whole")
+
+    return story
+
+
+def then_waits(fault, message):
+    async def story(region):
+        await fault(region)
+        await _waits(region, message)
+
+    return story
+
+
+def then_nothing(fault):
+    async def story(region):
+        await fault(region)
+        await region.within(WAIT + LONG)
+
+    return story
+
+
+# --- a pair --------------------------------------------------------------------------------------
+
+
+async def _one_runs_alone(region):
+    first, [last] = _holder_and_others(region)
+    region.stop(first)
+    await region.within(LATER)
+    return first, last
+
+
+async def last_crashes(region):
+    _, last = await _one_runs_alone(region)
+    region.crash(last)
+
+
+async def last_crashes_twice(region):
+    _, last = await _one_runs_alone(region)
+    region.crash(last)
+    await region.must(180, region.holder, "the service is back")
+    await region.within(LATER)
+    region.crash(last)
+
+
+async def last_crashes_with_a_full_disk(region):
+    _, last = await _one_runs_alone(region)
+    region.full.add(last.instance_id)
+    region.crash(last)
+
+
+async def last_crashes_in_maintenance(region):
+    await last_crashes(region)
+    region.cluster.maintained = True
+
+
+async def first_never_stops(region):
+    region.stuck.add(region.holder().instance_id)
+    await last_crashes(region)
+
+
+async def first_boots_first(region):
+    first, last = await _one_runs_alone(region)
+    region.stop(last)
+    await region.within(LATER)
+    region.start(first.instance_id)
+
+
+async def ec2_hides_the_return(region):
+    """The peer comes back unnoticed by musterd and takes over; EC2 goes on showing it stopped."""
+    first, last = await _one_runs_alone(region)
+    last.kill()
+    region.ec2.stale[last.instance_id] = region.now() - 1
+    region.start(first.instance_id)
+    await region.within(LATER)
+    region.cut(last)
+    region.crash(last, down=None)
+
+
+async def peer_ran_by_hand(region):
+    first, last = await _one_runs_alone(region)
+    region.crash(last, down=None)
+    region.start(first.instance_id)
+    await region.within(LATER)
+    region.force_quorum(first)
+    await region.within(LATER)
+    region.stop(first)
+    await region.within(LATER)
+    region.revive(last)
+
+
+async def peer_ends_during_a_reboot(region):
+    lost, [survivor] = _holder_and_others(region)
+    region.crash(survivor)
+    region.terminate(lost)
+    region.add()
+
+
+# --- a lost majority -----------------------------------------------------------------------------
+
+
+def _replace(region, lost):
+    for node in lost:
+        region.terminate(node)
+        region.add()
+
+
+async def majority_ends(region):
+    """The survivors do not have the service."""
+    holder, others = _holder_and_others(region)
+    _replace(region, [holder, *others][: region.size // 2 + 1])
+
+
+async def replicas_end(region):
+    _replace(region, _holder_and_others(region)[1])
+
+
+async def majority_ends_in_maintenance(region):
+    region.cluster.maintained = True
+    await majority_ends(region)
+
+
+async def majority_stops(region):
+    for node in _holder_and_others(region)[1]:
+        region.stop(node)
+
+
+async def survivors_are_cut_off(region):
+    region.cut(*region.nodes)
+    region.terminate(region.nodes[0])
+
+
+async def primary_moves_unnoticed(region):
+    survivor, others = _holder_and_others(region)
+    survivor.kill()
+    region.cluster.promote(region.cluster.stack(others[0].host))
+    _replace(region, others)
+    await region.within(LATER)
+    survivor.boot()
+
+
+async def everybody_ends(region):
+    """The replacements have heard of the cluster before its last member ends."""
+    region.cluster.maintained = True
+    await majority_ends(region)
+    await region.within(2 * LATER)
+    _replace(region, [node for node in region.nodes[: region.size] if not node.terminated])
+    region.cluster.maintained = False
+
+
+async def removed_member_returns(region, *, unlisted_for=0.0):
+    """Its old peers are terminated, and it cannot reach their successor."""
+    old, peers = _holder_and_others(region)
+    await cannot_start(region)
+    await region.must(WAIT + LONG, region.is_whole, "the spare is a member")
+    successor = region.nodes[-1]
+    await region.within(LATER)
+    for node in peers:
+        region.terminate(node)
+    await region.within(LATER)
+    await region.must(60, lambda: region.holder() is successor, "the successor goes on")
+    region.cut(old)
+    if unlisted_for:
+        region.ec2.hidden[old.instance_id] = frozenset({successor.instance_id})
+    region.start(old.instance_id)
+    await region.within(unlisted_for)
+    region.ec2.hidden.clear()
+
+
+async def successor_is_listed_late(region):
+    await removed_member_returns(region, unlisted_for=100.0)
+
+
+# --- a member that cannot start ------------------------------------------------------------------
+
+
+def _lose_capacity(region, node):
+    region.no_capacity.add(node.instance_id)
+    region.crash(node, down=None)
+
+
+async def cannot_start(region):
+    _lose_capacity(region, region.holder())
+    region.add()
+
+
+async def cannot_start_without_a_spare(region):
+    _lose_capacity(region, region.holder())
+    await region.within(WAIT)
+
+
+async def cannot_start_in_maintenance(region):
+    await cannot_start(region)
+    await region.within(LATER)
+    region.cluster.maintained = True
+
+
+async def two_cannot_start(region):
+    _lose_capacity(region, region.nodes[0])
+    await cannot_start(region)
+    await region.within(WAIT)
+
+
+async def another_cannot_start(region):
+    await cannot_start(region)
+    await region.must(WAIT + LONG, region.is_whole, "the spare is a member")
+    await cannot_start(region)
+    await region.within(WAIT)
+
+
+async def capacity_returns_at_last(region):
+    """Only root's own start succeeds, and EC2 goes on showing the instance as stopped."""
+    lost = region.holder()
+    await cannot_start(region)
+    await region.within(WAIT - 70)
+    region.estate.denied.add("StartInstances")
+    region.ec2.stale = {node.instance_id: region.now() for node in region.nodes}
+    region.no_capacity.clear()
+    region.boot_later = lambda node: region.crash(node, down=LATER)  # a slow boot
+    await region.must(LONG, lambda: lost.state is InstanceState.RUNNING, "root starts it")
+    await region.within(LONG)
+    await region.must(0, lambda: not region.cluster.retiring, "the mark is gone")
+
+
+async def replaced_half_returns(region):
+    old = region.holder()
+    await cannot_start(region)
+    await region.must(WAIT + LONG, region.is_whole, "the spare is a member")
+    region.cut(old)
+    region.start(old.instance_id)
+
+
+async def owner_stops_one(region):
+    region.stop(region.holder())
+    region.add()
+
+
+async def others_crash_while_one_rests(region):
+    """Pacemaker fences the member that it has not seen since its start."""
+    resting, others = _holder_and_others(region)
+    region.stop(resting)
+    await region.within(2 * LATER)
+    for node in others:
+        region.crash(node)
+    await region.within(LONG)
+    await region.must(0, region.holder, "the service is back")
+    await region.must(0, lambda: resting.state is InstanceState.STOPPED, "it stays stopped")
+
+
+async def ec2_stops_one(region):
+    region.stop(region.holder(), by_ec2=True)
+    await region.within(LATER)
+    await region.must(90, lambda: len(region.running()) == region.size, "muster starts it")
+
+
+async def ec2_stops_one_for_good(region):
+    region.no_capacity.add(region.holder().instance_id)
+    region.stop(region.holder(), by_ec2=True)
+    region.add()
+
+
+MANUAL = replace(AUTO, mode=ReplaceMode.MANUAL)
+CARELESS = replace(AUTO, accept_data_loss=True)
+EXOTIC = {"is_plain": False}
+_REPLACED = WAIT + 120
+
+# A day, and the message of the repair that root makes on it.
+REPAIRED = {
+    "the last of a pair crashes": (Day(then_serves(last_crashes), 2), messages.RESUMED_ALONE),
+    "it crashes twice": (Day(then_serves(last_crashes_twice), 2), messages.RESUMED_ALONE),
+    "it has the primary": (
+        Day(then_serves(last_crashes), 2, promotable=True),
+        messages.RESUMED_ALONE,
+    ),
+    "its disk is full": (
+        Day(then_serves(last_crashes_with_a_full_disk), 2),
+        messages.RESUMED_ALONE,
+    ),
+    "its peer ends while it reboots": (
+        Day(then_whole(peer_ends_during_a_reboot), 2),
+        messages.QUORUM_RESTORED,
+    ),
+    "two of three end": (Day(then_whole(majority_ends)), messages.QUORUM_RESTORED),
+    "three of five end": (Day(then_whole(majority_ends), 5), messages.QUORUM_RESTORED),
+    "the primary survives": (
+        Day(then_whole(replicas_end), promotable=True),
+        messages.QUORUM_RESTORED,
+    ),
+    "a loss of data is accepted": (
+        Day(then_whole(majority_ends), policy=CARELESS, promotable=True),
+        messages.QUORUM_RESTORED_WITH_LOSS,
+    ),
+    "one of three cannot start": (
+        Day(then_whole(cannot_start, _REPLACED)),
+        messages.UNSTARTABLE_REMOVED,
+    ),
+    "one of two cannot start, and boots after its removal": (
+        Day(then_waits(replaced_half_returns, messages.PEER_NOT_STOPPED), 2),
+        messages.UNSTARTABLE_REMOVED,
+    ),
+    "EC2 stops one": (Day(then_whole(ec2_stops_one)), messages.RETIRED_STARTED),
+    "and cannot start it": (
+        Day(then_whole(ec2_stops_one_for_good, _REPLACED)),
+        messages.UNSTARTABLE_REMOVED,
+    ),
+    "a majority is only stopped": (
+        Day(then_waits(majority_stops, messages.MAJORITY_AWAITED)),
+        None,
+    ),
+    "the others crash while one rests": (Day(others_crash_while_one_rests), None),
+    "all members end": (Day(then_whole(everybody_ends, 600)), None),
+}
+
+_BEHIND, _PEER = messages.REPLICA_MAY_BE_BEHIND, messages.PEER_AWAITED
+# A rule of `rules` and one of its conditions, or a proof of `memory` -> the day that needs it.
+NEEDS = {
+    ("LAST_OF_PAIR", "peer_is_stopped"): Day(
+        then_waits(first_never_stops, messages.PEER_NOT_STOPPED), 2
+    ),
+    ("LAST_OF_PAIR", "ran_last"): Day(then_waits(first_boots_first, _PEER), 2),
+    ("LAST_OF_PAIR", "peer_has_not_joined"): Day(then_waits(ec2_hides_the_return, _PEER), 2),
+    ("LAST_OF_PAIR", "peer_was_not_started"): Day(then_waits(peer_ran_by_hand, _PEER), 2),
+    ("LAST_OF_PAIR", "has_plain_quorum"): Day(
+        then_waits(last_crashes, messages.REPAIR_UNSUPPORTED), 2, settings=EXOTIC
+    ),
+    ("LAST_OF_PAIR", "has_current_data"): Day(
+        then_waits(last_crashes, _BEHIND), 2, promotable=True, settings={"promotes": False}
+    ),
+    ("LAST_OF_PAIR", "is_managed"): Day(
+        then_waits(last_crashes_in_maintenance, messages.REPAIR_IN_MAINTENANCE), 2
+    ),
+    ("LAST_OF_PAIR", "is_automatic"): Day(
+        then_waits(last_crashes, messages.REPAIR_MANUAL), 2, MANUAL
+    ),
+    ("LOST_MAJORITY", "all_are_terminated"): Day(
+        then_waits(survivors_are_cut_off, messages.MAJORITY_AWAITED)
+    ),
+    ("LOST_MAJORITY", "has_no_successor"): Day(
+        then_waits(removed_member_returns, messages.SUCCESSOR_POSSIBLE)
+    ),
+    ("LOST_MAJORITY", "list_has_settled"): Day(
+        then_waits(successor_is_listed_late, messages.SUCCESSOR_POSSIBLE)
+    ),
+    ("LOST_MAJORITY", "has_plain_quorum"): Day(
+        then_waits(majority_ends, messages.REPAIR_UNSUPPORTED), settings=EXOTIC
+    ),
+    ("LOST_MAJORITY", "has_current_data"): Day(then_waits(majority_ends, _BEHIND), promotable=True),
+    ("LOST_MAJORITY", "is_managed"): Day(
+        then_waits(majority_ends_in_maintenance, messages.REPAIR_IN_MAINTENANCE)
+    ),
+    ("LOST_MAJORITY", "is_automatic"): Day(
+        then_waits(majority_ends, messages.REPAIR_MANUAL), policy=MANUAL
+    ),
+    ("UNSTARTABLE", "is_only_absentee"): Day(
+        then_waits(two_cannot_start, messages.REPLACEMENT_NEEDS_MEMBERS), 5
+    ),
+    ("UNSTARTABLE", "has_plain_quorum"): Day(
+        then_waits(cannot_start, messages.REPAIR_UNSUPPORTED), settings=EXOTIC
+    ),
+    ("UNSTARTABLE", "has_spare"): Day(
+        then_waits(cannot_start_without_a_spare, messages.SPARE_AWAITED)
+    ),
+    ("UNSTARTABLE", "has_no_former_member"): Day(
+        then_waits(another_cannot_start, messages.FORMER_MEMBER_EXISTS)
+    ),
+    ("UNSTARTABLE", "has_waited"): Day(then_whole(cannot_start, _REPLACED)),
+    ("RETIRED", "mark_has_aged"): Day(capacity_returns_at_last),
+    ("BRAKES", "is_managed"): Day(then_nothing(cannot_start_in_maintenance)),
+    ("BRAKES", "is_automatic"): Day(then_nothing(cannot_start), policy=MANUAL),
+    ("memory", "never_left"): Day(then_waits(removed_member_returns, messages.SUCCESSOR_POSSIBLE)),
+    ("memory", "should_run"): Day(then_nothing(owner_stops_one)),
+    ("memory", "was_promoted_here"): Day(then_waits(majority_ends, _BEHIND), promotable=True),
+    ("memory", "was_idle"): Day(then_waits(primary_moves_unnoticed, _BEHIND), promotable=True),
+    ("rules", "was_retired_by_ec2"): Day(then_nothing(owner_stops_one)),
+}

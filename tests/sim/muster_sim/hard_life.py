@@ -1,0 +1,225 @@
+"""Hard lives, by seed: members stop, end and fail to start, in any number and at any moment.
+
+Meanwhile EC2 answers late, out of date or not at all, disks fill up, and the network splits. Then
+all is calm, and the cluster must come back with no more help than its status asks for.
+"""
+
+import asyncio
+import random
+
+from muster_common.errors import CloudError, CloudErrorKind
+from muster_common.messages.cluster import repairs as messages
+from muster_common.messages.message import Problem
+from muster_common.model.cloud import InstanceState
+from muster_common.spec.schema import Replace
+from muster_sim.bad_region import BadRegion
+from muster_sim.run import Verdict
+from muster_sim.stage import play
+from muster_sim.watchers import ViolationError
+
+SIZES = (2, 2, 2, 3, 3, 3, 3, 4)
+EVENTS = 6
+WAIT = 120  # `[replace] start_timeout_s`
+LONGEST_LAG = 100.0  # seconds; below `rules.LISTED_WITHIN`
+CALM = 900.0  # seconds until the cluster must be whole
+PAUSES = (0.0, 3.0, 30.0, 60.0)  # seconds after an event, at most
+LOSSES = ("terminate", "majority", "stop", "stop_then_crash", "crash", "capacity", "retire")
+NOISE = ("start", "launch", "kill", "cut", "lag", "stale", "unreachable", "full")
+
+
+def live(seed, *, transcript=False):
+    """Run the seed's life."""
+
+    async def story():
+        life = _Life(seed, transcript=transcript)
+        try:
+            return await life.whole()
+        finally:
+            await life.region.end()
+
+    return play(story())
+
+
+class _Life:
+    def __init__(self, seed, *, transcript):
+        self._seed = seed
+        chance = self._chance = random.Random(f"hard/{seed}")
+        self.region = BadRegion(
+            seed,
+            chance.choice(SIZES),
+            policy=Replace(start_timeout_s=WAIT, accept_data_loss=chance.random() < 0.1),
+            promotable=chance.random() < 0.4,
+            agent_knows_terminated=chance.random() < 0.5,
+        )
+        self.region.transcript = [f"hard life {seed}"] if transcript else None
+
+    async def whole(self):
+        region, problem, calm_at, whole_at = self.region, "", 0.0, None
+        try:
+            await region.found()
+            for _ in range(EVENTS):
+                kind = self._chance.choice(self._chance.choice((LOSSES, NOISE)))
+                if running := region.running():
+                    node = self._chance.choice(running)
+                    region.tell(f"event: {kind} {node.short}")
+                    await getattr(self, f"_{kind}")(node)
+                await region.within(self._chance.choice(PAUSES) * self._chance.random())
+            calm_at = region.now()
+            await self._recover()
+            whole_at = region.now()
+        except ViolationError as wrong:
+            problem = str(wrong).partition("\n")[0]
+            region.tell(str(wrong))
+        return Verdict(
+            seed=self._seed,
+            size=region.size,
+            nodes=len(region.nodes),
+            problem=problem,
+            formed_at=whole_at,
+            calm_at=calm_at,
+            troubled=True,
+            seconds=region.now(),
+            hellos=sum(node.counts.hellos for node in region.nodes),
+            messages=sum(node.counts.messages for node in region.nodes),
+            transcript=tuple(region.transcript or ()),
+            repairs=tuple(region.repairs),
+        )
+
+    # --- losses -------------------------------------------------------------------------------
+
+    def _members(self):
+        return [node for node in self.region.running() if node.host.disk.cib]
+
+    async def _terminate(self, node):
+        """Never the last member: that begins another cluster, which `bad_days` has."""
+        formed = [one for one in self._members() if one.record and one.record.formed]
+        if any(one is not node and one.instance_id not in self.region.removed for one in formed):
+            self.region.terminate(node)
+            if self._chance.random() < 0.7:
+                self.region.add()
+
+    async def _majority(self, survivor):
+        for node in self._members():
+            if node is not survivor:
+                await self._terminate(node)
+
+    async def _stop(self, node):
+        self.region.stop(node)
+
+    async def _stop_then_crash(self, node):
+        """If nothing else is wrong, the last of a pair must serve again in time."""
+        region = self.region
+        is_promised = region.is_whole() and len(region.running()) == 2 and self._is_calm()
+        region.stop(node)
+        await region.within(25)
+        for other in self._members()[:1]:
+            region.crash(other)
+        if is_promised:
+            await region.must(180, region.holder, "the last of the pair serves")
+
+    async def _crash(self, node):
+        self.region.crash(node, self._chance.choice((10.0, 60.0)))
+
+    async def _capacity(self, node):
+        self.region.no_capacity.add(node.instance_id)
+        self.region.crash(node, down=None)
+        self.region.add()
+        await self.region.within(self._chance.choice((0.0, 1.0, 1.0)) * (WAIT + 40))
+
+    async def _retire(self, node):
+        self.region.stop(node, by_ec2=True)
+
+    # --- noise --------------------------------------------------------------------------------
+
+    async def _start(self, _node):
+        """The owner starts an instance, which may have been removed meanwhile."""
+        stopped = [one for one in self.region.nodes if one.state is InstanceState.STOPPED]
+        if stopped:
+            self.region.start(self._chance.choice(stopped).instance_id)
+
+    async def _launch(self, _node):
+        if len(self.region.running()) <= self.region.size:
+            self.region.add()
+
+    async def _kill(self, node):
+        node.kill()
+        self._after(120, lambda: node.host.is_on and self.region.revive(node))
+
+    async def _cut(self, node):
+        self.region.cut(*self._chance.choice(([node], self.region.running())))
+        self._after(180, self.region.faults.cut.clear)
+
+    async def _lag(self, _node):
+        lag = self.region.ec2.lag
+        lag.update({one.instance_id: LONGEST_LAG for one in self.region.nodes})
+        self._after(240, lag.clear)
+
+    async def _stale(self, node):
+        self.region.ec2.stale[node.instance_id] = self.region.now()
+        self._after(LONGEST_LAG, self.region.ec2.stale.clear)
+
+    async def _unreachable(self, node):
+        problem = Problem("made-up", "EC2 does not answer")
+        self.region.ec2.errors[node.instance_id] = CloudError(CloudErrorKind.UNREACHABLE, problem)
+        self._after(120, self.region.ec2.errors.clear)
+
+    async def _full(self, node):
+        self.region.full.add(node.instance_id)
+        self._after(180, self.region.full.clear)
+
+    def _after(self, longest, call):
+        asyncio.get_running_loop().call_later(longest * self._chance.random(), call)
+
+    def _troubles(self):
+        region, ec2 = self.region, self.region.ec2
+        return region.faults.cut, region.full, ec2.lag, ec2.stale, ec2.errors
+
+    def _is_calm(self):
+        return not any(self._troubles())
+
+    # --- the calm -----------------------------------------------------------------------------
+
+    async def _recover(self):
+        """The owner undoes what he did, and does only what status asks of him."""
+        region, end = self.region, self.region.now() + CALM
+        region.tell("calm")
+        for trouble in self._troubles():
+            trouble.clear()
+        while not await region.within(10, region.is_whole) and region.now() < end:
+            self._help()
+        await region.must(0, region.is_whole, "the cluster is whole")
+
+    def _help(self):
+        region = self.region
+        for node in region.nodes:
+            region.revive(node)
+            is_former = node.instance_id in region.removed
+            if is_former and node.state in {InstanceState.RUNNING, InstanceState.STOPPED}:
+                region.terminate(node)
+            elif node.instance_id in region.owner_stopped or self._rests(node):
+                region.start(node.instance_id)
+        for message in (messages.MAJORITY_AWAITED, messages.PEER_AWAITED):
+            if region.says(message):  # it names instances to start
+                region.no_capacity.clear()
+                for node in region.nodes:
+                    region.start(node.instance_id)
+        if region.says(messages.REPLACEMENT_NEEDS_MEMBERS):
+            region.no_capacity.clear()
+        for node in region.running():
+            findings = node.engine.status().findings if node.engine is not None else ()
+            is_behind = any(one.code == messages.REPLICA_MAY_BE_BEHIND.code for one in findings)
+            if is_behind and region.cluster.stack(node.host) and self._is_alone(node):
+                region.force_quorum(node)
+        has_spare = any(not node.host.disk.uuid for node in region.running())
+        needs_spare = region.says(messages.SPARE_AWAITED) and not has_spare
+        if len(region.running()) < region.size or needs_spare:
+            region.add()
+
+    def _rests(self, node):
+        """Status then says that the member is stopped, and how to start it."""
+        return any(node.instance_id in one.resting for one in self.region.memories.values())
+
+    def _is_alone(self, node):
+        inside = self.region.cluster.partition_of(node.host)
+        is_all = all(one.host in inside for one in self._members())
+        return is_all and not self.region.cluster.quorate(node.host)

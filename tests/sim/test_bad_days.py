@@ -1,0 +1,40 @@
+"""The repair rules on whole daemons: they act in time, and none of their conditions is spare."""
+
+import pytest
+
+from muster_common.repair import memory, rules
+from muster_sim.bad_days import NEEDS, REPAIRED
+from muster_sim.hard_life import live
+from muster_sim.watchers import ViolationError
+
+RULES = ("LAST_OF_PAIR", "LOST_MAJORITY", "UNSTARTABLE", "RETIRED", "BRAKES")
+
+
+@pytest.mark.parametrize("name", REPAIRED)
+def test_the_cluster_repairs_itself(name):
+    day, message = REPAIRED[name]
+    assert set(day.run()) == ({message.code} if message else set())
+
+
+def test_every_condition_has_its_day():
+    conditions = {(rule, each.__name__) for rule in RULES for each in getattr(rules, rule)}
+    assert conditions <= NEEDS.keys()
+
+
+@pytest.mark.parametrize(("where", "condition"), NEEDS)
+def test_a_rule_without_a_condition_breaks_a_promise(monkeypatch, where, condition):
+    day = NEEDS[where, condition]
+    day.run()
+
+    if where in RULES:
+        rest = tuple(each for each in getattr(rules, where) if each.__name__ != condition)
+        monkeypatch.setattr(rules, where, rest)
+    else:
+        monkeypatch.setattr({"memory": memory, "rules": rules}[where], condition, lambda *_: True)
+    with pytest.raises(ViolationError, match=r"^(?!not within)"):
+        day.run()
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_a_hard_life_keeps_every_promise(seed):
+    assert live(seed).problem == ""
