@@ -168,10 +168,11 @@ def test_the_rest_without_quorum_has_the_backup_for_a_new_cluster(kept: Kept) ->
     rest, *lost = ids(grown.nodes)
     said(lab, rest, "rm", ARCHIVE)
     for node in lost:
-        lab.terminate(node)
+        lab.stop(node)
     until(lab, rest, lambda now: not now["cluster"]["quorate"])
     take_out(lab, rest, kept.backup)
-    lab.terminate(rest)
+    for node in (rest, *lost):
+        lab.terminate(node)
     again = formed_again(lab, kept.backup)
     assert again.uuid != grown.uuid
     assert_all_runs(again, kept.elastic)
