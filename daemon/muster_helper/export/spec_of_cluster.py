@@ -11,6 +11,7 @@ from muster_common.model.cluster import Member
 from muster_common.model.cluster_export import Unsaid
 from muster_common.pacemaker_config import constraints as wanted_constraints
 from muster_common.pacemaker_config import stonith
+from muster_common.pacemaker_config.fence_agents import EC2_AGENTS
 from muster_common.pacemaker_config.pcs_arguments import fence_device
 from muster_common.redaction import is_secret
 from muster_common.spec import loader
@@ -32,6 +33,13 @@ from muster_helper.system import stored_edition
 Table = dict[str, Any]
 
 SIZES = range(2, 17)
+# Where options are, and the words of the pcs command that sets them.
+_WITH_OPTIONS = (
+    ("resources//primitive[@class!='stonith']", ("resource",), ()),
+    ("resources//primitive[@class='stonith']", ("stonith",), ()),
+    ("alerts/alert", ("alert",), ("options",)),
+    ("alerts/alert/recipient", ("alert", "recipient"), ("options",)),
+)
 _VOLUME = re.compile(r"/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_vol([0-9a-f]{8,17})\b")
 
 
@@ -134,11 +142,15 @@ def _with_settings(spec: Spec, live: Live) -> tuple[Spec, tuple[Unsaid, ...]]:
 
 
 def _hidden(root: Element) -> list[Unsaid]:
-    """Return the secrets among resources' options: a spec has none, and nobody is shown them."""
+    """Return the options that are secrets: a spec has none, and nobody is shown them.
+
+    The keys of a fence device for EC2 are not among them: the instances' role takes their place.
+    """
     return [
-        unsaid.command(f"resource {owner}", "resource", "update", owner, f"{name}=(hidden)")
-        for each in root.iterfind("configuration/resources//primitive")
-        if each.get("class") != "stonith" and (owner := each.get("id", ""))
+        unsaid.command(f"{' '.join(kind)} {owner}", *kind, "update", owner, *part, f"{name}=secret")
+        for path, kind, part in _WITH_OPTIONS
+        for each in root.iterfind(f"configuration/{path}")
+        if each.get("type") not in EC2_AGENTS and (owner := each.get("id", ""))
         for name in cib.pairs(each, "instance_attributes")
         if is_secret(name)
     ]

@@ -101,3 +101,17 @@ def test_older_agents_recommend_operations_in_other_words(tmp_path: Path) -> Non
         "start": ({"timeout": "20s"},),
         "monitor": ({"timeout": "9s", "interval": "10s", "role": "Promoted"},),
     }
+
+
+def test_a_secret_option_that_is_left_out_is_named() -> None:
+    found = live(f"{GUIDE}stonith create ipmi fence_ipmilan password=hush")
+    pair = '<instance_attributes><nvpair name="api_key" value="hush"/></instance_attributes>'
+    alert = f'<alert id="a" path="/bin/true">{pair}<recipient id="r" value="x">{pair}</recipient>'
+    found.root[0].append(ElementTree.fromstring(f"<alerts>{alert}</alert></alerts>"))
+    spec, unsaid = exported(found)
+    assert "hush" not in str(tables_of(spec))
+    assert [one.command for one in unsaid] == [
+        "pcs stonith update ipmi password=(hidden)",
+        "pcs alert update a options api_key=(hidden)",
+        "pcs alert recipient update r options api_key=(hidden)",
+    ]
