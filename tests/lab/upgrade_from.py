@@ -83,8 +83,8 @@ def move(day: Day) -> list[float]:
     assert lab.calls(action="UnassignPrivateIpAddresses") == []
     day.holder()
     outages = day.interruptions(began)
-    assert len(outages) <= 1
-    assert sum(outages) < SHORT
+    assert len(outages) <= 1, outages
+    assert sum(outages) < SHORT, outages
     return outages
 
 
