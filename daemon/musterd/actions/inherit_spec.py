@@ -3,8 +3,8 @@
 import asyncio
 from collections.abc import Iterator
 
-from muster_common.errors import PeerError
-from muster_common.messages.cluster.spreading import SPEC_INHERITED, SPEC_NOT_SHARED
+from muster_common.errors import MusterError
+from muster_common.messages.cluster.spreading import SPEC_INHERITED, SPEC_NOT_SHARED, SPEC_SIGNING
 from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import (
     InheritSpecParams,
@@ -24,7 +24,8 @@ from musterd.state import cluster_peers, required
 from musterd.state.node_state import NodeState
 
 AGAIN = 5.0  # seconds between two attempts
-KEPT = 20.0  # seconds for which a signed spec waits for the newcomer's next call
+ANSWER_WITHIN = 2.5  # seconds; a call between nodes ends after four
+KEPT = 30.0  # seconds for which a signed spec waits for the newcomer's next call
 
 
 def _due(state: NodeState) -> Iterator[tuple[str, float]]:
@@ -56,7 +57,7 @@ INHERIT_SPEC = ActionSpec(
     Needs.TOKEN,
     exclusive=True,
     from_end=True,
-    on_failure=lambda state: work.SpecTaken().reduce(state, state.now),
+    on_failure=lambda state: work.SpecTaken(survey=False).reduce(state, state.now),
 )
 
 
@@ -67,10 +68,10 @@ async def share(tools: Tools, state: NodeState, peer: str, boot: str) -> SharedS
     the newcomer's next call.
 
     Raises:
-        MusterError: this node is not the conductor, or root refuses.
+        MusterError: this node is not the conductor, or root refuses or has not answered yet.
     """
     if not (state.formed and cluster_peers.conducts(state)):
-        raise PeerError(SPEC_NOT_SHARED(node=state.own_name), rejected=True)
+        raise MusterError(SPEC_NOT_SHARED(node=state.own_name))
     if peer not in tools.signing:
         asked = ShareSpecParams(required.identity(state), boot)
         task = tools.signing[peer] = asyncio.create_task(tools.ports.helper.share(asked))
@@ -80,4 +81,7 @@ async def share(tools: Tools, state: NodeState, peer: str, boot: str) -> SharedS
             done.get_loop().call_later(0.0 if failed else KEPT, tools.signing.pop, peer)
 
         task.add_done_callback(forget_later)
-    return await asyncio.shield(tools.signing[peer])
+    done, _ = await asyncio.wait({tools.signing[peer]}, timeout=ANSWER_WITHIN)
+    if not done:
+        raise MusterError(SPEC_SIGNING(node=state.own_name))
+    return done.pop().result()

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from aiohttp import web
 
-from muster_common.errors import PeerError
+from muster_common.errors import MusterError, PeerError
 from muster_common.messages.peers import ALREADY_FORMED, REQUEST_MALFORMED
 from musterd.api.auth import admit, check_envelope, contradiction
 from musterd.api.problem_details import Handler, as_problems, problem_response
@@ -100,7 +100,11 @@ async def _offer(request: web.Request) -> web.Response:
 async def _spec(request: web.Request) -> web.Response:
     door = request.app[_DOOR]
     peer, envelope = await _read(request, "spec")
-    shared = await door.share_spec(peer, peer_protocol.read_spec_wanted(envelope.body).challenge)
+    wanted = peer_protocol.read_spec_wanted(envelope.body)
+    try:
+        shared = await door.share_spec(peer, wanted.challenge)
+    except MusterError as error:  # the caller repeats `detail` alone
+        return problem_response(503, replace(error.problem, why=error.sentence), "spec")
     return _answer(door, peer, envelope, peer_protocol.spec_body(shared))
 
 

@@ -10,6 +10,7 @@ from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState, Topic
 
 TOPIC = Topic("inherit-spec")
+ATTEMPTS = 10  # some two minutes; then a node whose spec says the same joins with its own files
 
 
 def source(state: NodeState) -> Hello | None:
@@ -37,7 +38,9 @@ def obstacle(state: NodeState) -> Problems:
     if not _is_outside(state):
         return ()
     keys, giver, failed = differing_keys(state), source(state), state.troubles.get(TOPIC)
-    if giver is not None and failed is None:
+    attempt = state.attempts.get(TOPIC)
+    lasts = failed is not None and (failed.fatal or (attempt and attempt.failures >= ATTEMPTS))
+    if giver is not None and not lasts:
         return (SPEC_INHERITING(member=giver.name),)
     # Without quorum nobody shares a spec or adds a node, and a survivor may need this one's offer.
     laid = state.facts is not None and state.facts.laid

@@ -59,6 +59,12 @@ SPEC_NOT_SHARED = Message(
     "it is not the conductor",
     "wait: the node that joins asks the next conductor",
 )
+SPEC_SIGNING = Message(
+    "spec-signing",
+    "{node} has not signed the cluster's spec yet",
+    "its root helper is busy; the node that joins asks again",
+    "wait; if it takes longer than ten minutes, type `muster status` there",
+)
 SPEC_BEHIND = Message(
     "spec-behind",
     "{node} does not share its spec yet",

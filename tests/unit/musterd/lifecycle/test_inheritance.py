@@ -11,7 +11,7 @@ from muster_common.messages.cluster.spreading import (
     SPEC_INHERITING,
 )
 from musterd.lifecycle import inheritance
-from musterd.state.node_state import Trouble
+from musterd.state.node_state import Attempt, Trouble
 from samples import codes, decision, facts, founder, heard
 
 OTHER = {"spec_digest": "another", "spec_keys": {"resource": "abc"}, "spec_sources": "theirs"}
@@ -30,10 +30,19 @@ def test_a_node_with_other_sources_takes_the_conductors_first(said) -> None:
     assert codes(inheritance.obstacle(state)) == (SPEC_INHERITING.code,)
 
 
-def test_after_a_failure_only_the_same_spec_joins() -> None:
-    other = replace(newcomer(**OTHER), troubles=FAILED)
+def failing(state, times):
+    return replace(state, troubles=FAILED, attempts={inheritance.TOPIC: Attempt(0.0, times)})
+
+
+def test_a_busy_conductor_is_waited_for() -> None:
+    state = failing(newcomer(spec_sources="commented"), 1)
+    assert codes(inheritance.obstacle(state)) == (SPEC_INHERITING.code,)
+
+
+def test_after_lasting_failures_only_the_same_spec_joins() -> None:
+    other = failing(newcomer(**OTHER), inheritance.ATTEMPTS)
     assert codes(inheritance.obstacle(other)) == (JOINS_WITH_OTHER_SPEC.code, PCSD_UNREACHABLE.code)
-    assert inheritance.obstacle(replace(newcomer(spec_sources="commented"), troubles=FAILED)) == ()
+    assert inheritance.obstacle(failing(newcomer(spec_sources="commented"), 10)) == ()
 
 
 def test_an_older_conductor_is_not_asked() -> None:
