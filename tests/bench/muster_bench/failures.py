@@ -86,6 +86,8 @@ def happen(
 ) -> tuple[float, dict[str, float]]:
     """Do it to the holder of the address; return the seconds of the outage, and its parts."""
     holder = _holder(visits, nodes)
+    # A service that dies before Pacemaker has confirmed its start counts as a failed start.
+    lab.run(holder.instance_id, "crm_resource", "--wait", f"--timeout={LIMIT}", timeout=2 * LIMIT)
     began = time.time()
     CASES[case](lab, holder)
     deadline = time.monotonic() + GIVEN_UP
