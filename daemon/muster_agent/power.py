@@ -27,7 +27,7 @@ _WRONG_STATE = "IncorrectInstanceState"
 _REQUESTED = re.compile(r"\((\d{4})-(\d\d)-(\d\d) (\d\d):(\d\d):(\d\d) GMT\)")
 
 # All in seconds.
-_QUICK_POLL, _QUICK_FOR, _SLOW_POLL = 0.3, 30.0, 2.0  # most stops take 5 to 30 s
+_POLLS = ((4.0, 0.25), (30.0, 0.6), (math.inf, 2.0))  # until, pause; most stops take 5 to 30 s
 _REPEAT, _REPEAT_STOPPING = 1.0, 15.0  # between two stops of one instance
 _STOP_ANSWER = 4.0  # for the answer to one stop
 # Pacemaker repeats a failed fence at once: failing sooner would make that a busy loop.
@@ -224,7 +224,7 @@ class _Stop:
 def _pause(began: float, seconds: float, target: str, wanted: str, state: str) -> None:
     """Wait for the next read. Raises AgentError when the time is over."""
     waited = time.monotonic() - began
-    pause = _QUICK_POLL if waited < _QUICK_FOR else _SLOW_POLL
+    pause = next(pause for until, pause in _POLLS if waited < until)
     if waited + pause >= seconds:
         problem = messages.FENCE_STATE_NOT_REACHED(
             instance=target, wanted=wanted, state=state, seconds=round(waited)

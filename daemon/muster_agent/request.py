@@ -14,7 +14,6 @@ from datetime import datetime
 from functools import cache
 from http.client import HTTPConnection, HTTPSConnection
 from urllib.parse import SplitResult, unquote, urlsplit
-from urllib.request import getproxies, proxy_bypass
 
 from muster_agent import deadline
 
@@ -111,7 +110,11 @@ def _trust(bundle: str | None) -> ssl.SSLContext:
 
 
 def _proxy(target: SplitResult) -> SplitResult | None:
-    if target.scheme != "https" or proxy_bypass(target.netloc):
+    if target.scheme != "https" or not any(name.lower().endswith("_proxy") for name in os.environ):
+        return None
+    from urllib.request import getproxies, proxy_bypass  # 10 ms that most nodes can save
+
+    if proxy_bypass(target.netloc):
         return None
     known = getproxies()
     found = known.get("https") or known.get("all")

@@ -69,9 +69,10 @@ async def pair(region, monkeypatch):
         await region.settled(each.instance_id)
     ask = partial(socket.create_connection, source_address=(str(own.interface.primary), 0))
     monkeypatch.setattr(imds, "create_connection", ask)
-    quick = {"_QUICK_POLL": 0.02, "_REPEAT": 0.05, "_REFUSED_FOR": 0.2, "_STOPPED_FOR": 0.3}
+    quick = {"_REPEAT": 0.05, "_REFUSED_FOR": 0.2, "_STOPPED_FOR": 0.3}
     for name, seconds in quick.items():
         monkeypatch.setattr(power, name, seconds)
+    monkeypatch.setattr(power, "_POLLS", ((1e9, 0.02),))
     return Pair(region, own, peer, monkeypatch)
 
 
