@@ -128,6 +128,8 @@ def _known(document: Document) -> list[str]:
     size = int(number(cluster, "size"))
     if not text(cluster, "uuid"):
         return [f"{len(nodes)} of {size} nodes found"] if size and nodes else []
+    if _is_blind(document):
+        return ["state unknown on this node"]
     # The fencing map lists the members; other nodes only have the tag, and wait to join.
     ids = part(part(document, "fencing"), "map").values() or {text(n, "instance_id") for n in nodes}
     members = [node for node in nodes if text(node, "instance_id") in ids]
@@ -143,6 +145,12 @@ def _known(document: Document) -> list[str]:
     elif text(document, "phase") == "formed":
         known.append("NOT quorate")
     return known + ([f"DC {text(cluster, 'dc')}"] if text(cluster, "dc") else [])
+
+
+def _is_blind(document: Document) -> bool:
+    """Return True if a hang hides the cluster from this node: the others may well be online."""
+    codes = {text(finding, "code") for finding in rows(document, "findings")}
+    return not codes.isdisjoint({"stack-hung", "cluster-view-missing"})
 
 
 def _findings(document: Document, screen: Screen, most: int) -> None:
@@ -186,9 +194,10 @@ def _nodes(document: Document, screen: Screen, folded: bool) -> None:
     region = common_start([text(node, "zone") for node in nodes])
     screen.heading("Nodes", f"in {region}" if region else "")
     names = [(text(node, "name") or "-", "") for node in shown]
+    states = [_state(node, formed=is_formed) for node in shown]
     columns = [
         Column("NAME", names, brief=host),
-        Column("STATE", [_state(node, formed=is_formed) for node in shown]),
+        Column("STATE", [("unknown", ODD)] * len(shown) if _is_blind(document) else states),
         Column("HEARD", [_heard(node, own, screen) for node in shown]),
     ]
     doing: list[Cell] = [

@@ -126,6 +126,7 @@ class _Collector:
     def __init__(self) -> None:
         self.all: list[Happening] = []
         self._losses: dict[str, Happening] = {}
+        self._fences: set[tuple[str, str]] = set()  # node and time, as the events have them
 
     def add(self, event: Event) -> None:
         """Take one more event."""
@@ -192,11 +193,16 @@ class _Collector:
         return self._losses[node]
 
     def _fence(self, node: str, event: Event) -> None:
+        completed = text(event.fields, "completed")
+        if completed and (node, completed) in self._fences:
+            return  # told again after a restart of Pacemaker
+        self._fences.add((node, completed))
         loss = self._losses.get(node)
         if loss is None or loss.fenced is not None or loss.back is not None:
             loss = self._lose(node, event.at, FENCED)
         # The loss and the fence both reach musterd late, and not equally so.
         loss.fenced = _seconds(event.fields) or event.at - loss.at
+        loss.at = min(loss.at, event.at - loss.fenced)
         loss.by = text(event.fields, "by")
         loss.kind = loss.kind if loss.kind == FAILOVER else FENCED
 

@@ -24,6 +24,7 @@ class Remedy(StrEnum):
     """What the supervisor does about a fault."""
 
     RESUME = "resume"  # SIGCONT
+    KILL_FENCER = "kill-fencer"  # SIGKILL for pacemaker-fenced alone
     KILL = "kill"  # SIGKILL; systemd or a later START starts the unit again
     START = "start"
 

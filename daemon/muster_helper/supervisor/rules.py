@@ -9,13 +9,21 @@ from muster_common.model.supervision import Fault, Hold, Remedy
 # All times are in seconds.
 REPORT_AFTER = 15.0  # two probes in a row have failed
 # pacemakerd replaces a single hung daemon within about 40 s; it gets the first try.
-HUNG_PATIENCE = 60.0
-FAILED_PATIENCE = 20.0  # systemd's own restarts come first
-RESUME_PATIENCE = 20.0
+PATIENCE = {
+    Remedy.RESUME: 60.0,
+    Remedy.KILL_FENCER: 40.0,
+    Remedy.KILL: 60.0,
+    Remedy.START: 20.0,  # systemd's own restarts come first
+}
+NEXT_REMEDY = 20.0  # for a milder one to work
 FIRST_PAUSE, LONGEST_PAUSE = 20.0, 900.0  # after a kill or a start; it doubles each time
 FORGET_AFTER = 600.0  # without a fault, then the pauses begin again
 SETTLING = 60.0  # after a restart; the DC has decided by then whether to fence this node
 PEER_RETURN = 120.0  # for a peer that may have been fenced for its restart
+
+# A fence can wait for the reply of every member's fencer, for longer than stonith-timeout
+# (fenced_remote.c). Nobody is fenced for the loss of this daemon alone.
+FENCER = "pacemaker-fenced"
 
 
 class Signal(StrEnum):
@@ -78,7 +86,7 @@ class Memory:
 
     fault: Fault | None = None
     since: float = 0.0  # of the fault, or of its absence
-    resumed: bool = False
+    tried: frozenset[Remedy] = frozenset()  # the milder remedies, for this fault
     attempts: int = 0
     not_before: float = 0.0
     restarted: float | None = None
@@ -107,15 +115,14 @@ def decide(memory: Memory, seen: Observation) -> Decision:
     decision = Decision(memory, Signal.HUNG, seen.fault, hold)
     if seen.fault is Fault.UNIT_FAILED:  # peers see that in Pacemaker; it takes nobody's turn
         decision = replace(decision, signal=None)
-    patience = FAILED_PATIENCE if remedy is Remedy.START else HUNG_PATIENCE
-    if hold is not None or lasted < patience or seen.now < memory.not_before:
+    if hold is not None or lasted < PATIENCE[remedy] or seen.now < memory.not_before:
         return decision
     return replace(decision, memory=_after(memory, remedy, seen.now), remedy=remedy)
 
 
 def _updated(memory: Memory, seen: Observation) -> Memory:
     if seen.fault is not memory.fault:
-        memory = replace(memory, fault=seen.fault, since=seen.at, resumed=False)
+        memory = replace(memory, fault=seen.fault, since=seen.at, tried=frozenset())
     if seen.fault is None and seen.now - memory.since >= FORGET_AFTER:
         memory = replace(memory, attempts=0, not_before=0.0)
     ahead = {peer: at for peer, at in memory.ahead.items() if seen.now - at < PEER_RETURN}
@@ -145,7 +152,11 @@ def _signal(memory: Memory, seen: Observation) -> Signal:
 def _remedy(memory: Memory, seen: Observation) -> Remedy:
     if seen.fault is Fault.UNIT_FAILED:
         return Remedy.START
-    return Remedy.RESUME if seen.suspended and not memory.resumed else Remedy.KILL
+    if seen.suspended and Remedy.RESUME not in memory.tried:
+        return Remedy.RESUME
+    if FENCER in seen.parts and Remedy.KILL_FENCER not in memory.tried:
+        return Remedy.KILL_FENCER
+    return Remedy.KILL
 
 
 def _hold(memory: Memory, seen: Observation, remedy: Remedy) -> Hold | None:
@@ -153,7 +164,7 @@ def _hold(memory: Memory, seen: Observation, remedy: Remedy) -> Hold | None:
         return Hold.UNMANAGED
     if _in_maintenance(seen):
         return Hold.MAINTENANCE
-    if remedy is not Remedy.KILL:  # neither a signal to go on nor a start takes a vote away
+    if remedy is not Remedy.KILL:  # no other remedy can take a vote away
         return None
     if not seen.options.fencing:  # the DC would start this node's resources a second time
         return Hold.FENCING_OFF
@@ -188,7 +199,7 @@ def _may_be_fenced(ring: Ring, placement: Placement | None) -> bool:
 
 
 def _after(memory: Memory, remedy: Remedy, now: float) -> Memory:
-    if remedy is Remedy.RESUME:
-        return replace(memory, resumed=True, not_before=now + RESUME_PATIENCE)
+    if remedy in {Remedy.RESUME, Remedy.KILL_FENCER}:
+        return replace(memory, tried=memory.tried | {remedy}, not_before=now + NEXT_REMEDY)
     pause = min(FIRST_PAUSE * 2 ** min(memory.attempts, 16), LONGEST_PAUSE)
     return replace(memory, attempts=memory.attempts + 1, not_before=now + pause, restarted=now)

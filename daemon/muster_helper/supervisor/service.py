@@ -35,6 +35,7 @@ from muster_helper.system.systemd import CLUSTER, COROSYNC, PACEMAKER
 EVERY = 10.0  # seconds from one observation to the next
 ANSWER = 5.0  # seconds for a daemon or a tool to answer
 RECENT = 30.0  # seconds until every peer has announced a change of the CIB
+LAG = 15.0  # seconds; crm_mon itself delays a change by two
 NOTICE = 1.5  # seconds for musterd to log a kill; this node may be fenced for it
 KEPT = 16  # repairs in the report
 WATCH = ("muster-watch.service", ("crm_mon",))
@@ -59,7 +60,7 @@ class Supervisor:
         self._departures: dict[str, Departure] = {}
         self._placement: Placement | None = None
         self._options: tuple[int, Options] | None = None  # with the time of their file
-        self._doubted: bytes | None = None  # the view that was outdated at the last look
+        self._doubted: tuple[bytes, float] | None = None  # an outdated view, and since when
         self._reported: Supervision | None = None
         self._report(Supervision(repairs=self._repairs))
 
@@ -145,7 +146,7 @@ class Supervisor:
         return replace(self._options[1], recent=time.time() - written / 1e9 < RECENT)
 
     def _is_view_stale(self) -> bool:
-        """Ask Pacemaker; return True if muster-watch has missed a change since the last look."""
+        """Ask Pacemaker; return True if muster-watch has been behind for `LAG` seconds."""
         status = readers.xml(self._output("crm_mon", "--output-as=xml"))
         doubted, self._doubted = self._doubted, None
         if status is None or status.find("nodes") is None or self._ring is None:
@@ -159,8 +160,11 @@ class Supervisor:
         current = readers.outline(readers.xml(view)) == readers.outline(status)
         if not watchers or (current and not any(one.suspended for one in watchers)):
             return False
-        self._doubted = None if view == doubted else view
-        return view == doubted
+        since = doubted[1] if doubted is not None and doubted[0] == view else time.monotonic()
+        if time.monotonic() - since >= LAG:
+            return True
+        self._doubted = view, since
+        return False
 
     def _repair(self, report: Supervision, repair: Repair) -> None:
         print(f"{repair.fault} ({', '.join(repair.parts)}): {repair.remedy}", flush=True)
@@ -175,6 +179,8 @@ class Supervisor:
             self._output("systemctl", "start", "--no-block", "--job-mode=fail", *CLUSTER)
         elif repair.remedy is Remedy.RESUME:
             liveness.send(*TARGETS[repair.fault], signal.SIGCONT)
+        elif repair.remedy is Remedy.KILL_FENCER:
+            liveness.send(PACEMAKER, (rules.FENCER,), signal.SIGKILL)
         else:
             time.sleep(NOTICE)
             liveness.send(*TARGETS[repair.fault], signal.SIGKILL)

@@ -14,6 +14,8 @@ from musterd.events.repairs import Repaired
 from musterd.state import queries
 from musterd.state.node_state import Moving, NodeState
 
+_OLD = 120.0  # seconds after which a fence is no news
+
 
 @dataclass(frozen=True)
 class News:
@@ -46,6 +48,7 @@ def news(before: NodeState, after: NodeState, wall: float) -> Iterator[News]:
 
 _REMEDIES = {
     Remedy.RESUME: health.STACK_RESUMED,
+    Remedy.KILL_FENCER: health.FENCER_KILLED,
     Remedy.KILL: health.STACK_RESTARTED,
     Remedy.START: health.STACK_STARTED,
 }
@@ -81,6 +84,8 @@ def _of_nodes(before: NodeState, after: NodeState, wall: float) -> Iterator[News
         state = str(after.cluster.node(node).state)
         yield News("lost", messages.NODE_LOST(node=node), {"node": node, "state": state})
     for fence in sorted(set(after.cluster.fences) - set(before.cluster.fences)):
+        if 0 < crm_mon.completed(fence) < wall - _OLD:
+            continue  # a Pacemaker that has just started gets the history from its peers
         fenced = messages.NODE_FENCED(node=fence.node, at=fence.at)
         fields = {"node": fence.node, "completed": fence.at, "by": fence.by}
         if seconds := _fenced_after(after, fence, wall):

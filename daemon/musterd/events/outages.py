@@ -25,8 +25,7 @@ def followed(before: NodeState, after: NodeState) -> NodeState:
     cluster = after.cluster
     if cluster is None:
         return after
-    earlier = before.cluster.fences if before.cluster is not None else cluster.fences
-    crashed = cluster.unclean | {fence.node for fence in set(cluster.fences) - set(earlier)}
+    crashed = _crashed(before, after, cluster)
     outages = {}
     for address, known in {**before.floating_ips, **before.dns_names}.items():
         outage = before.outages.get(address)
@@ -41,6 +40,17 @@ def followed(before: NodeState, after: NodeState) -> NodeState:
             outage = replace(outage, silent_since=silent, target=_serves(after, cluster, address))
         outages[address] = outage
     return evolve(after, outages=outages)
+
+
+def _crashed(before: NodeState, after: NodeState, cluster: ClusterState) -> set[str]:
+    """Return the nodes that are unclean, or away after a fence that this node has not seen yet.
+
+    A Pacemaker that has just started shows all nodes as unclean until it knows the DC.
+    """
+    earlier = before.cluster.fences if before.cluster is not None else ()
+    fenced = {fence.node for fence in set(cluster.fences) - set(earlier)} - cluster.usable
+    left = {node for node in cluster.unclean if cluster.quorate or departure(after, node)}
+    return fenced | left
 
 
 def departure(state: NodeState, node: str) -> Departure | None:

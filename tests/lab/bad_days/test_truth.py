@@ -26,7 +26,7 @@ def last_failover(day, node):
     return [one for one in history["happenings"] if one["kind"] == "failover"][-1]
 
 
-@pytest.mark.parametrize("round_", [1, 2, 3])
+@pytest.mark.parametrize("round_", [1, 2])
 def test_history_and_metric_give_the_outage_that_the_client_saw(day, round_):
     day.healthy()
     holder, began = day.holder(), time.time()

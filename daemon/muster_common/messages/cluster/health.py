@@ -85,6 +85,12 @@ STACK_RESUMED = Message(
     "it was stopped by a signal, and {parts} did not answer for a minute",
     severity=Severity.OK,
 )
+FENCER_KILLED = Message(
+    "repair-fencer-killed",
+    "pacemaker-fenced on {node} was killed",
+    "it hung, and every fence in the cluster may wait for its reply",
+    severity=Severity.OK,
+)
 STACK_RESTARTED = Message(
     "repair-stack-restarted",
     "{stack} on {node} was killed and restarted",

@@ -191,3 +191,11 @@ def test_a_repair_that_musterd_repeats_at_its_start_is_one_line():
     fields = {"code": "mended", "what": "restarted", "when": f"{NOW - 5}"}
     [one] = happenings([Event(NOW, "repair", fields), Event(NOW + 900, "repair", fields)])
     assert one.at == NOW - 5
+
+
+def test_a_fence_that_is_told_twice_or_long_after_the_loss_is_one_line():
+    fields = {"node": C, "completed": "then", "seconds": "50.0"}
+    events = [event(0, "lost", node=C), Event(NOW + 1, "fenced", fields)]
+    events.append(Event(NOW + 99, "fenced", fields))
+    [one] = happenings(events, [Fence(C, "reboot", succeeded=True, at=NOW)])
+    assert (one.at, one.fenced) == (NOW - 49, 50.0)

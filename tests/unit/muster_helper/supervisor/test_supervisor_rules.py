@@ -67,6 +67,13 @@ def test_any_other_hang_is_killed_after_a_minute():
     assert remedies((HUNG, 70)) == {60: Remedy.KILL}
 
 
+def test_a_hung_fencer_is_killed_first_whatever_the_kill_of_the_rest_waits_for():
+    seen = replace(HUNG, parts=("pacemakerd", "pacemaker-fenced"))
+    assert remedies((seen, 70)) == {40: Remedy.KILL_FENCER, 60: Remedy.KILL}
+    for waiting in (replace(seen, ring=WITHOUT_3), with_peers(seen, {1: Signal.HUNG})):
+        assert remedies((waiting, 600)) == {40: Remedy.KILL_FENCER}
+
+
 def test_failed_units_are_started_with_growing_pauses():
     pauses = [later - at for at, later in pairwise(remedies((FAILED, 5000)))]
     assert pauses[:4] == [20, 40, 80, 160]

@@ -72,6 +72,17 @@ def test_a_clean_stop_is_no_crash():
     assert told("outage", (1, AWAY, LEFT), (5, replace(moved(), fences=()), LEFT)) == []
 
 
+def test_the_first_views_of_a_pacemaker_that_starts_are_no_crash():
+    starting = replace(UNCLEAN, dc="", quorate=False)
+    steps = ((900, None, None), (901, starting, None), (902, BEFORE, None))
+    steps += ((903, replace(BEFORE, fences=(FENCE,)), None),)
+    assert told("outage", *steps) == told("fenced", *steps) == []
+
+
+def test_a_node_that_had_no_view_during_the_crash_knows_the_outage():
+    assert told("outage", (-5, None, None), (15, moved(), LEFT))[0]["seconds"] == "10.5"
+
+
 def test_a_fence_takes_from_the_loss_in_corosync_to_pacemakers_record():
     [found] = told("fenced", (9.5, UNCLEAN, LEFT), (10, moved(), LEFT))
     assert found["seconds"] == "2.9"
