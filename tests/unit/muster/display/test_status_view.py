@@ -101,3 +101,12 @@ def test_cells_stay_apart_at_any_width(width: int) -> None:
     lines = status_view.status(document, Screen(NOW, width=width))
     start = lines.index(next(line for line in lines if line.startswith("  NAME")))
     assert len({line.split()[0] for line in lines[start + 1 : start + 4]}) == 3
+
+
+def test_a_node_whose_pacemaker_hangs_does_not_call_the_others_offline():
+    document = pictures.wire(formed())
+    document["findings"] = [{"severity": "error", "what": "it hangs", "code": "stack-hung"}]
+    document["nodes"] = [{**node, "online": False} for node in document["nodes"]]
+    shown = "\n".join(status_view.status(document, Screen(NOW)))
+    assert "state unknown on this node" in shown
+    assert "OFFLINE" not in shown
