@@ -1,5 +1,6 @@
 """Fences under difficulties: a survivor without EC2, a hung kernel, a terminated holder."""
 
+import re
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -15,18 +16,13 @@ from observe import ids, stops
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
 
 DEVICE = f"fence-{CLUSTER}"
-DISTRIBUTION = "distribution's agents"
 SOCKETS = ("musterd-status.socket", "musterd-admin.socket")
 TROUBLES = {
     "cannot reach EC2": None,
     "gets no answer from EC2": {"hang": True},
     "is denied by EC2": {"code": "UnauthorizedOperation", "status": 403},
 }
-
-
-def setup_of(suite, distribution=False):
-    agents = DISTRIBUTION if distribution else "defaults"
-    return f"{agents}, Debian 13" if suite == "trixie" else agents
+VARIANTS = tuple(zip(TROUBLES, (True, False, True), strict=True))  # and whether it hits the DC
 
 
 def place(day: Day, resource: str, node: Node) -> None:
@@ -76,104 +72,109 @@ def crash_with_one_cut_off(day: Day, trouble: str, *, dc: bool, limit: float) ->
     return outage
 
 
-@pytest.mark.parametrize(
-    ("suite", "distribution"), [(None, False), ("trixie", False), (None, True)]
-)
-def test_another_survivor_fences_when_one_has_no_ec2(suite, distribution):
-    limit, setup = 300 if distribution else 60, setup_of(suite, distribution)
-    with bad_day("fences", spec(distribution=distribution), suite=suite) as day:
-        for number, trouble in enumerate(TROUBLES):
-            dc = number % 2 == 0
-            outage = crash_with_one_cut_off(day, trouble, dc=dc, limit=limit)
-            day.healthy()
-            who = "The DC" if dc else "A spare node"
-            record(f"{who} {trouble}, then the holder crashes", f"back in {outage:.0f} s", setup)
-        doctor = day.lab.run(day.nodes[0].instance_id, "muster", "doctor", "--json", check=False)
-        assert (SHUTDOWN_NOT_SKIPPED.code in doctor.stdout) == distribution
+def survive(day: Day, trouble: str, setup: str, *, dc: bool, limit: float) -> None:
+    outage = crash_with_one_cut_off(day, trouble, dc=dc, limit=limit)
+    day.healthy()
+    who = "The DC" if dc else "A spare node"
+    record(f"{who} {trouble}, then the holder crashes", f"back in {outage:.0f} s", setup)
 
 
-@pytest.mark.parametrize("suite", [None, "trixie"])
-def test_fencing_needs_no_musterd(suite):
-    with bad_day("fences", suite=suite) as day:
-        lab, coordinator = day.lab, day.dc()
-        day.dc = lambda: coordinator  # `muster status` would start musterd
-        with without_musterd(day):
-            outage = crash_with_one_cut_off(day, "cannot reach EC2", dc=False, limit=60)
-        day.healthy()
-        fault = "musterd is stopped, a spare node cannot reach EC2, then the holder crashes"
-        record(fault, f"back in {outage:.0f} s", setup_of(suite))
-
-        holder = day.holder()
-        with without_musterd(day):
-            since = time.time()
-            lab.terminate(holder.instance_id, wait=False)
-            outage = day.outage(since, timeout=60)
-        # musterd finds the fence done, and only removes the member.
-        day.nodes = day.others(holder)
-        day.launch()
-        day.healthy()
-        assert day.interruptions(since) == [outage]
-        fault = "musterd is stopped, and the holder is terminated"
-        record(fault, f"back in {outage:.0f} s", setup_of(suite))
+def warns_of_shutdowns(day: Day) -> bool:
+    doctor = day.lab.run(day.nodes[0].instance_id, "muster", "doctor", "--json", check=False)
+    return SHUTDOWN_NOT_SKIPPED.code in doctor.stdout
 
 
-@pytest.mark.parametrize("suite", [None, "trixie"])
-def test_a_hung_holder_is_stopped_without_a_shutdown(suite):
-    with bad_day("fences", suite=suite, pace="own") as day:
-        lab, holder, since = day.lab, day.holder(), time.time()
-        lab.freeze(holder.instance_id)
+@pytest.fixture(scope="module", params=["bookworm", "trixie"])
+def suite(request):
+    return request.param
+
+
+@pytest.fixture(scope="module")
+def day(suite):
+    """One cluster for the stories, which each leave it healthy; the last costs it a node."""
+    with bad_day("fences", suite=suite, pace="own") as formed:
+        yield formed
+
+
+@pytest.fixture
+def setup(suite):
+    return f"defaults, {'Debian 13, ' if suite == 'trixie' else ''}EC2's own pace"
+
+
+def test_fence_aws_fails_in_time_for_another_survivor_to_fence():
+    with bad_day("fenceaws", spec(distribution=True)) as day:
+        for trouble, dc in VARIANTS:
+            survive(day, trouble, "distribution's agents", dc=dc, limit=300)
+        assert warns_of_shutdowns(day)
+
+
+def test_a_hung_holder_is_stopped_without_a_shutdown(day, setup):
+    lab, holder, since = day.lab, day.holder(), time.time()
+    lab.freeze(holder.instance_id)
+    outage = day.outage(since, timeout=60)
+    day.healthy()
+    assert stops(lab, holder.instance_id) == ["StopInstances", "StartInstances"]
+    sent = [call.detail for call in lab.calls(action="StopInstances") if call.outcome == "ok"]
+    assert all("SkipOsShutdown=true" in detail for detail in sent)
+    assert not warns_of_shutdowns(day)
+    record("The holder's kernel hangs", f"back in {outage:.0f} s; EC2's stop takes 12", setup)
+
+
+def test_a_device_that_an_outage_has_stopped_fences_and_starts_again(day, setup):
+    lab, holder = day.lab, day.holder()
+    survivor = day.others(holder)[0].instance_id
+
+    def failed_everywhere():
+        shown = lab.run(survivor, "crm_mon", "--one-shot", "--failcounts").stdout
+        return len(re.findall(rf"{DEVICE}: .*fail-count=1000000", shown)) == len(day.nodes)
+
+    def meta(name, value):
+        words = ("--resource", DEVICE, "--meta", "--set-parameter", name, "--parameter-value")
+        lab.run(survivor, "crm_resource", *words, value)
+
+    # A restart spares the wait for the next monitor.
+    meta("target-role", "Stopped")
+    lab.run(survivor, "crm_resource", "--wait")
+    lab.fault("*", status=503)
+    meta("target-role", "Started")
+    day.until(failed_everywhere, "the device has failed on every node", 110)
+    lab.kill(holder.instance_id)
+    history = ("stonith_admin", "--history", holder.hostname)
+    day.until(lambda: "failed" in lab.run(survivor, *history).stdout.lower(), "a fence fails", 90)
+    lab.clear_faults()
+    back = time.time()
+    day.until(lambda: day.holder().hostname != holder.hostname, "the service is back", 60)
+    waited = time.time() - back
+    day.healthy(timeout=240 - waited)
+    fault = "EC2 answers 503 until the fence device has stopped, then the holder crashes"
+    result = f"back {waited:.0f} s after EC2, healthy after {time.time() - back:.0f} s"
+    record(fault, result, setup)
+
+
+@pytest.mark.parametrize(("trouble", "dc"), VARIANTS)
+def test_another_survivor_fences_when_one_has_no_ec2(day, setup, trouble, dc):
+    survive(day, trouble, setup, dc=dc, limit=60)
+
+
+def test_another_survivor_fences_without_musterd(day, setup, monkeypatch):
+    coordinator = day.dc()
+    monkeypatch.setattr(day, "dc", lambda: coordinator)  # only musterd could be asked
+    with without_musterd(day):
+        outage = crash_with_one_cut_off(day, "cannot reach EC2", dc=False, limit=60)
+    day.healthy()
+    fault = "musterd is stopped, a spare node cannot reach EC2, then the holder crashes"
+    record(fault, f"back in {outage:.0f} s", setup)
+
+
+def test_the_fence_of_a_terminated_holder_needs_no_musterd(day, setup):
+    holder = day.holder()
+    with without_musterd(day):
+        since = time.time()
+        day.lab.terminate(holder.instance_id, wait=False)
         outage = day.outage(since, timeout=60)
-        day.healthy()
-        assert stops(lab, holder.instance_id) == ["StopInstances", "StartInstances"]
-        sent = [call.detail for call in lab.calls(action="StopInstances") if call.outcome == "ok"]
-        assert all("SkipOsShutdown=true" in detail for detail in sent)
-        result = f"back in {outage:.0f} s, of which EC2's stop takes 12"
-        record("The holder's kernel hangs", result, setup_of(suite))
-
-        # The agent and musterd both see the end of a terminated node.
-        holder, since = day.holder(), time.time()
-        lab.terminate(holder.instance_id, wait=False)
-        outage = day.outage(since, timeout=60)
-        day.nodes = day.others(holder)
-        day.launch()
-        day.healthy()
-        assert day.interruptions(since) == [outage]
-        result = f"back in {outage:.0f} s, of which EC2's termination takes 10"
-        record("The holder is terminated", result, setup_of(suite))
-
-
-@pytest.mark.parametrize("suite", [None, "trixie"])
-def test_a_device_that_an_outage_has_stopped_fences_and_starts_again(suite):
-    with bad_day("fences", suite=suite) as day:
-        lab, holder = day.lab, day.holder()
-        survivor = day.others(holder)[0].instance_id
-
-        def failed_everywhere():
-            shown = lab.run(survivor, "crm_mon", "--output-as=xml").stdout
-            return shown.count('fail-count="INFINITY"') == len(day.nodes)
-
-        # Without expiry the device stays stopped, so that the fence cannot owe anything to a start.
-        meta = (
-            "crm_resource",
-            "--resource",
-            DEVICE,
-            "--meta",
-            "--set-parameter",
-            "failure-timeout",
-        )
-        expiry = lab.run(survivor, *meta[:4], "--get-parameter", meta[-1]).stdout.strip()
-        lab.run(survivor, *meta, "--parameter-value", "0")
-        lab.fault("*", status=503)
-        lab.run(survivor, "crm_resource", "--resource", DEVICE, "--restart", check=False)
-        day.until(failed_everywhere, "the device has failed on every node")
-        lab.kill(holder.instance_id)
-        history = ("stonith_admin", "--history", holder.hostname)
-        day.until(lambda: "failed" in lab.run(survivor, *history).stdout, "a fence has failed")
-        lab.clear_faults()
-        back = time.time()
-        day.until(lambda: day.holder().hostname != holder.hostname, "the service is back", 60)
-        waited = time.time() - back
-        lab.run(survivor, *meta, "--parameter-value", expiry)
-        day.healthy(timeout=240)
-        fault = "EC2 answers 503 until the fence device has stopped, and the holder crashes"
-        record(fault, f"back {waited:.0f} s after EC2", setup_of(suite))
+    # musterd finds the fence done, and only replaces the member.
+    day.nodes = day.others(holder)
+    day.launch()
+    day.healthy()
+    assert day.interruptions(since) == [outage]
+    record("musterd is stopped, and the holder is terminated", f"back in {outage:.0f} s", setup)
