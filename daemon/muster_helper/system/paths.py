@@ -3,8 +3,6 @@
 from dataclasses import dataclass
 from pathlib import Path
 
-from muster_common.spec import inherited
-
 
 @dataclass(frozen=True)
 class Paths:
@@ -95,4 +93,4 @@ class Paths:
     @property
     def inherited(self) -> Path:
         """The members' tags and user data, where this node was launched with others."""
-        return self.spec.with_name(inherited.FILE_NAME)
+        return self.spec.with_name("inherited.json")  # importing the name would load pydantic
