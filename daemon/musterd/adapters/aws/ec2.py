@@ -231,7 +231,8 @@ class Ec2(Cloud):
             try:
                 _attempt(self._aws.ec2(role), action, about, where, volume)
             except ClientError as error:
-                if error_code(error) != "DryRunOperation":  # that one means: it would have
+                # A lack of capacity is no lack of permission, and must not keep a spare out.
+                if error_code(error) not in {"DryRunOperation", "InsufficientInstanceCapacity"}:
                     raise
 
         await self._aws.run(rehearse, action)

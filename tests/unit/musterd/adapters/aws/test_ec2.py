@@ -194,6 +194,13 @@ async def test_fencing_is_tried_dry(ec2: Ec2, region: Region) -> None:
     assert {region.estate.instance(each).state for each in ids} == {"running"}
 
 
+async def test_a_lack_of_capacity_does_not_fail_the_proof(ec2: Ec2, region: Region) -> None:
+    ids = tuple(await launch(region, 1))
+    region.faults.add(Fault(action="StartInstances", code="InsufficientInstanceCapacity"))
+    await ec2.may_fence(ids)
+    assert region.estate.instance(ids[0]).state == "running"
+
+
 @pytest.mark.parametrize("action", ["StopInstances", "StartInstances"])
 async def test_a_missing_permission_to_fence_is_named(
     ec2: Ec2, region: Region, action: str
