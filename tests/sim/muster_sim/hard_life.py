@@ -180,7 +180,7 @@ class _Life:
     # --- the calm -----------------------------------------------------------------------------
 
     async def _recover(self):
-        """The owner undoes what he did, and does only what status asks of him."""
+        """The owner undoes their own stops, and otherwise does only what status asks for."""
         region, end = self.region, self.region.now() + CALM
         region.tell("calm")
         for trouble in self._troubles():
@@ -191,9 +191,11 @@ class _Life:
 
     def _help(self):
         region = self.region
+        listed = {one for node in region.nodes for one in node.host.disk.members}
         for node in region.nodes:
             region.revive(node)
-            is_former = node.instance_id in region.removed
+            is_idle = node.state is InstanceState.STOPPED and node.instance_id not in listed
+            is_former = is_idle or node.instance_id in region.removed
             if is_former and node.state in {InstanceState.RUNNING, InstanceState.STOPPED}:
                 region.terminate(node)
             elif node.instance_id in region.owner_stopped or self._rests(node):

@@ -84,7 +84,7 @@ SUCCESSOR_POSSIBLE = Message(
     "waiting for {instances} to report that they have no cluster files",
     "the missing members are terminated, but may have replaced this node while it was off",
     "wait for instances that are booting. If one of them runs the cluster, terminate this node;"
-    " terminate any that is a former member, or remove its cluster tag",
+    " terminate any that is stopped or a former member",
 )
 SUCCESSORS_UNKNOWN = Message(
     "repair-successors-unknown",
@@ -156,7 +156,7 @@ FORMER_MEMBER_EXISTS = Message(
     "repair-former-member-exists",
     "no spare replaces {members}",
     "{instances} may have cluster files, and former members together could get quorum",
-    "wait for instances that are booting; terminate any that is a former member",
+    "wait for instances that are booting; terminate any that is stopped or a former member",
     Severity.WARNING,
 )
 
