@@ -38,7 +38,9 @@ def test_a_lagging_replica_is_promoted_only_by_a_person(database):
             lab.terminate(node.instance_id, wait=False)
     keeps_waiting(until, lab, survivor, messages.REPLICA_MAY_BE_BEHIND)
     told = status(lab, own)
-    assert [one for one in told["resources"] if one.get("role") == "Promoted"] == []
+    # Pacemaker goes on showing the primary on its unclean node.
+    promoted = {one["node"] for one in told["resources"] if one.get("role") == "Promoted"}
+    assert survivor.hostname not in promoted
     assert repairs(lab, survivor) == []
 
     [commands] = re.findall(r"`([^`]+)`", told["next"])
