@@ -98,6 +98,9 @@ def _holders_due(state: NodeState) -> Due:
     elif state.cluster is not None and (state.formed or _shows_resources(state)):
         moved = any(_has_moved(state, known) for known in addresses)
         yield "", HOLDERS_DOUBTED if moved else HOLDERS_EVERY * queries.sharing(state)
+    elif state.formed and any(known.here for known in addresses):
+        # crm_mon ends before a stopping Pacemaker has removed the address, so no event shows that.
+        yield "", HOLDERS_DOUBTED
 
 
 def _shows_resources(state: NodeState) -> bool:

@@ -290,3 +290,16 @@ def test_an_address_that_moved_is_looked_for_soon(holder: str, led: str, every: 
     state = begun(state, "holders")
     assert "holders" not in due(state, NOW + every - 1.0)
     assert "holders" in due(state, NOW + every)
+
+
+@pytest.mark.parametrize("here", [True, False])
+def test_an_address_is_watched_until_a_stopping_pacemaker_has_removed_it(here: bool) -> None:
+    address, found = Address(IPv4Address("10.0.0.100")), settings()
+    state = replace(
+        founder(DECIDED),
+        settings=replace(found, spec=replace(found.spec, address=(address,))),
+        formed=True,
+        floating_ips={"10.0.0.100": FloatingIp(address, here=here)},
+    )
+    later = NOW + floating_ips.HOLDERS_DOUBTED
+    assert ("holders" in due(begun(state, "holders"), later)) is here
