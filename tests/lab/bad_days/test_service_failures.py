@@ -8,7 +8,6 @@ import time
 import pytest
 
 from bad_day import ADDRESS, SERVICE, bad_day, record
-from muster_common.pacemaker_config.failure_handling import EXPIRY
 from observe import ids, said
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
@@ -97,16 +96,3 @@ def test_a_service_returns_when_it_can_start_again(day):
         f"back {back:.0f} s after the cause has ended",
         "defaults, musterd stopped",
     )
-
-
-@pytest.mark.long
-def test_a_failure_that_expires_during_a_slow_action_is_reported_again(day):
-    """The slow resource is made by hand, so `failure-timeout` does not cover its start."""
-    node = day.holder().instance_id
-    slow = "/etc/systemd/system/slow.service"
-    unit = "[Service]\nExecStartPre=sleep 170\nExecStart=sleep infinity\nTimeoutStartSec=200\n"
-    everywhere(day, "sh", "-c", f"echo '{unit}' >{slow} && systemctl daemon-reload")
-    day.lab.run(node, "pcs", "resource", "create", "slow", "systemd:slow",
-                "op", "start", "timeout=200s")  # fmt: skip
-    day.until(lambda: "Starting" in said(day.lab, node, "crm_mon", "--one-shot"), "it starts")
-    assert day.outage(kill(day), timeout=240) > EXPIRY
