@@ -32,6 +32,8 @@ PROFILE = "muster-node"
 
 _STOCK = {image.stock: image.image_id for image in reversed(IMAGES)}  # the first of each kind
 
+_RETIRED = ("Server.ScheduledStop", "Server.ScheduledStop: retired")
+
 
 class Control:
     """The handlers, each a thin wrapper of the region or the hypervisor."""
@@ -130,11 +132,9 @@ class Control:
                 self._hypervisor.freeze(instance_id)
             case "thaw":
                 self._hypervisor.thaw(instance_id)
-            case "stop":
+            case "stop" | "retire" as how:
                 await self._region.stop_instance(instance_id, force=options.get("force", False))
-            case "retire":
-                await self._region.stop_instance(instance_id, force=False)
-                instance.state_reason = ("Server.ScheduledStop", "Server.ScheduledStop: retired")
+                instance.state_reason = _RETIRED if how == "retire" else instance.state_reason
             case "start":
                 await self._region.start_instance(instance_id)
             case "reboot":
