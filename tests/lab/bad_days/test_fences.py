@@ -9,7 +9,7 @@ import pytest
 
 from bad_day import GROUP, Day, bad_day, record, spec
 from muster_common.messages.fence_agent import SHUTDOWN_NOT_SKIPPED
-from muster_demo.cluster import CLUSTER
+from muster_demo.cluster import CLUSTER, fences
 from muster_lab.views import Node
 from observe import ids, stops
 
@@ -139,8 +139,7 @@ def test_a_device_that_an_outage_has_stopped_fences_and_starts_again(day, setup)
     meta("target-role", "Started")
     day.until(failed_everywhere, "the device has failed on every node", 110)
     lab.kill(holder.instance_id)
-    history = ("stonith_admin", "--history", holder.hostname)
-    day.until(lambda: "failed" in lab.run(survivor, *history).stdout.lower(), "a fence fails", 90)
+    day.until(lambda: any(one.status == "failed" for one in fences(lab, survivor)), "a failure", 90)
     lab.clear_faults()
     back = time.time()
     day.until(lambda: day.holder().hostname != holder.hostname, "the service is back", 60)
