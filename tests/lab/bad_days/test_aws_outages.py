@@ -94,7 +94,9 @@ def test_an_address_does_not_stay_with_a_node_that_cannot_start_it(day, setup, l
         pcs(day, "constraint", "location", "add", "--", name, GROUP, name, score)
     outage = day.outage(since, timeout=60 if setup == "defaults" else 300)
     assert day.holder() == other
-    assert f" start on {cut_off.hostname} " in said(day.lab, other.instance_id, "crm_mon", "-1")
+    shown = said(day.lab, other.instance_id, "crm_mon", "--one-shot")
+    # Pacemaker lists the last failure only, and without IMDS the stop after the start fails too.
+    assert any(f" {action} on {cut_off.hostname} " in shown for action in ("start", "stop"))
     day.lab.clear_faults()
     day.lab.heal()
     pcs(day, "constraint", "delete", *scores)
