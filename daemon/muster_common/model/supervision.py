@@ -13,6 +13,7 @@ class Fault(StrEnum):
     COROSYNC_HUNG = "corosync-hung"
     UNIT_FAILED = "unit-failed"
     VIEW_STALE = "view-stale"  # muster-watch no longer follows the cluster
+    FAILURE_EXPIRED = "failure-expired"  # before Pacemaker had acted on it
 
     @property
     def stack(self) -> str:
@@ -27,6 +28,7 @@ class Remedy(StrEnum):
     KILL_FENCER = "kill-fencer"  # SIGKILL for pacemaker-fenced alone
     KILL = "kill"  # SIGKILL; systemd or a later START starts the unit again
     START = "start"
+    REFRESH = "refresh"  # Pacemaker probes a resource again
 
 
 class Hold(StrEnum):
@@ -46,7 +48,7 @@ class Repair:
     at: float
     fault: Fault
     remedy: Remedy
-    parts: tuple[str, ...]  # the daemons or units concerned
+    parts: tuple[str, ...]  # the daemons, units or resources concerned
 
 
 @dataclass(frozen=True)

@@ -12,6 +12,7 @@ import time
 from contextlib import suppress
 from dataclasses import asdict, replace
 from pathlib import Path
+from xml.etree.ElementTree import Element
 
 from muster_common import atomic_files
 from muster_common.errors import HelperError
@@ -25,7 +26,7 @@ from muster_common.model.supervision import (
 )
 from muster_helper.cluster import corosync_conf
 from muster_helper.rejoin_delay import given_up_after
-from muster_helper.supervisor import liveness, readers, rules
+from muster_helper.supervisor import expiry, liveness, readers, rules
 from muster_helper.supervisor.announcer import Announcer
 from muster_helper.supervisor.rules import Memory, Observation, Options, Placement, Ring, Signal
 from muster_helper.system.paths import Paths
@@ -61,6 +62,7 @@ class Supervisor:
         self._placement: Placement | None = None
         self._options: tuple[int, Options] | None = None  # with the time of their file
         self._doubted: tuple[bytes, float] | None = None  # an outdated view, and since when
+        self._unhandled: expiry.Unhandled = {}
         self._reported: Supervision | None = None
         self._report(Supervision(repairs=self._repairs))
 
@@ -82,8 +84,21 @@ class Supervisor:
         self._report(report)
         if decision.fault is not None and decision.remedy is not None:
             self._repair(report, Repair(time.time(), decision.fault, decision.remedy, seen.parts))
-        elif seen.fault is None and self._is_view_stale():
-            self._repair(report, Repair(time.time(), Fault.VIEW_STALE, Remedy.KILL, WATCH[1]))
+        elif seen.fault is None:
+            status = readers.xml(self._output("crm_mon", "--output-as=xml"))
+            if self._is_view_stale(status):
+                self._repair(report, Repair(time.time(), Fault.VIEW_STALE, Remedy.KILL, WATCH[1]))
+            if status is not None and status.find("nodes") is not None:
+                self._refresh_expired(report, seen, status)
+
+    def _refresh_expired(self, report: Supervision, seen: Observation, status: Element) -> None:
+        """Have the DC probe a resource again whose failure has expired without a recovery."""
+        self._unhandled, lost = expiry.follow(self._unhandled, status)
+        dc = self._placement.dc if self._placement is not None else None
+        is_dc = seen.ring is not None and seen.ring.own_id == dc
+        for node, resource in lost if is_dc and seen.managed else ():
+            repair = Repair(time.time(), Fault.FAILURE_EXPIRED, Remedy.REFRESH, (resource, node))
+            self._repair(report, repair)
 
     def _observe(self) -> Observation:
         began = time.monotonic()
@@ -145,9 +160,8 @@ class Supervisor:
             return readers.options(None, recent=True)
         return replace(self._options[1], recent=time.time() - written / 1e9 < RECENT)
 
-    def _is_view_stale(self) -> bool:
-        """Ask Pacemaker; return True if muster-watch has been behind for `LAG` seconds."""
-        status = readers.xml(self._output("crm_mon", "--output-as=xml"))
+    def _is_view_stale(self, status: Element | None) -> bool:
+        """Return True if muster-watch has been behind Pacemaker's status for `LAG` seconds."""
         doubted, self._doubted = self._doubted, None
         if status is None or status.find("nodes") is None or self._ring is None:
             return False
@@ -177,6 +191,9 @@ class Supervisor:
             self._output("systemctl", "reset-failed", *CLUSTER)
             # A stop that somebody has just requested wins.
             self._output("systemctl", "start", "--no-block", "--job-mode=fail", *CLUSTER)
+        elif repair.remedy is Remedy.REFRESH:
+            resource, node = repair.parts
+            self._output("crm_resource", "--refresh", f"--resource={resource}", f"--node={node}")
         elif repair.remedy is Remedy.RESUME:
             liveness.send(*TARGETS[repair.fault], signal.SIGCONT)
         elif repair.remedy is Remedy.KILL_FENCER:

@@ -51,6 +51,7 @@ _REMEDIES = {
     Remedy.KILL_FENCER: health.FENCER_KILLED,
     Remedy.KILL: health.STACK_RESTARTED,
     Remedy.START: health.STACK_STARTED,
+    Remedy.REFRESH: health.RESOURCE_REFRESHED,
 }
 
 
@@ -62,6 +63,7 @@ def _repairs(before: NodeState, after: NodeState) -> Iterator[News]:
             message = _REMEDIES[one.remedy]
             message = health.VIEW_RESTARTED if one.fault is Fault.VIEW_STALE else message
             node, parts = after.own_name or "this node", ", ".join(one.parts)
+            parts = " on ".join(one.parts) if one.remedy is Remedy.REFRESH else parts
             repair = message(stack=one.fault.stack, node=node, parts=parts)
             fields = Repaired(repair, after.own_name).fields
             yield News("repair", repair, {**fields, "when": f"{one.at:.3f}"})

@@ -96,3 +96,23 @@ def test_a_service_returns_when_it_can_start_again(day):
         f"back {back:.0f} s after the cause has ended",
         "defaults, musterd stopped",
     )
+
+
+@pytest.mark.long
+def test_a_failure_that_expires_during_a_slow_action_is_recovered(day):
+    """The slow resource is made by hand, so `failure-timeout` does not cover its start."""
+    node, slow = day.holder().instance_id, "/etc/systemd/system/slow.service"
+    unit = "[Service]\nExecStartPre=sleep 70\nExecStart=sleep infinity\n"
+    everywhere(day, "sh", "-c", f"echo '{unit}' >{slow} && systemctl daemon-reload")
+    day.lab.run(node, "pcs", "resource", "meta", SERVICE, "failure-timeout=30s")
+    settle(day)
+    day.lab.run(node, "pcs", "resource", "create", "slow", "systemd:slow")
+    day.until(lambda: "Starting" in said(day.lab, node, "crm_mon", "--one-shot"), "it starts")
+    outage = day.outage(kill(day), timeout=150)
+    assert "repair-resource-refreshed" in said(
+        day.lab, day.dc().instance_id, "muster", "history", "--json"
+    )
+    record(
+        "the service is killed, and its failure expires during another resource's start of 70 s",
+        f"back after {outage:.0f} s",
+    )

@@ -109,6 +109,12 @@ VIEW_RESTARTED = Message(
     "it no longer followed the cluster",
     severity=Severity.OK,
 )
+RESOURCE_REFRESHED = Message(
+    "repair-resource-refreshed",
+    "{parts} was probed again",
+    "its failure had expired during a long action, before Pacemaker could recover it",
+    severity=Severity.OK,
+)
 
 # --- fences that do not end ---
 
