@@ -104,6 +104,14 @@ NOT_A_FOUNDER = _news(
     "this node waits to join",
     "{size} instances that were launched earlier are the founders: {founders}",
 )
+FOUNDERS_STOPPED = Message(
+    "phase-founders-stopped",
+    "all of them are stopped",
+    "a stopped instance may have the cluster's data, so no other takes its place",
+    "run `aws ec2 start-instances --instance-ids {instances}`, or terminate them to found a new"
+    " cluster",
+    Severity.WARNING,
+)
 DECIDED_ELSEWHERE = Message(
     "phase-decided-elsewhere",
     "{node} knows that cluster {uuid} is decided, and this node does not",
