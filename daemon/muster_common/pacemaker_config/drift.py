@@ -74,6 +74,8 @@ _TABLES = {
     OPERATION_DEFAULT: "resource-op-defaults",
 }
 
+_MARK = Place(DEFAULT, name=editions.MARK)  # absent in the first edition
+_EXPIRY = Place(DEFAULT, name=failure_handling.FAILURE_TIMEOUT)
 # Options of the fence device that muster calculates from others: `fence_agents.own_timeout`.
 _DERIVED = {
     name: {"fencing.options.power_timeout", "fencing.options.delay"}
@@ -187,7 +189,7 @@ class _Known:
                 if self.is_bundle(place.owner):
                     return "bundle" in self.changed
                 derived = (place.part, place.name) == (_META, failure_handling.FAILURE_TIMEOUT)
-                if derived and place.owner not in self.floating:
+                if derived and place.owner not in self.floating and _MARK in self.wanted:
                     return bool(failure_handling.INPUTS & self.changed)
                 section = "address" if place.owner in self.floating else "resource"
                 return section in self.changed
@@ -199,13 +201,18 @@ class _Known:
                 return "stonith" in self.changed
             case _ if place.kind in spec_keys.WHOLE:
                 return spec_keys.explains_whole(place.kind, self.changed)
-            case _ if (place.kind, place.name) == (DEFAULT, failure_handling.FAILURE_TIMEOUT):
+            case _ if place == _EXPIRY and self._is_calculated(place):
                 return bool(failure_handling.INPUTS & self.changed)
             case _:
                 keys = {"fencing.agent", f"fencing.options.{place.name}"}
                 keys.add(f"{_TABLES.get(place.kind)}.{place.name}")
                 keys |= _DERIVED.get(place.name, set())
                 return bool(keys & self.changed)
+
+    def _is_calculated(self, place: Place) -> bool:
+        """Return True if both sides have a time in the form that muster calculates."""
+        values = (side.get(place, "") for side in (self.wanted, self.live))
+        return _MARK in self.wanted and all(re.fullmatch(r"[0-9]+s", each) for each in values)
 
     def is_bundle(self, owner: str) -> bool:
         """Return True for the id of a bundle."""
