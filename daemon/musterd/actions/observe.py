@@ -228,7 +228,8 @@ def _read_every(state: NodeState) -> float:
     """
     unsure = bool(state.candidates.roster) and not (state.formed or state.confirmed_roster)
     roster = state.candidates.roster
-    if unsure and discovery.too_close(state.reads, readiness.peer_reads(state), roster):
+    founds = unsure and state.own_id in roster
+    if founds and discovery.too_close(state.reads, readiness.peer_reads(state), roster):
         return discovery.CONFIRM_AFTER
     if unsure or cluster_peers.conducts(state):
         return discovery.READ_EVERY

@@ -94,12 +94,12 @@ def from_static(peers: Iterable[StaticPeer], own: Instance) -> tuple[Instance, .
 
 
 def too_close(own: Iterable[Read], peers: Mapping[str, Read], roster: tuple[str, ...]) -> bool:
-    """Return True if every founder has read the roster, and this node only once.
+    """Return True if every founder has read the roster, and this one has made only its first read.
 
     If it is not confirmed by then, their reads were too close together, and only another one helps.
     """
     others = sum(peer in roster and read.roster == roster for peer, read in peers.items())
-    return others == len(roster) - 1 and sum(read.roster == roster for read in own) == 1
+    return others == len(roster) - 1 and [read.roster for read in own] == [roster]
 
 
 def confirmed(

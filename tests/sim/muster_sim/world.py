@@ -28,7 +28,7 @@ from musterd.election.messages import Durable, Message
 from musterd.engine.engine import Engine
 from musterd.interfaces.peer_protocol import Hello, Probe, Probed
 from musterd.interfaces.ports import Ports, Record
-from musterd.lifecycle.discovery import READ_EVERY, STALE_AFTER
+from musterd.lifecycle.discovery import CONFIRM_AFTER, READ_EVERY, STALE_AFTER
 from musterd.state.evolve import evolve
 
 LARGEST = 16  # founders a spec may ask for; simulated spaces may have more
@@ -78,6 +78,7 @@ class SimNode(Permissions):
         self.written: Status | None = None  # the file in /run, which a boot empties
         self.counts = Counts()
         self.read_at = -math.inf  # when this daemon last read EC2
+        self.read_early = False
         self.open_door = False  # this daemon has the token: it can call, and be called
         self.talks: set[str] = set()  # what it sends by UDP now
         self.stays_off = False  # fenced while it was leaving: nobody starts it (ADR 27)
@@ -121,7 +122,10 @@ class SimNode(Permissions):
 
     async def instances(self, tag: str, value: str) -> tuple[Instance, ...]:
         assert (tag, value) == ("muster:cluster", "web")
-        if self.monotonic() - self.read_at < READ_EVERY - 0.001:
+        # A founder may repeat a read once, to confirm it.
+        gap, was_early = self.monotonic() - self.read_at + 0.001, self.read_early
+        self.read_early = gap < READ_EVERY
+        if self.read_early and (was_early or gap < CONFIRM_AFTER):
             self.region.broken.append(f"{self.short} read EC2 again before {READ_EVERY} s")
         self.read_at = self.monotonic()
         return await self._listed()
