@@ -252,6 +252,8 @@ class Loop:
             state = action.spec.on_start(state)
         self._become(state)
         self._describe(begun=topics)
+        if begin:  # an interval can depend on when its action last began
+            self._agenda = scheduler.agenda(self._state)
         for action in begin:
             self._under_way[action] = asyncio.create_task(self._perform(action, self._state))
 
