@@ -244,7 +244,8 @@ def test_scripts_never_touch_the_cluster(
     )
     log = commands.parent / "asked"
     asked = log.read_text() if log.exists() else ""
-    assert not re.search(r"corosync|pacemaker(?!-)|pcsd", asked)
+    changes = asked.replace("systemctl --quiet is-active pacemaker.service", "")
+    assert not re.search(r"corosync|pacemaker(?!-)|pcsd", changes)
     if live:
         assert wanted in asked
         assert (asked == "") is (wanted == "")

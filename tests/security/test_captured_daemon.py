@@ -147,6 +147,7 @@ class Blind(Snapshot):
 
 
 JOINED: Mapping[str, Callable[..., Any]] = {
+    "muster_helper.dispatcher._unless_allowed": nothing,
     "muster_helper.membership.join_token.Snapshot": Blind,
     "muster_helper.membership.join_token.unless_free": nothing,
 }

@@ -10,6 +10,10 @@ DIGESTS = {"sha256", "sha512"}
 # Elliptic curves of SP 800-186, ECDSA with SHA-256, and how keys and certificates are written.
 FROM_CRYPTOGRAPHY = {
     "cryptography.x509",
+    # pcsd's key is RSA, and signs with PKCS #1 v1.5 and SHA-256 (FIPS 186-5).
+    *(f"cryptography.hazmat.primitives.asymmetric.{name}" for name in ("ec", "padding", "rsa")),
+    *(f"cryptography.hazmat.primitives.{name}" for name in ("hashes", "serialization")),
+    *(f"cryptography.exceptions.{name}" for name in ("InvalidSignature", "UnsupportedAlgorithm")),
     *(f"cryptography.x509.oid.{name}" for name in ("ExtendedKeyUsageOID", "NameOID")),
     "cryptography.hazmat.primitives.hashes.SHA256",
     *(

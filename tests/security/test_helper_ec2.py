@@ -92,6 +92,7 @@ def test_fencing_is_in_the_region_of_this_instance(founder: FakeNode) -> None:
 
 
 def test_a_floating_address_gets_the_prefix_of_the_interface(founder: FakeNode) -> None:
+    want(founder, '[[address]]\nprivate_ip = "10.0.0.68"\nagent = "distribution"')
     assert 'name="cidr_netmask" value="24"' in build(founder)
 
 

@@ -18,6 +18,7 @@ NETWORKED = {"musterd.service", "muster-helper@.service", "muster-user-data.serv
 CAPABILITIES = {
     "muster-helper@.service": "CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER",
     "muster-imds-guard.service": "CAP_NET_ADMIN",
+    "muster-supervisor.service": "CAP_KILL CAP_DAC_OVERRIDE",
 }
 EVERYWHERE = {
     "NoNewPrivileges": "yes",

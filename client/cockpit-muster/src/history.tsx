@@ -32,6 +32,7 @@ const KINDS: Record<string, Mood> = {
   lost: "bad",
   "fence-failed": "bad",
   moved: "good",
+  outage: "good",
   promoted: "good",
   recovered: "good",
   repair: "good",

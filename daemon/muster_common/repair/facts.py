@@ -37,7 +37,7 @@ class Machine:
 
     state: InstanceState = InstanceState.UNKNOWN
     launched: float = 0.0  # LaunchTime, which moves at every start (seconds since 1970)
-    reason: str = ""  # StateReason.Code
+    reason_code: str = ""  # StateReason.Code
 
 
 @dataclass(frozen=True)

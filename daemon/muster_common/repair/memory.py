@@ -107,7 +107,7 @@ def updated(before: Memory, facts: Facts) -> Memory:
             continue
         if facts.cluster.fenced.get(member.name, 0.0) > machine.launched:
             fenced[own] = machine.launched
-        elif is_settled(facts) and machine.reason in _BY_OWNER:
+        elif is_settled(facts) and machine.reason_code in _BY_OWNER:
             resting[own] = machine.launched
     memory = Memory(
         last=_last_quorum(before.last, facts),
@@ -155,7 +155,7 @@ def never_left(memory: Memory, facts: Facts) -> bool:
 def should_run(memory: Memory, facts: Facts, member: Member) -> bool:
     """Return True if a member is off because of a fence or of EC2, not because of its owner."""
     machine = facts.machine(member)
-    by_ec2 = machine.state is InstanceState.STOPPED and machine.reason in _NOT_BY_OWNER
+    by_ec2 = machine.state is InstanceState.STOPPED and machine.reason_code in _NOT_BY_OWNER
     return by_ec2 or (machine.state in _OFF and member.instance_id in memory.fenced)
 
 

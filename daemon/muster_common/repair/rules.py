@@ -350,7 +350,9 @@ def _replace_unstartable(facts: Facts, memory: Memory) -> Decision:
 def was_retired_by_ec2(facts: Facts, memory: Memory, member: Member) -> bool:
     """Return True if EC2 stopped a member for a scheduled event, and root has not started it."""
     machine = facts.machine(member)
-    is_retired = machine.state is InstanceState.STOPPED and machine.reason == proof.RETIRED_BY_EC2
+    is_retired = (
+        machine.state is InstanceState.STOPPED and machine.reason_code == proof.RETIRED_BY_EC2
+    )
     return is_retired and memory.started.get(member.instance_id) != machine.launched
 
 

@@ -24,6 +24,7 @@ from muster_common.messages.message import Problem
 from muster_common.model.cloud import Contact, Instance, InstanceState
 from muster_common.model.cluster import ClusterState, FoundingDecision, Phase
 from muster_common.model.steps import Verb
+from muster_common.spec import editions
 from muster_common.spec.loader import Settings, load
 from muster_common.spec.schema import Tags
 from musterd.adapters.node.clock import SystemClock, SystemRandom
@@ -60,7 +61,8 @@ def decision(uuid: str = "ab" * 16) -> FoundingDecision:
 def hello_of(own_id: str) -> Hello:
     """Return the hello of a founder that agrees about everything."""
     said = samples.hello(ROSTER.index(own_id) + 1, Phase.ELECTING)
-    return replace(said, address=ADDRESS, spec_digest=settings().digest, spec_keys={})
+    keys = {editions.KEY: str(editions.NEWEST)}
+    return replace(said, address=ADDRESS, spec_digest=settings().digest, spec_keys=keys)
 
 
 def host_with(disk: Disk) -> FakeHost:

@@ -17,7 +17,7 @@ EXAMPLE = """examples:
 
 It reads this node's journal, so it knows what happened before musterd or the
 node restarted, and Pacemaker's list of fences. An outage counts from a crashed
-node's last sign of life; other durations from when the cluster noticed the loss."""
+node's last sign of life; other times from when the cluster noticed the loss."""
 TIME = "30min, 12h, 2d, yesterday, or 2026-12-17T03:00 (UTC)"
 
 
