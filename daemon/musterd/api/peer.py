@@ -6,6 +6,7 @@ from dataclasses import replace
 from aiohttp import web
 
 from muster_common.errors import MusterError, PeerError
+from muster_common.messages.cluster.spreading import SPEC_NOT_SHARED
 from muster_common.messages.peers import ALREADY_FORMED, REQUEST_MALFORMED
 from musterd.api.auth import admit, check_envelope, contradiction
 from musterd.api.problem_details import Handler, as_problems, problem_response
@@ -104,7 +105,8 @@ async def _spec(request: web.Request) -> web.Response:
     try:
         shared = await door.share_spec(peer, wanted.challenge)
     except MusterError as error:  # the caller repeats `detail` alone
-        return problem_response(503, replace(error.problem, why=error.sentence), "spec")
+        status = 409 if error.code == SPEC_NOT_SHARED.code else 503
+        return problem_response(status, replace(error.problem, why=error.sentence), "spec")
     return _answer(door, peer, envelope, peer_protocol.spec_body(shared))
 
 
