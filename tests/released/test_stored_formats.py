@@ -1,0 +1,56 @@
+"""What a release has stored opens in every later one. Never regenerate the samples here."""
+
+from pathlib import Path
+
+import pytest
+
+from muster.backup import contents
+from muster_common.model.reboot_mark import RebootMark, Stage
+from muster_common.spec import editions, loader
+from muster_common.spec.schema import Tags
+from muster_helper.cluster import cib
+from muster_helper.system import stored_edition
+from musterd.adapters.node.record_file import FileStore
+from musterd.security import cluster_token
+
+HERE = Path(__file__).parent
+SPEC = HERE / "defaults-written-out.toml"
+DIGESTS = {
+    SPEC.name: "c8bae388d42a13effd77d3d9f1c097f6571a1c5445d2ada542c332c7c1671197",
+    "postgresql.toml": "6e05fb03553de676d29f58ee6bc5a4e9a299f5fec9fa5ec34765428dc1df48e8",
+}
+
+
+@pytest.mark.parametrize("edition", range(editions.FIRST, editions.NEWEST + 1))
+@pytest.mark.parametrize("name", DIGESTS)
+def test_a_spec_keeps_its_digest(name, edition):
+    settings = loader.load(Tags(), HERE / "none", HERE / name)
+    assert settings.in_edition(edition).digest == DIGESTS[name]
+
+
+@pytest.mark.parametrize("name", ["record-5efeae2.json", "record-2be8614.json"])
+def test_a_record_opens(name):
+    record = FileStore(HERE / name).load()
+    assert (record.formed, record.durable.term, record.applied) == (True, 2, {"a": "b"})
+    assert record.durable.decided.uuid == "ab" * 16
+
+
+def test_a_secret_gives_the_same_keys():
+    tokens = cluster_token.parse_secret((HERE / "secret.json").read_text())
+    assert cluster_token.token_name(tokens.issue) == "fd20cc205bc7"
+
+
+def test_the_attributes_in_a_cib_are_read():
+    root = cib.parse((HERE / "cib.xml").read_text())
+    mark = RebootMark(Stage.ASKED, 1767225600, "root", program="/usr/local/sbin/patch")
+    assert (cib.leaving(root), cib.reboot_mark(root, "a")) == ({"a"}, mark)
+    assert cib.spec_offer(root).content == SPEC.read_bytes()
+    assert stored_edition.of_cib(root) == editions.FIRST
+
+
+def test_a_backup_opens():
+    assert contents.read(HERE / "backup.tar.gz") == {
+        "muster.toml": SPEC.read_text(),
+        "record.json": (HERE / "record-2be8614.json").read_text(),
+        "cib.xml": (HERE / "cib.xml").read_text(),
+    }
