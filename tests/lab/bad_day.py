@@ -163,6 +163,7 @@ def bad_day(
 def record(fault: str, result: str, setup: str = "defaults") -> None:
     """Keep a story's row of the table; call it last, when every assertion has held."""
     RESULTS.mkdir(parents=True, exist_ok=True)
+    fault = fault if fault.startswith(("muster", "cloud-init")) else fault[0].upper() + fault[1:]
     name = hashlib.sha256(f"{fault}\n{setup}".encode()).hexdigest()[:16]
     (RESULTS / f"{name}.json").write_text(json.dumps([fault, setup, result]), encoding="utf-8")
 
