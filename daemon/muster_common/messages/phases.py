@@ -104,12 +104,12 @@ NOT_A_FOUNDER = _news(
     "this node waits to join",
     "{size} instances that were launched earlier are the founders: {founders}",
 )
-FOUNDERS_STOPPED = Message(
-    "phase-founders-stopped",
-    "all of them are stopped",
+AWAITED_STOPPED = Message(
+    "phase-awaited-stopped",
+    "no member is running, and this node waits for stopped instances: {instances}",
     "a stopped instance may have the cluster's data, so no other takes its place",
-    "run `aws ec2 start-instances --instance-ids {instances}`, or terminate them to found a new"
-    " cluster",
+    "run `aws ec2 start-instances --instance-ids {instances}`, or terminate them if they are not"
+    " needed",
     Severity.WARNING,
 )
 DECIDED_ELSEWHERE = Message(

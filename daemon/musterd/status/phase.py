@@ -9,7 +9,6 @@ from muster_common.messages import phases
 from muster_common.messages.cluster import membership
 from muster_common.messages.cluster.remote_nodes import REMOTE_UNCONNECTED
 from muster_common.messages.message import Problem, Problems
-from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import ClusterState, Member, Membership, Phase
 from muster_common.model.steps import NextStep, Step
 from muster_common.spec.schema import ReplaceMode
@@ -121,10 +120,7 @@ def _before_founding(state: NodeState) -> Outlook:
         return Outlook(Phase.FAILED, admission.blocked)
     if roster and state.own_id not in roster:
         later = phases.NOT_A_FOUNDER(size=spec.cluster.size, founders=", ".join(roster))
-        known = state.candidates.instances
-        stopped = {one.instance_id for one in known if one.state is InstanceState.STOPPED}
-        start = phases.FOUNDERS_STOPPED(instances=" ".join(roster))
-        return Outlook(Phase.WAITING, (later, start) if stopped.issuperset(roster) else (later,))
+        return Outlook(Phase.WAITING, (later,))
     decided = decided_elsewhere(state)
     if decided is not None:
         unknown = phases.DECIDED_ELSEWHERE(node=decided.name, uuid=decided.uuid)

@@ -23,7 +23,7 @@ from muster_common.messages.dns_names import NAME_SETTLES, NAME_VIEWS_DIFFER
 from muster_common.messages.message import Problem, Severity
 from muster_common.messages.peers import PORT_NOT_SERVED
 from muster_common.model.cloud import InstanceState
-from muster_common.model.cluster import ClusterState, Member, NodeCondition, ResourceState
+from muster_common.model.cluster import ClusterState, Member, NodeCondition, Phase, ResourceState
 from muster_common.pacemaker_config import constraints, resources
 from musterd.lifecycle import bootstrap
 from musterd.preflight.observations import TCP_PORTS
@@ -53,11 +53,23 @@ def _is_shown_as_reason(state: NodeState, topic: Topic) -> bool:
 
 def findings(state: NodeState, wall: float) -> tuple[FindingStatus, ...]:
     """Return what is wrong now, as the public status lists it: errors first."""
-    problems = (*_troubles(state), *_of_cluster(state, wall))
+    problems = (*_troubles(state), *_of_cluster(state, wall), *_awaited_stopped(state))
     known = {(one.code, *sorted(one.params.items())): one for one in problems}
     found = [_with_its_beginning(state, one) for one in known.values()]
     found.sort(key=lambda problem: problem.severity is not Severity.ERROR)
     return tuple(FindingStatus(p.severity, p.sentence, p.fix, p.code) for p in found)
+
+
+def _awaited_stopped(state: NodeState) -> Iterator[Problem]:
+    """Yield the stopped instances that a newcomer waits for, if no member runs to start them."""
+    if state.formed or queries.founding(state):
+        return
+    awaited = {*state.candidates.roster, *(one.instance_id for one in state.members)}
+    states = {one.instance_id: one.state for one in state.candidates.instances}
+    stopped = sorted(one for one in awaited if states.get(one) is InstanceState.STOPPED)
+    members = (peer for peer, one in state.hellos.items() if one.hello.phase is Phase.FORMED)
+    if stopped and not any(states.get(one) is InstanceState.RUNNING for one in members):
+        yield phases.AWAITED_STOPPED(instances=" ".join(stopped))
 
 
 # What is said of a state that somebody began -> its kind, and the parameter that names it.

@@ -10,7 +10,7 @@ import random
 from muster_common.errors import CloudError, CloudErrorKind
 from muster_common.messages.cluster import repairs as messages
 from muster_common.messages.message import Problem
-from muster_common.messages.phases import FOUNDERS_STOPPED
+from muster_common.messages.phases import AWAITED_STOPPED
 from muster_common.model.cloud import InstanceState
 from muster_common.spec.schema import Replace
 from muster_sim.bad_region import BadRegion
@@ -188,7 +188,7 @@ class _Life:
             trouble.clear()
         while not await region.within(10, region.is_whole) and region.now() < end:
             self._help()
-        await region.must(0, region.is_whole, "the cluster is whole after the calm")
+        await region.must(0, region.is_whole, "the cluster is whole")
 
     def _help(self):
         region = self.region
@@ -201,7 +201,7 @@ class _Life:
                 region.terminate(node)
             elif node.instance_id in region.owner_stopped or self._rests(node):
                 region.start(node.instance_id)
-        for message in (messages.MAJORITY_AWAITED, messages.PEER_AWAITED, FOUNDERS_STOPPED):
+        for message in (messages.MAJORITY_AWAITED, messages.PEER_AWAITED, AWAITED_STOPPED):
             if region.says(message):  # it names instances to start
                 region.no_capacity.clear()
                 for node in region.nodes:

@@ -98,7 +98,6 @@ def _here(region: SimRegion, absent: frozenset[int]) -> list[SimNode]:
 _OUTSIDE = {
     phases.FORMED_ELSEWHERE.code,
     phases.NOT_A_FOUNDER.code,
-    phases.FOUNDERS_STOPPED.code,
     phases.DECIDED_ELSEWHERE.code,
 }
 _NO_QUORUM = {phases.CLUSTER_NOT_QUORATE.code, phases.QUORUM_BLOCKED.code}

@@ -12,7 +12,6 @@ from muster_common.messages.cluster import membership
 from muster_common.messages.cluster.running import NODE_ON_STANDBY
 from muster_common.messages.message import Message, Problem
 from muster_common.messages.peers import PEER_REFUSED
-from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import Candidates, FoundingDecision, Member, Membership, Phase
 from muster_common.model.helper_protocol import WireMember
 from muster_common.model.node_facts import CorosyncConfig
@@ -462,12 +461,3 @@ def test_a_leader_names_whom_it_has_yet_to_hear_and_the_others_say_so_too() -> N
 def test_a_decision_elsewhere_comes_before_a_disagreement() -> None:
     state = heard(founder(), 2, uuid="ab" * 16, roster=IDS[1:4])
     assert outlook(state).code == phases.DECIDED_ELSEWHERE.code
-
-
-def test_a_later_instance_says_how_to_start_founders_that_are_all_stopped():
-    state = founder()
-    stopped = tuple(replace(one, state=InstanceState.STOPPED) for one in state.candidates.instances)
-    others = replace(state.candidates, instances=stopped, roster=IDS[1:3])
-    stands = outlook(replace(state, candidates=others, hellos={}))
-    assert stands.code == phases.FOUNDERS_STOPPED.code
-    assert f"start-instances --instance-ids {' '.join(IDS[1:3])}" in stands.next
