@@ -10,7 +10,7 @@ PACKAGES := PYTHONPATH=packaging $(BIN)/python -m muster_packages
 SUITE ?= $(or $(MUSTER_SUITE),bookworm)
 export MUSTER_SUITE := $(SUITE)
 # What runs on the lab's nodes without being a test.
-ON_LAB := PYTHONPATH=tests/bench:tests/lab:tools $(BIN)/python
+ON_LAB := PYTHONPATH=tests/bench:tests/lab/support:tools $(BIN)/python
 
 # Packages for this machine; the lab's nodes have their own. For the demo, and for all lab work:
 LAB_PACKAGES := binutils dpkg iproute2 mmdebstrap nftables openssl python3-venv systemd util-linux
@@ -188,7 +188,7 @@ bench-failover: venv lab-deps deb
 bad-days: venv lab-deps deb
 	@$(PACKAGES) deb trixie
 	$(BIN)/pytest --numprocesses 3 --dist loadfile -m lab tests/lab/bad_days $(STORIES)
-	$(ON_LAB) tests/lab/bad_day.py $(BENCH)
+	$(ON_LAB) tests/lab/support/bad_day.py $(BENCH)
 
 # Whether Corosync gives up nodes that are only busy, or paused for seconds.
 .PHONY: bench-false-alarms
@@ -219,7 +219,7 @@ kill-matrix: venv lab-deps deb
 # A running cluster of an older package gets the newest, node by node, under a client.
 .PHONY: upgrade-from
 upgrade-from: venv lab-deps deb
-	$(ON_LAB) tests/lab/upgrade_from.py $(OLDER)
+	$(ON_LAB) tests/lab/support/upgrade_from.py $(OLDER)
 
 .PHONY: bench-cli
 bench-cli: venv lab-deps deb
@@ -233,7 +233,7 @@ bench-crowd: venv lab-deps deb
 # Records what an administrator sees on a real cluster into docs/captures; needs tmux.
 .PHONY: captures
 captures: venv lab-deps deb
-	$(ON_LAB) tests/lab/captures.py
+	$(ON_LAB) tests/lab/support/captures.py
 
 # Every order of the election's messages and crashes, within limits (docs/simulation.md).
 .PHONY: explore

@@ -41,7 +41,6 @@ LAYERS = {
         events
         status
         actions
-        adoption
         engine
         app
         __main__
@@ -62,7 +61,7 @@ LAYERS = {
     "muster_agent": """
         ocf imds kernel deadline description grace
         request fence_options cluster
-        ec2 glance
+        ec2 monitor
         power
         actions fence
         aws_command __main__
@@ -70,6 +69,13 @@ LAYERS = {
     "muster_alerts": """
         event
         senders
+        __main__
+    """,
+    "muster_user_data": """
+        refusals
+        metadata yaml_text
+        parts toml
+        mapping
         __main__
     """,
     "muster_api": """
@@ -83,7 +89,7 @@ LAYERS = {
         display
         cli timeline seal spec
         image history rotation backup
-        report roll
+        report
         cli.commands
         __main__
     """,
@@ -94,6 +100,7 @@ OTHERS = {  # what a project package may import beside itself
     "muster_helper": {"muster_common"},
     "muster_agent": {"muster_common"},
     "muster_alerts": {"muster_agent"},
+    "muster_user_data": {"muster_common", "muster_agent"},
     "muster_api": set(),
     "muster": {"muster_api"},
 }

@@ -5,7 +5,7 @@ Modules that take long to load are loaded where they are needed: a monitor seldo
 
 import sys
 
-from muster_agent import glance, ocf
+from muster_agent import monitor, ocf
 
 _ACTIONS = ("start", "stop", "monitor", "validate-all", "meta-data", "usage")
 
@@ -14,7 +14,7 @@ def main() -> int:
     """Do one action and return its exit status."""
     action = sys.argv[1] if len(sys.argv) == 2 else ""
     if action == "monitor":
-        running = glance.running()
+        running = monitor.running()
         if running is not None:
             return ocf.SUCCESS if running else ocf.NOT_RUNNING
     if action == "meta-data":

@@ -12,7 +12,7 @@ import sys
 import time
 from dataclasses import dataclass
 
-from muster_agent import cluster, glance, grace, kernel, ocf
+from muster_agent import cluster, grace, kernel, monitor, ocf
 from muster_agent.ec2 import Ec2, Ec2Error
 from muster_agent.imds import Metadata
 from muster_common.errors import AgentError
@@ -139,7 +139,7 @@ def running(address: Address) -> bool:
     shown = _shown_soon(address)
     if not shown and not address.route_tables:
         mac = kernel.mac_of(kernel.name_of(held[0]))
-        assigned = glance.assigned(address.ip, address.elastic_ip, mac)
+        assigned = monitor.assigned(address.ip, address.elastic_ip, mac)
         shown = shown if assigned is None else assigned
     if shown is False:
         raise _failed(messages.AGENT_ADDRESS_TAKEN, address, None)
@@ -179,7 +179,7 @@ def _still_assigned(address: Address) -> str:
         mac = kernel.mac_of(interface)
     except OSError:
         return ""
-    return interface if glance.assigned(address.ip, address.elastic_ip, mac) else ""
+    return interface if monitor.assigned(address.ip, address.elastic_ip, mac) else ""
 
 
 def _same_anywhere(failed: AgentError) -> bool:

@@ -8,7 +8,7 @@ It reads the calling agent's options from the environment.
 import subprocess
 import sys
 
-from muster_agent import actions, cluster, glance, grace, kernel, ocf
+from muster_agent import actions, cluster, grace, kernel, monitor, ocf
 from muster_agent.imds import Metadata
 from muster_common.errors import AgentError
 
@@ -65,7 +65,7 @@ def _gone(address: actions.Address) -> bool:
     if is_probe and not address.route_tables:
         return False
     try:
-        running = glance.judged(address.ip, address.elastic_ip, overlay=bool(address.route_tables))
+        running = monitor.judged(address.ip, address.elastic_ip, overlay=bool(address.route_tables))
         running = actions.running(address) if running is None else running
     except AgentError as taken:
         print(taken.sentence, file=sys.stderr)

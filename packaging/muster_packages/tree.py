@@ -41,7 +41,7 @@ PACKAGES = (
     "daemon/muster_helper",
     "client/muster_api",
     "client/muster",
-    "packaging/cloud-init/muster_user_data",
+    "daemon/muster_user_data",
 )
 
 # Isolated (-I): neither PYTHON* variables nor the caller's folder or user site reach a program

@@ -14,9 +14,8 @@ from aws_contract import Call, heard
 from fake_ec2 import Region, Timing, testing
 from muster.cli import main as cli
 from muster.cli.context import Context
-from muster.image import import_snapshot, launch
-from muster.roll import remote
-from muster.roll import replace as replace_instances
+from muster.image import import_snapshot, launch, remote
+from muster.image import roll as replace_instances
 from muster_common.errors import CloudError
 from muster_common.spec.schema import DnsName, NewVolume, Secret, SecretSource
 from muster_helper.system import ec2_instance

@@ -1,6 +1,6 @@
 """What pcs 0.11.5 makes of a CIB file, for the commands that muster gives it.
 
-`tests/lab/test_generated_specs.py` holds it against the real pcs.
+`tests/lab/configuration/test_generated_specs.py` holds it against the real pcs.
 """
 
 from collections.abc import Iterator, Sequence

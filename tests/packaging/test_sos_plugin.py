@@ -1,4 +1,4 @@
-"""The plugin for sos: what it has sos run exists. tests/lab/test_support.py runs sos itself."""
+"""The commands that the sos plugin collects exist. A lab test runs sos itself."""
 
 import runpy
 import sys

@@ -28,7 +28,7 @@ from muster_user_data import mapping, metadata
 from muster_user_data.refusals import ContentError, Refusal, SilentError
 
 ROOT = Path(__file__).resolve().parents[2]
-SOURCE = ROOT / "packaging" / "cloud-init"
+SOURCE = ROOT / "daemon"
 CONFIG = """#cloud-config
 runcmd: [true]
 muster:

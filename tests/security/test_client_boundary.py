@@ -12,7 +12,7 @@ CLIENT = Path(__file__).parents[2] / "client"
 # Through these a module gets musterd's answers.
 HEARS = (
     *("muster.client.transport", "muster.client.client", "muster.client.goals"),
-    *("muster.client.event_follower", "muster.roll.remote"),
+    *("muster.client.event_follower", "muster.image.remote"),
 )
 RUNS = ("subprocess", "muster.cluster.programs")
 MAKES = {"Trusted", "Command", "cast", "system", "popen"}

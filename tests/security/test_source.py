@@ -126,7 +126,7 @@ def test_the_linters_own_security_rules_apply_to_all_that_ships() -> None:
     ruff = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["tool"]["ruff"]["lint"]
     assert "S" in ruff["select"]
     assert [rule for rule in ruff["ignore"] if rule.startswith("S")] == ["S404"]
-    assert list(ruff["per-file-ignores"]) == ["{tests,tools/fake_ec2}/**"]
+    assert list(ruff["per-file-ignores"]) == ["{tests,tools}/**"]
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,7 @@
 """The units' sandboxes: what is left open is left open on purpose, and says for what.
 
 The scores are bounded in tests/packaging/test_units.py, and measured on a booted node in
-tests/lab/test_hardening.py.
+tests/lab/security/test_hardening.py.
 """
 
 import json

@@ -12,8 +12,8 @@ import type { Mood } from "./words";
 const _ = cockpit.gettext;
 const SETTLE = 500; // ms: a failover is several events
 
-/** One line of `muster history --json` (client/muster/history/happenings.py). */
-interface Happening {
+/** One line of `muster history --json` (client/muster/history/incidents.py). */
+interface Incident {
   at: string;
   kind: string;
   sentence: string;
@@ -22,7 +22,7 @@ interface Happening {
 interface Document {
   begins: string;
   gaps: string[];
-  happenings: Happening[];
+  happenings: Incident[];
 }
 
 /** Kinds of events that the history is made of, and of its lines, with how each is to be taken. */

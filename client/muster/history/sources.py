@@ -9,7 +9,7 @@ from muster.client.transport import Transport
 from muster.cluster import crm_mon
 from muster.display.humanize import parse
 from muster.errors import ClientError
-from muster.history.happenings import KINDS, Event, Fence, Happening, happenings
+from muster.history.incidents import KINDS, Event, Fence, Incident, incidents
 from muster_api.json_fields import Document, number, part, text
 from muster_common.redaction import redact
 
@@ -22,12 +22,12 @@ class History:
     """What happened, and what that is known from.
 
     Attributes:
-        happenings: oldest first.
+        incidents: oldest first.
         begins: time of the oldest entry in the journal; None: it was not read.
         gaps: sentences on what is missing.
     """
 
-    happenings: list[Happening]
+    incidents: list[Incident]
     begins: float | None
     gaps: list[str]
 
@@ -55,7 +55,7 @@ def read(client: Transport, since: float) -> History:
     except ClientError as error:
         fences = []
         gaps.append(f"Pacemaker's own list of fences is missing: {error.why}")
-    found = happenings(events, fences)
+    found = incidents(events, fences)
     return History([one.cleaned(redact) for one in found if one.end >= since], begins, gaps)
 
 

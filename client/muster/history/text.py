@@ -4,7 +4,7 @@ import re
 from datetime import UTC, datetime
 
 from muster.display.layout import BAD, FAINT, GOOD, ODD, Screen, host
-from muster.history.happenings import (
+from muster.history.incidents import (
     CLUSTER,
     FAILOVER,
     FENCE_FAILED,
@@ -15,7 +15,7 @@ from muster.history.happenings import (
     REPAIR,
     UNCLEAN,
     WORK,
-    Happening,
+    Incident,
     Started,
 )
 from muster.history.sources import History
@@ -36,7 +36,7 @@ CAUSES = {
 def draw(history: History, screen: Screen) -> list[str]:
     """Return the lines, newest last, then what is missing."""
     lines = []
-    for one in history.happenings:
+    for one in history.incidents:
         lead = f"{stamp(one.at)}  {WORDS.get(one.kind, one.kind):<{KIND}}  "
         words = glued(sentence(one))
         first, *rest = (piece.replace(GLUE, " ") for piece in screen.wrap(words, len(lead)))
@@ -59,7 +59,7 @@ def stamp(moment: float) -> str:
     return f"{datetime.fromtimestamp(moment, UTC):%Y-%m-%d %H:%M:%S}"
 
 
-def sentence(one: Happening) -> str:
+def sentence(one: Incident) -> str:
     """Return what happened, with durations in seconds and the cause."""
     node = host(one.node)
     if one.kind in {MOVED, PROMOTED}:
@@ -82,7 +82,7 @@ def sentence(one: Happening) -> str:
     return ", ".join(parts)
 
 
-def _moved(one: Happening, node: str) -> str:
+def _moved(one: Incident, node: str) -> str:
     [what] = one.started
     if one.kind == PROMOTED:
         return f"{what.name} on {host(what.node)}" + (f" instead of {node}" if node else "")
@@ -91,7 +91,7 @@ def _moved(one: Happening, node: str) -> str:
     return f"{what.name} from {node}{cause} to {host(what.node)}{down}"
 
 
-def _by_cluster(one: Happening) -> bool:
+def _by_cluster(one: Incident) -> bool:
     return one.by in {"", CLUSTER}
 
 
@@ -101,7 +101,7 @@ def _after(each: Started) -> str:
     return f" after {each.after:.1f} s" if each.after is not None else ""
 
 
-def _why(one: Happening) -> str:
+def _why(one: Incident) -> str:
     """Say what became of a node that was lost or fenced."""
     if not _by_cluster(one):
         return f"was fenced by hand ({one.by})"

@@ -6,13 +6,13 @@ from dataclasses import dataclass
 from html import escape
 
 from muster.display.layout import printable
-from muster.history.happenings import FENCE_FAILED, Happening
+from muster.history.incidents import FENCE_FAILED, Incident
 from muster.history.text import WORDS, glued, sentence, stamp
 from muster.report.parts import Part
 from muster_api.constants import ERROR
 from muster_api.json_fields import Document, flag, part, rows, text
 
-SHOWN = 40  # latest happenings; history.txt has all
+SHOWN = 40  # latest incidents; history.txt has all
 
 STYLE = """
   * { box-sizing: border-box }
@@ -58,7 +58,7 @@ class Report:
     Attributes:
         status: the fields of `muster_api.models.Status`; empty if there is none.
         down: why musterd does not answer, "" if it does.
-        happenings: oldest first.
+        incidents: oldest first.
         parts: the files of the archive.
         picture: the timeline as SVG, "" for none.
         made: seconds since 1970.
@@ -67,7 +67,7 @@ class Report:
 
     status: Document
     down: str
-    happenings: Sequence[Happening]
+    incidents: Sequence[Incident]
     parts: Sequence[Part]
     picture: str
     made: float
@@ -89,7 +89,7 @@ def page(report: Report) -> str:
             f'<p class="faint">Seen by {_safe(node)}, {stamp(report.made)} UTC</p>',
             *_state(report),
             *_findings(report.status, report.members),
-            *_happened(report.happenings),
+            *_happened(report.incidents),
             *_nodes(report.status),
             *_timeline(report.picture),
             *_files(report.parts),
@@ -157,13 +157,13 @@ def _fix(words: str) -> str:
     return "".join(pieces)
 
 
-def _happened(happenings: Sequence[Happening]) -> Iterable[str]:
+def _happened(incidents: Sequence[Incident]) -> Iterable[str]:
     yield "<h2>What happened</h2>"
-    if not happenings:
+    if not incidents:
         yield "<p>Nothing that this node knows of.</p>"
         return
     yield '<p class="faint">Times in UTC, newest last.</p>\n<ul>'
-    for one in happenings[-SHOWN:]:
+    for one in incidents[-SHOWN:]:
         word = "not fenced" if one.kind == FENCE_FAILED else WORDS.get(one.kind, one.kind)
         yield (
             f'<li class="row"><time>{stamp(one.at)}</time>'

@@ -11,9 +11,8 @@ from muster_common.messages.cluster.running import WORK_ASKED
 from muster_common.messages.phases import NODE_UNKNOWN
 from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import SharedSpec
-from musterd.actions import inherit_spec, plan_apply
+from musterd.actions import adopt_cluster, inherit_spec, plan_apply
 from musterd.actions.observe import SURVEY
-from musterd.adoption import adopt_cluster
 from musterd.election.messages import Message, State
 from musterd.engine.loop import Loop, Received
 from musterd.events import requests

@@ -4,12 +4,12 @@ import re
 import time
 
 import pytest
+from tests.lab.workloads.test_postgresql import database
 
 from bad_day import record
 from muster_common.messages.cluster import repairs as messages
 from observe import said, status
 from repairs import keeps_waiting, repairs
-from test_postgresql import database
 
 __all__ = ["database"]
 

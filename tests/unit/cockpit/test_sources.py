@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from muster.history import happenings
+from muster.history import incidents
 from muster_api import constants, models
 
 PAGE = Path(__file__).resolve().parents[3] / "client" / "cockpit-muster"
@@ -22,11 +22,11 @@ def test_documents_have_the_fields_of_the_public_models(name: str) -> None:
 
 
 def test_history_reads_what_the_command_line_prints() -> None:
-    [fields] = re.findall(r"interface Happening {\n(.*?)\n}", SOURCES["history.tsx"], re.S)
-    printed = {field.name for field in dataclasses.fields(happenings.Happening)} | {"sentence"}
+    [fields] = re.findall(r"interface Incident {\n(.*?)\n}", SOURCES["history.tsx"], re.S)
+    printed = {field.name for field in dataclasses.fields(incidents.Incident)} | {"sentence"}
     assert set(re.findall(r"^  (\w+):", fields, re.M)) <= printed
     [kinds] = re.findall(r"const KINDS.*? = {\n(.*?)\n}", SOURCES["history.tsx"], re.S)
-    assert set(happenings.KINDS) <= set(re.findall(r'^  "?([\w-]+)"?:', kinds, re.M))
+    assert set(incidents.KINDS) <= set(re.findall(r'^  "?([\w-]+)"?:', kinds, re.M))
 
 
 @pytest.mark.parametrize("path", [path.name for path in sorted((PAGE / "po").iterdir())])

@@ -2,7 +2,7 @@
 
 from tests.unit.muster.conftest import NOW
 
-from muster.history.happenings import Event, Fence, Happening, happenings
+from muster.history.incidents import Event, Fence, Incident, incidents
 
 A, B, C = "ip-10-0-0-11", "ip-10-0-0-12", "ip-10-0-0-13"
 VIP = "10.0.0.100"
@@ -26,7 +26,7 @@ def failover(begin: float = 0.0, by: str = "pacemaker-controld") -> list[Event]:
     ]
 
 
-def night() -> list[Happening]:
+def night() -> list[Incident]:
     """Return a night with one of each."""
     moved = {"address": VIP, "source": A, "to": B}
     events = [
@@ -40,4 +40,4 @@ def night() -> list[Happening]:
         *failover(9000, PERSON)[:2],
     ]
     failed = Fence(C, "reboot", succeeded=False, at=NOW + 8000, reason="No data available")
-    return happenings(events, [failed])
+    return incidents(events, [failed])

@@ -17,7 +17,7 @@ from muster.display.layout import Screen
 from muster.display.node_activity import History
 from muster.history import sources
 from muster.history import text as history_text
-from muster.history.happenings import happenings
+from muster.history.incidents import incidents
 from muster.report import index
 from muster.timeline import lanes, svg, text
 from muster_api.json_fields import decode
@@ -63,7 +63,7 @@ def timeline(document: Any, screen: Screen) -> list[str]:
 def history(document: Any, screen: Screen) -> list[str]:
     """Draw events as a history."""
     told = document["events"] if isinstance(document.get("events"), list) else []
-    found = happenings(sources.of_documents(one for one in told if isinstance(one, dict)))
+    found = incidents(sources.of_documents(one for one in told if isinstance(one, dict)))
     return history_text.draw(sources.History(found, None, []), screen)
 
 

@@ -18,6 +18,6 @@ def test_a_monitor_loads_neither_libraries_nor_the_catalogue() -> None:
     command = [sys.executable, "-IS", "-c", LOADED]
     done = subprocess.run(command, capture_output=True, text=True, check=True)
     loaded = set(done.stdout.split())
-    assert "muster_agent.glance" in loaded
+    assert "muster_agent.monitor" in loaded
     assert loaded & HEAVY == set()
     assert not [name for name in loaded if name.startswith("muster_common")]

@@ -60,7 +60,7 @@ def document(history: sources.History) -> dict[str, object]:
         "begins": text.stamp(history.begins) if history.begins is not None else "",
         "gaps": history.gaps,
         "happenings": [
-            {**one.document(), "sentence": text.sentence(one)} for one in history.happenings
+            {**one.document(), "sentence": text.sentence(one)} for one in history.incidents
         ],
     }
 

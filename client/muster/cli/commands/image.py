@@ -21,7 +21,7 @@ STEPS = {
     ),
     "import": ("muster.image.import_snapshot", "upload a disk file and register it as an image"),
     "launch": ("muster.image.launch", "launch the nodes of a cluster"),
-    "roll": ("muster.roll.replace", "replace a running cluster's image"),
+    "roll": ("muster.image.roll", "replace a running cluster's image"),
     "cleanup": ("muster.image.cleanup", "remove what imports have left"),
 }
 

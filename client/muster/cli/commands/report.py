@@ -80,7 +80,7 @@ class _Report:
             index.Report(
                 status=_clean(self._status),
                 down=redact_output(self._down),
-                happenings=self._history.happenings,
+                incidents=self._history.incidents,
                 parts=parts,
                 picture=found.get("timeline.svg", ""),
                 members=self._members,
@@ -143,7 +143,7 @@ class _Report:
 
     def _history_text(self) -> str:
         found = happened.read(self._context.client, 0.0)
-        cleaned = [one.cleaned(redact_output) for one in found.happenings]
+        cleaned = [one.cleaned(redact_output) for one in found.incidents]
         self._history = happened.History(cleaned, found.begins, found.gaps)
         return "\n".join(history_text.draw(self._history, Screen(self._context.wall())))
 

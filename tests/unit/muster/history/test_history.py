@@ -14,12 +14,12 @@ from tests.unit.muster.pictures import GOLDEN
 from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.display.humanize import moment
-from muster.history.happenings import Event, Fence, happenings
+from muster.history.incidents import Event, Fence, incidents
 from muster.history.text import sentence
 
 
 def test_a_failover_is_one_happening_with_its_parts() -> None:
-    [one] = happenings(failover())
+    [one] = incidents(failover())
     assert (one.kind, one.node, one.cause, one.at) == ("failover", C, "unclean", NOW)
     assert [one.fenced, one.back] == pytest.approx([9.8, 75.0])
     assert [(each.name, each.node) for each in one.started] == [(VIP, A), ("db", B)]
@@ -28,13 +28,13 @@ def test_a_failover_is_one_happening_with_its_parts() -> None:
 
 def test_a_repair_is_a_line_with_its_reason() -> None:
     fields = {"node": A, "code": "mended", "what": "Pacemaker was restarted", "why": "it hung"}
-    [one] = happenings([Event(NOW, "repair", fields)])
+    [one] = incidents([Event(NOW, "repair", fields)])
     assert (one.kind, one.node, one.cause) == ("repair", A, "mended")
     assert sentence(one) == "Pacemaker was restarted: it hung"
 
 
 def test_a_second_loss_of_a_node_is_a_second_happening() -> None:
-    first, second = happenings([*failover(), *failover(600)])
+    first, second = incidents([*failover(), *failover(600)])
     assert second.at - first.at == 600
     assert [len(one.started) for one in (first, second)] == [2, 2]
 
@@ -43,32 +43,32 @@ def test_a_loss_that_pacemaker_shows_late_belongs_to_what_followed_it() -> None:
     lost, fenced, taken, _, back = failover()
     late = Event(taken.at + 1, lost.kind, lost.fields)
     for others in ([fenced, taken], [taken, fenced], [fenced], [taken]):
-        [one] = happenings([*others, late, back])
+        [one] = incidents([*others, late, back])
         assert one.cause == "unclean"
 
 
 def test_an_address_that_was_late_belongs_to_the_node_that_is_back_already() -> None:
     lost, fenced, taken, _, back = failover()
-    [one] = happenings([lost, fenced, back, Event(NOW + 80, taken.kind, taken.fields)])
+    [one] = incidents([lost, fenced, back, Event(NOW + 80, taken.kind, taken.fields)])
     assert [each.name for each in one.started] == [VIP]
 
 
 def test_a_failover_whose_begin_this_node_missed_counts_from_the_outage() -> None:
-    [one] = happenings(failover()[2:3])
+    [one] = incidents(failover()[2:3])
     assert one.kind == "failover"
     assert one.at == pytest.approx(NOW)
 
 
 def test_a_promotion_long_after_a_loss_stands_alone() -> None:
     later = event(900, "promoted", resource="db", source=C, to=B)
-    assert [one.kind for one in happenings([*failover(), later])] == ["failover", "promoted"]
+    assert [one.kind for one in incidents([*failover(), later])] == ["failover", "promoted"]
 
 
 def test_pacemakers_fences_are_added_unless_the_journal_has_them() -> None:
     known = Fence(C, "reboot", succeeded=True, at=NOW + 9, by=PERSON)
     missed = Fence(A, "reboot", succeeded=True, at=NOW - 500, by="pacemaker-controld")
     failed = Fence(C, "reboot", succeeded=False, at=NOW + 5, reason="no data")
-    found = happenings(failover(by=""), [known, missed, failed])
+    found = incidents(failover(by=""), [known, missed, failed])
     assert [(one.kind, one.node) for one in found] == [
         ("fenced", A), ("failover", C), ("fence-failed", C),
     ]  # fmt: skip
@@ -181,7 +181,7 @@ def test_the_outage_and_the_length_of_the_fence_are_taken_as_measured():
     lost, fenced, taken, _, back = failover()
     measured = Event(fenced.at, fenced.kind, {**fenced.fields, "seconds": "2.6"})
     ended = event(17, "outage", address=VIP, source=C, to=A, seconds="21.0")
-    [one] = happenings([lost, measured, taken, ended, back])
+    [one] = incidents([lost, measured, taken, ended, back])
     assert (one.fenced, one.started[0].after, one.started[0].outage) == (2.6, 14.2, 21.0)
     assert "fenced after 2.6 s" in sentence(one)
     assert "after an outage of 21.0 s" in sentence(one)
@@ -189,7 +189,7 @@ def test_the_outage_and_the_length_of_the_fence_are_taken_as_measured():
 
 def test_a_repair_that_musterd_repeats_at_its_start_is_one_line():
     fields = {"code": "mended", "what": "restarted", "when": f"{NOW - 5}"}
-    [one] = happenings([Event(NOW, "repair", fields), Event(NOW + 900, "repair", fields)])
+    [one] = incidents([Event(NOW, "repair", fields), Event(NOW + 900, "repair", fields)])
     assert one.at == NOW - 5
 
 
@@ -197,5 +197,5 @@ def test_a_fence_that_is_told_twice_or_long_after_the_loss_is_one_line():
     fields = {"node": C, "completed": "then", "seconds": "50.0"}
     events = [event(0, "lost", node=C), Event(NOW + 1, "fenced", fields)]
     events.append(Event(NOW + 99, "fenced", fields))
-    [one] = happenings(events, [Fence(C, "reboot", succeeded=True, at=NOW)])
+    [one] = incidents(events, [Fence(C, "reboot", succeeded=True, at=NOW)])
     assert (one.at, one.fenced) == (NOW - 49, 50.0)

@@ -49,7 +49,7 @@ options = { fake = "--password CANARY1 password=CANARY2 postgres://r:CANARY3@db"
 """
 SPEC_FILE, KEY = "/etc/muster/muster.toml", "/etc/pacemaker/authkey"
 USERS, HOSTS = "/var/lib/pcsd/pcs_users.conf", "/var/lib/pcsd/known-hosts"
-SCRIPT = (Path(__file__).parent / "captured_musterd.py").read_text(encoding="utf-8")
+SCRIPT = (Path(__file__).parents[1] / "support/captured_musterd.py").read_text(encoding="utf-8")
 
 
 @dataclass

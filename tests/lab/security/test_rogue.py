@@ -20,7 +20,7 @@ from observe import Document, ids, own_lab, said, spec_as_user_data, status, tag
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
 
 SIZE = 3
-INTRUDER = (Path(__file__).parent / "intruder.py").read_text(encoding="utf-8")
+INTRUDER = (Path(__file__).parents[1] / "support/intruder.py").read_text(encoding="utf-8")
 FOUNDERS = ("10.0.0.11", "10.0.0.12", "10.0.0.13")
 BASTION = "10.0.0.250"
 RIGHT, WRONG, NEXT = (cluster_token.make_token(bytes([byte] * 32)).text() for byte in (7, 8, 9))

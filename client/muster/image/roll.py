@@ -16,10 +16,9 @@ from functools import partial
 
 from muster.cli.context import Context
 from muster.errors import ClientError
-from muster.image import launch
+from muster.image import launch, members
 from muster.image.aws import Answer, Aws, tag
-from muster.roll import members
-from muster.roll.remote import Nodes
+from muster.image.remote import Nodes
 from muster_api.constants import Exit
 from muster_api.json_fields import Document
 

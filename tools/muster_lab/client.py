@@ -20,7 +20,7 @@ from muster_lab.layout import CA_CERTIFICATE, DEFAULT_NAME, RUN, Layout
 from muster_lab.socket_http import request
 from muster_lab.views import Call, Node
 
-CHECKOUT = Path(__file__).resolve().parents[3]
+CHECKOUT = Path(__file__).resolve().parents[2]
 
 COCKPIT_PORT = 9090
 
@@ -118,7 +118,7 @@ class Lab:
                     f"--ready={ready}",
                 ],
                 cwd="/",
-                env={**os.environ, "PYTHONPATH": f"{CHECKOUT / 'tests/lab'}:{CHECKOUT / 'tools'}"},
+                env={**os.environ, "PYTHONPATH": str(CHECKOUT / "tools")},
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,

@@ -220,8 +220,8 @@ def test_an_address_whose_node_is_fenced_has_failed_over(grown: Grown) -> None:
 def happened(grown: Grown, node: Node) -> list[dict[str, Any]]:
     """Return what `muster history` tells on a node."""
     found = json.loads(said(grown.lab, node.instance_id, "muster", "history", "--json"))
-    happenings: list[dict[str, Any]] = found["happenings"]
-    return happenings
+    incidents: list[dict[str, Any]] = found["happenings"]
+    return incidents
 
 
 def test_the_history_has_the_failover_and_outlasts_musterd_and_the_node(grown: Grown) -> None:

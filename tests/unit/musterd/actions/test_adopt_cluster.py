@@ -16,8 +16,8 @@ from muster_common.model.cluster_export import ClusterExport, Unsaid
 from muster_common.model.helper_protocol import ConfigureParams, Done, Params
 from muster_common.model.steps import Verb
 from muster_common.spec.loader import Settings
+from musterd.actions.adopt_cluster import adopt, export
 from musterd.actions.tools import Tools
-from musterd.adoption.adopt_cluster import adopt, export
 from musterd.interfaces.ports import Ports
 from musterd.state.node_state import NodeState
 

@@ -63,7 +63,7 @@ class Started:
 
 
 @dataclass
-class Happening:
+class Incident:
     """One line of the history.
 
     Attributes:
@@ -94,7 +94,7 @@ class Happening:
         parts = (self.fenced, self.back, *(one.after for one in self.started))
         return self.at + max((part or 0.0 for part in parts), default=0.0)
 
-    def cleaned(self, clean: Callable[[str], str]) -> "Happening":
+    def cleaned(self, clean: Callable[[str], str]) -> "Incident":
         """Return it with `clean` applied to what other programs and people wrote."""
         started = [replace(one, name=clean(one.name)) for one in self.started]
         cause, by, detail = clean(self.cause), clean(self.by), clean(self.detail)
@@ -105,7 +105,7 @@ class Happening:
         return {**asdict(self), "at": datetime.fromtimestamp(self.at, UTC).isoformat()}
 
 
-def happenings(events: Iterable[Event], fences: Sequence[Fence] = ()) -> list[Happening]:
+def incidents(events: Iterable[Event], fences: Sequence[Fence] = ()) -> list[Incident]:
     """Return what happened, oldest first.
 
     Args:
@@ -124,8 +124,8 @@ class _Collector:
     """Keeps the latest loss of each node, to which later events belong."""
 
     def __init__(self) -> None:
-        self.all: list[Happening] = []
-        self._losses: dict[str, Happening] = {}
+        self.all: list[Incident] = []
+        self._losses: dict[str, Incident] = {}
         self._fences: set[tuple[str, str]] = set()  # node and time, as the events have them
 
     def add(self, event: Event) -> None:
@@ -148,7 +148,7 @@ class _Collector:
             case "work":
                 work, by = text(event.fields, "work"), text(event.fields, "by")
                 target = Started(text(event.fields, "target"), text(event.fields, "to"), None)
-                self.all.append(Happening(event.at, WORK, cause=work, by=by, started=[target]))
+                self.all.append(Incident(event.at, WORK, cause=work, by=by, started=[target]))
             case "repair":
                 self._repair(node, event)
             case "outage":
@@ -161,7 +161,7 @@ class _Collector:
         at = _seconds(event.fields, "when") or event.at
         at = min(at, event.at)
         if not any((one.kind, one.at, one.cause) == (REPAIR, at, code) for one in self.all):
-            self.all.append(Happening(at, REPAIR, node, code, detail=detail))
+            self.all.append(Incident(at, REPAIR, node, code, detail=detail))
 
     def _end_outage(self, event: Event) -> None:
         """Add its length to the failover; without one, the address is back on the same node."""
@@ -187,8 +187,8 @@ class _Collector:
         """Return True if the node that an event names as the source has not come back since."""
         return self._losses[text(event.fields, "from")].back is None
 
-    def _lose(self, node: str, at: float, kind: str) -> Happening:
-        self._losses[node] = Happening(at, kind, node)
+    def _lose(self, node: str, at: float, kind: str) -> Incident:
+        self._losses[node] = Incident(at, kind, node)
         self.all.append(self._losses[node])
         return self._losses[node]
 
@@ -222,7 +222,7 @@ class _Collector:
         fields = event.fields
         what = text(fields, "address") or text(fields, "resource")
         started = Started(what, text(fields, "to"), _seconds(fields))
-        moved = Happening(event.at, event.kind, text(fields, "from"), text(fields, "cause"))
+        moved = Incident(event.at, event.kind, text(fields, "from"), text(fields, "cause"))
         moved.started.append(started)
         self.all.append(moved)
 
@@ -235,7 +235,7 @@ class _Collector:
                 return
         kind = FENCED if fence.succeeded else FENCE_FAILED
         fenced = 0.0 if fence.succeeded else None
-        self.all.append(Happening(fence.at, kind, fence.node, fence.reason, fence.by, fenced))
+        self.all.append(Incident(fence.at, kind, fence.node, fence.reason, fence.by, fenced))
 
 
 def _seconds(fields: Document, name: str = "seconds") -> float | None:

@@ -17,7 +17,7 @@ from muster_lab.recipe import SUITES
 BROWSER = re.compile(
     r"in a browser: (http://localhost:\d+)/muster  \(user (\w+), password (\w+)\)$", re.M
 )
-DEMO = Path(__file__).with_name("demo")
+DEMO = Path(__file__).parents[1] / "demo"
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 

@@ -25,12 +25,12 @@ PAGES = (
 )
 # What is run elsewhere, by its first words.
 ELSEWHERE = {
-    "for part in elastic": "tests/lab/test_address_agents.py, after the spec has another agent",
-    "make demo": "tests/lab/test_demo.py",
-    "sudo sh -c '(echo pacemaker": "tests/lab/test_root_distrust.py, on every member",
+    "for part in elastic": "failover/test_address_agents.py, after the spec has another agent",
+    "make demo": "tooling/test_demo.py",
+    "sudo sh -c '(echo pacemaker": "security/test_root_distrust.py, on every member",
     "aws ec2 run-instances": "by this file's own fixture",
-    "sudo muster token rotate": "tests/lab/test_support.py, with an administrator's credentials",
-    "sudo muster join --cluster web": "tests/lab/test_user_data.py, with join.yaml",
+    "sudo muster token rotate": "operations/test_support.py, with an administrator's credentials",
+    "sudo muster join --cluster web": "founding/test_user_data.py, with join.yaml",
 }
 # Exit codes besides 0 that are an answer.
 ALSO = {

@@ -36,7 +36,7 @@ from observe import configuration, digests, ids, own_lab, said, status, tags, wa
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 
 SIZE = 2
-SCRIPT = (Path(__file__).parent / "captured_musterd.py").read_text(encoding="utf-8")
+SCRIPT = (Path(__file__).parents[1] / "support/captured_musterd.py").read_text(encoding="utf-8")
 TAGS, ANY = Tags("web", SIZE), "0" * 64
 FILES = ("/etc/corosync/corosync.conf", "/etc/hosts", "/var/lib/pcsd/known-hosts")
 

@@ -14,7 +14,7 @@ from muster_lab.client import Lab
 from muster_user_data.refusals import Refusal
 
 READER = Path(__file__).with_name("cloud_init_reader.py")
-EXAMPLE = Path(__file__).parents[2] / "packaging" / "cloud-init" / "mapping.yaml"
+EXAMPLE = Path(__file__).parents[3] / "packaging" / "cloud-init" / "mapping.yaml"
 
 Shape = str | bytes | list[tuple[str, str]]
 """User data, or the texts and types that `cloud-init devel make-mime` gets."""

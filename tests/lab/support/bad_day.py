@@ -1,7 +1,7 @@
 """A cluster with an address and a service, and a client outside that polls it ten times a second.
 
 The stories in `bad_days/` inject a fault, assert what must follow, and `record` what they saw.
-`python tests/lab/bad_day.py [--write]` prints the recorded results as one table.
+`python tests/lab/support/bad_day.py [--write]` prints the recorded results as one table.
 """
 
 import hashlib
