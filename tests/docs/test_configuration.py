@@ -44,6 +44,7 @@ SECTIONS: dict[str, tuple[type, ...]] = {
     "[replace]": (schema.Replace,),
     "[remote]": (schema.Remote,),
     "[scheduled-events]": (schema.ScheduledEvents,),
+    "[monitoring]": (schema.Monitoring,),
     # Their keys are Pacemaker's.
     **dict.fromkeys(("[property]", "[resource-defaults]", "[resource-op-defaults]"), ()),
 }

@@ -202,6 +202,14 @@ class ScheduledEvents:
     mode: ScheduledEventsMode = ScheduledEventsMode.TELL
 
 
+@dataclass(frozen=True)
+class Monitoring:
+    """`[monitoring]`: where the nodes publish their health."""
+
+    __pydantic_config__: ClassVar[ConfigDict] = STRICT
+    cloudwatch: bool = False
+
+
 Action = Literal["start", "stop", "promote", "demote"]
 Score = Annotated[int, Field(ge=-1_000_000, le=1_000_000)] | Literal["INFINITY", "-INFINITY"]
 
@@ -436,6 +444,7 @@ class Spec(HasAddresses, _HasEdition):
     scheduled_events: Annotated[ScheduledEvents, Field(alias="scheduled-events")] = field(
         default_factory=ScheduledEvents, metadata={"key": "scheduled-events"}
     )
+    monitoring: Monitoring = field(default_factory=Monitoring)
     property: Options = field(default_factory=dict)
     resource_defaults: Annotated[Options, Field(alias="resource-defaults")] = field(
         default_factory=dict, metadata={"key": "resource-defaults"}
