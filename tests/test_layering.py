@@ -78,6 +78,10 @@ LAYERS = {
         mapping
         __main__
     """,
+    "muster_check": """
+        statements risks summary local_build
+        policy checker
+    """,
     "muster_api": """
         constants json_fields
         models
@@ -101,8 +105,9 @@ OTHERS = {  # what a project package may import beside itself
     "muster_agent": {"muster_common"},
     "muster_alerts": {"muster_agent"},
     "muster_user_data": {"muster_common", "muster_agent"},
+    "muster_check": {"muster_common", "muster_helper", "muster_user_data"},
     "muster_api": set(),
-    "muster": {"muster_api"},
+    "muster": {"muster_api", "muster_check"},
 }
 # Modules of another project: the client hides secrets and checks paths as the helper does.
 SHARED = {"muster": {"muster_common.redaction", "muster_common.root_paths"}}

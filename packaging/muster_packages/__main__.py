@@ -29,6 +29,7 @@ def main(arguments: list[str]) -> int:
                 from muster_packages import image_policy  # botocore is slow to import
 
                 print(image_policy.write(ROOT).relative_to(ROOT))
+                _node_policies()
             case _:
                 print(
                     "usage: python -m muster_packages deb SUITE...|all|lock|stack|policy",
@@ -39,6 +40,15 @@ def main(arguments: list[str]) -> int:
         print(f"error: {error}", file=sys.stderr)
         return 1
     return 0
+
+
+def _node_policies() -> None:
+    from muster_check import policy
+
+    for name, statements in policy.generic().items():
+        path = ROOT / "packaging" / "aws" / name
+        path.write_text(policy.document(statements), encoding="utf-8")
+        print(path.relative_to(ROOT))
 
 
 def _build(here: Checkout, targets: Iterable[Target]) -> None:

@@ -36,6 +36,7 @@ BASH_COMPLETION = "/usr/share/bash-completion/completions/muster"
 PACKAGES = (
     "daemon/muster_agent",
     "daemon/muster_alerts",
+    "daemon/muster_check",
     "daemon/musterd",
     "daemon/muster_common",
     "daemon/muster_helper",

@@ -1,0 +1,165 @@
+"""The least IAM policy for the nodes of a spec, and the generic policies in packaging/aws."""
+
+import json
+from collections.abc import Callable, Iterable, Iterator
+
+from muster_check import statements
+from muster_check.statements import Scope, Statement
+from muster_common.pacemaker_config.fence_agents import EC2_AGENTS
+from muster_common.spec.schema import (
+    ALLOCATE,
+    AddressKind,
+    DiscoverySource,
+    SecretSource,
+    Spec,
+)
+
+PLACEHOLDERS = Scope("REGION", "ACCOUNT", "NAME")
+
+
+def _fences(spec: Spec) -> bool:
+    return any(each.agent in EC2_AGENTS for each in (spec.fencing, *spec.stonith))
+
+
+def _addresses_of(spec: Spec, kind: AddressKind) -> bool:
+    return any(each.kind is kind for each in spec.floating_ips)
+
+
+def _allocates(spec: Spec) -> bool:
+    return any(each.elastic_ip == ALLOCATE for each in spec.floating_ips)
+
+
+# ec2:Describe... -> whether the nodes of a spec call it. `muster doctor` counts.
+_DESCRIBED: dict[str, Callable[[Spec], bool]] = {
+    "Instances": lambda _: True,
+    "NetworkInterfaces": lambda spec: bool(spec.floating_ips),
+    "Addresses": lambda spec: any(each.elastic_ip for each in spec.floating_ips),
+    "RouteTables": lambda spec: _addresses_of(spec, AddressKind.OVERLAY),
+    "SecurityGroups": lambda _: True,
+    "Volumes": lambda spec: _fences(spec) or bool(spec.shared_disk),
+    "InstanceTypes": lambda spec: _fences(spec) or bool(spec.floating_ips or spec.shared_disk),
+    "InstanceAttribute": lambda _: True,
+    "SpotInstanceRequests": _fences,
+    "AccountAttributes": _allocates,
+}
+
+
+def _discovery(spec: Spec, scope: Scope) -> Iterator[Statement]:
+    yield statements.describe(scope, (name for name, used in _DESCRIBED.items() if used(spec)))
+
+
+def _fencing(spec: Spec, scope: Scope) -> Iterator[Statement]:
+    if _fences(spec):
+        static = spec.discovery.source is DiscoverySource.STATIC  # such peers need no tag
+        peers = spec.discovery.peers if static else ()
+        yield statements.fence(scope, (each.instance_id for each in peers))
+
+
+def _addresses(spec: Spec, scope: Scope) -> Iterator[Statement]:
+    if _addresses_of(spec, AddressKind.SECONDARY_IP):
+        yield statements.secondary_address(scope)
+    if any(each.elastic_ip for each in spec.floating_ips):
+        yield statements.elastic_address(scope)
+    overlays = [each for each in spec.floating_ips if each.kind is AddressKind.OVERLAY]
+    own = [table for each in overlays if not each.route_table_role for table in each.route_tables]
+    if own:
+        yield statements.overlay_address(scope, own)
+    if roles := [each.route_table_role for each in overlays if each.route_table_role]:
+        yield statements.route_table_roles(roles)
+    zones: dict[str, list[str]] = {}
+    for each in spec.dns_names:
+        zones.setdefault(each.hosted_zone, []).append(each.name)
+    if zones:
+        yield from statements.dns_names(scope, zones)
+
+
+def _provisioning(spec: Spec, scope: Scope) -> Iterator[Statement]:
+    new = [each.create for each in spec.shared_disk if each.create]
+    if spec.shared_disk:
+        named = ["*"] if new else [each.volume or "*" for each in spec.shared_disk]
+        yield statements.attach_volumes(scope, named)
+    if _allocates(spec):
+        yield statements.allocate_address(scope)
+    if new:
+        size, iops = max(each.size for each in new), max(each.iops for each in new)
+        yield statements.create_volumes(scope, (each.kind for each in new), size, iops)
+    if new or _allocates(spec):
+        yield statements.tag_on_creation(scope, addresses=_allocates(spec), volumes=bool(new))
+
+
+def _token(spec: Spec, scope: Scope) -> Iterator[Statement]:
+    if spec.secret.source is SecretSource.SECRETS_MANAGER:
+        yield statements.token(scope, spec.secret.name)
+
+
+def _alerts(spec: Spec, scope: Scope) -> Iterator[Statement]:
+    def recipients(path: str) -> list[str]:
+        return [to.value for each in spec.alert if each.path == path for to in each.recipient]
+
+    if topics := recipients("muster:sns"):
+        yield statements.publish_alerts(topics)
+    if buses := recipients("muster:eventbridge"):
+        yield statements.put_events(scope, buses)
+
+
+_FEATURES = (_discovery, _fencing, _addresses, _provisioning, _token, _alerts)
+
+
+def for_spec(
+    spec: Spec,
+    region: str,
+    account: str,
+    *,
+    volume_keys: Iterable[str] = (),
+    scaling_group: bool = False,
+) -> list[Statement]:
+    """Return the statements that the nodes of a spec need, in any edition.
+
+    Args:
+        spec: the cluster.
+        region: of its instances.
+        account: the id of their account.
+        volume_keys: ARNs of the customer managed KMS keys of their volumes.
+        scaling_group: whether they run the recipe for Auto Scaling groups.
+    """
+    scope, keys = Scope(region, account, spec.cluster.name, spec.discovery.tag), [*volume_keys]
+    return [
+        *(statement for feature in _FEATURES for statement in feature(spec, scope)),
+        *(statements.volume_keys(scope, keys) if keys else ()),
+        *(statements.scaling_group(scope) if scaling_group else ()),
+        statements.only_imds_v2(),
+    ]
+
+
+def uncovered(spec: Spec) -> list[str]:
+    """Return the AWS agents that the spec configures itself; their calls depend on options."""
+    agents = (each.agent for each in (spec.fencing, *spec.stonith, *spec.resource))
+    return sorted({agent for agent in agents if "aws" in agent} - EC2_AGENTS)
+
+
+def generic() -> dict[str, list[Statement]]:
+    """Return the policies of packaging/aws by file name: every feature, with placeholders."""
+    scope = PLACEHOLDERS
+    return {
+        "node-policy.json": [
+            statements.describe(scope, _DESCRIBED),
+            statements.fence(scope),
+            statements.secondary_address(scope),
+            statements.elastic_address(scope),
+            statements.overlay_address(scope),
+            statements.attach_volumes(scope),
+            statements.allocate_address(scope),
+            statements.create_volumes(scope, ("io1", "io2"), size=1024, iops=10_000),
+            statements.tag_on_creation(scope, addresses=True, volumes=True),
+            statements.token(scope),
+            statements.only_imds_v2(),
+        ],
+        "dns-policy.json": statements.dns_names(scope, {"ZONE": ["RECORD"]}),
+        "volume-key-policy.json": statements.volume_keys(scope, ["KEY"]),
+        "scaling-group-policy.json": statements.scaling_group(scope),
+    }
+
+
+def document(found: Iterable[Statement]) -> str:
+    """Return the statements as a policy document."""
+    return json.dumps({"Version": "2012-10-17", "Statement": [*found]}, indent=2) + "\n"

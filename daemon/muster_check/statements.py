@@ -1,0 +1,229 @@
+"""The IAM statements of the nodes' role, one function for each feature."""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Any
+
+Statement = dict[str, Any]  # as JSON has it
+Conditions = dict[str, dict[str, object]]
+
+# Region prefix -> partition, as in botocore's partitions.json; a test compares them.
+_PARTITIONS = {
+    "cn-": "aws-cn",
+    "eu-isoe-": "aws-iso-e",
+    "eusc-": "aws-eusc",
+    "us-gov-": "aws-us-gov",
+    "us-iso-": "aws-iso",
+    "us-isob-": "aws-iso-b",
+    "us-isof-": "aws-iso-f",
+}
+_SECRET_SUFFIX = "-??????"  # noqa: S105 - Secrets Manager appends six characters to the ARN
+
+
+@dataclass(frozen=True)
+class Scope:
+    """The region, account and cluster that a policy is limited to."""
+
+    region: str
+    account: str
+    cluster: str
+    tag: str = "muster:cluster"
+
+    @property
+    def partition(self) -> str:
+        """The partition of the region."""
+        found = (name for prefix, name in _PARTITIONS.items() if self.region.startswith(prefix))
+        return next(found, "aws")
+
+    def arn(self, service: str, resource: str) -> str:
+        """Return the ARN of a regional resource in this account."""
+        return f"arn:{self.partition}:{service}:{self.region}:{self.account}:{resource}"
+
+    def ec2(self, *resources: str) -> list[str]:
+        """Return the ARNs of EC2 resources, such as `instance/*`."""
+        return [self.arn("ec2", each) for each in resources]
+
+    @property
+    def in_region(self) -> Conditions:
+        """The condition for actions that have no resource ARN."""
+        return {"StringEquals": {"aws:RequestedRegion": self.region}}
+
+    @property
+    def tagged(self) -> Conditions:
+        """The condition that the resource has the cluster's tag."""
+        return {"StringEquals": {f"aws:ResourceTag/{self.tag}": self.cluster}}
+
+
+def allow(
+    sid: str, actions: Iterable[str], resources: Iterable[str], condition: Conditions | None = None
+) -> Statement:
+    """Return a statement that allows actions on resources."""
+    statement = {"Sid": sid, "Effect": "Allow", "Action": _one(actions)}
+    return (
+        statement | {"Resource": _one(resources)} | ({"Condition": condition} if condition else {})
+    )
+
+
+def _one(values: Iterable[str]) -> str | list[str]:
+    unique = list(dict.fromkeys(values))
+    return unique[0] if len(unique) == 1 else unique
+
+
+def describe(scope: Scope, subjects: Iterable[str]) -> Statement:
+    """Allow `ec2:Describe...` calls, which IAM cannot limit to resources."""
+    return allow("Discover", (f"ec2:Describe{each}" for each in subjects), ["*"], scope.in_region)
+
+
+def fence(scope: Scope, instances: Iterable[str] = ()) -> Statement:
+    """Allow stopping and starting these instances; without any, those with the cluster's tag."""
+    actions, named = ["ec2:StopInstances", "ec2:StartInstances"], [*instances]
+    resources = scope.ec2(*(f"instance/{each}" for each in named or ["*"]))
+    return allow("FencePeers", actions, resources, None if named else scope.tagged)
+
+
+def secondary_address(scope: Scope) -> Statement:
+    """Allow moving a secondary private address between tagged interfaces."""
+    actions = ["ec2:AssignPrivateIpAddresses", "ec2:UnassignPrivateIpAddresses"]
+    return allow("MoveFloatingAddress", actions, scope.ec2("network-interface/*"), scope.tagged)
+
+
+def elastic_address(scope: Scope) -> Statement:
+    """Allow moving a tagged Elastic IP."""
+    resources = scope.ec2("elastic-ip/*", "instance/*", "network-interface/*")
+    actions = ["ec2:AssociateAddress", "ec2:DisassociateAddress"]
+    return allow("MoveElasticAddress", actions, resources, scope.tagged)
+
+
+def overlay_address(scope: Scope, tables: Iterable[str] = ()) -> Statement:
+    """Allow replacing routes in these tables; without any, in those with the cluster's tag.
+
+    A named table needs no tag, so several clusters can share it.
+    """
+    named = [*tables]
+    resources = scope.ec2(*(f"route-table/{each}" for each in named or ["*"]))
+    condition = None if named else scope.tagged
+    return allow("MoveOverlayAddress", ["ec2:ReplaceRoute"], resources, condition)
+
+
+def route_table_roles(roles: Iterable[str]) -> Statement:
+    """Allow assuming the roles of the account that owns a shared VPC."""
+    return allow("AssumeRouteTableRole", ["sts:AssumeRole"], roles)
+
+
+def attach_volumes(scope: Scope, volumes: Iterable[str] = ("*",)) -> Statement:
+    """Allow attaching tagged volumes to tagged instances."""
+    resources = scope.ec2(*(f"volume/{each}" for each in volumes), "instance/*")
+    return allow("AttachSharedDisk", ["ec2:AttachVolume"], resources, scope.tagged)
+
+
+def allocate_address(scope: Scope) -> Statement:
+    """Allow allocating an Elastic IP with the cluster's tag."""
+    condition: Conditions = {"StringEquals": {f"aws:RequestTag/{scope.tag}": scope.cluster}}
+    resources = scope.ec2("elastic-ip/*")
+    return allow("AllocateForThisClusterOnly", ["ec2:AllocateAddress"], resources, condition)
+
+
+def create_volumes(scope: Scope, kinds: Iterable[str], size: int, iops: int) -> Statement:
+    """Allow creating volumes with the cluster's tag, up to a size in GiB and a number of IOPS."""
+    condition: Conditions = {
+        "StringEquals": {
+            f"aws:RequestTag/{scope.tag}": scope.cluster,
+            "ec2:VolumeType": sorted(set(kinds)),
+        },
+        "NumericLessThanEquals": {"ec2:VolumeSize": str(size), "ec2:VolumeIops": str(iops)},
+    }
+    sid = "CreateBoundedDisksForThisClusterOnly"
+    return allow(sid, ["ec2:CreateVolume"], scope.ec2("volume/*"), condition)
+
+
+def tag_on_creation(scope: Scope, *, addresses: bool, volumes: bool) -> Statement:
+    """Allow tagging during creation only: a node that could tag anything could add members."""
+    made = {
+        **({"AllocateAddress": "elastic-ip/*"} if addresses else {}),
+        **({"CreateVolume": "volume/*"} if volumes else {}),
+    }
+    condition: Conditions = {"StringEquals": {"ec2:CreateAction": list(made)}}
+    resources = scope.ec2(*made.values())
+    return allow("TagOnlyWhatIsBeingMade", ["ec2:CreateTags"], resources, condition)
+
+
+def token(scope: Scope, secret: str = "") -> Statement:
+    """Allow reading the token's secret, and creating it unless it is given by ARN."""
+    read = "secretsmanager:GetSecretValue"
+    if secret.startswith("arn:"):  # complete, or partial
+        return allow("ClusterToken", [read], [secret, secret + _SECRET_SUFFIX])
+    name = secret or f"musterd/{scope.cluster}"
+    resource = scope.arn("secretsmanager", f"secret:{name}{_SECRET_SUFFIX}")
+    return allow("ClusterToken", [read, "secretsmanager:CreateSecret"], [resource])
+
+
+def dns_names(scope: Scope, zones: dict[str, list[str]]) -> list[Statement]:
+    """Allow changing the A records of names, given by hosted zone."""
+    prefix = f"arn:{scope.partition}:route53:::"
+    arns = {zone: f"{prefix}hostedzone/{zone}" for zone in zones}
+    key = "route53:ChangeResourceRecordSets"
+    changes = [
+        allow(
+            f"MoveThisNameOnly{number + 1 if number else ''}",
+            [key],
+            [arns[zone]],
+            {
+                "ForAllValues:StringEquals": {
+                    f"{key}NormalizedRecordNames": names,
+                    f"{key}RecordTypes": ["A"],
+                    f"{key}Actions": ["CREATE", "UPSERT"],
+                }
+            },
+        )
+        for number, (zone, names) in enumerate(zones.items())
+    ]
+    return [
+        allow("ReadNames", ["route53:ListResourceRecordSets"], arns.values()),
+        *changes,
+        allow("WaitForChanges", ["route53:GetChange"], [f"{prefix}change/*"]),
+    ]
+
+
+def publish_alerts(topics: Iterable[str]) -> Statement:
+    """Allow `muster:sns` to publish to these topics."""
+    return allow("PublishAlerts", ["sns:Publish"], topics)
+
+
+def put_events(scope: Scope, buses: Iterable[str]) -> Statement:
+    """Allow `muster:eventbridge` to put events on these buses, given by name or ARN."""
+    arns = (bus if ":" in bus else scope.arn("events", f"event-bus/{bus}") for bus in buses)
+    return allow("PutAlertEvents", ["events:PutEvents"], arns)
+
+
+def volume_keys(scope: Scope, keys: Iterable[str]) -> list[Statement]:
+    """Allow starting instances and attaching volumes that use customer managed KMS keys."""
+    through_ec2: Conditions = {"StringLike": {"kms:ViaService": f"ec2.{scope.region}.*"}}
+    uses = ("Decrypt", "DescribeKey", "GenerateDataKeyWithoutPlaintext", "ReEncrypt*")
+    for_aws: Conditions = {**through_ec2, "Bool": {"kms:GrantIsForAWSResource": "true"}}
+    arns = [*keys]
+    return [
+        allow("UseVolumeKeyThroughEc2", (f"kms:{each}" for each in uses), arns, through_ec2),
+        allow("LetEc2UseVolumeKey", ["kms:CreateGrant"], arns, for_aws),
+    ]
+
+
+def scaling_group(scope: Scope) -> list[Statement]:
+    """Allow a node to report to its own Auto Scaling group."""
+    reads = ["autoscaling:DescribeAutoScalingGroups", "autoscaling:DescribeAutoScalingInstances"]
+    reports = ["autoscaling:CompleteLifecycleAction", "autoscaling:SetInstanceHealth"]
+    groups = scope.arn("autoscaling", "autoScalingGroup:*:autoScalingGroupName/*")
+    return [
+        allow("Look", reads, ["*"], scope.in_region),
+        allow("SpeakForOwnGroup", reports, [groups], scope.tagged),
+    ]
+
+
+def only_imds_v2() -> Statement:
+    """Deny everything to credentials that were read with IMDSv1."""
+    return {
+        "Sid": "OnlyImdsV2Credentials",
+        "Effect": "Deny",
+        "Action": "*",
+        "Resource": "*",
+        "Condition": {"NumericLessThan": {"ec2:RoleDelivery": "2.0"}},
+    }

@@ -1,0 +1,137 @@
+"""The policy that `muster policy` prints: valid for IAM, sufficient, and no wider than needed."""
+
+import json
+import tomllib
+from pathlib import Path
+
+import botocore.session
+import pytest
+
+from iam_contract import allowed, faults, listed
+from muster_check import policy
+from muster_check.statements import Scope
+from muster_common.spec.loader import of_tables
+
+PACKAGING = Path(__file__).resolve().parents[2] / "packaging"
+EXAMPLES = sorted((PACKAGING / "examples").glob("*.toml"))
+ACCOUNT = "123456789012"
+CLUSTER = '[cluster]\nname = "web"\nsize = 2\n'
+EVERYTHING = """
+[[address]]
+private_ip = "10.0.0.68"
+elastic_ip = "allocate"
+[[address]]
+private_ip = "192.168.0.1"
+kind = "overlay"
+route_tables = ["rtb-0a"]
+[[address]]
+private_ip = "192.168.0.2"
+kind = "overlay"
+route_tables = ["rtb-0b"]
+route_table_role = "arn:aws:iam::210987654321:role/routes"
+[[address]]
+kind = "dns"
+name = "a.example.com"
+hosted_zone = "Z1"
+[[address]]
+kind = "dns"
+name = "b.example.org"
+hosted_zone = "Z2"
+[[shared_disk]]
+name = "data"
+create = { size = 2000, iops = 20000 }
+[[alert]]
+id = "sns"
+path = "muster:sns"
+recipient = [{ value = "arn:aws:sns:eu-west-1:123456789012:ops" }]
+[[alert]]
+id = "bus"
+path = "muster:eventbridge"
+recipient = [{ value = "default" }]
+"""
+STATIC = """
+[discovery]
+source = "static"
+peers = [
+    { instance_id = "i-00000001", address = "10.0.0.1", name = "a" },
+    { instance_id = "i-00000002", address = "10.0.0.2", name = "b" },
+]
+"""
+
+
+def printed(text, region="eu-west-1", **options):
+    found = policy.for_spec(of_tables(tomllib.loads(text)), region, ACCOUNT, **options)
+    return {each["Sid"]: each for each in json.loads(policy.document(found))["Statement"]}
+
+
+@pytest.mark.parametrize("name", policy.generic())
+def test_the_shipped_file_is_current(name):
+    shipped = (PACKAGING / "aws" / name).read_text(encoding="utf-8")
+    assert shipped == policy.document(policy.generic()[name]), "run `make policy stack`"
+
+
+@pytest.mark.parametrize("example", EXAMPLES, ids=lambda path: path.name)
+def test_an_example_gets_a_valid_part_of_the_generic_policy(example):
+    found = printed(example.read_text(encoding="utf-8")).values()
+    assert [fault for each in found for fault in faults(each)] == []
+    assert allowed(found) < allowed(policy.generic()["node-policy.json"])
+
+
+def test_a_spec_with_every_feature_gets_every_action_of_the_generic_policies():
+    key = f"arn:aws:kms:eu-west-1:{ACCOUNT}:key/1234abcd"
+    found = printed(CLUSTER + EVERYTHING, volume_keys=[key], scaling_group=True).values()
+    assert [fault for each in found for fault in faults(each)] == []
+    generic = allowed(each for some in policy.generic().values() for each in some)
+    assert allowed(found) == generic | {"sts:AssumeRole", "sns:Publish", "events:PutEvents"}
+
+
+def test_a_plain_cluster_can_only_fence_and_read_its_token():
+    changing = {each for each in allowed(printed(CLUSTER).values()) if ":Describe" not in each}
+    assert changing == {
+        "ec2:StopInstances",
+        "ec2:StartInstances",
+        "secretsmanager:GetSecretValue",
+        "secretsmanager:CreateSecret",
+    }
+
+
+def test_resources_and_limits_are_those_of_the_spec():
+    found = printed(CLUSTER + EVERYTHING)
+    assert found["MoveOverlayAddress"]["Resource"].endswith(":route-table/rtb-0a")
+    limits = found["CreateBoundedDisksForThisClusterOnly"]["Condition"]["NumericLessThanEquals"]
+    assert limits == {"ec2:VolumeSize": "2000", "ec2:VolumeIops": "20000"}
+    assert found["MoveThisNameOnly2"]["Resource"].endswith("hostedzone/Z2")
+    assert "a.example.com" not in json.dumps(found["MoveThisNameOnly2"])
+
+
+def test_the_discovery_tag_limits_the_policy():
+    found = printed(CLUSTER + '[discovery]\ntag = "team"\n')
+    assert found["FencePeers"]["Condition"] == {"StringEquals": {"aws:ResourceTag/team": "web"}}
+
+
+def test_static_peers_are_fenced_by_id():
+    fence = printed(CLUSTER + STATIC)["FencePeers"]
+    assert [arn.rpartition("/")[2] for arn in fence["Resource"]] == ["i-00000001", "i-00000002"]
+    assert "Condition" not in fence
+
+
+def test_a_secret_is_allowed_only_where_it_is_used():
+    arn = f"arn:aws:secretsmanager:eu-west-1:{ACCOUNT}:secret:ours-AbCdEf"
+    by_arn = printed(f'{CLUSTER}[secret]\nname = "{arn}"\n')["ClusterToken"]
+    assert (by_arn["Action"], by_arn["Resource"][0]) == ("secretsmanager:GetSecretValue", arn)
+    assert "ClusterToken" not in printed(CLUSTER + '[secret]\nsource = "file"\n')
+
+
+def test_every_region_has_the_partition_that_botocore_knows():
+    for partition in botocore.session.get_session().get_data("partitions")["partitions"]:
+        regions = [name for name in partition["regions"] if not name.endswith("global")]
+        assert {Scope(name, ACCOUNT, "web").partition for name in regions} == {partition["id"]}
+
+
+def test_generated_arns_are_in_the_partition_of_the_region():
+    found = printed(CLUSTER + EVERYTHING, "cn-north-1")
+    own = (
+        each for sid, each in found.items() if sid not in {"AssumeRouteTableRole", "PublishAlerts"}
+    )
+    arns = {arn for each in own for arn in listed(each["Resource"])} - {"*"}
+    assert {arn.split(":")[1] for arn in arns} == {"aws-cn"}
