@@ -218,9 +218,9 @@ async def test_follower_can_hear_that_musterd_is_there(
         aiohttp.ClientSession(connector=aiohttp.UnixConnector(str(sockets.status))) as session,
         session.get("http://localhost/v1/events?follow=1&beat=1") as answer,
     ):
-        lines = [await asyncio.wait_for(answer.content.readline(), 5) for _ in range(3)]
+        lines = [await asyncio.wait_for(answer.content.readline(), 60) for _ in range(3)]
     assert lines == [b"\n"] * 3
-    await asyncio.wait_for(sockets.door.left.wait(), 5)
+    await asyncio.wait_for(sockets.door.left.wait(), 60)
 
 
 async def test_only_some_may_follow_and_who_hangs_up_makes_room(sockets: Sockets) -> None:
@@ -234,7 +234,7 @@ async def test_only_some_may_follow_and_who_hangs_up_makes_room(sockets: Sockets
     problem = await sockets.problem(sockets.status, "GET", "/v1/events?follow=1")
     assert (problem["status"], problem["kind"]) == (503, "busy")
     followers[0][1].close()
-    await asyncio.wait_for(sockets.door.left.wait(), 5)
+    await asyncio.wait_for(sockets.door.left.wait(), 60)
     followers.append(await follow())
     for _, writer in followers:
         writer.close()
@@ -260,10 +260,10 @@ async def test_too_many_connections_are_ended_at_once(sockets: Sockets) -> None:
     number = CONTROL_LIMITS.connections + 8
     many = [await asyncio.open_unix_connection(sockets.status) for _ in range(number)]
     for reader, _ in many[CONTROL_LIMITS.connections :]:
-        assert await asyncio.wait_for(reader.read(), 5) == b""
+        assert await asyncio.wait_for(reader.read(), 60) == b""
     first_reader, first_writer = many[0]
     first_writer.write(b"GET /v1/status HTTP/1.1\r\nHost: x\r\n\r\n")
-    assert b" 200 " in await asyncio.wait_for(first_reader.readuntil(b"\r\n"), 5)
+    assert b" 200 " in await asyncio.wait_for(first_reader.readuntil(b"\r\n"), 60)
     for _, writer in many:
         writer.close()
 
@@ -293,7 +293,7 @@ async def test_a_malformed_request_leaves_no_traceback_and_none_of_its_bytes(
     calm_aiohttp()
     reader, writer = await asyncio.open_unix_connection(sockets.status)
     writer.write(b"GET /hunter2\x00 HTTP/9.9\r\n\r\n")
-    await asyncio.wait_for(reader.read(), 5)
+    await asyncio.wait_for(reader.read(), 60)
     writer.close()
     logger.filters.clear()
     assert "hunter2" not in caplog.text

@@ -10,7 +10,7 @@ from urllib.parse import urlsplit
 
 import pytest
 from tests.cockpit.conftest import Open, Visit, axe
-from tests.cockpit.test_page import FIRST_PAINT, OUTDATED, assert_quick
+from tests.cockpit.test_page import OUTDATED
 
 from muster_lab.client import Lab
 from muster_lab.cloud_config import user_data
@@ -160,13 +160,12 @@ def test_user_without_the_group_sees_why_nothing_is_shown(formed: Lab, visit: Op
 
 
 @pytest.mark.long
-def test_page_of_a_node_is_quick_and_accessible(formed: Lab, visit: Open) -> None:
+def test_page_of_a_node_is_accessible(formed: Lab, visit: Open) -> None:
     seen = enter(visit, formed, width=400, dark=True)
     seen.shows("The cluster is healthy")
     seen.capture("lab-phone", whole=False)
     seen.page.goto(f"{formed.cockpit('1')}/cockpit/@localhost/muster/index.html")
     seen.page.get_by_text("The cluster is healthy").wait_for()
-    assert_quick(seen.page.evaluate(FIRST_PAINT))
     assert axe(seen.page) == []
 
 

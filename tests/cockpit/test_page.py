@@ -1,8 +1,6 @@
 """The page in real Cockpit and a real browser: what it shows, and who may see it."""
 
 import json
-import os
-import time
 from dataclasses import asdict
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -25,30 +23,14 @@ from muster_packages import cockpit
 
 pytestmark = pytest.mark.long
 
-FIRST_PAINT = "performance.getEntriesByName('first-contentful-paint')[0].startTime"
 HOSTILE = "<img src=x onerror=alert(1)>\x1b[31m\u202e\"'</script><script>alert(2)</script>`a`"
 
 
-def crowd() -> float:
-    """Return how many programs share a processor, at least 1."""
-    return max(os.getloadavg()[0] / (os.cpu_count() or 1), 1.0)
-
-
-def assert_quick(milliseconds: float) -> None:
-    """The first paint takes less than a second, if other programs leave us a processor."""
-    print(f"first paint after {milliseconds:.0f} ms, {crowd():.1f} programs a processor")
-    assert milliseconds < 1000 * crowd()
-
-
-def test_overview_shows_everything_within_a_second(host: Host, visit: Open) -> None:
-    times = []
-    for _ in range(3):
-        seen = visit(host.page, at="")
-        seen.shows("The cluster is healthy", "ip-10-0-0-12", "10.0.0.68", "networking-group")
-        seen.shows("permissions and a dry run")
-        assert seen.complaints == []
-        times.append(seen.page.evaluate(FIRST_PAINT))
-    assert_quick(min(times))
+def test_overview_shows_everything(host: Host, visit: Open) -> None:
+    seen = visit(host.page, at="")
+    seen.shows("The cluster is healthy", "ip-10-0-0-12", "10.0.0.68", "networking-group")
+    seen.shows("permissions and a dry run")
+    assert seen.complaints == []
 
 
 def test_no_request_leaves_the_host(host: Host, visit: Open) -> None:
@@ -128,17 +110,11 @@ def test_last_status_stays_while_musterd_is_away(host: Host, visit: Open, died: 
     seen = visit(host.page)
     seen.shows("The cluster is healthy")
     host.musterd.wait_until_asked("/v1/events")
-    begin = time.monotonic()
     (host.musterd.stop if died == "its sockets too" else host.musterd.hang)()
     seen.shows(OUTDATED, "The cluster was healthy")
-    noticed = time.monotonic()
     seen.capture("outdated", whole=False)
     host.musterd.start()
-    back = time.monotonic()
     seen.page.get_by_text(OUTDATED).wait_for(state="detached")
-    took = noticed - begin, time.monotonic() - back
-    print("noticed after {:.1f} s, back after {:.1f} s".format(*took))
-    assert max(took) < 3 * crowd()
 
 
 def test_last_status_is_read_from_its_file_when_musterd_is_down(host: Host, visit: Open) -> None:

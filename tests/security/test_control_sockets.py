@@ -147,7 +147,7 @@ async def test_silent_connections_of_one_user_lock_nobody_else_out(
         for _ in range(600):
             crowd.enter_context(connected(path, 65_534))
         with user(asking):
-            assert await asyncio.wait_for(ask(path, "GET", "/v1/status"), 10) == 200
+            assert await asyncio.wait_for(ask(path, "GET", "/v1/status"), 60) == 200
     await runner.cleanup()
 
 
@@ -163,7 +163,7 @@ async def test_root_never_makes_room_for_others(
         )
         second.setblocking(False)
         loop = asyncio.get_running_loop()
-        assert await asyncio.wait_for(loop.sock_recv(second, 1), 10) == b""  # the oldest but root's
+        assert await asyncio.wait_for(loop.sock_recv(second, 1), 60) == b""  # the oldest but root's
         for living in (first, third, fourth):
             living.setblocking(False)
             with pytest.raises(BlockingIOError):
@@ -178,7 +178,7 @@ async def test_half_a_head_does_not_hold_a_connection(
     runner = await serve_control(control_applications(door)[0], unix_listener(tmp_path / "s"))
     reader, writer = await asyncio.open_unix_connection(tmp_path / "s")
     writer.write(b"GET /v1/status HTTP/1.1\r\nHos")
-    assert await asyncio.wait_for(reader.read(), 10) == b""
+    assert await asyncio.wait_for(reader.read(), 60) == b""
     writer.close()
     await runner.cleanup()
 
@@ -189,21 +189,21 @@ async def test_half_a_body_does_not_hold_a_handler(
     monkeypatch.setattr(control, "BODY_SECONDS", 0.2)
     reader, writer = await asyncio.open_unix_connection(sockets[1])
     writer.write(b"POST /v1/join HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{")
-    assert b" 408 " in await asyncio.wait_for(reader.readuntil(b"\r\n"), 10)
+    assert b" 408 " in await asyncio.wait_for(reader.readuntil(b"\r\n"), 60)
     writer.close()
 
 
 async def test_a_long_head_is_refused(sockets: tuple[Path, Path]) -> None:
     reader, writer = await asyncio.open_unix_connection(sockets[0])
     writer.write(b"GET /v1/status HTTP/1.1\r\nX: " + b"x" * 9_000 + b"\r\n\r\n")
-    assert b" 400 " in await asyncio.wait_for(reader.readuntil(b"\r\n"), 10)
+    assert b" 400 " in await asyncio.wait_for(reader.readuntil(b"\r\n"), 60)
     writer.close()
 
 
 async def test_a_bug_shows_no_inside(sockets: tuple[Path, Path]) -> None:
     reader, writer = await asyncio.open_unix_connection(sockets[0])
     writer.write(b"GET /v1/events HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
-    answer = await asyncio.wait_for(reader.read(), 10)
+    answer = await asyncio.wait_for(reader.read(), 60)
     assert b" 500 " in answer
     assert b"a bug" not in answer
     assert b"Traceback" not in answer

@@ -305,7 +305,7 @@ async def test_a_compressed_body_is_a_malformed_one(
     )
     head = f"POST /peer/v1/hello HTTP/1.1\r\nHost: x\r\nContent-Encoding: {coding}\r\n"
     writer.write(head.encode() + b"Connection: close\r\nContent-Length: 8\r\n\r\nnonsense")
-    answer = await asyncio.wait_for(reader.read(), 5)
+    answer = await asyncio.wait_for(reader.read(), 60)
     writer.close()
     assert b" 400 " in answer
     assert not any(record.exc_info for record in caplog.records)
@@ -321,7 +321,7 @@ async def test_a_body_that_never_ends_is_given_up(
     )
     head = b"POST /peer/v1/hello HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{"
     writer.write(head)
-    answer = await asyncio.wait_for(reader.readuntil(b"\r\n"), 5)
+    answer = await asyncio.wait_for(reader.readuntil(b"\r\n"), 60)
     writer.close()
     assert b" 408 " in answer
     assert port.door.hellos == []

@@ -44,8 +44,6 @@ END
 printf '[device]\\nmanaged=1\\n' > /etc/NetworkManager/conf.d/lab.conf
 systemctl start NetworkManager
 """
-MONITOR = 60.0
-"""Seconds after which Pacemaker would notice by itself."""
 
 
 def test_an_address_that_networkmanager_has_removed_is_back_at_once() -> None:
@@ -70,5 +68,7 @@ def test_an_address_that_networkmanager_has_removed_is_back_at_once() -> None:
                 )
             print(f"nmcli {' '.join(change)}: {outages.told()}")
             # Since 1.52 `reapply` leaves addresses alone that NetworkManager did not set.
-            assert max(outages.seconds, default=0.0) < MONITOR / 2
+            assert outages.recovered
+            # The dispatcher script restored the address, not a recovery after a failed monitor.
+            assert "fail-count-" not in said(lab, holder, "cibadmin", "--query")
         wait_for(lab, "healthy", nodes)

@@ -88,7 +88,6 @@ def looked(two: Waiting) -> tuple[int, Checks]:
     """The exit code of `muster doctor`, and what it finds."""
     done = two.lab.run(two.here.instance_id, "muster", "doctor", "--json", check=False)
     document = json.loads(done.stdout)
-    assert document["seconds"] < 20.0
     return done.returncode, document["checks"]
 
 

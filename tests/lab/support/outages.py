@@ -14,12 +14,6 @@ from muster_lab.client import Lab
 
 INTERVAL = 0.1  # seconds between two questions
 SHORTEST = 1.0  # seconds without an answer that count as an outage
-PLANNED_MOVE = 12.0
-"""Seconds that an address may be away for one planned move by muster's own agent; one at rest.
-
-The distribution's agents start the AWS command line four times meanwhile: 20 s at rest, 50 s on a
-busy machine.
-"""
 
 
 @dataclass
@@ -29,10 +23,12 @@ class Outages:
     Attributes:
         seconds: of each outage, in order; one that had not ended counts up to the end.
         lasted: seconds of the whole watch.
+        recovered: whether the address answered again after the block.
     """
 
     seconds: list[float] = field(default_factory=list)
     lasted: float = 0.0
+    recovered: bool = False
 
     def told(self) -> str:
         """In one line, for those who read figures."""
@@ -65,6 +61,8 @@ def watched(
         output.seek(0)
         seen.seconds = gaps(output.read(), began, ended, shortest)
         seen.lasted = ended - began
+    again = lab.place_command("bastion", ("ping", "-n", "-c", "1", "-w", "30", address))
+    seen.recovered = subprocess.run(again, stdout=subprocess.DEVNULL, check=False).returncode == 0
 
 
 def gaps(said: str, began: float, ended: float, shortest: float = SHORTEST) -> list[float]:

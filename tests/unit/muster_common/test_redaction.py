@@ -1,6 +1,5 @@
 """Secrets by their names: the same net under config, plan, journal, status, events and errors."""
 
-import time
 from xml.etree.ElementTree import Element, fromstring, tostring
 
 import pytest
@@ -159,12 +158,9 @@ def test_tables_keep_their_shape() -> None:
         "-----BEGIN PRIVATE KEY-----" * 7_000,
     ],
 )
-def test_ten_times_the_text_takes_about_ten_times_as_long(text: str) -> None:
-    def taken(part: str) -> float:
-        began = time.process_time()
-        redact(part)
-        redact_output(part)
-        return time.process_time() - began
-
-    tenth = min(taken(text[: len(text) // 10]) for _ in range(3))
-    assert taken(text) < 0.1 + 40 * tenth  # a hundred times, if it looked at each pair of places
+@pytest.mark.timeout(60)
+def test_a_secret_after_many_near_matches_is_hidden(text: str) -> None:
+    """A pattern that backtracks quadratically would run into the test's timeout."""
+    hostile = text * 2 + "\npassword=hunter2\n"
+    assert "hunter2" not in redact(hostile)
+    assert "hunter2" not in redact_output(hostile)

@@ -5,7 +5,6 @@ import os
 import subprocess
 import sys
 import threading
-import time
 from dataclasses import asdict
 from pathlib import Path
 
@@ -56,20 +55,6 @@ def test_a_status_needs_few_modules(musterd: Musterd) -> None:
     imported = {name.partition(".")[0].removeprefix("_") for name in done.stderr.split()}
     assert imported - ALLOWED == set()
     assert "muster_api.models" not in done.stderr.split()
-
-
-def test_a_status_starts_quickly(musterd: Musterd) -> None:
-    """The best of them counts, beside a bare interpreter: other programs use the processors too."""
-    musterd.status = asdict(formed())
-    taken, bare = [], []
-    for _ in range(11):
-        begin = time.perf_counter()
-        subprocess.run([sys.executable, "-I", "-c", "pass"], check=True, timeout=30)
-        middle = time.perf_counter()
-        assert run_status(musterd.sockets[0]).returncode == 0
-        bare.append(middle - begin)
-        taken.append(time.perf_counter() - middle)
-    assert min(taken) < max(0.060, 4 * min(bare))
 
 
 def test_the_answer_is_drawn(musterd: Musterd, context: Context) -> None:

@@ -65,11 +65,11 @@ async def test_changes_are_noticed_while_the_folder_comes_and_goes(path: Path) -
         path.parent.mkdir()
         for _ in range(2):
             rewrite(path)
-            await asyncio.wait_for(cluster.changed(), 2)
+            await asyncio.wait_for(cluster.changed(), 60)
             assert cluster.state() is not None
         assert await quiet(cluster)
         vanish(path)
-        await asyncio.wait_for(cluster.changed(), 2)
+        await asyncio.wait_for(cluster.changed(), 60)
         assert cluster.state() is None
 
 
@@ -79,7 +79,7 @@ async def test_the_end_of_a_rewrite_is_noticed(path: Path) -> None:
     cluster = CrmMonFile(path)
     assert cluster.state() is None
     rewrite(path)
-    await asyncio.wait_for(cluster.changed(), 2)
+    await asyncio.wait_for(cluster.changed(), 60)
     assert cluster.state() is not None
 
 

@@ -173,4 +173,4 @@ async def test_time_is_the_hosts() -> None:
     before = clock.monotonic()
     await clock.sleep(0.01)
     assert clock.monotonic() - before >= 0.01
-    assert abs(clock.wall() - time.time()) < 5
+    assert time.time() <= clock.wall() <= time.time()
