@@ -102,7 +102,12 @@ def _alerts(spec: Spec, scope: Scope) -> Iterator[Statement]:
         yield statements.put_events(scope, buses)
 
 
-_FEATURES = (_discovery, _fencing, _addresses, _provisioning, _token, _alerts)
+def _monitoring(spec: Spec, _scope: Scope) -> Iterator[Statement]:
+    if spec.monitoring.cloudwatch:
+        yield statements.put_metrics()
+
+
+_FEATURES = (_discovery, _fencing, _addresses, _provisioning, _token, _alerts, _monitoring)
 
 
 def for_spec(

@@ -195,6 +195,12 @@ def put_events(scope: Scope, buses: Iterable[str]) -> Statement:
     return allow("PutAlertEvents", ["events:PutEvents"], arns)
 
 
+def put_metrics() -> Statement:
+    """Allow publishing metrics in muster's CloudWatch namespace."""
+    condition: Conditions = {"StringEquals": {"cloudwatch:namespace": "Muster"}}
+    return allow("PublishHealth", ["cloudwatch:PutMetricData"], ["*"], condition)
+
+
 def volume_keys(scope: Scope, keys: Iterable[str]) -> list[Statement]:
     """Allow starting instances and attaching volumes that use customer managed KMS keys."""
     through_ec2: Conditions = {"StringLike": {"kms:ViaService": f"ec2.{scope.region}.*"}}

@@ -4,12 +4,13 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-from muster_pages import commands, manual, messages, openapi, schema, troubleshooting
+from muster_pages import commands, manual, messages, openapi, schema, spec_schema, troubleshooting
 
 ROOT = Path(__file__).resolve().parents[2]
 
 PAGES: dict[str, Callable[[], str]] = {
     schema.ADDRESS: schema.status_schema,
+    spec_schema.ADDRESS: spec_schema.spec_schema,
     "docs/openapi.json": openapi.page,
     "packaging/completions/muster.bash": partial(commands.completion, "bash"),
     "packaging/completions/_muster": partial(commands.completion, "zsh"),

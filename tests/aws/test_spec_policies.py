@@ -17,6 +17,8 @@ EXAMPLES = sorted((PACKAGING / "examples").glob("*.toml"))
 ACCOUNT = "123456789012"
 CLUSTER = '[cluster]\nname = "web"\nsize = 2\n'
 EVERYTHING = """
+[monitoring]
+cloudwatch = true
 [[address]]
 private_ip = "10.0.0.68"
 elastic_ip = "allocate"
@@ -82,7 +84,8 @@ def test_a_spec_with_every_feature_gets_every_action_of_the_generic_policies():
     found = printed(CLUSTER + EVERYTHING, volume_keys=[key], scaling_group=True).values()
     assert [fault for each in found for fault in faults(each)] == []
     generic = allowed(each for some in policy.generic().values() for each in some)
-    assert allowed(found) == generic | {"sts:AssumeRole", "sns:Publish", "events:PutEvents"}
+    optional = {"sts:AssumeRole", "sns:Publish", "events:PutEvents", "cloudwatch:PutMetricData"}
+    assert allowed(found) == generic | optional
 
 
 def test_a_plain_cluster_can_only_fence_and_read_its_token():

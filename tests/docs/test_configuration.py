@@ -1,63 +1,19 @@
 """The pages for people, held against the code: keys, examples, defaults, commands."""
 
 import re
-from dataclasses import fields
 from pathlib import Path
-from typing import get_type_hints
 
 import pytest
 
 from muster.cli import main as cli
 from muster_common.model.cluster import Member
 from muster_common.pacemaker_config import stonith
-from muster_common.spec import cluster_tables, schema
+from muster_common.spec import schema
 from muster_common.spec.loader import DEFAULT_SIZE, load
 from muster_common.spec.schema import Tags
+from muster_pages import spec_schema
 
 DOCUMENTS = Path(__file__).parents[2] / "docs"
-SECTIONS: dict[str, tuple[type, ...]] = {
-    "[cluster]": (schema.Cluster,),
-    "[discovery]": (schema.Discovery, schema.StaticPeer),
-    "[secret]": (schema.Secret,),
-    "[corosync]": (schema.Corosync,),
-    "[fencing]": (schema.Fencing,),
-    "[[address]]": (schema.Address,),
-    "[[resource]]": (schema.Resource,),
-    "[[group]]": (schema.Group,),
-    "[[constraint]]": (
-        *(schema.Location, schema.Colocation, schema.Order, schema.Ticket),
-        schema.ResourceSet,
-    ),
-    "[quorum]": (schema.Quorum, schema.QuorumDevice),
-    "[founding]": (schema.Founding,),
-    "[[resource-defaults-set]]": (schema.DefaultsSet,),
-    "[[resource-op-defaults-set]]": (schema.DefaultsSet,),
-    "[[stonith]]": (schema.StonithDevice, schema.FencingLevel),
-    "[[acl_role]]": (schema.AclRole, cluster_tables.AclPermission),
-    "[[acl_user]]": (schema.AclUser,),
-    "[[acl_group]]": (schema.AclUser,),
-    "[[tag]]": (schema.Tag,),
-    "[[alert]]": (schema.Alert, schema.Recipient),
-    "[[bundle]]": (schema.Bundle,),
-    "[[node]]": (schema.NodeSettings,),
-    "[[shared_disk]]": (schema.SharedDisk, schema.NewVolume),
-    "[replace]": (schema.Replace,),
-    "[remote]": (schema.Remote,),
-    "[scheduled-events]": (schema.ScheduledEvents,),
-    "[monitoring]": (schema.Monitoring,),
-    # Their keys are Pacemaker's.
-    **dict.fromkeys(("[property]", "[resource-defaults]", "[resource-op-defaults]"), ()),
-}
-
-
-def keys_of(kind: type) -> set[str]:
-    """Return the keys of a table, as the spec spells them."""
-    hints = get_type_hints(kind, include_extras=True)
-    given = {name: getattr(hint, "__metadata__", ()) for name, hint in hints.items()}
-    return {
-        next((info.alias for info in given[field.name] if getattr(info, "alias", None)), field.name)
-        for field in fields(kind)
-    }
 
 
 def page(name: str) -> str:
@@ -70,20 +26,10 @@ def sections() -> dict[str, str]:
     return dict(zip(parts[1::2], parts[2::2], strict=True))
 
 
-def test_every_section_of_the_spec_has_its_own() -> None:
-    names = {title.strip("[]") for title in sections()}
-    assert names == keys_of(schema.Spec)
-    assert sections().keys() == SECTIONS.keys()
-
-
-@pytest.mark.parametrize("title", SECTIONS)
-def test_every_key_is_described_and_no_other(title: str) -> None:
-    words = sections()[title]
-    known = {key for kind in SECTIONS[title] for key in keys_of(kind)}
-    assert {name for name in known if f"`{name}`" not in words} == set()
-    keys = words.partition("| key |")[2].partition("\n\n")[0]
-    told = set(re.findall(r"^\| `([a-z_-]+)` \|", keys, flags=re.MULTILINE))
-    assert told == (keys_of(SECTIONS[title][0]) if keys and SECTIONS[title] else set())
+def test_every_key_has_a_row_and_every_row_a_key() -> None:
+    """The rows are also the descriptions in the JSON Schema."""
+    known = {key for key, _ in spec_schema.keys(spec_schema.shapes())}
+    assert known == spec_schema.descriptions().keys()
 
 
 def toml_examples() -> list[str]:
