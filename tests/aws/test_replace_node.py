@@ -9,6 +9,7 @@ from tests.unit.muster.roll.played_cluster import Cluster
 
 import runbook
 from fake_ec2 import Region, State, testing
+from fake_ec2.model import LaunchTemplate
 from fake_ec2.testing import RecordingMachines
 from fake_ec2.testing import ca_directory as ca_directory
 from fake_ec2.testing import machines as machines
@@ -29,10 +30,12 @@ async def cluster(
         monkeypatch.setenv(name, value)
     monkeypatch.setenv("AWS_DEFAULT_REGION", region.estate.region)
     marks = [{"Key": key, "Value": value} for key, value in TAGS.items()]
-    region.estate.launch_templates[TEMPLATE] = {
+    data = {
         "ImageId": "ami-00000000000000001",
         "TagSpecifications": [{"ResourceType": "instance", "Tags": marks}],
     }
+    template = LaunchTemplate(TEMPLATE, "web", region.estate.clock(), [data])
+    region.estate.launch_templates[TEMPLATE] = template
     for one in await region.run_instances(3, tags=dict(TAGS)):
         await region.settled(one.instance_id)
     played = Cluster.on(region, tmp_path)
@@ -45,7 +48,7 @@ async def test_one_node_is_replaced(cluster: Cluster, region: Region) -> None:
     given = {"InstanceId": old, "ImageId": IMAGE, "LaunchTemplateId": TEMPLATE}
     values = await asyncio.to_thread(runbook.play, RUNBOOK, given)
     new = await region.settled(values["launch.InstanceId"])
-    assert (new.image.image_id, new.tags, new.state) == (IMAGE, TAGS, State.RUNNING)
+    assert (new.image.image_id, new.tags, new.state) == (IMAGE, new.tags | TAGS, State.RUNNING)
     assert cluster.left == [old]
     assert (await region.settled(old)).state is State.TERMINATED
 

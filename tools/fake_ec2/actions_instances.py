@@ -2,11 +2,12 @@
 
 from base64 import b64encode
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from itertools import groupby
 from typing import Any
 
-from . import instance_types, launching, views
+from . import actions_templates, instance_types, launching, views
 from .errors import AwsError
 from .estate import Estate
 from .filters import Values, keep, page
@@ -17,14 +18,10 @@ from .request import Action, Request
 
 
 async def run_instances(request: Request) -> Answer:
-    """RunInstances: idempotent by client token.
-
-    What the call says replaces what the launch template says (EC2 API reference, RunInstances).
-    """
-    params = request.params
-    if template := params.get("LaunchTemplate", {}).get("LaunchTemplateId"):
-        params = {**request.estate.launch_templates[template], **params}
-    made, new = request.estate.launch(launching.read(params))
+    """RunInstances: idempotent by client token."""
+    params, origin = actions_templates.applied(request.estate, request.params)
+    launch = launching.read(params)
+    made, new = request.estate.launch(replace(launch, tags=(*launch.tags, *origin.items())))
     if new:
         request.lifecycle.launch(made)
     return _reservation(request.estate, made)
@@ -109,6 +106,26 @@ async def describe_spot_instance_requests(request: Request) -> Answer:
     }
 
 
+async def describe_credit_specifications(request: Request) -> Answer:
+    """DescribeInstanceCreditSpecifications."""
+    named = map(request.seen.instance, request.params.get("InstanceIds", []))
+    return {
+        "InstanceCreditSpecifications": [
+            {"InstanceId": one.instance_id, "CpuCredits": one.cpu_credits or "standard"}
+            for one in named
+        ]
+    }
+
+
+async def modify_maintenance_options(request: Request) -> Answer:
+    """ModifyInstanceMaintenanceOptions: automatic recovery."""
+    one = request.estate.instance(request.params["InstanceId"])
+    options = {"AutoRecovery": request.params.get("AutoRecovery", "default")}
+    one.settings["MaintenanceOptions"] = options
+    request.estate.changed()
+    return {"InstanceId": one.instance_id, **options}
+
+
 async def get_console_output(request: Request) -> Answer:
     """GetConsoleOutput: always the latest, as with `Latest` on a Nitro type."""
     instance = request.estate.instance(request.params["InstanceId"])
@@ -185,9 +202,11 @@ def _fields(estate: Estate) -> dict[str, Values[Instance]]:
 
 
 ACTIONS: dict[str, Action] = {
+    "DescribeInstanceCreditSpecifications": describe_credit_specifications,
     "DescribeInstances": describe_instances,
     "DescribeSpotInstanceRequests": describe_spot_instance_requests,
     "GetConsoleOutput": get_console_output,
+    "ModifyInstanceMaintenanceOptions": modify_maintenance_options,
     "RebootInstances": reboot_instances,
     "RunInstances": run_instances,
     "StartInstances": start_instances,

@@ -69,7 +69,7 @@ async def unassign_private_ip_addresses(request: Request) -> Answer:
 
 
 async def modify_instance_attribute(request: Request) -> Answer:
-    """ModifyInstanceAttribute: source/destination check, stop protection, shutdown, type, data."""
+    """ModifyInstanceAttribute: source/destination check, protection, groups, type and more."""
     params = request.params
     one = request.estate.instance(params["InstanceId"])
     attribute, value = params.get("Attribute"), params.get("Value")
@@ -78,6 +78,11 @@ async def modify_instance_attribute(request: Request) -> Answer:
         request.estate.only_interface(one.instance_id).source_dest_check = given["Value"]
     elif "DisableApiStop" in params:
         one.stop_disabled = params["DisableApiStop"]["Value"]
+    elif "DisableApiTermination" in params:
+        one.termination_disabled = params["DisableApiTermination"]["Value"]
+    elif "Groups" in params:
+        groups = tuple(request.estate.group(each).group_id for each in params["Groups"])
+        request.estate.only_interface(one.instance_id).group_ids = groups
     elif "InstanceInitiatedShutdownBehavior" in params:
         behavior = params["InstanceInitiatedShutdownBehavior"]["Value"]
         if behavior not in ("stop", "terminate"):
@@ -104,6 +109,7 @@ async def describe_instance_attribute(request: Request) -> Answer:
     user_data = base64.b64encode(one.user_data or b"").decode()
     known: dict[str, views.Shape] = {
         "disableApiStop": {"DisableApiStop": {"Value": one.stop_disabled}},
+        "disableApiTermination": {"DisableApiTermination": {"Value": one.termination_disabled}},
         "instanceInitiatedShutdownBehavior": {
             "InstanceInitiatedShutdownBehavior": {"Value": behavior}
         },
@@ -155,7 +161,7 @@ def _fields(estate: Estate) -> dict[str, Values[Attached]]:
         "attachment.instance-id": lambda pair: [pair[0].instance_id],
         "attachment.status": lambda _: ["attached"],
         "availability-zone": lambda pair: [pair[0].zone],
-        "group-id": lambda _: [estate.group_id],
+        "group-id": lambda pair: pair[1].group_ids,
         "mac-address": lambda pair: [pair[1].mac],
         "network-interface-id": lambda pair: [pair[1].interface_id],
         "owner-id": lambda _: [ACCOUNT],

@@ -63,6 +63,13 @@ async def describe_vpcs(request: Request) -> Answer:
     return {"Vpcs": [shape for _ in chosen]}
 
 
+async def describe_vpc_attribute(request: Request) -> Answer:
+    """DescribeVpcAttribute: DNS is on, as in a default VPC."""
+    name = request.params["Attribute"]
+    shown = {name[0].upper() + name[1:]: {"Value": name.startswith("enableDns")}}
+    return {"VpcId": request.params["VpcId"], **shown}
+
+
 async def describe_route_tables(request: Request) -> Answer:
     """DescribeRouteTables: the main table."""
     params, estate = request.params, request.seen
@@ -97,6 +104,15 @@ async def replace_route(request: Request) -> Answer:
     route = _existing(table, block)
     route.interface_id = target.get("interface_id")
     route.gateway_id = target.get("gateway_id")
+    request.estate.changed()
+    await request.lifecycle.apply_routes()
+    return {}
+
+
+async def delete_route(request: Request) -> Answer:
+    """DeleteRoute."""
+    table, block = _route_of(request)
+    table.routes.remove(_existing(table, block))
     request.estate.changed()
     await request.lifecycle.apply_routes()
     return {}
@@ -201,8 +217,10 @@ def _route_shape(estate: Estate, route: Route) -> views.Shape:
 
 ACTIONS: dict[str, Action] = {
     "CreateRoute": create_route,
+    "DeleteRoute": delete_route,
     "DescribeRouteTables": describe_route_tables,
     "DescribeSubnets": describe_subnets,
+    "DescribeVpcAttribute": describe_vpc_attribute,
     "DescribeVpcs": describe_vpcs,
     "ReplaceRoute": replace_route,
 }

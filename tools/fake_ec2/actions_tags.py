@@ -6,6 +6,7 @@ from typing import Any
 from . import launching
 from .errors import AwsError
 from .estate import Estate
+from .filters import Values, keep
 from .query import Answer
 from .request import Action, Request
 
@@ -38,9 +39,23 @@ async def delete_tags(request: Request) -> Answer:
     return {}
 
 
-def _tags(estate: Estate, resource_id: str) -> dict[str, str]:
-    """The tags of a resource: its own dictionary, not a copy."""
-    known: Mapping[str, Any] = {
+async def describe_tags(request: Request) -> Answer:
+    """DescribeTags, by resource id and key."""
+    found = [
+        {"ResourceId": resource_id, "Key": key, "Value": value}
+        for resource_id, resource in _resources(request.seen).items()
+        for key, value in resource.tags.items()
+    ]
+    fields: dict[str, Values[dict[str, str]]] = {
+        "key": lambda tag: [tag["Key"]],
+        "resource-id": lambda tag: [tag["ResourceId"]],
+    }
+    return {"Tags": keep(found, request.params.get("Filters", []), fields, lambda _: {})}
+
+
+def _resources(estate: Estate) -> Mapping[str, Any]:
+    """Everything that can have tags, by id."""
+    return {
         **estate.instances,
         **{interface.interface_id: interface for _, interface in estate.interfaces()},
         **estate.elastic,
@@ -48,8 +63,17 @@ def _tags(estate: Estate, resource_id: str) -> dict[str, str]:
         **estate.volumes,
         **estate.images,
         **estate.snapshots,
+        **estate.groups,
+        **{rule.rule_id: rule for group in estate.groups.values() for rule in group.rules},
+        **estate.launch_templates,
+        **{group.group_id: group for group in estate.placement_groups.values()},
         estate.route_table.route_table_id: estate.route_table,
     }
+
+
+def _tags(estate: Estate, resource_id: str) -> dict[str, str]:
+    """The tags of a resource: its own dictionary, not a copy."""
+    known = _resources(estate)
     if resource_id not in known:
         if resource_id.startswith("i-"):
             estate.instance(resource_id)
@@ -61,4 +85,5 @@ def _tags(estate: Estate, resource_id: str) -> dict[str, str]:
 ACTIONS: dict[str, Action] = {
     "CreateTags": create_tags,
     "DeleteTags": delete_tags,
+    "DescribeTags": describe_tags,
 }

@@ -231,19 +231,21 @@ def _attachment(volume: Volume, instance_id: str, attachment: Attachment) -> vie
         "Device": attachment.device,
         "State": "attached",
         "AttachTime": attachment.attached,
-        "DeleteOnTermination": False,
+        "DeleteOnTermination": attachment.delete_on_termination,
     }
 
 
 def _shape(estate: Estate, volume: Volume) -> views.Shape:
+    key = volume.key or estate.volume_key
     return {
         "VolumeId": volume.volume_id,
         "AvailabilityZone": volume.zone,
         "CreateTime": volume.created,
         "Encrypted": volume.encrypted,
-        **({"KmsKeyId": estate.volume_key} if volume.encrypted and estate.volume_key else {}),
+        **({"KmsKeyId": key} if volume.encrypted and key else {}),
+        **({"Throughput": volume.throughput} if volume.throughput else {}),
         "Size": volume.size,
-        "SnapshotId": "",
+        "SnapshotId": volume.snapshot_id,
         "State": _status(estate, volume),
         "VolumeType": volume.kind,
         "Iops": volume.iops,

@@ -12,6 +12,7 @@ from .actions_placement import ACTIONS as PLACEMENT_ACTIONS
 from .actions_prefix_lists import ACTIONS as PREFIX_LIST_ACTIONS
 from .actions_profiles import ACTIONS as PROFILE_ACTIONS
 from .actions_tags import ACTIONS as TAG_ACTIONS
+from .actions_templates import ACTIONS as TEMPLATE_ACTIONS
 from .actions_volumes import ACTIONS as VOLUME_ACTIONS
 from .credentials import Caller
 from .errors import AwsError
@@ -34,6 +35,7 @@ ACTIONS: Mapping[str, Action] = {
     **PREFIX_LIST_ACTIONS,
     **PROFILE_ACTIONS,
     **TAG_ACTIONS,
+    **TEMPLATE_ACTIONS,
     **VOLUME_ACTIONS,
 }
 

@@ -15,19 +15,22 @@ from typing import Any
 from .errors import AwsError, invalid_value, reused_token
 from .model import (
     DEFAULT_TYPE,
-    EVERYTHING,
     IMAGES,
+    Attachment,
     ElasticAddress,
     Image,
     ImportTask,
     Instance,
     Interface,
+    LaunchTemplate,
     Layout,
     MetadataOptions,
     PlacementGroup,
     PrefixList,
     Route,
     RouteTable,
+    Rule,
+    SecurityGroup,
     Snapshot,
     SpotRequest,
     State,
@@ -74,6 +77,13 @@ class Launch:
     stop_disabled: bool = False
     spot: tuple[bool, str] | None = None
     hibernates: bool = False
+    termination_disabled: bool = False
+    tenancy: str = "default"
+    cpu_credits: str | None = None
+    settings: Mapping[str, Any] = field(default_factory=dict)
+    devices: tuple[Mapping[str, Any], ...] = ()  # BlockDeviceMappings
+    volume_tags: tuple[tuple[str, str], ...] = ()
+    others: tuple[Mapping[str, Any], ...] = ()  # NetworkInterfaces beside the primary one
 
 
 class Estate:
@@ -102,8 +112,9 @@ class Estate:
         self.clock = clock
         self.vpc_id = _fixed_id("vpc", region)
         self.group_id = _fixed_id("sg", region)
-        # Of the one security group, in EC2's shape; replaced, never changed in place.
-        self.ingress: list[Mapping[str, Any]] = [EVERYTHING]
+        everything = [Rule(new_id("sgr"), egress) for egress in (False, True)]
+        default = SecurityGroup(self.group_id, "default", "default VPC security group", everything)
+        self.groups = {self.group_id: default}
         self.images = {image.image_id: image for image in IMAGES}
         self.instances: dict[str, Instance] = {}
         self.elastic: dict[str, ElasticAddress] = {}
@@ -115,8 +126,7 @@ class Estate:
         self.imports: dict[str, ImportTask] = {}
         self.placement_groups: dict[str, PlacementGroup] = {}
         self.launches: dict[str, tuple[Launch, list[str]]] = {}
-        # Id -> LaunchTemplateData, the latest version alone.
-        self.launch_templates: dict[str, Mapping[str, Any]] = {}
+        self.launch_templates: dict[str, LaunchTemplate] = {}
         # Client token -> parameters and id of the volume, for longer than there is the volume.
         self.volume_tokens: dict[str, tuple[Mapping[str, Any], str]] = {}
         self.import_tokens: dict[str, tuple[Mapping[str, Any], str]] = {}  # and id of the task
@@ -223,8 +233,11 @@ class Estate:
         self.changed()
         return other
 
-    def _new_interface(self, address: IPv4Address, subnet_id: str) -> Interface:
+    def _new_interface(
+        self, address: IPv4Address, subnet_id: str, group_ids: Iterable[str] = ()
+    ) -> Interface:
         return Interface(
+            group_ids=tuple(group_ids) or (self.group_id,),
             interface_id=new_id("eni"),
             subnet_id=subnet_id,
             mac="02:" + ":".join(secrets.token_hex(1) for _ in range(5)),
@@ -267,6 +280,18 @@ class Estate:
                 "InvalidSubnetID.NotFound", f"The subnet ID '{subnet_id}' does not exist"
             )
         return found
+
+    def group(self, group_id: str) -> SecurityGroup:
+        """The security group of that id.
+
+        Raises:
+            AwsError: no such group.
+        """
+        if group_id not in self.groups:
+            raise AwsError(
+                "InvalidGroup.NotFound", f"The security group '{group_id}' does not exist"
+            )
+        return self.groups[group_id]
 
     def domain(self) -> str:
         """The domain of private names; `ec2.internal` only in us-east-1, as on AWS."""
@@ -336,10 +361,7 @@ class Estate:
 
     def _check_groups(self, launch: Launch) -> None:
         for wanted in launch.group_ids:
-            if wanted != self.group_id:
-                raise AwsError(
-                    "InvalidGroup.NotFound", f"The security group '{wanted}' does not exist"
-                )
+            self.group(wanted)
         if launch.placement_group not in (None, *self.placement_groups):
             raise AwsError(
                 "InvalidPlacementGroup.Unknown",
@@ -376,7 +398,7 @@ class Estate:
     ) -> Instance:
         address = launch.address or self.free_address(subnet)
         hostname = "ip-" + str(address).replace(".", "-")
-        interface = self._new_interface(address, subnet.subnet_id)
+        interface = self._new_interface(address, subnet.subnet_id, launch.group_ids)
         interface.tags = dict(launch.interface_tags)
         instance = Instance(
             instance_id=new_id("i"),
@@ -401,9 +423,42 @@ class Estate:
             stop_disabled=launch.stop_disabled,
             spot=SpotRequest(new_id("sir"), *launch.spot) if launch.spot else None,
             hibernates=launch.hibernates,
+            termination_disabled=launch.termination_disabled,
+            tenancy=launch.tenancy,
+            cpu_credits=launch.cpu_credits,
+            settings=dict(launch.settings),
         )
         self.instances[instance.instance_id] = instance
+        for wanted in launch.others:
+            there = self.subnet(wanted.get("SubnetId", subnet.subnet_id))
+            groups = wanted.get("Groups", ())
+            other = self._new_interface(self.free_address(there), there.subnet_id, groups)
+            other.tags = dict(launch.interface_tags)
+            instance.others.append(other)
+        for device in launch.devices:
+            self._make_volume(instance, device, dict(launch.volume_tags))
         return instance
+
+    def _make_volume(self, one: Instance, device: Mapping[str, Any], tags: dict[str, str]) -> None:
+        ebs, now = device["Ebs"], self.clock()
+        deleted = ebs.get("DeleteOnTermination", True)
+        attachment = Attachment(device["DeviceName"], now, True, deleted)
+        volume = Volume(
+            volume_id=new_id("vol"),
+            zone=one.zone,
+            size=ebs.get("VolumeSize", 8),
+            kind=ebs.get("VolumeType", "gp2"),
+            iops=ebs.get("Iops", 3000),
+            multi_attach=False,
+            created=now,
+            attachments={one.instance_id: attachment},
+            tags=tags,
+            encrypted=ebs.get("Encrypted", False) or self.volume_key is not None,
+            key=ebs.get("KmsKeyId"),
+            throughput=ebs.get("Throughput"),
+            snapshot_id=ebs.get("SnapshotId", ""),
+        )
+        self.volumes[volume.volume_id] = volume
 
 
 def _fixed_id(prefix: str, seed: str) -> str:

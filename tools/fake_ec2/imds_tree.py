@@ -119,7 +119,7 @@ def _network(estate: Estate, instance: Instance, interface: Interface, number: i
         items["public-hostname"] = _public_name(estate, public[0][0])
         items["public-ipv4s"] = "\n".join(outside for outside, _ in public)
     return items | {
-        "security-group-ids": estate.group_id,
+        "security-group-ids": "\n".join(interface.group_ids),
         "security-groups": "default",
         "subnet-id": subnet.subnet_id,
         "subnet-ipv4-cidr-block": str(subnet.block),

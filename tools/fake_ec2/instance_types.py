@@ -10,6 +10,7 @@ _XEN = ("c1", "c3", "c4", "d2", "g3", "h1", "i2", "i3", "m1", "m2", "m3", "m4", 
 _BURSTABLE = ("t2", "t3", "t3a", "t4g")
 _ADDRESSES = {"nano": 2, "micro": 2, "small": 4, "medium": 6, "large": 12}
 _LARGE = 10
+CPUS = {"CoreCount": 1, "ThreadsPerCore": 2}  # the default of every type here
 
 
 def hypervisor(instance_type: str) -> str | None:

@@ -15,6 +15,14 @@ USER_DATA_BYTES = 16384
 # EC2 user guide, "Tag your EC2 resources": tags that IMDS shows may not use other characters.
 _METADATA_KEY = re.compile(r"[0-9a-zA-Z\-_+=,.@:]{1,255}")
 _RESERVED_KEYS = (".", "..", "_index")
+_DESCRIBED_AS_GIVEN = (
+    "CapacityReservationSpecification",
+    "CpuOptions",
+    "EbsOptimized",
+    "EnclaveOptions",
+    "MaintenanceOptions",
+    "PrivateDnsNameOptions",
+)
 
 
 def read(params: Params) -> Launch:
@@ -31,7 +39,7 @@ def read(params: Params) -> Launch:
     minimum, maximum = params["MinCount"], params["MaxCount"]
     if not 1 <= minimum <= maximum:
         raise invalid_value(maximum, "maxCount")
-    interface = _primary_interface(params)
+    interface, *others = _interfaces(params)
     address = params.get("PrivateIpAddress") or interface.get("PrivateIpAddress")
     metadata = metadata_options(params.get("MetadataOptions", {}), MetadataOptions())
     tags = tag_specification(params, "instance")
@@ -52,11 +60,47 @@ def read(params: Params) -> Launch:
         client_token=params.get("ClientToken"),
         shutdown_terminates=params.get("InstanceInitiatedShutdownBehavior") == "terminate",
         placement_group=params.get("Placement", {}).get("GroupName") or None,
-        group_ids=tuple(params.get("SecurityGroupIds", [])),
+        group_ids=tuple(params.get("SecurityGroupIds") or interface.get("Groups", [])),
         stop_disabled=params.get("DisableApiStop", False),
         spot=_spot(params.get("InstanceMarketOptions", {})),
         hibernates=params.get("HibernationOptions", {}).get("Configured", False),
+        termination_disabled=params.get("DisableApiTermination", False),
+        tenancy=params.get("Placement", {}).get("Tenancy", "default"),
+        cpu_credits=params.get("CreditSpecification", {}).get("CpuCredits"),
+        settings=_settings(params),
+        devices=_devices(params),
+        volume_tags=tuple(tag_specification(params, "volume").items()),
+        others=tuple(others),
     )
+
+
+def _settings(params: Params) -> Params:
+    settings = {name: params[name] for name in _DESCRIBED_AS_GIVEN if name in params}
+    if params.get("Monitoring", {}).get("Enabled"):
+        settings["Monitoring"] = {"State": "enabled"}
+    return settings
+
+
+def _devices(params: Params) -> tuple[Params, ...]:
+    """The EBS mappings (EC2 API reference, EbsBlockDevice).
+
+    Raises:
+        AwsError: a parameter does not fit the volume's type, or a key is given without encryption.
+    """
+    devices = tuple(each for each in params.get("BlockDeviceMappings", []) if "Ebs" in each)
+    for ebs in (each["Ebs"] for each in devices):
+        kind = ebs.get("VolumeType", "gp2")
+        for name, kinds in (("Iops", ("gp3", "io1", "io2")), ("Throughput", ("gp3",))):
+            if name in ebs and kind not in kinds:
+                raise AwsError(
+                    "InvalidParameterCombination",
+                    f"The parameter {name.lower()} is not supported for {kind} volumes.",
+                )
+        if "KmsKeyId" in ebs and not ebs.get("Encrypted"):
+            raise AwsError(
+                "InvalidParameterDependency", "The parameter KmsKeyId requires Encrypted to be set."
+            )
+    return devices
 
 
 def _spot(market: Params) -> tuple[bool, str] | None:
@@ -147,22 +191,31 @@ def _switch(wanted: Params, name: str, yes: str, no: str, present: bool) -> bool
     return bool(value == yes)
 
 
-def _primary_interface(params: Params) -> Params:
-    """What the call says of the interface with index 0, the only one an instance has here."""
-    interfaces: list[Params] = params.get("NetworkInterfaces", [])
-    if len(interfaces) > 1 or any(i.get("DeviceIndex", 0) != 0 for i in interfaces):
-        raise AwsError("AttachmentLimitExceeded", "An instance has one interface in this region")
-    if interfaces and params.get("SubnetId"):
+def _interfaces(params: Params) -> list[Params]:
+    """What the call says of each interface, the primary one first."""
+    interfaces: list[Params] = sorted(
+        params.get("NetworkInterfaces", []), key=lambda each: each.get("DeviceIndex", 0)
+    )
+    if interfaces and interfaces[0].get("DeviceIndex", 0) != 0:
+        raise AwsError("InvalidParameterValue", "A network interface must have device index 0")
+    for name, what in (("SubnetId", "subnet ID"), ("SecurityGroupIds", "security groups")):
+        if interfaces and params.get(name):
+            raise AwsError(
+                "InvalidParameterCombination",
+                f"Network interfaces and an instance-level {what} may not be specified on the same"
+                " request",
+            )
+    if len(interfaces) > 1 and any("AssociatePublicIpAddress" in each for each in interfaces):
         raise AwsError(
             "InvalidParameterCombination",
-            "Network interfaces and an instance-level subnet ID may not be specified on the same"
-            " request",
+            "The associatePublicIPAddress parameter cannot be specified when launching with"
+            " multiple network interfaces.",
         )
     found = dict(interfaces[0]) if interfaces else {}
     for address in found.get("PrivateIpAddresses", []):
         if address.get("Primary"):
             found["PrivateIpAddress"] = address["PrivateIpAddress"]
-    return found
+    return [found, *interfaces[1:]]
 
 
 def _user_data(params: Params) -> bytes | None:

@@ -62,6 +62,12 @@ def check(instance: Instance, change: str) -> None:
         )
     if change == "stopped":
         _check_stoppable(instance)
+    if change == "terminated" and instance.termination_disabled:
+        raise AwsError(
+            "OperationNotPermitted",
+            f"The instance '{instance.instance_id}' may not be terminated. Modify its"
+            " 'disableApiTermination' instance attribute and try again.",
+        )
 
 
 def _check_stoppable(instance: Instance) -> None:
@@ -237,7 +243,8 @@ class Lifecycle:
     async def apply_volumes(self, instance: Instance) -> None:
         """Tell the hypervisor which volumes are at the instance now."""
         there = self._estate.volumes.values()
-        wanted = {v.volume_id: v.size for v in there if instance.instance_id in v.attachments}
+        attached = ((v, v.attachments.get(instance.instance_id)) for v in there)
+        wanted = {v.volume_id: v.size for v, at in attached if at and not at.at_launch}
         await self._machines.set_volumes(instance.instance_id, wanted)
 
     async def apply_elastic(self) -> None:
@@ -329,8 +336,10 @@ class Lifecycle:
         await self._machines.discard(instance.instance_id)
         if instance.interface is not None:
             await self._let_go(instance.interface.interface_id)
-        for volume in self._estate.volumes.values():
-            volume.attachments.pop(instance.instance_id, None)
+        for volume in list(self._estate.volumes.values()):
+            attachment = volume.attachments.pop(instance.instance_id, None)
+            if attachment and attachment.delete_on_termination:
+                del self._estate.volumes[volume.volume_id]
         # As on EC2, a terminated instance stays listed but has no interface any more.
         instance.interface = None
         self._turn(

@@ -8,8 +8,6 @@ from ipaddress import IPv4Address, IPv4Network
 from typing import Any
 
 ACCOUNT = "123456789012"
-EVERYTHING: Mapping[str, Any] = {"IpProtocol": "-1", "IpRanges": [{"CidrIp": "0.0.0.0/0"}]}
-"""A rule of a security group that lets everything through, in EC2's shape."""
 
 
 class State(StrEnum):
@@ -39,7 +37,7 @@ _STATE_CODES = {
 
 
 _VPC = IPv4Network("10.0.0.0/16")
-_SUBNETS = (("a", IPv4Network("10.0.0.0/24")), ("b", IPv4Network("10.0.1.0/24")))
+_SUBNETS = tuple((zone, IPv4Network(f"10.0.{n}.0/24")) for n, zone in enumerate("abc"))
 _ELASTIC = IPv4Network("203.0.113.0/24")
 _API = IPv4Address("10.0.0.2")
 _IMDS = IPv4Address("169.254.169.254")
@@ -157,6 +155,7 @@ class Interface:
     attachment_id: str
     secondaries: list[IPv4Address] = field(default_factory=list)
     source_dest_check: bool = True
+    group_ids: tuple[str, ...] = ()
     tags: dict[str, str] = field(default_factory=dict)
 
     @property
@@ -221,6 +220,10 @@ class Instance:
     tenancy: str = "default"
     affinity: str | None = None
     others: list[Interface] = field(default_factory=list)
+    termination_disabled: bool = False
+    # Launch settings without any effect here, in the shape in which they are described.
+    settings: dict[str, Any] = field(default_factory=dict)
+    cpu_credits: str | None = None
     # What EC2 has planned for it: items below `meta-data/`, such as `spot/instance-action`.
     announcements: dict[str, str] = field(default_factory=dict)
 
@@ -290,15 +293,66 @@ class PlacementGroup:
 
     name: str
     strategy: str
+    group_id: str
+    tags: dict[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Rule:
+    """A security group rule. Two rules that allow the same traffic are equal.
+
+    Attributes:
+        rule_id: its id.
+        egress: whether it is outbound.
+        protocol: a name, or `-1` for all.
+        ports: first and last; None with all protocols.
+        kind: the list of an IpPermission that the peer belongs in, such as `IpRanges`.
+        peer: a CIDR block, or the id of a prefix list or security group.
+        description: the caller's.
+        tags: of the rule.
+    """
+
+    rule_id: str = field(compare=False)
+    egress: bool
+    protocol: str = "-1"
+    ports: tuple[int, int] | None = None
+    kind: str = "IpRanges"
+    peer: str = "0.0.0.0/0"
+    description: str = field(default="", compare=False)
+    tags: dict[str, str] = field(default_factory=dict, compare=False)
+
+
+@dataclass
+class SecurityGroup:
+    """A security group. Its rules are only described: the lab's network ignores them."""
+
+    group_id: str
+    name: str
+    description: str
+    rules: list[Rule]
+    tags: dict[str, str] = field(default_factory=dict)
+
+
+@dataclass
+class LaunchTemplate:
+    """A launch template; `versions` has the LaunchTemplateData of version 1, 2 and so on."""
+
+    template_id: str
+    name: str
+    created: datetime
+    versions: list[Mapping[str, Any]]
+    default: int = 1
     tags: dict[str, str] = field(default_factory=dict)
 
 
 @dataclass
 class Attachment:
-    """A volume at an instance."""
+    """A volume at an instance. One that came with the launch is described, but has no device."""
 
     device: str
     attached: datetime
+    at_launch: bool = False
+    delete_on_termination: bool = False
 
 
 @dataclass
@@ -315,6 +369,9 @@ class Volume:
     attachments: dict[str, Attachment] = field(default_factory=dict)
     tags: dict[str, str] = field(default_factory=dict)
     encrypted: bool = False
+    key: str | None = None
+    throughput: int | None = None
+    snapshot_id: str = ""
 
 
 @dataclass

@@ -27,7 +27,7 @@ ADMINISTRATOR = "administrator"  # in the user agent: a test's own calls, not th
 
 LAYOUT = Layout(
     vpc=IPv4Network("127.10.0.0/16"),
-    subnets=(("a", IPv4Network("127.10.0.0/24")), ("b", IPv4Network("127.10.1.0/24"))),
+    subnets=tuple((zone, IPv4Network(f"127.10.{n}.0/24")) for n, zone in enumerate("abc")),
     api=IPv4Address("127.10.0.2"),
     api_port=0,
     dns_port=0,

@@ -4,6 +4,7 @@ from typing import Any
 
 from .estate import Estate
 from .imds_tree import zone_id
+from .instance_types import CPUS
 from .model import ACCOUNT, ElasticAddress, Instance, Interface, State, Subnet
 
 Shape = dict[str, Any]
@@ -28,9 +29,9 @@ def state_change(instance: Instance, before: State) -> Shape:
     }
 
 
-def groups(estate: Estate) -> list[Shape]:
-    """The one security group, which lets everything pass."""
-    return [{"GroupId": estate.group_id, "GroupName": "default"}]
+def groups(estate: Estate, interface: Interface) -> list[Shape]:
+    """The security groups of an interface."""
+    return [{"GroupId": i, "GroupName": estate.group(i).name} for i in interface.group_ids]
 
 
 def elastic_of(estate: Estate, interface: Interface) -> dict[object, ElasticAddress]:
@@ -83,6 +84,9 @@ def instance(estate: Estate, one: Instance) -> Shape:
         "VirtualizationType": "hvm",
         "MetadataOptions": metadata_options(one),
         "PlatformDetails": "Linux/UNIX",
+        "MaintenanceOptions": {"AutoRecovery": "default"},
+        "CpuOptions": dict(CPUS),
+        **one.settings,
     }
     if one.key_name:
         shape["KeyName"] = one.key_name
@@ -103,7 +107,7 @@ def _devices(estate: Estate, one: Instance) -> list[Shape]:
             "DeviceName": attachment.device,
             "Ebs": {
                 "AttachTime": attachment.attached,
-                "DeleteOnTermination": False,
+                "DeleteOnTermination": attachment.delete_on_termination,
                 "Status": "attached",
                 "VolumeId": volume.volume_id,
             },
@@ -141,7 +145,7 @@ def _network(estate: Estate, one: Instance, interface: Interface) -> Shape:
         "SubnetId": interface.subnet_id,
         "VpcId": estate.vpc_id,
         "SourceDestCheck": interface.source_dest_check,
-        "SecurityGroups": groups(estate),
+        "SecurityGroups": groups(estate, interface),
         "NetworkInterfaces": [
             instance_interface(estate, one, each) for each in (interface, *one.others)
         ],
@@ -189,7 +193,7 @@ def instance_interface(estate: Estate, one: Instance, interface: Interface) -> S
             "NetworkCardIndex": 0,
         },
         "Description": "",
-        "Groups": groups(estate),
+        "Groups": groups(estate, interface),
         "Ipv6Addresses": [],
         "MacAddress": interface.mac,
         "NetworkInterfaceId": interface.interface_id,

@@ -14,8 +14,8 @@ BRIDGE = "bridge"
 BASTION_PORT = "bastion"
 BASTION_ADDRESS = IPv4Address("10.0.0.250")
 ROUTER = "10.0.0.1"
-# Router and resolver of the first subnet, IMDS, and the router of a second subnet.
-AWS_ADDRESSES = (f"{ROUTER}/24", "10.0.0.2/32", "169.254.169.254/32", "10.0.1.1/24")
+# Router and resolver of the first subnet, IMDS, and the routers of the other subnets.
+AWS_ADDRESSES = (f"{ROUTER}/24", "10.0.0.2/32", "169.254.169.254/32", "10.0.1.1/24", "10.0.2.1/24")
 ELASTIC_POOL = "203.0.113.0/24"
 INTERNET_ROUTER = "198.51.100.1"
 INTERNET_HOST = "198.51.100.10"

@@ -44,7 +44,7 @@ def world() -> Iterator[Addresses]:
         [table] = json.loads(lab.aws("ec2", "describe-route-tables").stdout)["RouteTables"]
         elastic = json.loads(lab.aws("ec2", "allocate-address", "--domain", "vpc").stdout)
         zones, pair = [], []
-        for subnet in subnets:
+        for subnet in subnets[:2]:
             zones += lab.launch(1, tags={"muster:cluster": "zones"}, subnet_id=subnet["SubnetId"])
         for _ in range(2):
             pair += lab.launch(1, tags={"muster:cluster": "pair"})

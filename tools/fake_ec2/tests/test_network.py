@@ -19,9 +19,9 @@ def refusal(error: pytest.ExceptionInfo[ClientError]) -> str:
     return str(error.value.response["Error"]["Code"])
 
 
-async def test_the_vpc_has_a_subnet_in_each_of_two_zones(aws: Aws, running: Running) -> None:
+async def test_the_vpc_has_a_subnet_in_each_of_three_zones(aws: Aws, running: Running) -> None:
     subnets = (await aws.ec2("describe_subnets"))["Subnets"]
-    assert [one["AvailabilityZone"] for one in subnets] == ["eu-west-1a", "eu-west-1b"]
+    assert [one["AvailabilityZone"] for one in subnets] == [f"eu-west-1{zone}" for zone in "abc"]
     (vpc,) = (await aws.ec2("describe_vpcs"))["Vpcs"]
     assert {one["VpcId"] for one in subnets} == {vpc["VpcId"]}
     await running(subnet_id=subnets[1]["SubnetId"])
