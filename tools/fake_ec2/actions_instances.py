@@ -12,7 +12,7 @@ from .errors import AwsError
 from .estate import Estate
 from .filters import Values, keep, page
 from .lifecycle import check
-from .model import ACCOUNT, Instance, SpotRequest
+from .model import ACCOUNT, Instance, SpotRequest, State
 from .query import Answer
 from .request import Action, Request
 
@@ -43,6 +43,27 @@ async def describe_instances(request: Request) -> Answer:
     return {
         "Reservations": [_reservation(estate, list(group)) for _, group in grouped],
         "NextToken": rest,
+    }
+
+
+async def describe_instance_status(request: Request) -> Answer:
+    """DescribeInstanceStatus of running instances; only a hung guest fails a check."""
+    running = (
+        one
+        for one in _named(request.seen, request.params.get("InstanceIds", []))
+        if one.state is State.RUNNING
+    )
+    return {
+        "InstanceStatuses": [
+            {
+                "InstanceId": one.instance_id,
+                "AvailabilityZone": one.zone,
+                "InstanceState": views.state(one.state),
+                "SystemStatus": {"Status": "ok"},
+                "InstanceStatus": {"Status": "impaired" if request.lifecycle.hangs(one) else "ok"},
+            }
+            for one in running
+        ]
     }
 
 
@@ -203,6 +224,7 @@ def _fields(estate: Estate) -> dict[str, Values[Instance]]:
 
 ACTIONS: dict[str, Action] = {
     "DescribeInstanceCreditSpecifications": describe_credit_specifications,
+    "DescribeInstanceStatus": describe_instance_status,
     "DescribeInstances": describe_instances,
     "DescribeSpotInstanceRequests": describe_spot_instance_requests,
     "GetConsoleOutput": get_console_output,

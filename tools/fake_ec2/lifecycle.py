@@ -120,6 +120,10 @@ class Lifecycle:
         for instance in instances:
             self._follow(instance, partial(self._boot, instance, failed=State.TERMINATED))
 
+    def hangs(self, instance: Instance) -> bool:
+        """Whether the instance's guest is hung."""
+        return self._machines.frozen(instance.instance_id)
+
     async def console(self, instance: Instance) -> bytes:
         """Return the end of what an instance has written to its serial console."""
         return (await self._machines.console(instance.instance_id))[-_CONSOLE:]

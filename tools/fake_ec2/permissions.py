@@ -172,6 +172,19 @@ class Permissions:
             403,
         )
 
+    def check_metrics(self, caller: Caller, action: str, namespace: str) -> None:
+        """Refuse a CloudWatch call that the caller's role may not make. Raises AwsError."""
+        policy, wanted = self._policies.get(caller.role or ""), f"cloudwatch:{action}"
+        context = {**self._context(caller), "cloudwatch:namespace": namespace}
+        if policy is not None and not policy.allows(wanted, [EVERYTHING], context):
+            raise AwsError(
+                "AccessDenied",
+                f"User: arn:aws:sts::{ACCOUNT}:assumed-role/{caller.role}/{caller.name} is not"
+                f" authorized to perform: {wanted} because no identity-based policy allows the"
+                f" {wanted} action",
+                403,
+            )
+
     def _context(self, caller: Caller) -> Context:
         return {
             "aws:RequestedRegion": self._estate.region,

@@ -96,7 +96,10 @@ class Machines(Protocol):
     async def execute(self, instance_id: str, script: str) -> tuple[int, str, str]:
         """Run a shell script in the guest as root; return exit code, output and errors.
 
-        One that is not running, or ends meanwhile, has an exit code too.
+        A guest that ends meanwhile gives an exit code too.
+
+        Raises:
+            MachineError: the guest is not running.
         """
 
     async def set_elastic(self, associations: Mapping[IPv4Address, IPv4Address]) -> None:

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 from aiohttp import web
 
 from .calls import CallLog
+from .cloudwatch import Metrics
 from .credentials import Credentials
 from .dns import Resolver
 from .ec2 import Ec2, warm_up
@@ -91,7 +92,8 @@ class Region:
         self.credentials = Credentials(clock, timing.credentials)
         self.permissions = Permissions(self.estate)
         systems_manager = SystemsManager(self.estate, machines)
-        services = Services(self.permissions, self.credentials, systems_manager)
+        self.metrics = Metrics(clock)
+        services = Services(self.permissions, self.credentials, systems_manager, self.metrics)
         self.auto_scaling = services.auto_scaling
         self._ec2 = Ec2(self.estate, self.lifecycle, self.permissions, services)
         self._endpoint = Endpoint(

@@ -13,7 +13,7 @@ from uuid import uuid4
 
 from aiohttp import web
 
-from . import hosted_zones
+from . import cloudwatch, hosted_zones
 from .auto_scaling import AutoScaling
 from .credentials import ADMIN, Caller, Credentials, Keys, signature
 from .errors import AwsError
@@ -35,14 +35,20 @@ class Services:
             every caller.
         credentials: whose keys AssumeRole hands out, for any role and to every caller.
         systems_manager: runs commands on instances.
+        metrics: CloudWatch's.
 
     Attributes:
         auto_scaling: groups, and the instances in them.
     """
 
     def __init__(
-        self, permissions: Permissions, credentials: Credentials, systems_manager: SystemsManager
+        self,
+        permissions: Permissions,
+        credentials: Credentials,
+        systems_manager: SystemsManager,
+        metrics: cloudwatch.Metrics,
     ) -> None:
+        self._metrics = metrics
         self._systems_manager = systems_manager
         self.auto_scaling = AutoScaling()
         self._permissions = permissions
@@ -71,6 +77,10 @@ class Services:
             return _assumed(self._credentials.of_instance(caller.name, role), asked)
         if service == "autoscaling":
             return self.auto_scaling.answer(action, dict(parse_qsl(body.decode())))
+        if service == "monitoring" and action in cloudwatch.ACTIONS and caller is not None:
+            asked = dict(parse_qsl(body.decode()))
+            self._permissions.check_metrics(caller, action, asked.get("Namespace", ""))
+            return self._metrics.answer(action, asked)
         if service == "ssm":
             return self._systems_manager.answer(action, body)
         if service not in MOTO_SERVICES:

@@ -1,13 +1,15 @@
-"""Systems Manager, as far as muster needs it: Run Command with the document AWS-RunShellScript.
+"""Systems Manager's Run Command, with AWS-RunShellScript and the account's own shell documents.
 
-Sources: Systems Manager API reference, SendCommand, GetCommandInvocation (the errors, the
-statuses, and how much output an invocation shows) and
-DescribeInstanceInformation. Every running instance has an agent here.
+Sources: Systems Manager API reference, CreateDocument, SendCommand, GetCommandInvocation (the
+errors, the statuses, and how much output an invocation shows) and DescribeInstanceInformation.
+Every running instance has an agent here. A dead or hung guest takes no command, which times out.
 """
 
 import asyncio
 import json
+import re
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 from uuid import uuid4
@@ -17,7 +19,7 @@ from aiohttp import web
 from .errors import AwsError
 from .estate import Estate
 from .model import State
-from .ports import Machines
+from .ports import MachineError, Machines
 
 OUT_LIMIT, ERR_LIMIT = 24_000, 8_000  # characters
 DOCUMENT = "AWS-RunShellScript"
@@ -27,19 +29,22 @@ DOCUMENT = "AWS-RunShellScript"
 class _Invocation:
     command: str
     instance_id: str
-    task: asyncio.Task[tuple[int, str, str]]
+    document: str
+    task: asyncio.Task[tuple[int, str, str] | None]  # None: the agent did not take it
 
     def shown(self) -> dict[str, object]:
         """As GetCommandInvocation answers; the output comes with the end."""
-        code, out, err = self.task.result() if self.task.done() else (-1, "", "")
-        status = "InProgress" if not self.task.done() else "Failed" if code else "Success"
+        result = self.task.result() if self.task.done() else None
+        code, out, err = result or (-1, "", "")
+        ended = "TimedOut" if result is None else "Failed" if code else "Success"
+        status = ended if self.task.done() else "InProgress"
         return {
             "CommandId": self.command,
             "InstanceId": self.instance_id,
-            "DocumentName": DOCUMENT,
+            "DocumentName": self.document,
             "ResponseCode": code,
             "Status": status,
-            "StatusDetails": status,
+            "StatusDetails": "DeliveryTimedOut" if status == "TimedOut" else status,
             "StandardOutputContent": out[:OUT_LIMIT],
             "StandardErrorContent": err[:ERR_LIMIT],
         }
@@ -51,11 +56,15 @@ class SystemsManager:
     Args:
         estate: whose instances.
         machines: where they run.
+
+    Attributes:
+        documents: the content of the account's documents, by name.
     """
 
     def __init__(self, estate: Estate, machines: Machines) -> None:
         self._estate = estate
         self._machines = machines
+        self.documents: dict[str, str] = {}
         self._invocations: dict[tuple[str, str], _Invocation] = {}
 
     def answer(self, action: str, body: bytes) -> web.Response:
@@ -68,6 +77,8 @@ class SystemsManager:
         match action:
             case "SendCommand":
                 found: dict[str, object] = {"Command": self._send(asked)}
+            case "CreateDocument":
+                found = {"DocumentDescription": self._create(asked["Name"], asked["Content"])}
             case "GetCommandInvocation":
                 invocation = self._invocations.get((asked["CommandId"], asked["InstanceId"]))
                 if invocation is None:
@@ -90,9 +101,33 @@ class SystemsManager:
             if one.state is State.RUNNING and (not wanted or one.instance_id in wanted)
         ]
 
+    def _create(self, name: str, content: str) -> dict[str, str]:
+        if name in self.documents:
+            raise AwsError(
+                "DocumentAlreadyExists", f"Document with same name {name} already exists"
+            )
+        self.documents[name] = content
+        return {"Name": name, "Status": "Active"}
+
+    def _script(self, name: str, given: Mapping[str, list[str]]) -> str:
+        if name == DOCUMENT:
+            return "\n".join(given["commands"])
+        if name not in self.documents:
+            raise AwsError("InvalidDocument", f"There is no document {name}")
+        return script_of(json.loads(self.documents[name]), given)
+
+    async def _execute(
+        self, instance_id: str, script: str, delivery: float
+    ) -> tuple[int, str, str] | None:
+        if not self._machines.frozen(instance_id):
+            with suppress(MachineError):
+                return await self._machines.execute(instance_id, script)
+        await asyncio.sleep(delivery)
+        return None
+
     def _send(self, asked: Mapping[str, Any]) -> dict[str, object]:
-        if asked["DocumentName"] != DOCUMENT:
-            raise AwsError("InvalidDocument", f"There is no document {asked['DocumentName']}")
+        name, delivery = asked["DocumentName"], asked.get("TimeoutSeconds", 3600)
+        script = self._script(name, asked.get("Parameters", {}))
         command, chosen = str(uuid4()), asked["InstanceIds"]
         for instance_id in chosen:
             instance = self._estate.instances.get(instance_id)
@@ -100,8 +135,26 @@ class SystemsManager:
                 raise AwsError(
                     "InvalidInstanceId", f"Instances [[{instance_id}]] not in a valid state"
                 )
-        script = "\n".join(asked["Parameters"]["commands"])
         for instance_id in chosen:
-            task = asyncio.create_task(self._machines.execute(instance_id, script))
-            self._invocations[command, instance_id] = _Invocation(command, instance_id, task)
+            task = asyncio.create_task(self._execute(instance_id, script, delivery))
+            self._invocations[command, instance_id] = _Invocation(command, instance_id, name, task)
         return {"CommandId": command, "InstanceIds": chosen, "Status": "Pending"}
+
+
+def script_of(document: Mapping[str, Any], given: Mapping[str, list[str]]) -> str:
+    """Return a document's one shell step with its parameters filled in. Raises AwsError."""
+    declared = document.get("parameters", {})
+    values = {name: one["default"] for name, one in declared.items() if "default" in one}
+    values |= {name: value for name, [value] in given.items()}
+    for name in {*values, *declared}:
+        rules, value = declared.get(name), values.get(name)
+        if (
+            rules is None
+            or value is None
+            or value not in rules.get("allowedValues", [value])
+            or not re.fullmatch(rules.get("allowedPattern", r"[\s\S]*"), value)
+        ):
+            raise AwsError("InvalidParameters", f"Parameter {name} is not valid")
+    [step] = document["mainSteps"]
+    script = "\n".join(step["inputs"]["runCommand"])
+    return re.sub(r"\{\{ *(\w+) *\}\}", lambda found: values[found[1]], script)

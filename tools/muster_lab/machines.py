@@ -161,7 +161,7 @@ class Hypervisor:
     async def execute(self, instance_id: str, script: str) -> tuple[int, str, str]:
         """See `ports.Machines`."""
         if (leader := self.leader(instance_id)) is None:
-            return 1, "", f"{instance_id} is down"
+            raise MachineError(f"{instance_id} is down")
         process = await asyncio.create_subprocess_exec(
             *enter.in_node(leader, ("sh", "-c", script)),
             stdin=asyncio.subprocess.DEVNULL,
