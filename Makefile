@@ -160,6 +160,11 @@ lock: venv
 pages: venv
 	@PYTHONPATH=packaging:daemon:client $(BIN)/python -m muster_pages
 
+# Rewrites the commands, plans and exports in tests/recorded after an intended change; review the diff.
+.PHONY: recordings
+recordings: venv
+	@PYTHONPATH=daemon:client:tests/fakes $(BIN)/python tests/fakes/recordings.py
+
 # Copies packaging/aws/node-policy.json into the CloudFormation template; commit the result.
 .PHONY: stack
 stack: venv

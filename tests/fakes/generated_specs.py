@@ -23,6 +23,7 @@ REGION, SUBNET = "eu-west-1", IPv4Network("10.0.0.0/24")
 PARAMETERS = frozenset({"region", "filter", "power_timeout"})  # as of fence_aws in Debian 12
 EMPTY = "<cib><configuration><crm_config/><nodes/><resources/><constraints/></configuration></cib>"
 ELASTIC = ("35.169.153.122", "eipalloc-0123456789abcdef0")
+DISK = "/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_vol0123456789abcdef0"
 
 Table = dict[str, Any]
 
@@ -33,7 +34,8 @@ def members(spec: Spec) -> tuple[Member, ...]:
 
 
 def commands(spec: Spec) -> tuple[PcsCommand, ...]:
-    found = resources.Found({each.private_ip: ELASTIC for each in spec.floating_ips})
+    disks = {each.name: DISK for each in spec.shared_disk if each.name}
+    found = resources.Found({each.private_ip: ELASTIC for each in spec.floating_ips}, disks)
     agents = {name: frozenset[str]() for name in resources.AWS_AGENTS}
     return (
         *stonith.pcs_commands(spec, members(spec), REGION, PARAMETERS),
@@ -73,14 +75,20 @@ def only_monitors(_agent: str) -> Recommended:
     return {"monitor": ({},)}
 
 
+def live_cluster(
+    root: Element, spec: Spec, recommended: Callable[[str], Recommended] = only_monitors
+) -> Live:
+    """A cluster with this CIB, and with the members and corosync.conf of the spec."""
+    conf = "".join(f"{name} {{\n{held}}}\n" for name, held in sections(spec).items())
+    nodes = {member.name: member.address for member in members(spec)}
+    return Live(root, corosync_conf.parse(conf), nodes, REGION, lambda _: PARAMETERS, recommended)
+
+
 def exported_from(
     root: Element, spec: Spec, recommended: Callable[[str], Recommended] = only_monitors
 ) -> Spec:
-    """The spec of a cluster with this CIB, which leaves nothing unsaid."""
-    conf = "".join(f"{name} {{\n{held}}}\n" for name, held in sections(spec).items())
-    nodes = {member.name: member.address for member in members(spec)}
-    known = (lambda _agent: PARAMETERS, recommended)
-    found, unsaid = exported(Live(root, corosync_conf.parse(conf), nodes, REGION, *known))
+    """The spec of a cluster with this CIB, which has nothing unsupported."""
+    found, unsaid = exported(live_cluster(root, spec, recommended))
     assert unsaid == ()
     return found
 
