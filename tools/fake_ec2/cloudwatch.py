@@ -5,7 +5,7 @@ Source: CloudWatch API reference. Data is kept as it arrives, so any period work
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import UTC, datetime
 from itertools import count, takewhile
 from uuid import uuid4
 
@@ -38,7 +38,7 @@ class Datum:
 class Metrics:
     """The region's custom metrics."""
 
-    def __init__(self, clock: Callable[[], float]) -> None:
+    def __init__(self, clock: Callable[[], datetime]) -> None:
         self._clock = clock
         self.data: list[Datum] = []
 
@@ -64,7 +64,7 @@ class Metrics:
                 form[f"{datum}.MetricName"],
                 _dimensions(form, f"{datum}."),
                 float(form[f"{datum}.Value"]),
-                self._clock(),
+                self._clock().timestamp(),
             )
             for datum in _members(form, "MetricData") or ["MetricData.member.1"]
         ]
@@ -80,7 +80,7 @@ class Metrics:
                 periods.setdefault(one.at - one.at % period, []).append(one.value)
         wanted = [form[key] for key in _members(form, "Statistics")]
         points = "".join(
-            f"<member><Timestamp>{timestamp(at)}</Timestamp>"
+            f"<member><Timestamp>{timestamp(datetime.fromtimestamp(at, UTC))}</Timestamp>"
             + "".join(f"<{name}>{_STATISTICS[name](values)}</{name}>" for name in wanted)
             + "</member>"
             for at, values in periods.items()

@@ -111,7 +111,7 @@ class SystemsManager:
 
     def _script(self, name: str, given: Mapping[str, list[str]]) -> str:
         if name == DOCUMENT:
-            return "\n".join(given["commands"])
+            return "\n".join(given.get("commands", []))
         if name not in self.documents:
             raise AwsError("InvalidDocument", f"There is no document {name}")
         return script_of(json.loads(self.documents[name]), given)
