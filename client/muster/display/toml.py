@@ -53,6 +53,7 @@ def _table(path: str, held: Document, header: str) -> list[str]:
             lines += [f"{key(name)} = [", *(f"    {value(one)}," for one in item), "]"]
         else:
             lines.append(line)
-    if lines == [header] and below:  # its inner tables alone make it
+    # Inner tables imply their table, but not an entry of an array.
+    if lines == [header] and below and not header.startswith("[["):
         return below[1:]
     return [*lines, *below]

@@ -1,4 +1,4 @@
-"""The running cluster as a muster.toml: to show, and for `muster adopt` to write."""
+"""Formats an export as muster.toml, for `muster export` and `muster adopt`."""
 
 from pathlib import Path
 
@@ -10,10 +10,17 @@ from muster_api.json_fields import Document, part, rows, text
 from muster_common import redaction
 
 HEADER = "# Written by `muster adopt`; see docs/configuration.md for every key."
+_SECTIONS = {
+    "unsaid": (
+        "# The spec cannot express the following. In a cluster formed from this file, run these",
+        "# commands on one node, in this order.",
+    ),
+    "temporary": ("# Temporary state, which is not part of a spec:",),
+}
 
 
 class Adoption:
-    """The cluster as root itself reads it. Raises ClientError.
+    """The running cluster, read by root without musterd. Raises ClientError.
 
     Attributes:
         shown: the document without secrets.
@@ -37,7 +44,7 @@ def without_secrets(document: Document) -> Document:
 
 def draw(document: Document) -> list[str]:
     """Return the lines of a muster.toml."""
-    lines, unsaid = toml.document(part(document, "spec")), rows(document, "unsaid")
+    lines = toml.document(part(document, "spec"))
     hidden = document.get("hidden")
     if hidden and isinstance(hidden, list):
         lines += [
@@ -45,7 +52,15 @@ def draw(document: Document) -> list[str]:
             f"# Secrets are shown as {redaction.HIDDEN}. Restore these values before use:",
         ]
         lines += (f"#   {key}" for key in hidden)
-    if unsaid:
-        lines += ["", "# No key says the rest. Type this on one node of the formed cluster:"]
-        lines += (f"#   {text(each, 'command')}" for each in unsaid)
+    for key, heading in _SECTIONS.items():
+        if found := rows(document, key):
+            lines += ["", *heading]
+        for each in found:
+            about = ": ".join(filter(None, (text(each, "what"), text(each, "why"))))
+            lines += ["#", _comment(about), _comment(f"  {text(each, 'command')}")]
     return lines
+
+
+def _comment(words: str) -> str:
+    """Return one comment line; a control character would end it, or be invalid TOML."""
+    return "# " + "".join(each if each.isprintable() else repr(each)[1:-1] for each in words)

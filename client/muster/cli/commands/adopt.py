@@ -1,4 +1,4 @@
-"""`muster adopt`: a cluster that was made by hand becomes muster's."""
+"""`muster adopt`: take over a running cluster that muster did not form."""
 
 import argparse
 from pathlib import Path
@@ -12,17 +12,17 @@ EXAMPLE = """example, on every node of the cluster, one after the other:
   sudo muster adopt --dry-run
   sudo muster adopt
 
-It writes /etc/muster/muster.toml as the cluster is, unless the file exists. On
-the first node, muster's fencing device takes the place of the one you made. No
-resource stops or moves. If something is in the way, nothing is changed, and
-everything that is in the way is listed."""
+Exports the cluster to /etc/muster/muster.toml, unless that file exists. On the
+first node it creates muster's fence device, which replaces a device that maps
+all members to their instances. No resource stops or moves. If there are
+obstacles, it lists them all and changes nothing."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
     """Declare the options."""
     parser.epilog = EXAMPLE
     parser.add_argument(
-        "--dry-run", action="store_true", help="only show what is in the way, and the spec"
+        "--dry-run", action="store_true", help="only show the obstacles and the spec"
     )
 
 
@@ -44,6 +44,8 @@ def run(options: argparse.Namespace, context: Context) -> int:
     context.client.status()  # write nothing if musterd cannot take over
     written = adoption.write(path)
     context.say(f"{'wrote' if written else 'kept'} {path}")
+    if written and (count := len(rows(document, "unsaid"))):
+        context.say(f"  parts that the spec cannot express: {count}; see the end of that file")
     operation = context.client.adopt()
     context.say(text(operation, "detail"), "  next: the same on the other nodes; muster status")
     return Exit.OK

@@ -11,10 +11,10 @@ from muster_api.constants import SCHEMA, Exit
 EXAMPLE = """example:
   sudo muster export > muster.toml
 
-It reads the running cluster, also one that was made by hand, and prints the
-spec that makes the same. Values that are muster's defaults are left out.
-Comments at the end have commands for what no key can say. Secrets are hidden,
-and listed there. Standby, maintenance and moves are not exported."""
+Prints the spec of the running cluster, also of one that muster did not form.
+Default values are omitted. Comments at the end list everything that the spec
+cannot express, each with the command that recreates it; then temporary state
+such as standby, maintenance and moves. Secrets are hidden."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:

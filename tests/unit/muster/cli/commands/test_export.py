@@ -10,6 +10,7 @@ from tests.unit.muster.conftest import Musterd, counted, printed
 from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.client import spec_file
+from muster.spec import exported
 from played_pacemaker import helper
 
 SPEC = {
@@ -56,6 +57,21 @@ def test_the_spec_is_toml_and_what_it_lacks_is_a_comment(context: Context, clust
     assert tomllib.loads(shown) == SPEC
     assert "#   pcs tag create t web" in shown.splitlines()
     assert max(map(len, shown.splitlines())) <= 100
+
+
+def test_an_entry_with_only_inner_tables_keeps_its_header(context: Context, cluster) -> None:
+    roles = {f"{name}-role": True for name in ("database", "message-queue", "cache", "storage")}
+    spec = {"node": [{"attributes": roles | {"backup-role": number}} for number in (1, 2)]}
+    cluster(spec=spec)
+    assert cli.main(["export"], context) == 0
+    assert tomllib.loads(printed(context.out)) == spec
+
+
+def test_no_text_of_the_cluster_escapes_from_a_comment() -> None:
+    left = {"what": "a\n[secret]", "why": "b\x00", "command": "c\r\nd = 1"}
+    lines = exported.draw({"spec": SPEC, "unsaid": [left], "temporary": [TAG]})
+    assert tomllib.loads("\n".join(lines)) == SPEC
+    assert lines[-1] == "#   pcs tag create t web"
 
 
 def test_a_cluster_is_adopted_with_the_spec_that_it_has(
