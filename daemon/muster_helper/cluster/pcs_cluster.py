@@ -3,13 +3,17 @@
 from collections.abc import Iterator
 from xml.etree.ElementTree import Element
 
+from muster_common.errors import HelperError
+from muster_common.messages.cluster.maintenance import NODE_NOT_EMPTY
 from muster_common.messages.cluster.membership import RESOURCES_STAYED, STANDBY_FAILED
 from muster_common.messages.cluster.running import COMMAND_FAILED, REBOOT_MARK_NOT_SET
 from muster_common.model.reboot_mark import REBOOTS, RebootMark
+from muster_helper.cluster import crm_mon
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
 _CONSTRAINTS, _RESOURCES = "/cib/configuration/constraints", "/cib/configuration/resources"
+_NAMED = 10  # resources in a message
 _TIMEOUT = 180.0  # seconds; four at rest, most of it pcs talking to each member
 _QUICK = 30.0  # seconds; half a second at rest
 _MOVED_TIMEOUT = 600.0  # seconds for resources to stop and start elsewhere
@@ -32,7 +36,21 @@ def standby(host: Host, name: str) -> Iterator[str]:
     )
     wait = ["crm_resource", "--wait", f"--timeout={_MOVED_TIMEOUT:.0f}"]
     must(host.run(wait, timeout=_MOVED_TIMEOUT + 30), RESOURCES_STAYED(node=name))
+    unless_empty(crm_mon.shown(host), name)  # --wait also succeeds when nothing may move
     yield f"{name} runs nothing any more"
+
+
+def unless_empty(shown: Element, name: str) -> None:
+    """Raise HelperError if crm_mon shows an active resource on a node."""
+    active = sorted(
+        resource.get("id", "")
+        for resource in shown.iterfind("resources//resource")
+        if any(node.get("name") == name for node in resource.iterfind("node"))
+    )
+    if active:
+        more = f" and {len(active) - _NAMED} more" if len(active) > _NAMED else ""
+        problem = NODE_NOT_EMPTY(node=name, resources=", ".join(active[:_NAMED]) + more)
+        raise HelperError(problem, refused=False)
 
 
 def disconnect(host: Host, live: Element, name: str, *, runs: bool) -> None:

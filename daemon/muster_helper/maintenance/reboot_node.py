@@ -19,9 +19,10 @@ from muster_common.messages.cluster.running import (
     REBOOT_UNSAFE,
     REBOOTS_ITSELF,
 )
+from muster_common.model import pinned
 from muster_common.model.helper_protocol import Done, RebootParams
 from muster_common.model.reboot_mark import REBOOTS, Stage
-from muster_common.pacemaker_config.crm_mon import on_standby
+from muster_common.pacemaker_config.crm_mon import on_standby, read
 from muster_helper.checks import preconditions
 from muster_helper.checks.guards import refuse, unless_ours, unless_running
 from muster_helper.checks.snapshot import Snapshot
@@ -54,7 +55,7 @@ def drain(host: Host, params: RebootParams) -> Done:
     """Move the resources away from a node that is to reboot. Idempotent; the DC does it.
 
     Raises:
-        HelperError: nobody asked for it, or another member is away.
+        HelperError: nobody asked for it, another member is away, or resources cannot move.
     """
     found = Snapshot(host, params.identity)
     unless_ours(found, params.identity)
@@ -64,6 +65,8 @@ def drain(host: Host, params: RebootParams) -> Done:
     if mark is None or mark.stage is not Stage.ASKED:
         return Done()  # done, or cancelled since musterd saw the mark
     _unless_safe(found, params.node)
+    if not mark.event:  # before an event of EC2, whatever can move is moved
+        _unless_movable(found, params.node)
     changed = tuple(pcs_cluster.standby(host, params.node))
     host.reach("drain:middle")
     try:  # another member may have been lost, or put on standby, meanwhile
@@ -79,8 +82,8 @@ def reboot(host: Host, params: RebootParams) -> Done:
     """Begin this node's reboot, after the program that was asked for. Idempotent.
 
     Raises:
-        HelperError: nobody asked for it, another member is away, or the program is one that others
-            than root can change.
+        HelperError: nobody asked for it, another member is away, the node runs resources, or
+            the program is writable by others than root.
     """
     found = _own(host, params)
     mark = cib.reboot_mark(found.cib, host.name)
@@ -97,6 +100,8 @@ def reboot(host: Host, params: RebootParams) -> Done:
     if not systemd.units(host.run, (UNIT,))[UNIT].stopped:  # its program still runs
         return Done()
     _unless_safe(found, host.name)
+    pcs_cluster.unless_empty(found.cluster, host.name)
+    _unless_movable(found, host.name)
     _unless_roots(host, mark.program)
     begun = mark.at(Stage.REBOOTING, found.boot_id)
     pcs_cluster.mark_reboot(host, host.name, begun)
@@ -156,6 +161,13 @@ def _unless_safe(found: Snapshot, node: str) -> None:
     idle = on_standby(found.cluster) - {node}
     if missing := preconditions.missing(found, node) or ", ".join(sorted(idle)):
         raise HelperError(REBOOT_UNSAFE(node=node, missing=missing), refused=False)
+
+
+def _unless_movable(found: Snapshot, node: str) -> None:
+    """Refuse in maintenance mode, and while the node has an unmanaged or blocked resource."""
+    cluster = read(found.cluster)
+    if cluster is not None and (problem := pinned.on_nodes(cluster, [node], f"reboot {node}")):
+        raise HelperError(problem, refused=False)
 
 
 def _unless_roots(host: Host, program: str) -> None:

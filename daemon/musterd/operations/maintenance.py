@@ -10,9 +10,11 @@ from dataclasses import dataclass, replace
 from muster_api.constants import Work
 from muster_common.errors import MusterError
 from muster_common.messages.cluster import running as messages
+from muster_common.messages.cluster.maintenance import WORK_NODE_IN_MAINTENANCE
 from muster_common.messages.cluster.membership import HAS_LEFT, MEMBER_UNKNOWN, REMOVAL_AWAITED
 from muster_common.messages.cluster.quorum import WORK_ENDS_QUORUM
 from muster_common.messages.message import Problems
+from muster_common.model import pinned
 from muster_common.model.cluster import ClusterResource, ClusterState, Member, ResourceState
 from muster_common.model.reboot_mark import Stage
 from musterd.state import cluster_peers, queries
@@ -60,12 +62,30 @@ def checked(state: NodeState, request: Request) -> Request:
         _unless_safe(state, cluster, request, but=request.target)
     if request.work is Work.REBOOT:
         _unless_asked(cluster, request)
+        nodes = [request.target] if request.target else cluster.usable
+        if problem := pinned.on_nodes(cluster, nodes, f"reboot {request.target or 'all nodes'}"):
+            raise MusterError(problem)
+    if request.work is Work.STANDBY and request.target not in cluster.standby:
+        unless_drainable(state, request.target, f"put {request.target} on standby")
     votes = request.target not in {node.name for node in cluster.remotes}
     device = queries.quorum_device(state)
     if request.work is Work.REBOOT and votes and not device.lets_one_go(len(state.members)):
         what = f"{request.work} {request.target}".strip()
         raise MusterError(WORK_ENDS_QUORUM(what=what))
     return request
+
+
+def unless_drainable(state: NodeState, node: str, what: str) -> None:
+    """Refuse work on a node that runs resources which Pacemaker would not move away.
+
+    Raises:
+        MusterError: it names the maintenance mode or the resource.
+    """
+    cluster = state.cluster
+    if cluster is None or node not in cluster.usable or not _remaining(cluster, node):
+        return
+    if problem := pinned.on_nodes(cluster, [node], what):
+        raise MusterError(problem)
 
 
 def noticed(state: NodeState, request: Request) -> Request:
@@ -129,6 +149,10 @@ def _checked_move(state: NodeState, cluster: ClusterState, request: Request) -> 
         raise MusterError(messages.RESOURCE_THERE(resource=resource, node=to))
     if to and (to not in cluster.usable or to in cluster.standby):
         raise MusterError(messages.TARGET_NOT_READY(resource=resource, node=to))
+    if problem := pinned.among(cluster, parts, f"move {resource}"):
+        raise MusterError(problem)
+    if to and cluster.node(to).maintenance:
+        raise MusterError(WORK_NODE_IN_MAINTENANCE(what=f"move {resource}", node=to))
     _unless_safe(state, cluster, request, but=left)
     return replace(request, to=to, left=left)
 
@@ -214,7 +238,8 @@ def _rebooting(state: NodeState, cluster: ClusterState, request: Request) -> tup
         return "failed", failed
     left = [name for name in names if name in cluster.reboots or name not in cluster.usable]
     if left:
-        return "running", (messages.REBOOTS_AWAITED(nodes=", ".join(left)),)
+        held = pinned.on_nodes(cluster, left, f"reboot {', '.join(left)}")
+        return "running", (held or messages.REBOOTS_AWAITED(nodes=", ".join(left)),)
     # Root marks the nodes only after musterd has agreed. If the mark stays away, the reboot was
     # over before this musterd started, and it is asked for the rest.
     if not request.marked and not state.moment.passed(request.at, MARKED):

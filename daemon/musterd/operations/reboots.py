@@ -11,6 +11,7 @@ turn comes first; EC2 does the rest, and afterwards the node takes resources aga
 
 from muster_common.messages.aws import EVENT_IMMINENT, EVENT_OVER
 from muster_common.messages.cluster import running as messages
+from muster_common.model import pinned
 from muster_common.model.cluster import ClusterState, Phase
 from muster_common.model.reboot_mark import Stage
 from muster_common.model.steps import NextStep, Step, Verb
@@ -118,6 +119,10 @@ def _next(state: NodeState, cluster: ClusterState) -> NextStep:
             name in cluster.online,  # a remote node has no vote to lose
         ),
     )
+    # Before an event of EC2, whatever can move is moved.
+    problem = pinned.on_nodes(cluster, [node], f"reboot {node}")
+    if problem is not None and not cluster.reboots[node].event:
+        return NextStep(waiting_for=(problem,))
     return NextStep(Step(Verb.DRAIN, messages.REBOOT_NEXT(node=node), node))
 
 

@@ -37,6 +37,8 @@ class Requests:
         """Return the operation that follows a departure. Raises MusterError."""
         member = membership_inputs.leaver(state, name)
         running = self.operations.running("leave", member.name)
+        if running is None:
+            maintenance.unless_drainable(state, member.name, f"remove {member.name}")
         _, waiting = maintenance.departure(state, member.name)
         detail = sentence(waiting)
         return running or self._new("leave", asked_by, "running", detail, member.name)

@@ -10,6 +10,7 @@ import pytest
 from fake_member import FakeMember
 from fake_node import EMPTY_CIB, IDENTITY, LAY, MEMBERS
 from muster.client.cluster_change import ask_reboot
+from muster_common.messages.cluster import maintenance
 from muster_common.messages.cluster import running as messages
 from muster_common.model.helper_protocol import Done, RebootParams, StartParams
 from muster_common.model.reboot_mark import REBOOTS, RebootMark, Stage
@@ -244,3 +245,37 @@ def test_the_mark_that_the_command_line_writes_is_understood() -> None:
     for text in ("", "asked", "asked now anna - -", "eaten 1 anna - -", "asked 1 anna - - -"):
         assert RebootMark.parse(text) is None
     assert re.fullmatch(r"\S+( \S+){4}", RebootMark(Stage.ASKED, 1, "anna").text)
+
+
+def showing(member: FakeMember, node: str, options: str = "", resource: str = "") -> None:
+    """Have crm_mon show a resource on a node, whatever is done to the cluster."""
+    shown = member.host().run(["crm_mon"], timeout=1).out
+    app = f'<resource id="app" role="Started" {resource}><node name="{node}"/></resource>'
+    more = f"<cluster_options {options}/></summary><resources>{app}</resources>"
+    member.answers["crm_mon"] = Ran(0, shown.replace("</summary>", more), "")
+
+
+@pytest.mark.parametrize(
+    ("options", "resource", "why"),
+    [
+        ('maintenance-mode="true"', "", maintenance.WORK_IN_MAINTENANCE_MODE),
+        ("", 'managed="false"', maintenance.WORK_RESOURCE_UNMANAGED),
+    ],
+)
+def test_a_node_whose_resources_cannot_move_is_not_drained(member, options, resource, why):
+    mark(member, OTHER, Stage.ASKED)
+    showing(member, OTHER, options, resource)
+    with failed(why):
+        drain(member.host(), THERE)
+    assert not member.ran("pcs", "node", "standby")
+
+
+def test_a_node_that_still_runs_a_resource_is_not_drained_and_does_not_reboot(member):
+    showing(member, OWN)
+    mark(member, OWN, Stage.ASKED)
+    with failed(maintenance.NODE_NOT_EMPTY, resources="app"):
+        drain(member.host(), HERE)
+    mark(member, OWN, Stage.DRAINED)
+    with failed(maintenance.NODE_NOT_EMPTY):
+        reboot(member.host(), HERE)
+    assert not member.ran("crm_attribute") + member.ran("systemd-run")

@@ -7,6 +7,7 @@ import pytest
 from tests.unit.musterd.operations.members import REMOTE, formed, with_remote
 
 from muster_api.constants import Work
+from muster_common.messages.cluster import maintenance as pinned
 from muster_common.messages.cluster import running as messages
 from muster_common.messages.cluster.membership import HAS_LEFT, MEMBER_UNKNOWN, REMOVAL_AWAITED
 from muster_common.messages.cluster.quorum import WORK_ENDS_QUORUM
@@ -216,3 +217,48 @@ def test_a_departure_says_what_it_waits_for_and_ends_when_the_node_is_gone() -> 
     assert [codes(said) for _, said in found] == [(one.code,) for one in wanted]
     assert departure(with_remote(seeing()), REMOTE.name)[0] == "running"
     assert departure(seeing(), REMOTE.name)[0] == "done"
+
+
+def holding(**changes: str) -> dict[str, Any]:
+    """The group `web`, whose last resource is changed."""
+    first, last = running_on(SECOND).resources
+    return {"resources": (first, replace(last, **changes))}
+
+
+@pytest.mark.parametrize(
+    "request_",
+    [
+        Request(Work.REBOOT, SECOND),
+        Request(Work.REBOOT, ""),
+        Request(Work.STANDBY, SECOND),
+        Request(Work.MOVE, "web", THIRD),
+    ],
+)
+@pytest.mark.parametrize(
+    ("changes", "why"),
+    [
+        (node(SECOND, maintenance=True), pinned.WORK_NODE_IN_MAINTENANCE),
+        (node(THIRD, maintenance=True), pinned.WORK_NODE_IN_MAINTENANCE),
+        (holding(unmanaged="httpd"), pinned.WORK_RESOURCE_UNMANAGED),
+        ({"blocked": frozenset({"httpd"})}, pinned.WORK_RESOURCE_BLOCKED),
+    ],
+)
+def test_work_is_refused_while_the_resources_cannot_move(request_, changes, why):
+    with refused(why):
+        checked(seeing(**changes), request_)
+
+
+@pytest.mark.parametrize("work", [Work.REBOOT, Work.STANDBY])
+def test_no_node_is_drained_in_maintenance_mode(work):
+    with refused(pinned.WORK_IN_MAINTENANCE_MODE):
+        checked(seeing(maintained=True), Request(work, SECOND))
+
+
+def test_a_node_does_not_leave_with_an_unmanaged_resource():
+    taken = requests.Requests(SystemRandom(), lambda: "now")
+    with refused(pinned.WORK_RESOURCE_UNMANAGED):
+        taken.leave(seeing(**holding(unmanaged="httpd")), "uid 0", SECOND)
+
+
+def test_an_unmanaged_resource_elsewhere_does_not_stop_a_reboot():
+    assert checked(seeing(**holding(unmanaged="web")), Request(Work.REBOOT, THIRD)).target == THIRD
