@@ -3,6 +3,7 @@
 Source: "Pacemaker Administration", "Writing an Alert Agent".
 """
 
+import hashlib
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -21,6 +22,7 @@ class Event:
         text: one sentence for people.
         time: when it happened, as RFC 3339 in UTC.
         details: Pacemaker's other words, by their names.
+        id: differs between events, and stays the same when sending is retried.
     """
 
     kind: str
@@ -28,6 +30,7 @@ class Event:
     text: str
     time: str
     details: Mapping[str, str]
+    id: str
 
     @property
     def document(self) -> dict[str, object]:
@@ -53,7 +56,9 @@ def read(variables: Mapping[str, str]) -> Event:
     epoch = given.get("timestamp_epoch", "")
     at = datetime.fromtimestamp(int(epoch), UTC) if epoch.isdecimal() else datetime.now(UTC)
     time = at.isoformat(timespec="seconds").replace("+00:00", "Z")
-    return Event(kind, node, _text(kind, node, details), time, details)
+    # The variables include microseconds and a sequence number.
+    unique = hashlib.sha256(ascii((time, sorted(given.items()))).encode()).hexdigest()
+    return Event(kind, node, _text(kind, node, details), time, details, unique)
 
 
 def _text(kind: str, node: str, details: Mapping[str, str]) -> str:

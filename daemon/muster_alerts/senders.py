@@ -14,7 +14,7 @@ from muster_agent.imds import Metadata
 from muster_alerts.event import Event
 
 _TIMEOUT = 10.0  # seconds; Pacemaker gives an alert 30 by default
-_SUBJECT = 100  # characters that SNS takes (API reference, Publish)
+_SUBJECT = 99  # SNS takes fewer than 100 characters, and no control characters
 _FORM = "application/x-www-form-urlencoded; charset=utf-8"
 
 
@@ -35,7 +35,10 @@ def webhook(event: Event, to: str) -> None:
 def sns(event: Event, to: str) -> None:
     """Publish the event to the topic with this ARN. Raises OSError."""
     text = json.dumps(event.document, indent=1)
-    fields = {"TopicArn": to, "Subject": event.text[:_SUBJECT], "Message": text}
+    subject = "".join(each if each.isprintable() else " " for each in event.text[:_SUBJECT])
+    fields = {"TopicArn": to, "Subject": subject, "Message": text}
+    if to.endswith(".fifo"):  # one group keeps the events in order
+        fields |= {"MessageGroupId": "muster", "MessageDeduplicationId": event.id}
     body = urlencode({"Action": "Publish", "Version": "2010-03-31", **fields}).encode()
     _to_aws("sns", to.split(":")[3], body, {"content-type": _FORM})
 

@@ -131,3 +131,16 @@ def test_eventbridge_gets_one_entry(aws: Receiver) -> None:
     assert headers["x-amz-target"] == "AWSEvents.PutEvents"
     assert "x-amz-target" in headers["authorization"]
     assert "/eu-west-1/events/aws4_request" in headers["authorization"]
+
+
+def test_a_fifo_topic_gets_a_group_and_one_id_for_each_event(aws: Receiver) -> None:
+    first = event.read(FENCED)
+    second = event.read({**FENCED, "CRM_alert_node_sequence": "99"})
+    for each in (first, first, second):
+        senders.sns(each, "arn:aws:sns:eu-west-1:123456789012:ops.fifo")
+    senders.sns(first, "arn:aws:sns:eu-west-1:123456789012:ops")
+    *fifo, standard = (parse_qs(body.decode()) for _, _, body in aws.got)
+    assert [form["MessageGroupId"] for form in fifo] == [["muster"]] * 3
+    sent, retried, other = (form["MessageDeduplicationId"] for form in fifo)
+    assert sent == retried != other
+    assert "MessageDeduplicationId" not in standard
