@@ -222,3 +222,10 @@ VERSIONS_UNKNOWN = Message(
     fix="type `muster status` on the other nodes, then `muster doctor` here again",
     severity=Severity.UNPROVEN,
 )
+STATUS_SHORTENED = Message(
+    "peer-status-shortened",
+    "this status lists at most {count} resources and problems",
+    "the complete one exceeds the size of a message between nodes",
+    "type `muster status` on {node}",
+    severity=Severity.WARNING,
+)

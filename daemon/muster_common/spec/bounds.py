@@ -11,6 +11,7 @@ from pydantic import Field
 from muster_common.spec.schema import HOST_NAME, INSTANCE_ID, VOLUME_ID
 
 SENTENCE = 4000  # characters
+MANY = 1000  # entries of a list
 
 Item = TypeVar("Item")
 
@@ -21,8 +22,8 @@ VolumeId = Annotated[str, Field(pattern=VOLUME_ID)]
 HostName = Annotated[str, Field(pattern=HOST_NAME)]
 Hexadecimal32 = Annotated[str, Field(pattern=r"^[0-9a-f]{32}$")]
 Uuid = Annotated[str, Field(pattern=r"^([0-9a-f]{32})?$")]  # "" before there is one
-Many = Annotated[tuple[Item, ...], Field(max_length=1000)]
-ByWord = Annotated[dict[Word, Item], Field(max_length=1000)]
+Many = Annotated[tuple[Item, ...], Field(max_length=MANY)]
+ByWord = Annotated[dict[Word, Item], Field(max_length=MANY)]
 WallTime = Annotated[float, Field(ge=0, le=253e9)]  # seconds since 1970, to the year 9987
 Seconds = Annotated[float, Field(ge=0, le=1e9)]
 # Terms rise by one an election. What JSON readers everywhere take for an integer is far beyond,

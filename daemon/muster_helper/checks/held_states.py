@@ -11,6 +11,7 @@ from xml.etree.ElementTree import Element, ParseError, fromstring
 
 from muster_common import spec_keys
 from muster_common.model.node_facts import HeldState
+from muster_common.spec.bounds import MANY
 from muster_helper.cluster import cib
 
 _YES = frozenset({"true", "on", "yes", "y", "1"})
@@ -70,7 +71,7 @@ def begun(folder: Path, live: Element) -> tuple[HeldState, ...]:
         there = states(older)
         first |= dict.fromkeys(unsure & there, older)
         unsure &= there
-    for state in sorted(first.keys() - unsure):
+    for state in sorted(first.keys() - unsure)[:MANY]:
         by = first[state]
         user, node = by.get("update-user", ""), by.get("update-origin", "")
         found.append(HeldState(*state, _moment(by.get("cib-last-written", "")), user, node))

@@ -20,7 +20,7 @@ ENVIRONMENT = {
     "LC_ALL": "C.UTF-8",
     "HOME": "/root",
 }
-OUTPUT_LIMIT = 8 * 1024 * 1024  # bytes read of each stream; a CIB may be large
+OUTPUT_LIMIT = 64 * 1024 * 1024  # bytes of each stream; a CIB has history per resource and node
 _SHOWN = 600  # characters of a child's words that go into an error
 
 
@@ -157,4 +157,5 @@ def _write_all(descriptor: int, content: bytes) -> None:
 
 
 def _text(descriptor: int) -> str:
-    return os.pread(descriptor, OUTPUT_LIMIT, 0).decode(errors="replace")
+    size = min(os.fstat(descriptor).st_size, OUTPUT_LIMIT)
+    return os.pread(descriptor, size, 0).decode(errors="replace")

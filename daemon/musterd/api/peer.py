@@ -11,7 +11,7 @@ from muster_common.messages.peers import ALREADY_FORMED, REQUEST_MALFORMED
 from musterd.api.auth import admit, check_envelope, contradiction
 from musterd.api.problem_details import Handler, as_problems, problem_response
 from musterd.api.refusal_log import CALL, Refusals
-from musterd.interfaces import peer_protocol
+from musterd.interfaces import peer_protocol, peer_sizes
 from musterd.interfaces.engine_api import PeerDoor
 from musterd.interfaces.peer_protocol import BODY_LIMIT, MISDIRECTED, Envelope, Kind, Offered
 
@@ -116,7 +116,8 @@ async def _status(request: web.Request) -> web.Response:
     peer, envelope = await _read(request, "status")
     if envelope.body:
         raise ValueError("the body of a question for the status must be empty")
-    return _answer(door, peer, envelope, peer_protocol.status_body(door.status()))
+    status = peer_sizes.for_peer(door.status())
+    return _answer(door, peer, envelope, peer_protocol.status_body(status))
 
 
 def _answer(door: PeerDoor, peer: str, asked: Envelope, body: dict[str, object]) -> web.Response:

@@ -6,6 +6,7 @@ from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import WireMember
 from muster_common.spec.bounds import SENTENCE
 from musterd.election import machine
+from musterd.interfaces import peer_sizes
 from musterd.interfaces.peer_protocol import Hello, differ
 from musterd.lifecycle import next_step
 from musterd.operations import fence_verification
@@ -38,7 +39,7 @@ def hello_of(state: NodeState) -> Hello | None:
         spec_keys=state.settings.keys,
         spec_sources=state.settings.sources,
         uuid=cluster.uuid if cluster is not None else "",
-        facts=state.facts,
+        facts=peer_sizes.for_hello(state.facts) if state.facts is not None else None,
         online=state.cluster.online if state.cluster is not None else (),
         proofs=fencing_proofs.rehearsed(state.proofs),
         holds=tuple(address for address, known in addresses if known.here),
