@@ -11,6 +11,7 @@ import socket
 import sys
 import time
 from dataclasses import dataclass
+from xml.etree.ElementTree import Element
 
 from muster_agent import cluster, grace, kernel, monitor, ocf
 from muster_agent.ec2 import Ec2, Ec2Error
@@ -19,6 +20,7 @@ from muster_common.errors import AgentError
 from muster_common.messages.aws import REFUSED
 from muster_common.messages.cluster import running as messages
 from muster_common.messages.message import Message
+from muster_common.messages.route_tables import ROUTE_TABLE_MISSING
 
 # Seconds before Pacemaker's own limit, so that the agent can still say why it failed.
 _MARGIN = 3.0
@@ -26,6 +28,7 @@ _RELEASE = 5.0  # seconds; what is left in EC2 hurts nobody
 _SEEN = 6.0  # seconds for which a monitor asks EC2
 _QUICK = 8.0  # seconds for which a start tries, if another node might do better
 _SERVER_ERROR = re.compile(r".*Unavailable|Internal.*|HTTP \d+")  # may be one zone's, or a proxy's
+_NO_TABLE = "InvalidRouteTableID.NotFound"
 _AGAIN = 1.0
 _TIMEOUT = 60.0  # seconds, where Pacemaker gives no limit
 
@@ -51,10 +54,15 @@ class Address:
 
 def given() -> Address:
     """Return the resource's options as they are."""
-    tables = tuple(ocf.parameter("route_tables").replace(",", " ").split())
+    tables = route_tables("route_tables")
     ip, elastic_ip = ocf.parameter("ip"), ocf.parameter("elastic_ip")
     allocation_id, interface = ocf.parameter("allocation_id"), ocf.parameter("interface")
     return Address(ip, elastic_ip, allocation_id, tables, interface)
+
+
+def route_tables(parameter: str) -> tuple[str, ...]:
+    """Return the route tables in an option, without duplicates."""
+    return tuple(dict.fromkeys(ocf.parameter(parameter).replace(",", " ").split()))
 
 
 def check(address: Address) -> None:
@@ -205,10 +213,48 @@ def _shown_soon(address: Address) -> bool | None:
 
 
 def _route(ec2: Ec2, address: Address, eni: str) -> None:
-    """Lead the routes to an overlay address to an interface."""
+    """Point the routes of an overlay address at an interface.
+
+    A deleted table routes nothing, so it must not keep the address from the other tables.
+    """
+    missing = []
     for table in address.route_tables:
         route = {"RouteTableId": table, "DestinationCidrBlock": f"{address.ip}/32"}
-        ec2.call("ReplaceRoute", {**route, "NetworkInterfaceId": eni})
+        try:
+            ec2.call("ReplaceRoute", {**route, "NetworkInterfaceId": eni})
+        except Ec2Error as failed:
+            missing.append(table)
+            if len(missing) == len(address.route_tables) or not _is_deleted(ec2, table, failed):
+                raise
+            _warn_of_missing(address, table)
+
+
+def _is_deleted(ec2: Ec2, table: str, failed: Ec2Error) -> bool:
+    """Return True if ReplaceRoute failed because the table does not exist."""
+    if failed.status != ocf.ERR_PERM:
+        return failed.refusal == _NO_TABLE
+    try:  # a policy that requires a tag on the table cannot match a deleted one
+        return not _described(ec2, (table,))
+    except Ec2Error:
+        return False
+
+
+def _described(ec2: Ec2, tables: tuple[str, ...]) -> dict[str, Element]:
+    """Return the route tables that exist, by id; EC2 rejects a request that names a missing one."""
+    named = {f"RouteTableId.{n}": table for n, table in enumerate(tables, 1)}
+    try:
+        found = ec2.call("DescribeRouteTables", named).iterfind("routeTableSet/item")
+    except Ec2Error as failed:
+        if failed.refusal != _NO_TABLE:
+            raise
+        singly = (_described(ec2, (table,)) for table in tables if len(tables) > 1)
+        return {name: table for each in singly for name, table in each.items()}
+    return {table.findtext("routeTableId", ""): table for table in found}
+
+
+def _warn_of_missing(address: Address, table: str) -> None:
+    warning = ROUTE_TABLE_MISSING(table=table, address=address.ip)
+    print(f"{warning.sentence}; {warning.fix}", file=sys.stderr)
 
 
 def _assign(ec2: Ec2, ip: str, eni: str) -> None:
@@ -225,21 +271,23 @@ def _assign(ec2: Ec2, ip: str, eni: str) -> None:
 def _shown(ec2: Ec2, address: Address, eni: str) -> bool | None:
     """Return whether EC2 sends the address's traffic, and its Elastic IP's, to an interface.
 
-    None if the answer lacks the interface or a route table.
+    None if the answer lacks the interface, or none of the route tables exists.
     """
     if not address.route_tables:
         known = _addresses(ec2, eni)
         public = known.get(address.ip)
         return (public is not None and address.elastic_ip in {"", public}) if known else None
-    named = {f"RouteTableId.{n}": table for n, table in enumerate(address.route_tables, 1)}
-    tables = ec2.call("DescribeRouteTables", named).findall("routeTableSet/item")
+    tables = _described(ec2, address.route_tables)
+    for table in address.route_tables:
+        if table not in tables:
+            _warn_of_missing(address, table)
     targets = [
         route.findtext("networkInterfaceId")
-        for table in tables
+        for table in tables.values()
         for route in table.iterfind("routeSet/item")
         if route.findtext("destinationCidrBlock") == f"{address.ip}/32"
     ]
-    return targets == [eni] * len(named) if len(tables) == len(named) else None
+    return targets == [eni] * len(tables) if tables else None
 
 
 def _addresses(ec2: Ec2, eni: str) -> dict[str, str]:

@@ -54,7 +54,7 @@ def _address() -> actions.Address:
     """Return the address that the calling agent moves."""
     names = ("secondary_private_ip", "private_ip_address", "ip")
     ip = next(filter(None, map(ocf.parameter, names)), "")
-    tables = tuple(ocf.parameter("routing_table").replace(",", " ").split())
+    tables = actions.route_tables("routing_table")
     elastic_ip, allocation_id = ocf.parameter("elastic_ip"), ocf.parameter("allocation_id")
     return actions.Address(ip, elastic_ip, allocation_id, tables, ocf.parameter("interface"))
 

@@ -135,3 +135,7 @@ class Contact(StrEnum):
     OPEN = "open"
     REFUSED = "refused"  # the host answers, and no program listens
     SILENT = "silent"  # no answer in time, or no route
+
+
+NO_TABLE = "no such table"
+"""The target of a route whose route table does not exist."""

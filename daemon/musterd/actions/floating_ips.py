@@ -6,6 +6,7 @@ from muster_api.models import NameStatus
 from muster_common.errors import PeerError
 from muster_common.messages.dns_names import RECORD_CREATED
 from muster_common.messages.phases import ELASTIC_IP_FOUND
+from muster_common.model.cloud import NO_TABLE
 from muster_common.pacemaker_config import floating_ip_checks
 from muster_common.spec.schema import AddressKind
 from musterd.actions.action_spec import ActionSpec, Progress
@@ -123,12 +124,15 @@ async def _read_holders(tools: Tools, state: NodeState, _target: str, _: Progres
     public = tuple(known.elastic_ip for known in _known(state) if known.elastic_ip)
     led = await cloud.elastic_holders(public)
     holders = {address: interfaces.get(address, "") for address in secondary}
+    missing = {}
     for each in overlay:
         text = str(each.private_ip)
         targets = {table: routes.get((table, text), "") for table in each.route_tables}
-        holders[text] = floating_ip_checks.routed_to(targets)
+        missing[text] = tuple(table for table, to in targets.items() if to == NO_TABLE)
+        existing = {table: to for table, to in targets.items() if to != NO_TABLE}
+        holders[text] = floating_ip_checks.routed_to(existing)
     elastic_holders = {address: led.get(address, "") for address in public}
-    return HoldersRead(holders, elastic_holders, tools.addresses_here(spec))
+    return HoldersRead(holders, elastic_holders, tools.addresses_here(spec), missing)
 
 
 HOLDERS = ActionSpec("holders", _holders_due, _read_holders)

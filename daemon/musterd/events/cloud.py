@@ -1,7 +1,7 @@
 """What EC2 answers: instances, floating addresses, shared disks."""
 
 from collections.abc import Mapping, Set
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from muster_common.model.cloud import Instance
 from muster_common.model.cluster import Read
@@ -107,11 +107,13 @@ class HoldersRead(Event):
         holders: floating address -> instance, "" for nobody.
         elastic_holders: elastic address -> instance or interface, "" for nobody.
         here: the floating addresses that this node's kernel has.
+        missing_tables: overlay address -> its route tables that do not exist.
     """
 
     holders: Mapping[str, str]
     elastic_holders: Mapping[str, str]
     here: Set[str]
+    missing_tables: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
     def _after(self, state: NodeState) -> NodeState:
         return evolve(
@@ -122,6 +124,7 @@ class HoldersRead(Event):
                     holder=self.holders.get(address),
                     elastic_holder=self.elastic_holders.get(known.elastic_ip),
                     here=address in self.here,
+                    missing_tables=self.missing_tables.get(address, ()),
                 )
                 for address, known in state.floating_ips.items()
             },

@@ -101,8 +101,8 @@ class Cloud(Protocol):
     ) -> Mapping[tuple[str, str], str]:
         """Return (route table, address) -> what its /32 route leads to.
 
-        That is an instance, an interface without one, or a gateway. `role` is the ARN of a role
-        that reads the tables, "" for this node's own.
+        That is an instance, an interface without one, a gateway, or `NO_TABLE`. `role` is the ARN
+        of a role that reads the tables, "" for this node's own.
         """
 
     async def may_fence(self, instance_ids: tuple[str, ...]) -> None:

@@ -175,6 +175,7 @@ def obstacle(state: NodeState) -> Problems:
     }
     found = [
         *_unlinked(spec, founders),
+        *(fault for ip in known.values() for fault in ip.faults),
         *floating_ip_checks.hindrances(spec, founders, holders, elastics),
     ]
     if found:

@@ -18,6 +18,7 @@ from muster_common.errors import (
 )
 from muster_common.messages import phases
 from muster_common.messages.message import Problem, Problems, Severity, sentence
+from muster_common.messages.route_tables import ROUTE_TABLE_MISSING
 from muster_common.model.cloud import Node, Volume
 from muster_common.model.cluster import Candidates, ClusterState, Member, Membership, Phase, Read
 from muster_common.model.node_facts import NodeFacts
@@ -182,9 +183,16 @@ class FloatingIp(Moving):
     # The instance that has it; of an overlay address what its route tables say. None: not read.
     holder: str | None = None
     elastic_holder: str | None = None  # where the elastic address leads
+    missing_tables: tuple[str, ...] = ()  # its route tables that do not exist
     here: bool = False  # this node's kernel has it
     reached: bool = False  # this node has reached it on another one
     unreachable: bool = False  # its node answers this one, but not at this address
+
+    @property
+    def faults(self) -> tuple[Problem, ...]:
+        """Return a problem for each of its route tables that does not exist."""
+        address = self.address.private_ip
+        return tuple(ROUTE_TABLE_MISSING(table=one, address=address) for one in self.missing_tables)
 
     @classmethod
     def of(cls, address: Address) -> "FloatingIp":

@@ -149,6 +149,7 @@ def _of_cluster(state: NodeState, wall: float) -> Iterator[Problem]:
             yield from _members(state, state.cluster)
             yield from _resources(state, state.cluster)
         yield from _unproven(state)
+        yield from (fault for known in state.floating_ips.values() for fault in known.faults)
         yield from state.disks.faults
         yield from state.notices
     for failure in state.cluster.failures if state.cluster is not None else ():

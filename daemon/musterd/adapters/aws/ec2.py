@@ -10,6 +10,7 @@ from muster_common.errors import CloudError, CloudErrorKind
 from muster_common.messages.aws import INSTANCE_INCOMPLETE
 from muster_common.messages.spec import ELASTIC_IP_UNKNOWN
 from muster_common.model.cloud import (
+    NO_TABLE,
     Attributes,
     GroupRule,
     Instance,
@@ -172,8 +173,15 @@ class Ec2(Cloud):
             return {}
         blocks = {f"{address}/32": address for address in addresses}
 
-        def describe() -> dict[tuple[str, str], str]:
-            answer = self._aws.ec2(role).describe_route_tables(RouteTableIds=list(tables))
+        def describe(names: tuple[str, ...] = tables) -> dict[tuple[str, str], str]:
+            try:
+                answer = self._aws.ec2(role).describe_route_tables(RouteTableIds=list(names))
+            except ClientError as error:
+                if error_code(error) != "InvalidRouteTableID.NotFound":
+                    raise
+                if len(names) == 1:
+                    return {(names[0], address): NO_TABLE for address in addresses}
+                return {key: to for name in names for key, to in describe((name,)).items()}
             return {
                 (table["RouteTableId"], blocks[route["DestinationCidrBlock"]]): (
                     route.get("InstanceId")

@@ -21,7 +21,7 @@ from muster_common.errors import CloudError, CloudErrorKind
 from muster_common.messages import aws as messages
 from muster_common.messages.message import Message
 from muster_common.messages.spec import ELASTIC_IP_UNKNOWN
-from muster_common.model.cloud import Attributes, GroupRule, InstanceState
+from muster_common.model.cloud import NO_TABLE, Attributes, GroupRule, InstanceState
 from musterd.adapters.aws.ec2 import Ec2, parse_instance
 from musterd.adapters.aws.ec2_provisioning import Ec2Provision
 from musterd.adapters.aws.session import Aws, cloud_error
@@ -427,3 +427,15 @@ async def test_the_quota_of_elastic_addresses_counts_those_that_are_there(
     assert await ec2.elastic_room(wanted) == (2, 5)
     await Ec2Provision(aws).allocate(there)
     assert await ec2.elastic_room(wanted) == (1, 4)
+
+
+async def test_a_deleted_route_table_does_not_hide_the_others(ec2: Ec2, region: Region) -> None:
+    [one] = await launch(region, 1)
+    interface = region.estate.only_interface(one).interface_id
+    table, address = region.estate.route_table, "192.168.10.10"
+    table.routes.append(Route(IPv4Network(f"{address}/32"), interface_id=interface))
+    region.estate.changed()
+    assert await ec2.routed(("rtb-dead", table.route_table_id), (address,)) == {
+        ("rtb-dead", address): NO_TABLE,
+        (table.route_table_id, address): one,
+    }
