@@ -49,12 +49,13 @@ constraint order virtual_ip then webserver
             }
         ),
     ),
-    # Red Hat, "Configuring an active/passive NFS server", without its volume group
+    # Red Hat, "Configuring an active/passive NFS server", without its volume group, and with
+    # the scope that the agent asks for
     "nfs": Guide(
         """
 resource create nfsshare Filesystem device=EBS directory=/srv/nfs fstype=xfs --group nfsgroup
 resource create nfs-daemon nfsserver nfs_shared_infodir=/srv/nfs/info nfs_no_notify=true
- --group nfsgroup
+ nfs_server_scope=10.0.0.100 --group nfsgroup
 resource create nfs-export1 exportfs clientspec=10.0.0.0/16 options=rw,sync
  directory=/srv/nfs/data fsid=1 --group nfsgroup
 resource create nfs_ip IPaddr2 ip=10.0.0.100 cidr_netmask=24 --group nfsgroup
@@ -142,19 +143,25 @@ constraint order promote ag_cluster-clone then start virtualip
 """,
         {"ag_cluster": "ag", "ag_cluster-clone": "ag-clone", "virtualip": "vip-10-0-0-100"},
     ),
-    # Microsoft, "High availability for SAP NetWeaver on RHEL", with enqueue server 2
+    # Microsoft, "High availability for SAP NetWeaver on RHEL", with enqueue server 2;
+    # SAPStartSrv and MINIMAL_PROBE as community.sap_install has them for the simple mount layout
     "sap-ascs-ers": Guide(
         """
 resource defaults update resource-stickiness=1
 resource defaults update migration-threshold=3
 resource create vip_ASCS IPaddr2 ip=192.168.10.10 --group g-ASCS
+resource create srv_ASCS00 ocf:heartbeat:SAPStartSrv InstanceName=S4H_ASCS00_sapascs
+ op monitor interval=0s timeout=20s enabled=false --group g-ASCS
 resource create rsc_ASCS00 ocf:heartbeat:SAPInstance InstanceName=S4H_ASCS00_sapascs
- START_PROFILE=/sapmnt/S4H/profile/S4H_ASCS00_sapascs AUTOMATIC_RECOVER=false
+ START_PROFILE=/sapmnt/S4H/profile/S4H_ASCS00_sapascs AUTOMATIC_RECOVER=false MINIMAL_PROBE=true
  meta resource-stickiness=5000 op monitor interval=20s on-fail=restart timeout=60s
  op start interval=0s timeout=600s op stop interval=0s timeout=600s --group g-ASCS
 resource create vip_AERS IPaddr2 ip=192.168.10.11 --group g-AERS
+resource create srv_ERS10 ocf:heartbeat:SAPStartSrv InstanceName=S4H_ERS10_sapers
+ op monitor interval=0s timeout=20s enabled=false --group g-AERS
 resource create rsc_ERS10 ocf:heartbeat:SAPInstance InstanceName=S4H_ERS10_sapers
  START_PROFILE=/sapmnt/S4H/profile/S4H_ERS10_sapers AUTOMATIC_RECOVER=false IS_ERS=true
+ MINIMAL_PROBE=true
  op monitor interval=20s on-fail=restart timeout=60s op start interval=0s timeout=600s
  op stop interval=0s timeout=600s --group g-AERS
 constraint colocation add g-AERS with g-ASCS -5000
@@ -163,11 +170,13 @@ constraint order start g-ASCS then stop g-AERS kind=Optional symmetrical=false
         {
             "rsc_ASCS00": "ascs00",
             "rsc_ERS10": "ers10",
+            "srv_ASCS00": "ascs00-startsrv",
+            "srv_ERS10": "ers10-startsrv",
             "vip_ASCS": "overlay-192-168-10-10",
             "vip_AERS": "overlay-192-168-10-11",
         },
     ),
-    # the guide of AWS to SAP HANA on RHEL
+    # the guide of AWS to SAP HANA on RHEL, with manual registration
     "sap-hana": Guide(
         """
 resource defaults update resource-stickiness=1000
@@ -176,7 +185,7 @@ resource create SAPHanaTopology_HDB_00 ocf:heartbeat:SAPHanaTopology SID=HDB Ins
  op start timeout=600s op stop timeout=300s op monitor interval=10s timeout=600s
  clone clone-max=2 clone-node-max=1 interleave=true
 resource create SAPHana_HDB_00 ocf:heartbeat:SAPHana SID=HDB InstanceNumber=00
- PREFER_SITE_TAKEOVER=true DUPLICATE_PRIMARY_TIMEOUT=7200 AUTOMATED_REGISTER=true
+ PREFER_SITE_TAKEOVER=true DUPLICATE_PRIMARY_TIMEOUT=7200 AUTOMATED_REGISTER=false
  op start timeout=3600s op stop timeout=3600s op promote timeout=3600s op demote timeout=3600s
  op monitor interval=61s role=Unpromoted timeout=700s op monitor interval=59s role=Promoted
  timeout=700s promotable notify=true clone-max=2 clone-node-max=1 interleave=true

@@ -48,6 +48,11 @@ _ABSENT = {
         "SID! InstanceNumber! DIR_EXECUTABLE SAPHanaFilter",
         "start=600 stop=300 status=60 monitor=60 validate-all=5 meta-data=5 methods=5 reload=5",
     ),
+    # sapstartsrv-resource-agents
+    "heartbeat/SAPStartSrv": (
+        "InstanceName! START_PROFILE",
+        "start=60 stop=60 status=60 monitor=20 validate-all=5 meta-data=5",
+    ),
     # mssql-server-ha, as far as Microsoft's guides tell
     "mssql/ag": (
         "ag_name! required_synchronized_secondaries_to_commit",
