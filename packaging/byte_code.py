@@ -7,8 +7,12 @@ and changes only as a whole, so nothing is ever stat'ed or rewritten on a node. 
 and assertions, nor columns of lines if Python runs with `-X no_debug_ranges`: an idle daemon is
 some MiB smaller for that. The names are the plain ones, so that the interpreter needs no flag, for
 which the distribution's own modules are not compiled.
+
+`--trust FILE` compiles nothing. It lists the byte code in the format of fapolicyd.trust(5).
 """
 
+import sys
+from hashlib import sha256
 from importlib.util import cache_from_source
 from pathlib import Path
 from py_compile import PycInvalidationMode, compile  # noqa: A004 (its name)
@@ -26,5 +30,20 @@ def main(folder: Path) -> None:
         )
 
 
+def trust(folder: Path, file: Path) -> None:
+    """Write the path, size and SHA-256 of this interpreter's byte code below a folder."""
+    lines = []
+    for source in sorted(folder.rglob("*.py")):
+        compiled = Path(cache_from_source(str(source), optimization=""))
+        content = compiled.read_bytes()
+        lines.append(f"{compiled} {len(content)} {sha256(content).hexdigest()}\n")
+    file.write_text("".join(lines), encoding="utf-8")
+    file.chmod(0o644)  # fapolicyd rereads it after it has dropped root
+
+
 if __name__ == "__main__":
-    main(Path(__file__).parent)
+    match sys.argv[1:]:
+        case ["--trust", path]:
+            trust(Path(__file__).parent, Path(path))
+        case _:
+            main(Path(__file__).parent)

@@ -24,7 +24,7 @@ rhel() {
     dnf --assumeyes install "$PACKAGE" cloud-init chrony
     # awsvip and awseip call the AWS command line, which RHEL 9 has from 9.5 on.
     dnf --assumeyes install awscli2 || dnf --assumeyes install awscli ||
-        echo "remark: no package of the AWS command line; floating addresses need it" >&2
+        echo "remark: no package of the AWS command line; the distribution's address agents need it" >&2
     # Kernels of an image may boot on other machines than the one that builds it.
     if ! [ -e "$drivers" ]; then
         echo 'add_drivers+=" nvme xen-netfront xen-blkfront ena "' >"$drivers"
@@ -56,6 +56,12 @@ primary_address_only() {
 
 # shellcheck source=/dev/null # of the machine that it runs on
 . /etc/os-release
+case "$ID:$VERSION_ID" in
+rhel:8.[0-9] | rhel:9.[0-3])
+    echo "error: $PRETTY_NAME has no Python 3.12; use RHEL 8.10, 9.4 or later" >&2
+    exit 1
+    ;;
+esac
 case "$ID:${VERSION_ID%%.*}" in
 rhel:8 | rhel:9 | rhel:10 | centos:9 | centos:10) rhel "${VERSION_ID%%.*}" ;;
 debian:12 | debian:13) debian ;;

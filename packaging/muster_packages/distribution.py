@@ -1,4 +1,4 @@
-"""What is packed for: distributions, and the processors they run on."""
+"""Package targets: distributions and processor architectures."""
 
 import platform
 import sys
@@ -9,19 +9,19 @@ from muster_packages.errors import PackagingError
 
 @dataclass(frozen=True)
 class Distribution:
-    """A release of a distribution, and where it has what the tree names.
+    """A distribution release, with its interpreter and file locations.
 
     Attributes:
         name: as packages' versions have it: `deb12`, `el8`.
         suite: Debian's name for it.
         python: the interpreter that programs are started with.
         python_version: its release; the wheels bundled are for it.
-        needs: the rpm packages that bring the interpreter and its PyYAML.
+        needs: the rpm requirements for the interpreter and its libraries.
         units: systemd's folder for packages.
         certificates: the system's bundle of public authorities.
-        scripts: where scripts of that Python find `muster.client`; the rest of us stays private.
+        scripts: the directories in which users' scripts find `muster.client`.
         zsh: where zsh looks for its completions.
-        stand_ins: modules of ours for what the distribution has not, below packaging/.
+        stand_ins: replacements for modules that the distribution lacks, below packaging/.
         files: more files, as (below packaging/, installed path).
     """
 
@@ -30,7 +30,7 @@ class Distribution:
     python_version: str
     units: str
     certificates: str
-    scripts: str
+    scripts: tuple[str, ...]
     zsh: str
     suite: str = ""
     needs: tuple[str, ...] = ()
@@ -47,7 +47,7 @@ DEBIAN_12 = Distribution(
     python_version="3.11",
     units="/lib/systemd/system",
     certificates="/etc/ssl/certs/ca-certificates.crt",
-    scripts="/usr/lib/python3/dist-packages",
+    scripts=("/usr/lib/python3/dist-packages",),
     zsh="/usr/share/zsh/vendor-completions/_muster",
     files=(
         ("deb/lintian-overrides", "/usr/share/lintian/overrides/muster"),
@@ -59,16 +59,17 @@ DEBIAN_13 = replace(
 )
 # Red Hat's packages do not enable units by themselves, presets do.
 _PRESET = ("rpm/80-muster.preset", "/usr/lib/systemd/system-preset/80-muster.preset")
-# For RHEL 9 as well. AppStream's Python, beside the system's 3.6 (RHEL 8) or 3.9 (RHEL 9).
+# For RHEL 9 as well. AppStream has Python 3.12 since 8.10 and 9.4, but no systemd-python for it.
 RHEL_8 = Distribution(
     name="el8",
-    python="/usr/bin/python3.11",
-    python_version="3.11",
-    needs=("python3.11", "python3.11-pyyaml"),
+    python="/usr/bin/python3.12",
+    python_version="3.12",
+    needs=("python3.12", "python3.12-pyyaml"),
     units="/usr/lib/systemd/system",
     # Every release has this one (update-ca-trust(8)); RHEL 10 began to drop the links to it.
     certificates="/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
-    scripts="/usr/lib/python3.11/site-packages",
+    # 3.11 too: scripts written for release 0.1.0 use it.
+    scripts=("/usr/lib/python3.12/site-packages", "/usr/lib/python3.11/site-packages"),
     zsh="/usr/share/zsh/site-functions/_muster",
     stand_ins=("rpm/systemd",),
     files=(
@@ -81,10 +82,9 @@ RHEL_8 = Distribution(
 RHEL_10 = replace(
     RHEL_8,
     name="el10",
-    python="/usr/bin/python3.12",
-    python_version="3.12",
-    needs=("/usr/bin/python3.12", "python3-pyyaml"),
-    scripts="/usr/lib/python3.12/site-packages",
+    needs=("/usr/bin/python3.12", "python3-pyyaml", "python3-systemd"),
+    scripts=("/usr/lib/python3.12/site-packages",),
+    stand_ins=(),
     files=(_PRESET, ("sos_plugin.py", f"/usr/lib/python3.12/site-packages/{_SOS}")),
 )
 DEBIAN = (DEBIAN_12, DEBIAN_13)

@@ -48,7 +48,7 @@ def build(checkout: Checkout, target: Target | None = None) -> Path:
     files = checkout.build / f"{target.name}.files"
     files.write_text("".join(f"{line}\n" for line in _listed(stage)), encoding="utf-8")
     checkout.dist.mkdir(exist_ok=True)
-    made = _pack(checkout, target, stage, files)
+    made = _pack(checkout, target)
     made.replace(package)
     stamp.write_text(inputs, encoding="ascii")
     return package
@@ -91,9 +91,9 @@ def _listed(stage: Path) -> Iterator[str]:
             yield f"{kind}%attr({path.stat().st_mode & 0o777:04o},root,root) {quoted}"
 
 
-def _pack(checkout: Checkout, target: Target, stage: Path, files: Path) -> Path:
+def spec_arguments(checkout: Checkout, target: Target) -> list[str]:
+    """Return the target, the macros and the spec file, as rpmbuild and rpmspec take them."""
     top = checkout.build / f"rpmbuild-{target.name}"
-    shutil.rmtree(top, ignore_errors=True)
     definitions = {
         "_topdir": top,
         "_rpmdir": top,
@@ -105,16 +105,21 @@ def _pack(checkout: Checkout, target: Target, stage: Path, files: Path) -> Path:
         "muster_release": f"1.{target.distribution.name}",
         "muster_python": target.distribution.python,
         "muster_needs": " ".join(target.distribution.needs),
-        "muster_stage": stage,
-        "muster_files": files,
+        "muster_stage": checkout.build / target.name,
+        "muster_files": checkout.build / f"{target.name}.files",
         "muster_bundled": bundled(checkout.lock),
     }
     defined = [word for key, value in definitions.items() for word in ("-D", f"{key} {value}")]
     spec = checkout.root / "packaging" / "rpm" / "muster.spec"
-    platform = ["--target", f"{target.machine}-redhat-linux", "--nodeps"]
+    return ["--target", f"{target.machine}-redhat-linux", *defined, str(spec)]
+
+
+def _pack(checkout: Checkout, target: Target) -> Path:
+    top = checkout.build / f"rpmbuild-{target.name}"
+    shutil.rmtree(top, ignore_errors=True)
     try:
         done = subprocess.run(  # noqa: S603 (arguments from this file)
-            ["rpmbuild", "-bb", "--quiet", *platform, *defined, str(spec)],  # noqa: S607 (from PATH)
+            ["rpmbuild", "-bb", "--quiet", "--nodeps", *spec_arguments(checkout, target)],  # noqa: S607 (from PATH)
             env={**os.environ, "SOURCE_DATE_EPOCH": str(checkout.epoch), "LC_ALL": "C.UTF-8"},
             capture_output=True,
             text=True,

@@ -8,6 +8,8 @@
 %global _build_id_links none
 # Packs in a second or two what xz needs ten for, and every rpm reads it.
 %global _binary_payload w6.gzdio
+# fapolicyd trusts no %%ghost file, so the byte code gets a trust file. A stopped daemon reads it at start.
+%global muster_trust if [ -d /etc/fapolicyd/trust.d ]; then %{muster_python} -I /usr/lib/muster/byte_code.py --trust /etc/fapolicyd/trust.d/muster && fapolicyd-cli --update >/dev/null 2>&1 || :; fi
 %global muster_units musterd.service muster-user-data.service muster-watch.service musterd-status.socket musterd-admin.socket muster-helper.socket
 
 Name:           muster
@@ -31,10 +33,16 @@ Requires:       pcs >= 0.10.16
 Requires:       pacemaker >= 2.1
 Requires:       pacemaker-cli >= 2.1
 Requires:       corosync >= 3.1
-Requires:       fence-agents-aws
 Requires:       resource-agents
-# From RHEL 9 on the agents of clouds have a package of their own.
+%ifarch x86_64
+# Clusters of edition 1 and DNS names use Red Hat's AWS agents. Since RHEL 9 the resource agents
+# among them have a package of their own.
+Requires:       fence-agents-aws
 Requires:       (resource-agents-cloud if resource-agents >= 4.10)
+%else
+# Most releases do not build these for Arm, and muster's own agents need neither.
+Recommends:     fence-agents-aws
+%endif
 Recommends:     cloud-init
 Recommends:     (awscli2 or awscli)
 %{muster_bundled}
@@ -62,6 +70,7 @@ cp -a %{muster_stage}/. %{buildroot}/
 %post
 # For this machine's Python; also over the byte code of an older version.
 %{muster_python} -I -X no_debug_ranges /usr/lib/muster/byte_code.py || :
+%{muster_trust}
 # Works in a chroot without a running systemd as well (an image build).
 systemd-sysusers muster.conf || :
 systemd-tmpfiles --create muster.conf || :
@@ -83,6 +92,10 @@ if [ -d /run/systemd/system ]; then
         systemctl restart muster-supervisor.service >/dev/null 2>&1 || :
     fi
 fi
+exit 0
+
+%triggerin -- fapolicyd
+%{muster_trust}
 exit 0
 
 %preun
@@ -108,6 +121,9 @@ exit 0
 %postun
 # The node's memory of its cluster and the spec stay, so that a later installation goes on from them;
 # `muster seal` erases them.
+if [ "$1" -eq 0 ]; then
+    rm -f /etc/fapolicyd/trust.d/muster || :
+fi
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload >/dev/null 2>&1 || :
     # A request that the removal cut off.

@@ -1,5 +1,6 @@
 """The .rpm for RHEL 8 and 9: looked at with rpm's own tools, installed into a scratch root."""
 
+import hashlib
 import re
 import shutil
 import subprocess
@@ -11,7 +12,7 @@ import pytest
 
 from muster_packages import libraries, rpm, tree
 from muster_packages.checkout import Checkout
-from muster_packages.distribution import RHEL_8, Target
+from muster_packages.distribution import RHEL_8, Target, debian
 
 pytestmark = pytest.mark.timeout(400)  # two builds, of five seconds each on a quiet machine
 
@@ -66,7 +67,7 @@ def test_digests_hold(unpacked: Unpacked) -> None:
 
 def test_it_asks_for_appstreams_python_and_the_cluster(unpacked: Unpacked) -> None:
     requires = asked(unpacked.package, "--requires")
-    libraries_too = ("python3.11", "python3.11-pyyaml")
+    libraries_too = ("python3.12", "python3.12-pyyaml")
     for wanted in (*libraries_too, "pcs >= 0.10.16", "corosync >= 3.1", "fence-agents-aws"):
         assert wanted in requires
     assert "(resource-agents-cloud if resource-agents >= 4.10)" in requires
@@ -75,7 +76,7 @@ def test_it_asks_for_appstreams_python_and_the_cluster(unpacked: Unpacked) -> No
     assert not [each for each in requires if "Zstd" in each]
 
 
-def test_what_is_bundled_is_declared_with_its_version(unpacked: Unpacked) -> None:
+def test_what_is_bundled_is_declared_with_its_version(unpacked, sources) -> None:
     provides = asked(unpacked.package, "--provides")
     declared = set(re.findall(r"bundled\(python3dist\((\S+)\)\) = (\S+)", "\n".join(provides)))
     installed = {
@@ -84,7 +85,7 @@ def test_what_is_bundled_is_declared_with_its_version(unpacked: Unpacked) -> Non
         for version in [path.name.removesuffix(".dist-info").rpartition("-")[2]]
     }
     assert declared == installed
-    assert "muster = 0.1.0-1.el8" in provides
+    assert f"muster = {sources.version}-1.el8" in provides
 
 
 def test_the_changelog_and_the_terms_are_told(unpacked: Unpacked, sources: Checkout) -> None:
@@ -99,22 +100,25 @@ def test_the_changelog_and_the_terms_are_told(unpacked: Unpacked, sources: Check
     assert len(licences) > 15
 
 
-def test_programs_run_by_python_3_11_isolated(unpacked: Unpacked) -> None:
+def test_programs_run_by_python_3_12_isolated(unpacked: Unpacked) -> None:
     """As in test_deb.py; the reader of user data needs the distribution's PyYAML."""
     started = [f"/usr/libexec/muster/muster-{name}" for name in ("alert-sns", "helper", "rejoin")]
     options = dict.fromkeys(["/usr/bin/muster", "/usr/sbin/musterd", *started], "-IS")
     for name, given in (options | {"/usr/libexec/muster/muster-user-data": "-I"}).items():
         path = unpacked.at(name)
-        assert path.read_text("utf-8").startswith(f"#!/usr/bin/python3.11 {given}\n"), name
+        assert path.read_text("utf-8").startswith(f"#!/usr/bin/python3.12 {given}\n"), name
         assert path.stat().st_mode & 0o777 == 0o755
 
 
-def test_every_module_imports_with_what_the_package_brings(unpacked: Unpacked) -> None:
-    """-S: without the site-packages of the Python that runs the tests, python3-systemd as well."""
-    assert sys.version_info[:2] == (3, 11)
-    folders = [unpacked.at(tree.APPLICATION), unpacked.at(tree.LIBRARIES)]
+def test_every_module_imports_with_what_the_package_brings(unpacked, sources) -> None:
+    """-S hides this Python's site-packages. The compiled libraries are those for its version."""
+    compiled = libraries.build(sources, debian())
+    folders = [unpacked.at(tree.APPLICATION), compiled, unpacked.at(tree.LIBRARIES)]
+    assert {each.name for each in compiled.glob("*.dist-info")} == {
+        each.name for each in unpacked.at(tree.LIBRARIES).glob("*.dist-info")
+    }
     done = subprocess.run(
-        [sys.executable, "-I", "-S", "-c", IMPORT_ALL, *map(str, folders)],
+        [sys.executable, "-I", "-S", "-B", "-c", IMPORT_ALL, *map(str, folders)],
         capture_output=True,
         text=True,
         check=False,
@@ -197,7 +201,10 @@ def test_state_survives_an_upgrade_and_a_removal(unpacked: Unpacked, tmp_path: P
     installing(tmp_path, "--ignoreos", "--upgrade", "--force", unpacked.package)
     # What %post does; rpm knows the byte code and removes it.
     told(sys.executable, "-I", tmp_path / tree.BYTE_CODE.lstrip("/"))
-    assert list((tmp_path / "usr/lib/muster/app").rglob("*.pyc"))
+    compiled = list((tmp_path / "usr/lib/muster").rglob("*.pyc"))
+    assert compiled
+    for file in compiled:  # as the package's Python names them
+        file.rename(file.with_name(file.name.replace(sys.implementation.cache_tag, "cpython-312")))
     installing(tmp_path, "--erase", "muster")
     assert not (tmp_path / "usr/bin/muster").exists()
     assert not (tmp_path / "usr/lib/muster").exists()
@@ -238,7 +245,7 @@ def test_scripts_never_touch_the_cluster(
 ) -> None:
     text = script(unpacked.package, name)
     running = "/" if live else "/nonexistent"
-    text = text.replace("/run/systemd/system", running)
+    text = text.replace("/run/systemd/system", running).replace("/etc/fapolicyd", "/nonexistent")
     subprocess.run(
         ["/bin/sh", "-eu", "-c", text, "sh", left], check=True, env={"PATH": str(commands)}
     )
@@ -253,6 +260,42 @@ def test_scripts_never_touch_the_cluster(
         assert not re.search(r"systemctl (start|stop|try-restart|daemon-reload)", asked)
     if (name, left) == ("POSTIN", "2"):
         assert "muster-helper" not in asked, "a verb under way is not interrupted"
+
+
+def test_fapolicyd_is_told_to_trust_the_byte_code(unpacked, commands, tmp_path):
+    """The scripts, with their paths in a scratch folder and this Python."""
+    tool, rules = tmp_path / "lib/byte_code.py", tmp_path / "trust.d"
+    for folder in (tool.parent, rules):
+        folder.mkdir()
+    shutil.copyfile(unpacked.at(tree.BYTE_CODE), tool)
+    (commands / "fapolicyd-cli").write_text(f"#!/bin/sh\necho $* > {tmp_path}/updated\n")
+    (commands / "fapolicyd-cli").chmod(0o755)
+    (commands / "rm").symlink_to(shutil.which("rm"))
+
+    def run(text, left):
+        for old, new in (
+            ("/etc/fapolicyd/trust.d", rules),
+            (tree.BYTE_CODE, tool),
+            (RHEL_8.python, sys.executable),
+            ("/run/systemd/system", "/nonexistent"),
+        ):
+            text = text.replace(old, str(new))
+        words = ["/bin/sh", "-eu", "-c", text, "sh", left]
+        subprocess.run(words, check=True, env={"PATH": str(commands)})
+
+    run(script(unpacked.package, "POSTIN"), "1")
+    [compiled] = tool.parent.rglob("*.pyc")
+    content = compiled.read_bytes()
+    entry = f"{compiled} {len(content)} {hashlib.sha256(content).hexdigest()}\n"
+    assert (rules / "muster").read_text() == entry
+    assert (tmp_path / "updated").read_text() == "--update\n"
+    run(script(unpacked.package, "POSTUN"), "1")
+    assert (rules / "muster").exists(), "an upgrade keeps it"
+    run(script(unpacked.package, "POSTUN"), "0")
+    assert not (rules / "muster").exists()
+    assert script(unpacked.package, "TRIGGERNAME") == "fapolicyd"  # installed after muster
+    run(script(unpacked.package, "TRIGGERSCRIPTS"), "1")
+    assert (rules / "muster").read_text() == entry
 
 
 def test_scripts_are_plain_shell(unpacked: Unpacked, tmp_path: Path) -> None:

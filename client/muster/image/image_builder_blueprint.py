@@ -14,19 +14,18 @@ from muster.errors import ClientError
 from muster_api.constants import Exit
 
 # The packages of a node, from the base system and Red Hat's High Availability add-on. muster's own
-# requires the right Python.
+# requires the right Python, and Red Hat's AWS agents on the architectures that have them.
 PACKAGES = (
     "awscli2",
     "chrony",
     "cloud-init",
-    "fence-agents-aws",
     "muster",
     "pacemaker",
     "pcs",
-    "resource-agents-cloud",
 )
-# RHEL 8 has version 1 of the AWS command line, and no package of its own for the cloud agents.
-RHEL8 = {"awscli2": "awscli", "resource-agents-cloud": "resource-agents"}
+# RHEL 8 has version 1 of the AWS command line.
+RHEL8 = {"awscli2": "awscli"}
+OLDEST = {"8": 10, "9": 4}  # the first minor releases with Python 3.12
 ENABLED = ("chronyd", "cloud-init", "muster-user-data", "musterd", "sshd")
 # nm-cloud-setup is not listed although it removes floating addresses: composer fails for a missing
 # unit, not every image has it, and muster's helper disables it anyway.
@@ -51,7 +50,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     if lacks_awscli(options.distro):
         context.say(
             f"  note: {options.distro} has no package for the AWS command line (9.5 is the first);"
-            " floating addresses need it: install it in another way"
+            " the distribution's address agents and DNS names need it: install it from AWS"
         )
     context.say(
         f"  next: composer-cli blueprints push {options.name}.toml",
@@ -150,6 +149,14 @@ def _check(options: argparse.Namespace) -> None:
                 why=f"it must look like {example}",
                 fix=f"muster image blueprint ... {option} {example}",
             )
+    major, _, minor = options.distro.partition("-")[2].partition(".")
+    if minor and int(minor) < OLDEST.get(major, 0):
+        oldest = f"rhel-{major}.{OLDEST[major]}"
+        raise ClientError(
+            f"muster cannot be installed on {options.distro}",
+            why=f"it needs Python 3.12, which {oldest} is the first to have",
+            fix=f"muster image blueprint ... --distro {oldest}",
+        )
 
 
 def _key(path: Path) -> str:

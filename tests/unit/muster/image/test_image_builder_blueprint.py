@@ -58,22 +58,29 @@ def test_composer_knows_every_key(distro: str, context: Context, key: Path, tmp_
     assert re.fullmatch(r"\d+\.\d+\.\d+", blueprint["version"])
     names = [package["name"] for package in blueprint["packages"]]
     assert len(set(names)) == len(names)
-    assert {"muster", "pacemaker", "pcs", "fence-agents-aws", "cloud-init"} <= set(names)
+    assert {"muster", "pacemaker", "pcs", "cloud-init"} <= set(names)
+    assert not {"fence-agents-aws", "resource-agents-cloud"} & set(names), "Arm has neither"
     assert ("awscli2" in names, "awscli" in names) == {
         "rhel-8.10": (False, True),
         "rhel-9.4": (False, False),
         "rhel-9.6": (True, False),
         "rhel-10.0": (True, False),
     }[distro]
-    assert (
-        "needs" in printed(context.out) or "floating addresses need it" in printed(context.out)
-    ) is (distro == "rhel-9.4")
+    assert ("install it from AWS" in printed(context.out)) is (distro == "rhel-9.4")
     [user] = blueprint["customizations"]["user"]
     assert user["key"] == KEY
     dracut, _ = blueprint["customizations"]["files"]
     assert dracut["path"].startswith("/etc/")
     assert re.fullmatch("0?[0-7]{3}", dracut["mode"])
     assert {"nvme", "xen-blkfront"} <= set(dracut["data"].split())
+
+
+@pytest.mark.parametrize(
+    ("distro", "oldest"), [("rhel-8.9", "rhel-8.10"), ("rhel-9.2", "rhel-9.4")]
+)
+def test_a_release_without_python_3_12_is_refused(distro, oldest, context, tmp_path):
+    assert ask(context, tmp_path, "--distro", distro) == 1
+    assert f"--distro {oldest}" in printed(context.err)
 
 
 def test_no_cluster_starts_before_there_is_one(context: Context, tmp_path: Path) -> None:
