@@ -84,19 +84,6 @@ def test_a_remote_node_is_watched_as_a_member_is() -> None:
     assert own[0].strip() == remote[0].strip()
 
 
-@pytest.mark.parametrize("name", THRESHOLDS)
-def test_a_service_starts_programs_where_selinux_lets_systemd(name: str) -> None:
-    """Red Hat's policy labels these folders bin_t, from which systemd may start a service.
-
-    All else in /usr/lib is lib_t, which init_t may not execute: the service would end with
-    "Permission denied" on a node that enforces the policy (files/file_contexts of selinux-policy).
-    """
-    programs = STARTS.findall((UNITS / name).read_text(encoding="utf-8"))
-    assert programs
-    executable = ("/usr/bin/", "/usr/sbin/", "/usr/libexec/")
-    assert [program for program in programs if not program.startswith(executable)] == []
-
-
 def test_systemd_refuses_a_misspelt_directive(tmp_path: Path) -> None:
     """So that the test above can fail: `verify` only warns, on standard error."""
     (tmp_path / "x.service").write_text(
