@@ -27,7 +27,7 @@ LAYERS = {
         errors atomic_files corosync_timeouts interruption
         spec
         model
-        spec_keys
+        spec_keys workloads
         pacemaker_config repair
         cluster_settings
     """,
@@ -119,7 +119,7 @@ COMPOSITION = {"app", "__main__"}
 PURE = (
     "muster_common.redaction", "muster_common.messages", "muster_common.errors",
     "muster_common.shapes", "muster_common.spec", "muster_common.model",
-    "muster_common.repair",
+    "muster_common.repair", "muster_common.workloads",
     "muster_common.pacemaker_config", "musterd.election", "musterd.preflight",
     "musterd.security.cluster_token", "musterd.security.cluster_keys",
     "musterd.security.certificates", "musterd.state", "musterd.lifecycle", "musterd.operations",

@@ -33,7 +33,7 @@ from muster_common.spec.schema import INSTANCE_ID, Spec
 from muster_helper.bootstrap import full_restart
 from muster_helper.bootstrap.authorize_pcs import outdated_remotes, trusted
 from muster_helper.bootstrap.build_cib import kept
-from muster_helper.checks import held_states, requirements
+from muster_helper.checks import held_states, imds_guard, requirements, workloads
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_metadata, cib, stonith_device
 from muster_helper.host_setup import aws_cli_profile, firewalld
@@ -83,6 +83,9 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
         skips_shutdown=_skips_shutdown(host, spec),
         is_remote=identity is not None and serves(found, identity),
         edition=edition,
+        workloads=workloads.problems(host, spec) if spec else (),
+        drbd_ports=workloads.drbd_ports(host, spec) if spec else (),
+        guard=imds_guard.check(host, found.units[systemd.IMDS_GUARD]),
         terminated=_terminated(found, params),
         spec_rewritten=spec_file.follow(host),
     )

@@ -97,3 +97,6 @@ class NodeFacts:
     edition: Annotated[int, Field(ge=0, le=9_999)] = 0  # that its CIB stores; 0 without resources
     terminated: Many[Word] = ()  # instance ids of the cluster's nodes that root has seen terminated
     spec_rewritten: bool = False  # cloud-init has replaced the muster.toml that the cluster gave it
+    workloads: Many[Reported] = ()  # unmet safety prerequisites in the workloads' configuration
+    drbd_ports: Many[Annotated[int, Field(ge=1, le=65_535)]] = ()  # of the spec's DRBD resources
+    guard: Many[Reported] = ()  # the state of muster-imds-guard's rules; empty while it is off

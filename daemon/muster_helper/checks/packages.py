@@ -40,7 +40,7 @@ class Package:
 def installing(host: Host, package: Package) -> str:
     """Return the command that installs a package on this node."""
     release = _release(host)
-    if "debian" in f"{release.get('ID')} {release.get('ID_LIKE')}":
+    if is_debian(host):
         if package.beside:
             return _UNPACK.format(name=package.debian[0])
         # Images come without apt's lists.
@@ -48,6 +48,18 @@ def installing(host: Host, package: Package) -> str:
     if package.red_hat_8 and release.get("PLATFORM_ID") == "platform:el8":
         return f"dnf install {package.red_hat_8}"
     return f"dnf install {package.red_hat}"
+
+
+def is_debian(host: Host) -> bool:
+    """Return True on Debian and its derivatives."""
+    release = _release(host)
+    return "debian" in f"{release.get('ID')} {release.get('ID_LIKE')}"
+
+
+def red_hat_on_arm(host: Host) -> str:
+    """Return the platform (`el9`) of a Red Hat system on Arm, "" on any other."""
+    kernel = host.read(host.paths.below("/proc/sys/kernel/osrelease")) or ""
+    return _release(host).get("PLATFORM_ID", "").partition(":")[2] if "aarch64" in kernel else ""
 
 
 def _release(host: Host) -> dict[str, str]:

@@ -9,11 +9,12 @@ from muster_common.messages.host import (
     PACKAGE_MISSING,
 )
 from muster_common.messages.message import Problem
+from muster_common.messages.platforms import AGENT_NOT_BUILT
 from muster_common.pacemaker_config import resources, shared_disks
-from muster_common.pacemaker_config.fence_agents import OWN_AGENT
+from muster_common.pacemaker_config.fence_agents import AWS_AGENT, OWN_AGENT
 from muster_common.spec.schema import Resource, Spec
 from muster_helper.checks import agents
-from muster_helper.checks.packages import Package, installing
+from muster_helper.checks.packages import Package, installing, is_debian, red_hat_on_arm
 from muster_helper.cluster import agent_metadata
 from muster_helper.system.node import Host
 from muster_helper.system.paths import Paths
@@ -38,6 +39,10 @@ _REMOTE_PACKAGE = Package(("pacemaker-remote",), "pacemaker-remote", beside=True
 _AGENTS = Package.called("resource-agents")
 # Red Hat's release 8 has them among the others.
 _CLOUD_AGENTS = Package(("resource-agents",), "resource-agents-cloud", "resource-agents")
+# The sources are in tests/packaging/rhel_packages.toml.
+_NO_ARM_FENCE_AWS = ("el8", "el9")
+_NO_ARM_CLOUD_AGENTS = ("el9", "el10")
+_RESILIENT_STORAGE = "on RHEL it needs the Resilient Storage repository"
 _DIG = Package(("bind9-dnsutils",), "bind-utils")
 _AWS_CLI = Package(("awscli",), "/usr/bin/aws")
 _AWS_CLI_OF_AWS = "/usr/local/bin/aws"  # where AWS's own installer puts it
@@ -59,6 +64,11 @@ def missing(host: Host, spec: Spec | None) -> Iterator[Problem]:
     for fence in dict.fromkeys((spec.fencing.agent, *(each.agent for each in spec.stonith))):
         if _program(host.paths, fence):
             continue
+        if fence == AWS_AGENT and red_hat_on_arm(host) in _NO_ARM_FENCE_AWS:
+            instead = f'set agent = "{OWN_AGENT}"'
+            what = f"fence agent {fence}"
+            yield AGENT_NOT_BUILT(what=what, package="fence-agents-aws", instead=instead)
+            continue
         # One package for all in Debian 12, one for each agent since.
         own = fence.replace("_", "-").replace("fence-", "fence-agents-", 1)
         package = Package((own, "fence-agents"), f"/usr/sbin/{fence}")
@@ -72,7 +82,9 @@ def missing(host: Host, spec: Spec | None) -> Iterator[Problem]:
             what = f"{engine}, which runs the containers of a [[bundle]],"
             yield _package(host, what, _ENGINES[engine])
     for resource in spec.resource:
-        yield from agents.missing(host, resource)
+        for problem in agents.missing(host, resource):
+            agent = resource.agent.removeprefix("ocf:heartbeat:")
+            yield _not_built(host, agent, "use an [[address]] instead") or problem
         yield from _kernel_missing(host, resource)
 
 
@@ -90,12 +102,29 @@ def _for_addresses(host: Host, spec: Spec) -> Iterator[Problem]:
     needed = sorted(resources.agents(spec))
     if "awsvip" in needed:
         needed.append("IPaddr2")
+    unavailable = False
     for agent in needed:
-        if not agent_metadata.installed(host.paths, f"ocf:heartbeat:{agent}"):
+        if agent_metadata.installed(host.paths, f"ocf:heartbeat:{agent}"):
+            continue
+        instead = 'set agent = "muster" in each [[address]]'
+        if agent == resources.NAME_AGENT:
+            instead = 'replace kind = "dns" by an overlay address'
+        if refusal := _not_built(host, agent, instead):
+            unavailable = True
+            yield refusal
+        else:
             package = _AGENTS if agent == "IPaddr2" else _CLOUD_AGENTS
             yield _package(host, f"resource agent {agent}", package)
-    if needed:
+    if needed and not unavailable:
         yield from _called_missing(host, needed)
+
+
+def _not_built(host: Host, agent: str, instead: str) -> Problem | None:
+    """Return the refusal for an AWS resource agent that no package of this platform has."""
+    if not agent.startswith("aws") or red_hat_on_arm(host) not in _NO_ARM_CLOUD_AGENTS:
+        return None
+    what = f"resource agent {agent}"
+    return AGENT_NOT_BUILT(what=what, package=_CLOUD_AGENTS.red_hat, instead=instead)
 
 
 def _called_missing(host: Host, agents: Collection[str]) -> Iterator[Problem]:
@@ -131,7 +160,8 @@ def _kernel_missing(host: Host, resource: Resource) -> Iterator[Problem]:
         yield KERNEL_MODULE_MISSING(module=module, resource=resource.id)
     elif not _program(host.paths, program):
         what = f"{program}, which the agent of [[resource]] {resource.id} calls,"
-        yield _package(host, what, package)
+        problem = _package(host, what, package)
+        yield problem if is_debian(host) else problem.because(_RESILIENT_STORAGE)
 
 
 def _module(paths: Paths, name: str) -> bool:

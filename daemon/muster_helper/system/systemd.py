@@ -4,12 +4,16 @@ import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from muster_common.errors import HelperError
 from muster_common.messages.host import (
     SERVICE_FAILED,
     SYSTEMD_NOT_ANSWERING,
     UNIT_NOT_CHANGED,
     UNITS_NOT_RELOADED,
 )
+from muster_common.messages.message import Problem
+from muster_common.messages.platforms import DEPENDENCY_FAILED, SBD_FAILED
+from muster_common.redaction import redact
 from muster_helper.system.subprocesses import Runner, must
 
 COROSYNC = "corosync.service"
@@ -21,10 +25,15 @@ PCSD = "pcsd.service"
 PCSD_RUBY = "pcsd-ruby.service"  # Debian runs pcsd's Ruby part as a unit of its own
 FIREWALLD = "firewalld.service"
 CLOUD_SETUP = ("nm-cloud-setup.timer", "nm-cloud-setup.service")
-WATCHED = (*CLUSTER, REMOTE, PCSD, PCSD_RUBY, FIREWALLD, *CLOUD_SETUP)
+IMDS_GUARD = "muster-imds-guard.service"
+SBD = "sbd.service"
+WATCHED = (*CLUSTER, REMOTE, PCSD, PCSD_RUBY, FIREWALLD, IMDS_GUARD, *CLOUD_SETUP)
 
 _ASK = 15.0  # seconds; the answer usually takes 15 ms
 _RELOAD = 90.0  # seconds; a tenth of one at rest, generators run
+_QUOTED = 300  # characters of a unit's journal in an error
+_REQUIRES = ("Requires", "Requisite", "BindsTo")
+_DEPENDENCIES = ("Id", "LoadState", "ActiveState", "Result", "RequisiteOf", *_REQUIRES)
 _MANAGER = (
     "org.freedesktop.systemd1",
     "/org/freedesktop/systemd1",
@@ -72,22 +81,26 @@ def units(run: Runner, names: Sequence[str] = WATCHED) -> dict[str, Unit]:
     Raises:
         HelperError: systemd does not answer.
     """
-    ran = must(
-        run(
-            ["systemctl", "show", "--property=Id,LoadState,ActiveState,UnitFileState", *names],
-            timeout=_ASK,
-        ),
-        SYSTEMD_NOT_ANSWERING(),
-    )
-    found: dict[str, Unit] = {}
-    for name, block in zip(names, ran.out.split("\n\n"), strict=False):
-        values = dict(line.split("=", 1) for line in block.splitlines() if "=" in line)
-        found[name] = Unit(
+    shown = _show(run, ("Id", "LoadState", "ActiveState", "UnitFileState"), names)
+    return {
+        name: Unit(
             values.get("LoadState", "not-found"),
             values.get("ActiveState", "inactive"),
             values.get("UnitFileState", ""),
         )
-    return found
+        for name, values in shown.items()
+    }
+
+
+def _show(run: Runner, keys: Sequence[str], names: Sequence[str]) -> dict[str, dict[str, str]]:
+    # The root file system's unit, -.mount, would be read as an option.
+    guarded = ["--", *names] if any(name.startswith("-") for name in names) else names
+    words = ["systemctl", "show", f"--property={','.join(keys)}", *guarded]
+    ran = must(run(words, timeout=_ASK), SYSTEMD_NOT_ANSWERING())
+    return {
+        name: dict(line.split("=", 1) for line in block.splitlines() if "=" in line)
+        for name, block in zip(names, ran.out.split("\n\n"), strict=False)
+    }
 
 
 def started(run: Runner) -> str:
@@ -153,9 +166,63 @@ def start(run: Runner, names: Sequence[str], timeout: float) -> None:
     """Start units and return when all are active.
 
     Raises:
-        HelperError: one failed; the reason holds the last lines of its journal.
+        HelperError: one failed, or a unit that it requires; the reason quotes that unit's journal.
     """
-    _job(run, "start", names, timeout)
+    try:
+        _job(run, "start", names, timeout)
+    except HelperError as failed:
+        cause = failed_dependency(run, names)
+        if cause is None:
+            raise
+        raise HelperError(cause, refused=False) from failed
+
+
+def failed_dependency(run: Runner, names: Sequence[str]) -> Problem | None:
+    """Return the unit that keeps one of `names` from starting, however indirectly it is required.
+
+    Raises:
+        HelperError: systemd does not answer.
+    """
+    seen, level = set(names), {name: name for name in names}  # unit -> the one of `names` above it
+    while level:
+        below: dict[str, str] = {}
+        for name, shown in _show(run, _DEPENDENCIES, list(level)).items():
+            state = None if name in names else _broken(shown)
+            if state is not None:
+                unit = level[name]
+                problem = DEPENDENCY_FAILED(required=name, state=state, unit=unit)
+                if name == SBD:
+                    problem = SBD_FAILED(state=state, unit=unit)
+                return problem.because(_last_words(run, name))
+            if name in names or shown.get("ActiveState") != "active":
+                required = " ".join(shown.get(key, "") for key in _REQUIRES)
+                below |= {each: level[name] for each in _split(required) if each not in seen}
+        seen.update(below)
+        level = below
+    return None
+
+
+def _broken(shown: dict[str, str]) -> str | None:
+    """Return what is wrong with a required unit, as the predicate of a sentence."""
+    if shown.get("ActiveState") == "active":
+        return None
+    if shown.get("LoadState", "loaded") != "loaded":
+        words = {"not-found": "is not installed", "masked": "is masked"}
+        return words.get(shown["LoadState"], "has an invalid unit file")
+    if shown.get("ActiveState") == "failed" or shown.get("Result", "success") != "success":
+        return "failed"
+    if shown.get("Id", "").endswith(".device"):
+        return "did not appear"
+    if shown.get("ActiveState") == "activating":
+        return "has not finished starting"
+    return "is not running" if shown.get("RequisiteOf") else None
+
+
+def _last_words(run: Runner, name: str) -> str:
+    """Return the last lines that a unit's programs logged in this boot, without systemd's own."""
+    words = ["journalctl", "--no-pager", "--quiet", "--boot", "--output=cat", "--lines=3"]
+    lines = run([*words, f"_SYSTEMD_UNIT={name}"], timeout=_ASK).out.splitlines()
+    return redact(" ".join(" ".join(dict.fromkeys(lines)).split()))[-_QUOTED:]
 
 
 def stop(run: Runner, names: Sequence[str], timeout: float) -> None:

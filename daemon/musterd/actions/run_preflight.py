@@ -25,7 +25,7 @@ from muster_common.spec.schema import ALLOCATE, AddressKind, NewVolume, Spec
 from musterd.interfaces.peer_protocol import Probe, Probed
 from musterd.interfaces.ports import Cloud, HostedZones, Ports
 from musterd.preflight import checks as preflight
-from musterd.preflight import instance_checks
+from musterd.preflight import instance_checks, workload_checks
 from musterd.preflight.observations import (
     DEVICE_PORTS,
     TCP_PORTS,
@@ -75,7 +75,7 @@ class Examiner:
         if address is None:
             raise PeerError(CALLER_NOT_MEMBER(peer=sender), rejected=True)
         tcp, heard = await asyncio.gather(
-            self._tcp(address), self._udp(state, probe.nonce, address, _ASKED)
+            self._tcp(state, address), self._udp(state, probe.nonce, address, _ASKED)
         )
         told = {str(port): contact for port, contact in tcp.items()}
         return Probed(told, heard, asked_at, self._ports.clock.wall())
@@ -241,7 +241,7 @@ class Examiner:
         listening = asyncio.create_task(self._udp(state, nonce, address, _LONGEST))
         try:
             there, (asked, answer) = await asyncio.gather(
-                self._tcp(address), _tried(self._ask(peer, address, nonce), peer)
+                self._tcp(state, address), _tried(self._ask(peer, address, nonce), peer)
             )
             # The peer has answered, so it sends no more: what is still on its way arrives now.
             await asyncio.wait({listening}, timeout=_ARRIVING)
@@ -277,11 +277,16 @@ class Examiner:
         came = self._ports.clock.wall()
         return probed, ((probed.asked_at - sent) + (probed.answered_at - came)) / 2
 
-    async def _tcp(self, address: str) -> dict[int, Contact]:
+    async def _tcp(self, state: NodeState, address: str) -> dict[int, Contact]:
+        spec = state.settings.spec if state.settings is not None else None
+        needed = workload_checks.needed(spec, state.facts)
+        # Once a cluster is decided, its services may run at any moment.
+        safe = (port.number for port in needed if not port.fragile or state.membership is None)
+        ports = tuple(dict.fromkeys((*TCP_PORTS, *safe)))
         contacts = await asyncio.gather(
-            *(self._ports.network.connect(address, port) for port in TCP_PORTS)
+            *(self._ports.network.connect(address, port) for port in ports)
         )
-        return dict(zip(TCP_PORTS, contacts, strict=True))
+        return dict(zip(ports, contacts, strict=True))
 
     async def _udp(self, state: NodeState, nonce: str, address: str, seconds: float) -> bool | None:
         """Exchange datagrams, unless Corosync has the port or is about to take it."""

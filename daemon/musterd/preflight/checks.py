@@ -17,7 +17,7 @@ from muster_common.messages.spec import ADDRESS_IN_SEVERAL_SUBNETS, SOURCE_DEST_
 from muster_common.model.node_facts import CorosyncConfig
 from muster_common.spec.editions import NEWEST
 from muster_common.spec.schema import Address, AddressKind, SecretSource, Spec
-from musterd.preflight import instance_checks, network_checks
+from musterd.preflight import instance_checks, network_checks, workload_checks
 from musterd.preflight.observations import Check, Observations
 
 CHANGES_NAME = "route53:ChangeResourceRecordSets"
@@ -221,7 +221,10 @@ _CHECKS: tuple[tuple[str, Callable[[Observations], Iterator[Problem]]], ...] = (
     ("profile", _profile),
     ("permissions", _permissions),
     ("metadata", _metadata),
+    ("metadata", lambda seen: iter(seen.facts.guard if seen.facts is not None else ())),
     ("ports", network_checks.ports),
+    ("ports", workload_checks.ports),
+    ("workloads", workload_checks.prerequisites),
     ("security-groups", network_checks.security_groups),
     ("clock", network_checks.clock),
     ("placement", _placement),

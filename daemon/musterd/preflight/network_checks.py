@@ -6,6 +6,7 @@ from ipaddress import IPv4Address, IPv4Network
 from muster_common.messages import peers as messages
 from muster_common.messages.message import Problem, Severity
 from muster_common.model.cloud import Contact, GroupRule, Instance
+from musterd.preflight import workload_checks
 from musterd.preflight.observations import (
     DEVICE_PORTS,
     REMOTE_PORT,
@@ -69,6 +70,7 @@ def security_groups(seen: Observations) -> Iterator[Problem]:
     if seen.spec is not None and seen.spec.remote.max:
         wanted.append(("TCP", REMOTE_PORT))
     wanted += [("UDP", UDP_PORT + link) for link in range(links)]  # corosync.conf(5), mcastport
+    wanted += [("TCP", port.number) for port in workload_checks.needed(seen.spec, seen.facts)]
     pairs = [(a, b) for a in seen.instances for b in seen.instances if a != b]
     closed = False
     for protocol, port in wanted:

@@ -192,7 +192,7 @@ class SimNode(Permissions):
         return {"phase": peer.engine.status().phase}
 
     async def connect(self, address: str, port: int) -> Contact:
-        assert port in {2224, 7224}
+        assert 0 < port < 2**16
         try:
             await self.region.reach(self, address)
         except PeerError:

@@ -20,6 +20,18 @@ _REPEAT = 0.1  # seconds between two datagrams
 _AFTERWARDS = 0.5  # seconds to go on once heard, so that the peer hears us too
 
 
+def _got_icmp_error(probe: socket.socket) -> bool:
+    """Return True if a firewall rejected the connection: a port without a listener sends a reset.
+
+    Both give ECONNREFUSED. Older kernels do not queue the ICMP error, and the answer is False.
+    """
+    try:
+        probe.recvmsg(0, 0, socket.MSG_ERRQUEUE)
+    except OSError:
+        return False
+    return True
+
+
 class _Ear(asyncio.DatagramProtocol):
     """Listens on the port and sets the event of each nonce that arrives."""
 
@@ -59,16 +71,15 @@ class Reachability(Network):
 
     @override
     async def connect(self, address: str, port: int) -> Contact:
-        try:
-            async with asyncio.timeout(_CONNECT):
-                _, writer = await asyncio.open_connection(address, port)
-        except ConnectionRefusedError:
-            return Contact.REFUSED
-        except OSError:  # TimeoutError is one: no route, or nothing came back
-            return Contact.SILENT
-        writer.close()
-        with suppress(OSError):
-            await writer.wait_closed()
+        with socket.socket(socket.AF_INET, socket.SOCK_STREAM) as probe:
+            probe.setblocking(False)
+            try:
+                async with asyncio.timeout(_CONNECT):
+                    await asyncio.get_running_loop().sock_connect(probe, (address, port))
+            except ConnectionRefusedError:
+                return Contact.SILENT if _got_icmp_error(probe) else Contact.REFUSED
+            except OSError:  # TimeoutError is one: no route, or nothing came back
+                return Contact.SILENT
         return Contact.OPEN
 
     @override

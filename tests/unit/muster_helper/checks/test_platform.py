@@ -1,0 +1,128 @@
+"""Agents that RHEL lacks on Arm, the metadata guard, and units that the cluster requires."""
+
+from dataclasses import replace
+
+import pytest
+
+from muster_common.errors import HelperError
+from muster_common.messages import platforms
+from muster_common.spec.schema import Resource, Tags
+from muster_helper.checks import imds_guard, requirements
+from muster_helper.system import systemd
+from muster_helper.system.subprocesses import Ran
+
+
+def missing(node, release, machine, edition, *resources):
+    (node.root / "etc/os-release").write_text(f'ID="rhel"\nPLATFORM_ID="platform:{release}"\n')
+    kernel = node.root / "proc/sys/kernel/osrelease"
+    kernel.parent.mkdir(parents=True, exist_ok=True)
+    kernel.write_text(f"5.14.0-427.{release}.{machine}\n")
+    for gone in ("usr/sbin/fence_aws", "usr/sbin/aws", "usr/lib/ocf/resource.d/heartbeat/awsvip"):
+        (node.root / gone).unlink()
+    spec = node.host().settings(Tags()).in_edition(edition).spec
+    return list(requirements.missing(node.host(), replace(spec, resource=resources)))
+
+
+def test_graviton_needs_nothing_for_musters_own_agents(node):
+    assert missing(node, "el9", "aarch64", 2) == []
+
+
+@pytest.mark.parametrize(
+    ("release", "machine", "not_built"),
+    [
+        ("el8", "aarch64", ["fence-agents-aws"]),
+        ("el9", "aarch64+64k", ["fence-agents-aws", "resource-agents-cloud"]),
+        ("el10", "aarch64", ["resource-agents-cloud"]),
+        ("el9", "x86_64", []),
+    ],
+)
+def test_an_agent_that_is_not_built_for_arm_names_the_alternative(
+    node, release, machine, not_built
+):
+    found = missing(node, release, machine, 1)
+    refused = [each for each in found if each.code == platforms.AGENT_NOT_BUILT.code]
+    assert [each.params["package"] for each in refused] == not_built
+    assert all("muster" in each.fix and "dnf" not in each.fix for each in refused)
+
+
+def test_so_does_a_resource_with_such_an_agent(node):
+    [problem] = missing(node, "el9", "aarch64", 2, Resource("ip", "ocf:heartbeat:awsvip"))
+    assert problem.code == platforms.AGENT_NOT_BUILT.code
+
+
+@pytest.mark.parametrize(
+    ("unit", "ran", "wanted"),
+    [
+        (systemd.Unit("loaded", "inactive", "disabled"), None, None),
+        (systemd.Unit("loaded", "active", "disabled"), 0, platforms.GUARD_LOADED),
+        (systemd.Unit("loaded", "active", "enabled"), 3, platforms.GUARD_WITHOUT_RULES),
+        (systemd.Unit("loaded", "failed", "enabled"), 3, platforms.GUARD_WITHOUT_RULES),
+        (systemd.Unit("loaded", "active", "enabled"), 1, platforms.GUARD_UNREAD),
+    ],
+)
+def test_the_kernel_is_asked_for_the_guards_rules(node, unit, ran, wanted):
+    node.answers["systemd-run"] = Ran(ran, "", "")
+    found = imds_guard.check(node.host(), unit)
+    assert [each.code for each in found] == ([wanted.code] if wanted else [])
+
+
+def failed_start(units):
+    """Return the problem of a start that fails; `units` has what `systemctl show` prints."""
+
+    def run(argv, **_):
+        if argv[:2] == ["systemctl", "show"]:
+            names = [word for word in argv[3:] if word != "--"]
+            shown = (f"Id={name}\n{units.get(name, 'ActiveState=active')}" for name in names)
+            return Ran(0, "\n\n".join(shown), "")
+        if argv[0] == "journalctl":
+            return Ran(0, f"log of {argv[-1].rpartition('=')[2]}\n", "")
+        return Ran(1, "", "A dependency job failed")
+
+    with pytest.raises(HelperError) as raised:
+        systemd.start(run, systemd.CLUSTER, 1.0)
+    return raised.value.problem
+
+
+def test_sbd_is_named_with_its_own_log():
+    problem = failed_start(
+        {
+            "pacemaker.service": "ActiveState=inactive\nRequires=corosync.service sbd.service",
+            "sbd.service": "ActiveState=failed",
+        }
+    )
+    assert problem.sentence == (
+        "sbd.service failed, and pacemaker.service requires it: log of sbd.service"
+    )
+    assert "systemctl disable sbd" in problem.fix
+
+
+@pytest.mark.parametrize(
+    ("shown", "state"),
+    [
+        ("ActiveState=failed", "failed"),
+        ("ActiveState=activating\nResult=exit-code", "failed"),
+        ("ActiveState=activating", "has not finished starting"),
+        ("LoadState=not-found", "is not installed"),
+        ("LoadState=masked", "is masked"),
+        ("ActiveState=inactive\nRequisiteOf=data.target", "is not running"),
+    ],
+)
+def test_any_unit_is_named_however_it_is_required(shown, state):
+    problem = failed_start(
+        {
+            "corosync.service": "ActiveState=inactive\nRequires=-.mount data.target",
+            "data.target": "ActiveState=inactive\nBindsTo=srv.mount corosync.service",
+            "srv.mount": shown,
+        }
+    )
+    assert problem.what == f"srv.mount {state}, and corosync.service requires it"
+
+
+def test_a_failure_of_corosync_itself_is_not_blamed_on_others():
+    problem = failed_start(
+        {
+            "corosync.service": "ActiveState=failed\nRequires=network-online.target",
+            "pacemaker.service": "ActiveState=inactive\nRequires=corosync.service",
+        }
+    )
+    assert problem.code == "host-service-failed"
