@@ -16,21 +16,21 @@ READING_TOKEN = _news("phase-reading-token", "reading the cluster token")
 NODE_UNKNOWN = Message(
     "node-unknown",
     "instance metadata has not been read yet",
-    fix="try again in a few seconds; `muster status` says if the metadata cannot be read",
+    fix="try again in a few seconds; `muster status` reports problems with the metadata service",
 )
 UNDECIDED = _news("founding-undecided", "the founders have not decided on a cluster yet")
 ACTION_CRASHED = Message(
     "action-crashed",
     "{action} failed unexpectedly",
     "{why}",
-    "type `journalctl -u musterd`, and report what it says; musterd tries again by itself",
+    "type `journalctl -u musterd`, and report this as a bug; musterd retries automatically",
 )
 
 COROSYNC_CONF_UNREADABLE = Message(
     "corosync-conf-unreadable",
-    "corosync.conf on this node is broken",
+    "corosync.conf on this node is invalid",
     "{why}",
-    "if nobody needs it, type `rm /etc/corosync/corosync.conf`, then `muster join`",
+    "if it is no longer needed, type `rm /etc/corosync/corosync.conf`, then `muster join`",
 )
 
 # --- actions that have succeeded --------------------------------------------------------------
@@ -43,14 +43,18 @@ NODE_SURVEYED = _news("action-node-surveyed", "surveyed this node: {seconds} s")
 INSTANCES_READ = _news("action-instances-read", "read the instances from EC2: {seconds} s")
 ELASTIC_IP_FOUND = _news("action-elastic-ip-found", "looked up the Elastic IP: {seconds} s")
 ACTION_RECOVERED = _news("action-recovered", "{action} works again")
-PEER_ANSWERS = _news("peer-answers", "{peer} answers again")
+PEER_ANSWERS = _news("peer-answers", "{peer} is reachable")
+PEER_STARTING = _news("peer-starting", "{peer} is not ready yet")
 
 # --- waiting to found -------------------------------------------------------------------------
 
 OWN_INSTANCE_UNLISTED = Message(
     "ec2-own-instance-unlisted",
     "EC2 does not list this instance with tag {tag}={cluster}",
-    fix="check that this instance has the tag {tag}={cluster}; a new tag can take a minute to show",
+    fix=(
+        "check that this instance has the tag {tag}={cluster}; a new tag can take a minute to"
+        " appear"
+    ),
 )
 INSTANCES_TOO_FEW = Message(
     "ec2-instances-too-few",
@@ -60,20 +64,22 @@ INSTANCES_TOO_FEW = Message(
 INSTANCES_TERMINATED = Message("ec2-instances-terminated", "EC2 has terminated {instances}")
 CALLERS_UNLISTED = Message(
     "ec2-callers-unlisted",
-    "EC2 does not list every caller with this cluster's token: {instances}",
-    fix="musterd asks EC2 again every {seconds} s; if this lasts, check that each of them has the"
-    " tag {tag}={cluster} and is in the same VPC",
+    "EC2 does not list some peers that have this cluster's token: {instances}",
+    fix=(
+        "musterd queries EC2 every {seconds} s; if this persists, check that each of them has"
+        " the tag {tag}={cluster} and is in the same VPC"
+    ),
 )
-EC2_AWAITED = _news("wait-ec2", "EC2 has not answered yet")
-SECOND_READ_AWAITED = _news(
-    "wait-second-read", "waiting for a second answer of EC2 that agrees with the first"
+EC2_AWAITED = _news("wait-ec2", "waiting for the instance list from EC2")
+SECOND_READ_AWAITED = _news("wait-second-read", "waiting for EC2 to confirm the instance list")
+HOLDER_AWAITED = _news(
+    "wait-address-holder", "waiting for EC2 to report which instance holds {address}"
 )
-HOLDER_AWAITED = _news("wait-address-holder", "waiting for EC2 to say who holds {address}")
 LIMITS_AWAITED = _news(
-    "wait-instance-limits", "waiting for EC2 to say whether every node can be stopped"
+    "wait-instance-limits", "waiting for EC2 to report whether every node can be stopped"
 )
-PEERS_AWAITED = _news("wait-peers", "waiting for {nodes} to answer on TCP 7224")
-PEER_READ_AWAITED = _news("wait-peer-read", "waiting for {node} to read EC2", "{reason}")
+PEERS_AWAITED = _news("wait-peers", "waiting for {nodes} to respond on TCP 7224")
+PEER_READ_AWAITED = _news("wait-peer-read", "waiting for {node} to discover its peers", "{reason}")
 PEER_PREPARED_AWAITED = _news("wait-peer-prepared", "waiting for {node} to be prepared")
 PEER_SPEC_DIFFERS = Message(
     "peer-spec-differs",
@@ -83,39 +89,39 @@ PEER_SPEC_DIFFERS = Message(
 )
 HOST_NAME_SHARED = Message(
     "peer-host-name-shared",
-    "several founders are called {name}: {instances}",
-    "Corosync and Pacemaker know a node by its host name",
-    "type `hostnamectl set-hostname NAME` on all but one of them; for the next instances empty"
+    "several founders have the host name {name}: {instances}",
+    "Corosync and Pacemaker identify a node by its host name",
+    "type `hostnamectl set-hostname NAME` on all but one of them; for future instances, empty"
     " /etc/hostname in the image, and let cloud-init set the name (preserve_hostname: false)",
 )
 PEER_FAILED = Message(
     "peer-failed", "{node} cannot take part", "{reason}", "type `muster status` on {node}"
 )
 ROSTER_DIFFERS = _news(
-    "peer-roster-differs", "EC2 lists other founders to {node} than to this node", "{difference}"
+    "peer-roster-differs", "{node} and this node see different founders in EC2", "{difference}"
 )
 FORMED_ELSEWHERE = _news(
     "phase-formed-elsewhere",
     "cluster {cluster} is already formed, and this node is not a member",
-    "{node} says so; this node asks to join as soon as a member lists the others",
+    "reported by {node}; this node asks to join once it has the member list",
 )
 NOT_A_FOUNDER = _news(
     "phase-not-a-founder",
-    "this node waits to join",
+    "this node is waiting to join",
     "{size} instances that were launched earlier are the founders: {founders}",
 )
 AWAITED_STOPPED = Message(
     "phase-awaited-stopped",
-    "no member is running, and this node waits for stopped instances: {instances}",
-    "a stopped instance may have the cluster's data, so no other takes its place",
+    "no member is running, and this node is waiting for stopped instances: {instances}",
+    "a stopped instance may have the cluster's data, so it is not replaced",
     "run `aws ec2 start-instances --instance-ids {instances}`, or terminate them if they are not"
     " needed",
     Severity.WARNING,
 )
 DECIDED_ELSEWHERE = Message(
     "phase-decided-elsewhere",
-    "{node} knows that cluster {uuid} is decided, and this node does not",
-    "the news is under way, or the cluster was decided for other founders",
+    "{node} reports that cluster {uuid} is decided, but this node does not have the decision",
+    "the decision has not arrived yet, or it names other founders",
     "type `muster status` on {node}",
     Severity.WARNING,
 )
@@ -125,7 +131,7 @@ DECIDED_ELSEWHERE = Message(
 ELECTING = _news("phase-electing", "the {count} founders are electing a leader")
 ELECTION_VOICES_AWAITED = Message(
     "wait-election-peers",
-    "waiting to hear {nodes}",
+    "waiting for a response from {nodes}",
     "it may know of an earlier decision",
     "start it; if it is terminated, EC2 must list it with the tag until the cluster is decided; or"
     " launch all founders again",
@@ -133,39 +139,39 @@ ELECTION_VOICES_AWAITED = Message(
 )
 LEADER_WAITS = Message(
     "wait-election-leader",
-    "{node} leads the election",
+    "{node} is the leader",
     "{reason}",
     "type `muster status` on {node}",
     Severity.WARNING,
 )
 FOUNDER_WAITS = Message(
     "wait-founder",
-    "{node} takes no part in the election",
+    "{node} does not take part in the election",
     "{reason}",
     "type `muster status` on {node}",
     Severity.WARNING,
 )
-LEADS = _news("election-won", "this node leads term {term}")
-LEADS_NO_LONGER = _news("election-lost", "this node no longer leads term {term}")
+LEADS = _news("election-won", "this node is the leader of term {term}")
+LEADS_NO_LONGER = _news("election-lost", "this node is no longer the leader of term {term}")
 DECIDED = _news("election-decided", "decided: cluster {uuid} of {members}")
 FORMED = _news("election-formed", "cluster {uuid} is formed")
 USURPER_IGNORED = Message(
     "election-usurper-ignored",
-    "ignored: {instance} claims term {term}",
-    "{leader} leads that term",
+    "ignored a claim of {instance} to term {term}",
+    "{leader} is the leader of that term",
     severity=Severity.WARNING,
 )
 SPEC_NOT_FOUNDED = Message(
     "founding-spec-differs",
-    "the spec on this node is not the one that the cluster was decided for",
-    fix="put the same muster.toml back on every node, then type `muster join`",
+    "the spec on this node has changed since the cluster was decided",
+    fix="restore the original muster.toml on every node, then type `muster join`",
 )
 
 FOUNDING_FINAL = Message(
     "founding-final",
     "the founders have decided on cluster {uuid}",
-    "its members, their names and the spec can change only once it is formed",
-    "if that is not possible, give this founding up: `aws ec2 terminate-instances --instance-ids"
+    "its members, their names and the spec cannot change until it is formed",
+    "if that is not possible, abandon this founding: `aws ec2 terminate-instances --instance-ids"
     " {instances}`. The next instances with the tag form a new cluster",
 )
 
@@ -177,21 +183,19 @@ CLUSTER_DECIDED = _news("step-lay", "cluster {uuid} is decided")
 FOUNDERS_READY = _news("step-start", "{count} of {size} founders are ready")
 NO_RESOURCES = _news("step-build", "the cluster has no resources yet")
 MEMBERS_ONLINE = _news("step-configure", "members are online, resources are not configured")
-PCS_UNAUTHENTICATED = _news("step-trust", "pcs does not know every member yet")
-FENCING_TO_PROVE = _news("step-probe-fencing", "fencing is not proven from this node yet")
-JOIN_OFFERED = _news("step-offer", "the cluster is formed; this node asks to join it")
+PCS_UNAUTHENTICATED = _news("step-trust", "pcs is not authenticated to every member yet")
+FENCING_TO_PROVE = _news("step-probe-fencing", "fencing has not been verified from this node yet")
+JOIN_OFFERED = _news("step-offer", "the cluster is formed; this node is asking to join it")
 JOIN_CUT_OFF = _news("step-withdraw", "joining was interrupted: no member lists this node")
 ADDED = _news("step-start-added", "the cluster has added this node")
-CLUSTER_STOPPED = _news(
-    "step-start-again", "the whole cluster was stopped for a change of its spec"
-)
+CLUSTER_STOPPED = _news("step-start-again", "the whole cluster was stopped to apply a spec change")
 ELASTIC_IP_ALLOCATED = _news("step-elastic-ip", "allocating an Elastic IP for {address}")
 VOLUME_ATTACHED = _news("step-volume", "attaching {volume} to this node")
 
 # --- founding: what is waited for -------------------------------------------------------------
 
 SURVEY_AWAITED = _news("wait-survey", "waiting for the first survey of this node")
-PACEMAKER_AWAITED = _news("wait-pacemaker", "waiting for Pacemaker to answer")
+PACEMAKER_AWAITED = _news("wait-pacemaker", "waiting for Pacemaker to respond")
 QUORUM_AWAITED = _news("wait-quorum", "waiting for quorum")
 DC_AWAITED = _news("wait-dc", "waiting for Pacemaker to elect its DC")
 CONFIGURATION_AWAITED = _news("wait-configuration", "waiting for the configuration of {resources}")
@@ -200,21 +204,21 @@ FILES_AWAITED = _news("wait-files", "waiting for {members} to write the cluster'
 MEMBERS_AWAITED = _news("wait-members", "waiting for {members} to come online in Pacemaker")
 MEMBER_REPORT_AWAITED = _news("wait-member-report", "waiting for {member} to report its progress")
 MEMBER_PROOF_AWAITED = _news(
-    "wait-member-proof", "waiting for {member} to prove that it can fence the others"
+    "wait-member-proof", "waiting for {member} to verify that it can fence the others"
 )
 MEMBER_PART_AWAITED = _news(
-    "wait-member-part", "waiting for {member} to finish its part", "{reason}"
+    "wait-member-part", "waiting for {member} to finish its setup", "{reason}"
 )
 ADDRESS_REACH_AWAITED = _news("wait-address-reached", "waiting for another node to reach {address}")
 REAL_FENCE_AWAITED = _news(
     "wait-real-fence",
-    "waiting for {members} to be fenced once for real",
+    "waiting for a real fence test of {members}",
     'the spec has [fencing] prove = "real"',
 )
 ELASTIC_IP_AWAITED = _news("wait-elastic-ip", "waiting for an Elastic IP for {address}")
 VOLUME_AWAITED = _news("wait-volume", "waiting for the volume of disk {disk}")
 DISKS_AWAITED = _news("wait-disks", "waiting for EC2 to list the shared disks")
-DISK_AWAITED = _news("wait-disk", "waiting for {node} to show disk {disk}")
+DISK_AWAITED = _news("wait-disk", "waiting for disk {disk} to appear on {node}")
 DISK_NOT_IN_KERNEL = Message(
     "disk-not-in-kernel",
     "{volume} is attached to {node}, but its kernel shows no NVMe disk with serial {serial}",
@@ -224,14 +228,14 @@ DISK_NOT_IN_KERNEL = Message(
 VERIFYING = _news("phase-verifying", "verifying the cluster")
 MEMBERS_SILENT = Message(
     "members-silent",
-    "musterd does not answer on {members}",
-    fix="check that the instance runs, and type `systemctl status musterd` there",
+    "musterd does not respond on {members}",
+    fix="check that the instance is running, and type `systemctl status musterd` there",
     severity=Severity.WARNING,
 )
 
 PEER_TERMINATED = Message("peer-terminated", "terminated (reported by EC2)")
-PEER_UNHEARD = _news("peer-not-heard", "not heard yet")
-PEER_LOST = Message("peer-lost", "not heard since it was lost")
+PEER_UNHEARD = _news("peer-not-heard", "no response yet")
+PEER_LOST = Message("peer-lost", "no response since it was lost")
 
 # --- a formed cluster -------------------------------------------------------------------------
 
@@ -240,18 +244,18 @@ IS_FORMED = _news("phase-formed-but", "{cluster} is formed")
 PACEMAKER_READ = _news("phase-formed-reading", "its state is being read")
 RESTARTING = _news(
     "phase-formed-restarting",
-    "it was stopped as a whole for a change of its spec; this node starts every member again",
+    "it was stopped to apply a spec change; this node is restarting all members",
 )
 QUORUM_BLOCKED = Message(
     "cluster-quorum-blocked",
     "the cluster is not quorate",
-    "Corosync waits for {members}, which is terminated",
+    "Corosync is waiting for {members}, which is terminated",
     "type `pcs quorum unblock`",
 )
 CONDUCTOR_SILENT = Message(
     "cluster-conductor-silent",
-    "musterd does not answer on {member} ({instance}), which is Pacemaker's DC",
-    "nodes are added and removed from there only",
+    "musterd does not respond on {member} ({instance}), which is Pacemaker's DC",
+    "only the DC adds and removes nodes",
     "type `systemctl status musterd` on {member}",
     Severity.WARNING,
 )
@@ -260,91 +264,98 @@ CONDUCTOR_SILENT = Message(
 
 PACEMAKER_SILENT = Message(
     "pacemaker-not-answering",
-    "Pacemaker does not answer on this node",
+    "Pacemaker does not respond on this node",
     fix="type `systemctl status corosync pacemaker`",
 )
 CLUSTER_NOT_QUORATE = Message(
     "cluster-not-quorate",
     "the cluster is not quorate",
-    "this node sees no majority of the members, so no resource runs here",
+    "this node cannot reach a majority of the members, so no resource runs here",
     "type `corosync-quorumtool -s`, and start the members that are offline",
 )
 MEMBER_OFFLINE = Message(
     "member-offline",
     "{member} ({instance}) is offline",
-    fix="type `stonith_admin --history {member}` to see whether it was fenced; if it is gone for"
-    " good, type `muster leave {member}`",
+    fix=(
+        "type `stonith_admin --history {member}` to see whether it was fenced; if it is"
+        " permanently lost, type `muster leave {member}`"
+    ),
 )
 MEMBER_UNCLEAN = Message(
     "member-unclean",
     "{member} ({instance}) is offline, and not fenced yet",
-    "it may still run, so its resources start nowhere else before that",
+    "it may still be running, so its resources cannot start elsewhere",
     "type `pcs stonith history` to see whether fencing fails",
 )
 MEMBER_UNSETTLED = Message(
     "member-unsettled",
-    "Pacemaker starts or stops on {member} ({instance})",
-    fix="wait a minute; if this lasts, type `systemctl status pacemaker` on {member}",
+    "Pacemaker is starting or stopping on {member} ({instance})",
+    fix="wait a minute; if this persists, type `systemctl status pacemaker` on {member}",
 )
 MEMBER_FENCED = Message(
     "member-fenced",
-    "{member} ({instance}) was fenced and is off",
-    fix="nothing to do: musterd starts it again; `stonith_admin --history {member}` says why it was"
-    " fenced",
+    "{member} ({instance}) was fenced and is powered off",
+    fix=(
+        "nothing to do: musterd starts it again; `stonith_admin --history {member}` shows why it"
+        " was fenced"
+    ),
 )
 MEMBER_BOOTS = Message(
     "member-boots",
-    "{member} ({instance}) was fenced, and was started again",
-    fix="wait until it has booted; `aws ec2 get-console-output --instance-id {instance} --latest`"
-    " shows how far it is",
+    "{member} ({instance}) was fenced and is booting",
+    fix=(
+        "wait until it has booted; `aws ec2 get-console-output --instance-id {instance}"
+        " --latest` shows its progress"
+    ),
 )
 MEMBER_STOPPED = Message(
     "member-stopped",
     "{member} ({instance}) is stopped",
-    "EC2 says so, and it was not the cluster that stopped it",
-    "type `aws ec2 start-instances --instance-ids {instance}` when it may run again; if it is gone"
-    " for good, type `muster leave {member}`",
+    "EC2 reports it as stopped, and the cluster did not stop it",
+    "type `aws ec2 start-instances --instance-ids {instance}` to start it, or `muster leave"
+    " {member}` to remove it permanently",
 )
 ADDRESS_VIEWS_DIFFER = Message(
     "address-views-differ",
-    "Pacemaker, EC2 and the kernel disagree about who holds {address}",
+    "Pacemaker, EC2 and the kernel disagree about which node holds {address}",
     "{views}",
     "type `pcs resource refresh {resource}`",
 )
 RESOURCE_NOT_RUNNING = Message(
     "resource-not-running",
     "resource {resource} is not running",
-    "Pacemaker says {state}",
+    "Pacemaker reports {state}",
     "type `crm_mon -1rf` to see why, then `pcs resource cleanup {resource}`",
 )
 RESOURCE_MISSING = Message(
     "resource-missing",
-    "Pacemaker has no resource {resource}, which the spec asks for",
-    fix="type `muster plan` to see what adds it",
+    "Pacemaker has no resource {resource}, which the spec defines",
+    fix="type `muster plan` to see the commands that add it",
 )
 FENCING_UNPROVEN = Message(
     "fencing-unproven",
-    "it was never proven that {members} can be fenced",
+    "fencing of {members} has never been tested",
     fix="type `muster fence-test {first}`, which reboots it; or set [fencing] prove ="
     ' "permissions" in /etc/muster/muster.toml',
     severity=Severity.WARNING,
 )
 FENCING_OFF = Message(
     "fencing-off",
-    "no member can be fenced",
-    "Pacemaker's property stonith-enabled is false",
+    "fencing is not available",
+    "the cluster property stonith-enabled is false",
     "type `pcs property set stonith-enabled=true`",
 )
 FENCING_DEVICE_MISSING = Message(
     "fencing-device-missing",
-    "no member can be fenced",
+    "fencing is not available",
     "Pacemaker has no stonith device {device}",
-    "type `muster plan` to see what adds it",
+    "type `muster plan` to see the commands that add it",
 )
 MAINTENANCE_MODE = Message(
     "maintenance-mode",
-    "Pacemaker starts and moves nothing",
-    "its property maintenance-mode is true",
+    "the cluster is in maintenance mode",
+    "the cluster property maintenance-mode is true, so Pacemaker does not start, stop or move"
+    " resources",
     "type `muster maintenance off` when the maintenance is over",
     Severity.WARNING,
 )
@@ -360,50 +371,49 @@ RESOURCE_FAILED = Message(
 METADATA_INCOMPLETE = Message(
     "node-metadata-incomplete",
     "instance metadata has no {keys}",
-    fix="nothing to do: musterd asks again; `journalctl -u musterd` has the answers",
+    fix="nothing to do: musterd retries; `journalctl -u musterd` shows the responses",
 )
 IPV4_MISSING = Message(
     "node-ipv4-missing",
-    "{instance} has no IPv4 address: its subnet {subnet} is for IPv6 only",
-    "the nodes talk to each other and to EC2's agents over IPv4",
+    "{instance} has no IPv4 address: its subnet {subnet} is IPv6-only",
+    "muster and the AWS agents require IPv4",
     "launch the nodes in a subnet with IPv4 addresses, then type `aws ec2 terminate-instances"
     " --instance-ids {instance}`: an instance cannot move to another subnet",
 )
 HOST_NAME_MISSING = Message(
     "node-host-name-missing",
     "this host's name is {name}",
-    "every node needs a name of its own in the cluster",
-    "type `hostnamectl set-hostname {free}`, or give it another name",
+    "every node needs a unique host name",
+    "type `hostnamectl set-hostname {free}`, or choose another name",
 )
 HOST_NAME_INVALID = Message(
     "node-host-name-invalid",
-    "no node of a cluster can have this host's name, {name}",
-    "a name has letters, digits, `-` and `_`, and at most 63 of them before, between and after its"
-    " dots",
-    "type `hostnamectl set-hostname {free}`, or give it another name",
+    "the host name {name} is not a valid node name",
+    "a name consists of letters, digits, `-` and `_`, with at most 63 characters per label",
+    "type `hostnamectl set-hostname {free}`, or choose another name",
 )
 HOST_NAME_CHANGED = _news(
-    "node-host-name-changed", "reading this node again", "its host name has changed"
+    "node-host-name-changed", "surveying this node again", "its host name has changed"
 )
 IMAGE_NOT_SEALED = Message(
     "node-image-not-sealed",
-    "this image was captured from {writer}; its record is not that of {node}",
+    "this image was captured from {writer}, and its record does not belong to {node}",
     "the image was not sealed, so it carries the votes and the cluster files of another node",
     "type `muster seal` here, then reboot; seal the next image before you capture it",
 )
 RECORD_BROKEN = Message(
     "node-record-broken",
-    "{path} is broken",
+    "{path} is corrupt",
     "{why}",
-    "replace this instance: it may have voted, and must not vote twice. If no other node has ever"
-    " met this one, or `muster status` there says that the cluster is formed, type `rm {path}` and"
-    " `systemctl restart musterd` instead",
+    "replace this instance: it may have voted, and must not vote twice. If no other node has"
+    " ever contacted this one, or `muster status` there reports that the cluster is formed, type"
+    " `rm {path}` and `systemctl restart musterd` instead",
 )
 RECORD_NOT_WRITTEN = Message(
     "node-record-not-written",
     "cannot write {path}",
     "{why}",
-    "make room or remount the file system: `df -h {folder}`; musterd tries again by itself",
+    "free disk space or remount the file system: `df -h {folder}`; musterd tries again by itself",
 )
 SOCKETS_MISSING = Message(
     "node-sockets-missing",
@@ -414,7 +424,7 @@ SOCKETS_MISSING = Message(
 SYSTEMD_BINDING_MISSING = Message(
     "node-systemd-binding-missing",
     "python3-systemd is missing",
-    "musterd runs under systemd and cannot talk to it",
+    "musterd needs it to communicate with systemd",
     "type `apt install python3-systemd`, or `dnf reinstall muster`, which contains it",
 )
 
@@ -423,25 +433,25 @@ SYSTEMD_BINDING_MISSING = Message(
 HELPER_SLOW = Message(
     "node-helper-slow",
     "muster-helper did not finish {verb} in {seconds} s",
-    fix="type `journalctl -u 'muster-helper@*' -n 50` to see what it did",
+    fix="type `journalctl -u 'muster-helper@*' -n 50` to see its log",
 )
 HELPER_UNREACHABLE = Message(
     "node-helper-unreachable",
-    "muster-helper cannot be asked for {verb}",
+    "cannot connect to muster-helper for {verb}",
     "{socket}: {why}",
     "type `systemctl start muster-helper.socket`, and `systemctl status muster-helper.socket` if it"
     " fails",
 )
 HELPER_DIED = Message(
     "node-helper-died",
-    "muster-helper ended during {verb} without an answer",
+    "muster-helper exited during {verb} without a response",
     "it crashed, was killed, or the host is shutting down",
-    "type `journalctl -u 'muster-helper@*' -n 50` to see what it did",
+    "type `journalctl -u 'muster-helper@*' -n 50` to see its log",
 )
 HELPER_OF_OTHER_VERSION = Message(
     "node-helper-of-other-version",
     "muster-helper answered {verb} with {answer}",
-    "musterd and muster-helper are of different versions",
+    "musterd and muster-helper have different versions",
     "type `systemctl restart musterd`, or reinstall the package",
 )
 
@@ -449,55 +459,56 @@ HELPER_OF_OTHER_VERSION = Message(
 
 LOSS_NOTICED = Message(
     "node-loss-noticed",
-    "a dead node is noticed after {seconds} s",
+    "a failed node is detected after {seconds} s",
     "with [corosync] token_ms = {token}",
     severity=Severity.OK,
 )
 
-SPEC_USABLE = Message("node-spec-usable", "the spec of {cluster} can be used", severity=Severity.OK)
+SPEC_USABLE = Message("node-spec-usable", "the spec of {cluster} is valid", severity=Severity.OK)
 SURVEY_MISSING = Message(
     "node-survey-missing",
-    "muster-helper has not looked at this node",
+    "muster-helper has not surveyed this node",
     fix="type `journalctl -u 'muster-helper@*' -n 50`",
     severity=Severity.UNPROVEN,
 )
 SOFTWARE_COMPLETE = Message(
     "node-software-complete",
-    "every program and agent that the spec needs is here",
+    "all programs and agents that the spec requires are installed",
     severity=Severity.OK,
 )
 PREPARED = Message(
     "node-prepared",
-    "pcsd runs, root's AWS profile names a region, nm-cloud-setup is off",
+    "pcsd is running, root's AWS profile has a region, nm-cloud-setup is disabled",
     severity=Severity.OK,
 )
 STUB_CLUSTER = Message(
     "node-stub-cluster",
-    "the distribution's one-node cluster is on this node",
+    "the distribution's default one-node cluster is configured on this node",
     fix="nothing to do: musterd removes it before founding; seal images with `muster seal`",
     severity=Severity.WARNING,
 )
 FOREIGN_CLUSTER = Message(
     "node-foreign-cluster",
-    "corosync.conf on this node is not this cluster's",
+    "corosync.conf on this node belongs to another cluster",
     "{why}",
-    "if nobody needs that cluster, type `pcs cluster destroy` on this node, then `muster join`",
+    "if that cluster is no longer needed, type `pcs cluster destroy` on this node, then `muster"
+    " join`",
 )
 NO_OTHER_CLUSTER = Message(
-    "node-no-other-cluster", "no other cluster is on this node", severity=Severity.OK
+    "node-no-other-cluster", "no other cluster is configured on this node", severity=Severity.OK
 )
 NOT_ANSWERED = Message(
     "node-not-answered",
-    "no answer to {question} within {seconds} s",
-    fix="look at the network between this node and there",
+    "no response to {question} within {seconds} s",
+    fix="check the network path from this node",
 )
 IDENTITY_UNKNOWN = Message(
     "node-identity-unknown",
     "this node does not know its region yet",
-    fix="type `muster status`: it says what keeps the node from reading its metadata",
+    fix="type `muster status` to see why the instance metadata cannot be read",
 )
 SPEC_UNKNOWN = Message(
     "node-spec-unknown",
-    "the source of the cluster token is not known before the spec is",
-    fix="type `muster status`: it says what is wrong with the spec",
+    "the source of the cluster token is unknown until the spec is loaded",
+    fix="type `muster status` to see the problem with the spec",
 )

@@ -320,7 +320,7 @@ class Loop:
             state = work.begun(state, [action.topic])
         if isinstance(result, MusterError):
             self._become(action.spec.on_failure(work.failed(state, action.topic)))
-            self._report(action.topic, Trouble.of(result))
+            self._report(action.topic, work.reported(self._state, action.topic, Trouble.of(result)))
             return True
         name = state.step.verb if action.spec is STEP and state.step else action.spec.kind
         self.journal.action(name, action.spec, ended.seconds, state.outlook.phase)

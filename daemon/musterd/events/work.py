@@ -3,6 +3,8 @@
 from collections.abc import Iterable, Set
 from dataclasses import dataclass, field, replace
 
+from muster_common.messages.peers import PEER_REFUSED, PEER_UNREACHABLE
+from muster_common.messages.phases import PEER_STARTING
 from muster_common.model.cloud import Instance
 from muster_common.model.cluster import Member, Membership
 from muster_common.model.steps import Step, Verb
@@ -22,6 +24,8 @@ from musterd.state.node_state import (
 
 # Verbs that end an earlier offer.
 _END_OFFER = frozenset({Verb.OFFER, Verb.TRUST, Verb.WITHDRAW})
+STARTUP_FAILURES = 5
+"""Failed greetings that a booting peer is allowed; about 30 s with their back-off."""
 
 
 def begun(state: NodeState, keys: Iterable[Topic]) -> NodeState:
@@ -42,6 +46,21 @@ def failed(state: NodeState, key: Topic) -> NodeState:
     """Return the state after an action has failed."""
     attempt = Attempt(state.attempts[key].began, state.attempts[key].failures + 1)
     return evolve(state, attempts={**state.attempts, key: attempt})
+
+
+def reported(state: NodeState, topic: Topic, trouble: Trouble) -> Trouble:
+    """Return the trouble to report for a failed action.
+
+    A peer that is booting, or has not read EC2 yet, refuses the first greetings of every normal
+    founding. The cause is reported only if that persists.
+    """
+    starting = (
+        topic.kind == "greet"
+        and not state.formed
+        and trouble.problem.code in {PEER_REFUSED.code, PEER_UNREACHABLE.code}
+        and state.attempts[topic].failures <= STARTUP_FAILURES
+    )
+    return Trouble(PEER_STARTING(peer=topic.target)) if starting else trouble
 
 
 def troubled(state: NodeState, topic: Topic, trouble: Trouble) -> NodeState:
