@@ -240,14 +240,14 @@ bench-crowd: venv lab-deps deb
 captures: venv lab-deps deb
 	$(ON_LAB) tests/lab/support/captures.py
 
-# Every order of the election's messages and crashes, within limits (docs/simulation.md).
+# Every order of the election's messages and crashes, within limits (docs/testing.md).
 .PHONY: explore
 explore: venv
-	$(SIM) --explore --write docs/simulation.md
+	$(SIM) --explore --write docs/testing.md
 
 # Whole daemons in virtual time, each seed a story of failures: `make sim SEEDS=100000`. Uses all
 # processors; PROCESSES= limits them. KEEP= names a file for the results. SIM_PYTHON= names another
-# Python: PyPy needs half the time (docs/simulation.md).
+# Python: PyPy needs half the time (docs/testing.md).
 SEEDS ?= 2000
 SIM_PYTHON ?= $(BIN)/python
 SIM := PYTHONPATH=tests/sim:tests/fakes:tests/bench:daemon:client nice $(SIM_PYTHON) -m muster_sim
@@ -286,11 +286,11 @@ sim-cost: venv
 	$(SIM) --cost 3 7 15 100
 
 # Random input for the peer port, the control socket, the helper and the token parser. Writes its
-# figures to docs/fuzzing.md.
+# figures to docs/testing.md.
 INPUTS ?= 20000
 .PHONY: fuzz
 fuzz: venv
-	PYTHONPATH=tests/fuzz:tests/sim:tests/fakes:daemon:client nice $(BIN)/python -m muster_fuzz --inputs $(INPUTS)
+	PYTHONPATH=tests/fuzz:tests/sim:tests/fakes:tests/bench:daemon:client nice $(BIN)/python -m muster_fuzz --inputs $(INPUTS)
 
 # The demo and the packages need a part of what tests and checks need.
 .PHONY: venv lab-venv

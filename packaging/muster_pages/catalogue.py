@@ -4,7 +4,16 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-from muster_pages import commands, manual, messages, openapi, schema, spec_schema, troubleshooting
+from muster_pages import (
+    commands,
+    manual,
+    messages,
+    openapi,
+    reference,
+    schema,
+    spec_schema,
+    troubleshooting,
+)
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -18,6 +27,9 @@ PAGES: dict[str, Callable[[], str]] = {
     "packaging/man/musterd.8": manual.musterd,
     "packaging/man/fence_muster.8": manual.fence_muster,
     "packaging/man/muster.toml.5": manual.configuration,
+    "docs/cli.md": reference.cli,
+    "docs/api.md": reference.api,
+    "docs/adr/README.md": reference.decisions,
     "docs/messages.md": messages.page,
     "docs/troubleshooting.md": troubleshooting.page,
 }

@@ -11,21 +11,19 @@ from muster_agent.fence_options import PARAMETERS
 from muster_pages.commands import verbs
 
 ROOT = Path(__file__).resolve().parents[2]
-DATE = "November 23, 2026"  # of the last change to what the pages say
+DATE = "December 25, 2026"  # of the last change to what the pages say
 
 
 def muster() -> str:
     """Return the page of the client."""
-    commands = "\n\n".join(f"### {name}\n\n{_told(each)}" for name, each in verbs().items())
+    commands = "\n\n".join(f"### {name}\n\n{_described(each)}" for name, each in verbs().items())
     body = _prose("muster").replace("## COMMANDS\n", f"## COMMANDS\n\n{commands}\n")
-    return _page(
-        "muster", 1, "asks and directs musterd, which founds a Pacemaker cluster on EC2", body
-    )
+    return _page("muster", 1, "control a Pacemaker cluster on EC2", body)
 
 
 def musterd() -> str:
     """Return the page of the daemon."""
-    return _page("musterd", 8, "founds one Pacemaker cluster on EC2", _prose("musterd"))
+    return _page("musterd", 8, "form and maintain a Pacemaker cluster on EC2", _prose("musterd"))
 
 
 def fence_muster() -> str:
@@ -41,7 +39,7 @@ def configuration() -> str:
     """Return the page of the spec."""
     text = (ROOT / "docs" / "configuration.md").read_text(encoding="utf-8")
     body = f"## DESCRIPTION\n{text.partition(chr(10))[2]}\n{_prose('muster.toml')}"
-    return _page("muster.toml", 5, "which cluster muster is to found", body)
+    return _page("muster.toml", 5, "cluster specification for muster", body)
 
 
 def _page(name: str, section: int, summary: str, body: str) -> str:
@@ -65,17 +63,17 @@ def _prose(name: str) -> str:
     return (ROOT / "docs" / "man" / f"{name}.md").read_text(encoding="utf-8")
 
 
-def _told(parser: argparse.ArgumentParser) -> str:
+def _described(parser: argparse.ArgumentParser) -> str:
     """Return a verb's usage, what it does, its options, its steps and its examples."""
     usage = " ".join(parser.format_usage().removeprefix("usage: ").split())
     parts = [f"`{usage}`", parser.description or ""]
     for action in parser._actions:  # argparse has no other list of them
         if isinstance(action, argparse._SubParsersAction):
-            parts += map(_told, action.choices.values())
+            parts += map(_described, action.choices.values())
         elif not isinstance(action, argparse._HelpAction):
             words = parser._get_formatter()._format_action_invocation(action)
             parts.append(f"`{words}`\n:   {action.help or ''}")
-    # Markdown's examples are indented by four, and stand between empty lines.
+    # Markdown code blocks need an indent of four and blank lines around them.
     examples = re.compile(r"^(?:  .*(?:\n|$))+", re.MULTILINE)
     parts.append(examples.sub(lambda found: f"\n{indent(found[0], '  ')}\n", parser.epilog or ""))
     return "\n\n".join(parts)

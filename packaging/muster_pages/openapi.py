@@ -33,9 +33,11 @@ def document(routes: tuple[Route, ...]) -> dict[str, object]:
         "info": {
             "title": "muster",
             "version": str(SCHEMA),
-            "description": "HTTP over unix sockets: /run/muster/status.sock (root:muster 0660) has"
-            " what x-muster-access calls read, /run/muster/admin.sock (root 0600) everything."
-            " Requests have at most 16 KiB and no values; never on TCP.",
+            "description": (
+                "HTTP over Unix sockets, never TCP. /run/muster/status.sock (root:muster 0660)"
+                " serves the routes whose x-muster-access is read, /run/muster/admin.sock (root"
+                " 0600) serves all. Requests have no body and are limited to 16 KiB."
+            ),
         },
         "servers": [{"url": "http://localhost", "description": "over the unix socket"}],
         "paths": paths,
@@ -51,7 +53,7 @@ def _operation(route: Route) -> dict[str, object]:
         "responses": {
             str(route.status): {"description": "done", "content": _content(route.answer)},
             "default": {
-                "description": "it could not be done; what to do is in `remedy`",
+                "description": "the request failed; `remedy` has the fix",
                 "content": {"application/problem+json": {"schema": _reference(Problem)}},
             },
         },
@@ -79,7 +81,7 @@ def _content(answer: type | str) -> dict[str, object]:
     if answer == LINES:
         line = {"contentMediaType": "application/json", "contentSchema": _reference(Event)}
         return {
-            answer: {"schema": {"type": "string", "description": "Events, a line each", **line}}
+            answer: {"schema": {"type": "string", "description": "Events, one per line", **line}}
         }
     return {answer: {"schema": {"type": "object" if answer == "application/json" else "string"}}}
 

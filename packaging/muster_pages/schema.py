@@ -12,13 +12,15 @@ from muster_api import models
 ADDRESS = "docs/schema/status-v1.json"
 DIALECT = "https://json-schema.org/draft/2020-12/schema"
 ABOUT = (
-    "What `muster status --json` prints and `GET /v1/status` answers. Keys may be added to any"
-    " object; none is taken away or changes its meaning within schema 1."
+    "The output of `muster status --json` and `GET /v1/status`. Keys may be added to any object;"
+    " within schema 1, none is removed or changes its meaning."
 )
 STALE = {
     "const": True,
-    "description": "Only in what the client prints while musterd is down: this was read from the"
-    " last written file, and `written` tells its age.",
+    "description": (
+        "Present only while musterd is down: the client read the last status file, and `written`"
+        " gives its age."
+    ),
 }
 
 Schema = dict[str, Any]  # JSON, as pydantic gives it

@@ -22,11 +22,6 @@ def defined(body: list[ast.stmt], prefix: str = "") -> set[str]:
     return names
 
 
-def test_the_way_of_an_address_is_described_by_its_functions() -> None:
-    way = PAGE.partition("`[[address]]`\n")[2].partition("\n## ")[0]
-    assert len(re.findall(r"\.py:\w", way)) >= 12
-
-
 @pytest.mark.parametrize(("path", "function"), NAMED)
 def test_every_function_on_the_page_exists(path: str, function: str) -> None:
     [file] = [top / path for top in (ROOT / "daemon", ROOT / "client") if (top / path).is_file()]

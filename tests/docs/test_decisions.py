@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-DECISIONS = sorted((Path(__file__).resolve().parents[2] / "docs" / "adr").glob("*.md"))
+DECISIONS = sorted((Path(__file__).resolve().parents[2] / "docs" / "adr").glob("[0-9]*.md"))
 
 
 def test_decisions_are_numbered_one_by_one() -> None:

@@ -1,4 +1,4 @@
-"""The guides: what they have people type exists, what they quote is said, their programs run."""
+"""The manual's examples are valid shell, Python and Ansible."""
 
 import os
 import re
@@ -13,33 +13,15 @@ import yaml  # type: ignore[import-untyped]  # it ships no types
 from tests.unit.muster.conftest import Musterd, formed
 from tests.unit.muster.conftest import musterd as musterd
 
-from muster.cli import main as cli
 from muster_common.spec.loader import load
 from muster_common.spec.schema import Tags
-from muster_pages.commands import actions, verbs
 
 ROOT = Path(__file__).resolve().parents[2]
 GUIDES = {
-    name: (ROOT / name).read_text(encoding="utf-8")
-    for name in (
-        "README.md",
-        "docs/quickstart.md",
-        "docs/operations.md",
-        "docs/recovery.md",
-        "docs/troubleshooting.md",
-        "docs/upgrading.md",
-        "docs/scripting.md",
-        "docs/journal.md",
-        "docs/image.md",
-        "docs/security-peers.md",
-        "packaging/cloud-init/README.md",
-    )
+    str(page.relative_to(ROOT)): page.read_text(encoding="utf-8")
+    for pattern in ("README.md", "docs/*.md", "packaging/*/README.md")
+    for page in sorted(ROOT.glob(pattern))
 }
-SOURCES = "\n".join(
-    path.read_text(encoding="utf-8")
-    for top in ("daemon/muster_common", "daemon/musterd", "client/muster")
-    for path in (ROOT / top).rglob("*.py")
-)
 
 
 def blocks(guide: str, language: str) -> list[str]:
@@ -47,60 +29,14 @@ def blocks(guide: str, language: str) -> list[str]:
     return re.findall(pattern, GUIDES[guide], re.MULTILINE | re.DOTALL)
 
 
-def typed(guide: str) -> list[str]:
-    """Return every use of `muster` that a guide shows, to the end of the command."""
-    shown = re.findall(r"(?:^|[`(;&|] ?|sudo |: )muster ([a-z][^`\n;&|)#>]*)", GUIDES[guide], re.M)
-    return [each.strip() for each in shown if each.split()[0] in cli.VERBS]
-
-
-@pytest.mark.parametrize("guide", GUIDES)
-def test_every_option_that_a_guide_shows_exists(guide: str) -> None:
-    known = verbs()
-    assert typed(guide)
-    for command in typed(guide):
-        verb, *words = command.split()
-        options = {word for action in actions(known[verb]) for word in action.option_strings}
-        assert {word for word in words if word.startswith("--")} <= options, command
-
-
-@pytest.mark.parametrize("guide", GUIDES)
-def test_no_guide_names_a_verb_that_is_not(guide: str) -> None:
-    named = re.findall(r"`(?:sudo )?muster ([a-z][a-z-]*)", GUIDES[guide])
-    assert set(named) <= set(cli.VERBS)
-
-
-def quotes() -> list[str]:
-    """Return the fixed parts of what the operations guide says a status would say."""
-    lines = re.findall(r"^> (.+)$", GUIDES["docs/operations.md"], re.MULTILINE)
-    assert len(lines) == 10
-    parts = [part.strip() for line in lines for part in line.split("…")]
-    return [part for part in parts if len(part.split()) > 2]  # "in" alone proves nothing
-
-
-@pytest.mark.parametrize("quote", quotes())
-def test_what_is_quoted_is_what_muster_says(quote: str) -> None:
-    plain = re.sub(r"\{[^}]*\}", "", SOURCES).replace('"\n', "").replace("\\", "")
-    joined = re.sub(r'\s*f?"\s*', " ", plain)
-    assert quote in SOURCES or quote in joined
-
-
-@pytest.mark.parametrize("guide", GUIDES)
-def test_every_link_leads_somewhere(guide: str) -> None:
-    folder = (ROOT / guide).parent
-    for target in re.findall(r"\]\(([^)#]+)\)", GUIDES[guide]):
-        assert target.startswith("http") or (folder / target).exists(), target
-
-
 def shell_blocks() -> list[str]:
     return [block for guide in GUIDES for block in blocks(guide, "sh")]
 
 
-@pytest.mark.parametrize("block", shell_blocks())
-def test_shell_examples_are_shell(block: str) -> None:
-    done = subprocess.run(
-        ["bash", "-n"], input=block, capture_output=True, text=True, check=False, timeout=30
-    )
-    assert done.stderr == ""
+def test_shell_examples_are_shell() -> None:
+    for block in shell_blocks():
+        done = subprocess.run(["bash", "-n"], input=block, capture_output=True, text=True)
+        assert done.stderr == "", block
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,6 @@
 """Every verb, killed before, in the middle and after, on either role, in three ways: one cluster.
 
-The same matrix as docs/kill-matrix.md, whole, in virtual time: the helper dies, or the daemon with
+The lab's kill matrix, whole, in virtual time: the helper dies, or the daemon with
 the helper going on, or the node with both, and comes back.
 """
 

@@ -1,4 +1,4 @@
-"""`make fuzz`: every target in turn; the figures go into docs/fuzzing.md when nothing was wrong."""
+"""`make fuzz`: every target in turn; a clean run is recorded in docs/testing.md."""
 
 import argparse
 import platform
@@ -7,6 +7,7 @@ from collections.abc import Callable
 from datetime import UTC, datetime
 from pathlib import Path
 
+from muster_bench import tables
 from muster_fuzz.attacks import helper, peer, peer_tls, token
 from muster_fuzz.control import control
 from muster_fuzz.report import Report
@@ -18,12 +19,11 @@ RUNS: tuple[tuple[Callable[[int], Report], int], ...] = (  # and the share of th
     (token, 1),
     (control, 1),
 )
-PAGE = Path(__file__).resolve().parents[3] / "docs/fuzzing.md"
-BEGIN, END = "<!-- figures -->\n", "<!-- end of figures -->\n"
+PAGE = Path(__file__).resolve().parents[3] / "docs/testing.md"
 
 
 def table(reports: list[Report]) -> str:
-    """Return the figures as the page shows them."""
+    """Return the figures as a Markdown table."""
     today = datetime.now(UTC).date()
     rows = [
         f"{today}, Python {platform.python_version()}, two shared processors.\n",
@@ -58,10 +58,8 @@ def main() -> int:
             print(table([report]), flush=True)
     print("\n".join(problems))
     if not problems and given.only is None and PAGE.exists():
-        text = PAGE.read_text(encoding="utf-8")
-        before, _, rest = text.partition(BEGIN)
-        _, _, after = rest.partition(END)
-        PAGE.write_text(before + BEGIN + table(reports) + END + after, encoding="utf-8")
+        inputs = sum(report.inputs for report in reports)
+        tables.write("fuzzed", f"{inputs:,} inputs: **0 failures**.", PAGE)
     return 1 if problems else 0
 
 

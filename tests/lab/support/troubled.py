@@ -1,6 +1,6 @@
 """One founding in trouble: launched, hurt, asked what it waits for, and its end checked.
 
-With `pytest -s` it prints what each node said and when, as docs/founding-troubles.md tells it.
+With `pytest -s` it prints what each node said and when.
 """
 
 import json

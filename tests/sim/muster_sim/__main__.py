@@ -24,7 +24,7 @@ def main(argv: list[str] | None = None) -> int:
     parser.add_argument("--processes", type=int, default=many.processors(), help="side by side")
     parser.add_argument("--keep", type=Path, metavar="FILE", help="append each result to a file")
     parser.add_argument("--report", type=Path, nargs="+", metavar="FILE", help="report from these")
-    parser.add_argument("--write", type=Path, metavar="DOC", help="also write the report there")
+    parser.add_argument("--write", type=Path, metavar="DOC", help="also write the result there")
     parser.add_argument("--seed", type=int, help="run this seed alone")
     parser.add_argument("--transcript", action="store_true", help="with --seed: tell what happens")
     parser.add_argument("--lives", action="store_true", help="of day two, not of the founding")
@@ -38,9 +38,9 @@ def main(argv: list[str] | None = None) -> int:
     if asked.explore:
         return _explore(asked.write)
     if asked.cost:
-        return _cost(asked.cost, asked.write)
+        return _cost(asked.cost)
     if asked.broken:
-        return _broken(asked.seeds, asked.write)
+        return _broken(asked.seeds)
     if asked.seed is not None:
         verdict = _runner(asked)(asked.seed, transcript=asked.transcript)
         for line in verdict.transcript:
@@ -82,48 +82,43 @@ def _reported(
     text = told(found, commits)
     print(text)
     if asked.write is not None:
-        tables.write(table, text, asked.write)
+        tables.write(table, text.splitlines()[0], asked.write)
     return int(any(result.problem for result in found))
 
 
-def _cost(sizes: Iterable[int], write: Path | None) -> int:
+def _cost(sizes: Iterable[int]) -> int:
     """Found a cluster of each size, undisturbed, and count its messages."""
-    rows = []
+    print(*report.COST, sep="\n")
     for size in sizes:
-        rows.append(report.cost(cost.cost(size)))
-        print(rows[-1], flush=True)
-    if write is not None:
-        tables.write("cost", "\n".join((*report.COST, *rows)), write)
+        print(report.cost(cost.cost(size)), flush=True)
     return 0
 
 
-def _broken(seeds: int, write: Path | None) -> int:
+def _broken(seeds: int) -> int:
     """Find each wrong election by exploration, and by stories where they can."""
-    rows, missed = [], 0
+    missed = 0
+    print(*report.WRONG, sep="\n")
     for variant in broken.VARIANTS:
         found, verdict = variant.explored(), variant.sought(seeds)
         missed += not found.broken
-        rows.append(report.wrong(variant.name, found, verdict, seeds))
-        print(rows[-1], flush=True)
-    if write is not None:
-        tables.write("broken", "\n".join((*report.WRONG, *rows)), write)
+        print(report.wrong(variant.name, found, verdict, seeds), flush=True)
     return int(missed > 0)
 
 
 def _explore(write: Path | None) -> int:
-    failed, rows, states = 0, [], 0
+    failed = states = 0
+    print(*report.EXPLORED, sep="\n")
     for scenario in (*spaces.QUICK, *spaces.LARGE):
         found = Explorer(scenario).run()
         states += found.states
-        rows.append(report.explored(scenario.name, str(spaces.Bounds(scenario)), found))
-        print(rows[-1], flush=True)
+        print(report.explored(scenario.name, str(spaces.Bounds(scenario)), found), flush=True)
         if found.broken:
             failed += 1
             print("\n".join((found.broken, *found.transcript)))
-    total = f"{states:,} states, commit {many.commit()}: **{failed} scenarios with a violation**."
+    total = f"{states:,} states: **{failed} scenarios with a violation**."
     print(total)
     if write is not None:
-        tables.write("explored", "\n".join((total, "", *report.EXPLORED, *rows)), write)
+        tables.write("explored", total, write)
     return int(failed > 0)
 
 

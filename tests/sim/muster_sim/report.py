@@ -1,4 +1,4 @@
-"""What many seeds came to, as tables: the program's output, and a section of docs/simulation.md."""
+"""Reports of simulation runs. The first line of each goes into docs/testing.md."""
 
 from collections import Counter
 from collections.abc import Iterable, Sequence
@@ -27,9 +27,10 @@ def summary(found: Sequence[Result], commits: Iterable[str]) -> str:
     messages = sum(result.hellos + result.messages for result in found)
     return "\n".join(
         (
-            f"{len(found):,} seeds, commit {', '.join(commits)}: **{len(broken)} violations**,"
-            f" {len(formed):,} formed one cluster, {waiting:,} rightly wait, all for the same"
-            f" instance; {virtual / 3600:,.0f} virtual hours, {messages:,} hellos and messages.",
+            f"{len(found):,} seeds: **{len(broken)} violations**; {len(formed):,} formed one"
+            f" cluster, and {waiting:,} correctly wait for a missing instance.",
+            f"Commit {', '.join(commits)}, {virtual / 3600:,.0f} virtual hours,"
+            f" {messages:,} hellos and messages.",
             "",
             *_sizes(found),
             "",
@@ -39,17 +40,17 @@ def summary(found: Sequence[Result], commits: Iterable[str]) -> str:
 
 
 def lives(found: Sequence[Result], commits: Iterable[str]) -> str:
-    """Return what became of many lives, in two sentences."""
+    """Return the report of many lives."""
     broken = sum(1 for result in found if result.problem)
     virtual = sum(result.seconds for result in found)
     calm = sorted(r.formed_at - r.calm_at for r in found if r.formed_at is not None)
-    told = ", ".join(f"{name} {percentile(calm, part):.1f}" for name, part in PARTS.items() if calm)
+    told = f"median {percentile(calm, 0.5):.1f}, max {calm[-1]:.1f}" if calm else "never"
     made = Counter(code for result in found for code in result.repairs)
     repairs = ", ".join(f"`{code}` {count:,}" for code, count in made.most_common())
     return (
-        f"{len(found):,} lives, commit {', '.join(commits)}: **{broken} violations**;"
+        f"{len(found):,} lives: **{broken} violations**. Virtual seconds from the last event until"
+        f" the cluster was whole: {told}.\nCommit {', '.join(commits)},"
         f" {sum(r.nodes for r in found):,} instances, {virtual / 3600:,.0f} virtual hours."
-        f" Seconds from the last event until every living instance was a member: {told}."
     ) + (f" Repairs: {repairs}." if repairs else "")
 
 

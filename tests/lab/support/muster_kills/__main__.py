@@ -34,7 +34,7 @@ def main() -> int:
     parser.add_argument("--only", default="", help="cells whose name contains this")
     parser.add_argument("--again", action="store_true", help="also those that were good before")
     parser.add_argument("--list", action="store_true", help="say which cells would run")
-    parser.add_argument("--write", action="store_true", help="the table into docs/kill-matrix.md")
+    parser.add_argument("--write", action="store_true", help="the result into docs/testing.md")
     options = parser.parse_args()
     known = results.load()
     left = {
@@ -46,8 +46,10 @@ def main() -> int:
         print("\n".join(left))
         return 0
     failed = sum(result.verdict != OK for result in _all(left))
+    table = results.table(results.load())
+    print(table)
     if options.write:
-        tables.write("matrix", results.table(results.load()), results.DOCUMENT)
+        tables.write("matrix", table.splitlines()[0], results.DOCUMENT)
     return 1 if failed else 0
 
 

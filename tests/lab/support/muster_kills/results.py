@@ -10,7 +10,7 @@ from muster_kills.cells import FOUNDING, Cell, Role, Victim, cells
 from muster_lab.client import CHECKOUT
 
 FILE = CHECKOUT / "build" / "kill-matrix.jsonl"
-DOCUMENT = CHECKOUT / "docs" / "kill-matrix.md"
+DOCUMENT = CHECKOUT / "docs" / "testing.md"
 OK = "ok"
 GAUNTLET = "every point, every node"
 
@@ -52,10 +52,7 @@ def table(results: Mapping[str, Result]) -> str:
 def _summary(results: Mapping[str, Result]) -> Iterator[str]:
     done = [results[cell.key] for cell in cells() if cell.key in results]
     good = [result for result in done if result.verdict == OK]
-    yield (
-        f"{len(cells())} cells, {len(done)} run, {len(good)} ended with one cluster, equal files,"
-        " the uuid that was decided, and a second run that changed nothing."
-    )
+    yield f"{len(cells())} cells, {len(done)} run, {len(good)} passed."
     if good:
         times = [result.healthy_after for result in good]
         yield (
