@@ -162,7 +162,7 @@ def test_silence_is_bounded_in_time(tmp_path: Path) -> None:
         silent.listen()
         with pytest.raises(UnreachableError, match="cannot reach") as caught:
             Transport(path, seconds=0.1).status()
-    assert caught.value.why == "it did not answer in time"
+    assert caught.value.why == "the request timed out"
 
 
 @pytest.fixture
@@ -199,7 +199,7 @@ def test_a_full_queue_is_waited_for(full: tuple[str, socket.socket]) -> None:
 def test_a_queue_that_stays_full_is_given_up(full: tuple[str, socket.socket]) -> None:
     with pytest.raises(UnreachableError, match="cannot reach") as caught:
         Transport(full[0], seconds=0.1).status()
-    assert caught.value.why == "it did not answer in time"
+    assert caught.value.why == "the request timed out"
 
 
 def test_a_forbidden_socket_says_who_may() -> None:
@@ -208,4 +208,4 @@ def test_a_forbidden_socket_says_who_may() -> None:
     assert isinstance(reading, NotAllowedError)
     assert "usermod -aG muster" in reading.fix
     changing = explain(PermissionError(), ADMIN_SOCKET)
-    assert (changing.why, changing.fix) == ("only root may use it", "run it with sudo")
+    assert (changing.why, changing.fix) == ("it requires root", "run it with sudo")

@@ -165,7 +165,7 @@ def test_hostile_names_and_reasons_are_shown_as_text(host: Host, visit: Open) ->
         founding.event(60, "fenced", "formed", HOSTILE, node=f"db{HOSTILE}", by=HOSTILE)
     )
     seen = visit(host.page)
-    seen.shows("<img src=x onerror=alert(1)>", "was fenced by hand")
+    seen.shows("<img src=x onerror=alert(1)>", "was fenced manually")
     assert_harmless(seen)
 
 

@@ -149,7 +149,7 @@ async def test_one_node_is_fenced_and_the_operation_ends(region: SimRegion) -> N
     assert first.engine is not None
     engine = first.engine
     operation = await engine.fence_test("uid 0", third.host.name)
-    with pytest.raises(MusterError, match="does not fence itself"):
+    with pytest.raises(MusterError, match="cannot test its own fencing"):
         await region.nodes[1].engine.fence_test("uid 0", "ip-10-0-0-12")  # type: ignore[union-attr]
 
     def state() -> str:

@@ -128,14 +128,14 @@ async def test_nothing_hangs_when_nobody_answers(region: SimRegion) -> None:
     await asyncio.sleep(10.0)
     first = region.nodes[0]
     silent = CloudError(
-        CloudErrorKind.UNREACHABLE, Problem("made-up", "no answer to ec2:X", fix="an endpoint")
+        CloudErrorKind.UNREACHABLE, Problem("made-up", "no response to ec2:X", fix="an endpoint")
     )
     region.ec2.errors[first.instance_id] = silent
     region.faults.lose = 1.0
     began = first.monotonic()
     found = await examined(first)
     assert first.monotonic() - began < 20.0
-    assert errors(found, "endpoints") == ["no answer to ec2:X"]
+    assert errors(found, "endpoints") == ["no response to ec2:X"]
 
 
 async def test_those_who_ask_at_once_share_one_look(region: SimRegion) -> None:

@@ -22,7 +22,7 @@ def require_root(action: str) -> None:
     """Raise NotAllowedError for other users; `action` completes "cannot ... as this user"."""
     if os.geteuid() != 0:
         raise NotAllowedError(
-            f"cannot {action} as this user", why="only root may", fix="run it with sudo"
+            f"cannot {action} as this user", why="this requires root", fix="run it with sudo"
         )
 
 

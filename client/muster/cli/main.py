@@ -28,37 +28,37 @@ if TYPE_CHECKING:
 VERBS: dict[str, tuple[str, str]] = {
     "status": ("muster.cli.commands.status", "show the cluster and its problems"),
     "wait": ("muster.cli.commands.wait", "wait until the cluster is formed or healthy"),
-    "join": ("muster.cli.commands.join", "found or join the cluster; options write the spec"),
+    "join": ("muster.cli.commands.join", "create or join a cluster; options write the spec"),
     "plan": ("muster.cli.commands.plan", "show where the cluster differs from the spec"),
     "apply": ("muster.cli.commands.apply", "run the commands that `muster plan` shows"),
     "export": ("muster.cli.commands.export", "print the running cluster as a muster.toml"),
-    "adopt": ("muster.cli.commands.adopt", "take over a cluster that was made by hand"),
-    "spec": ("muster.cli.commands.spec", "edit muster.toml, and spread it to every member"),
-    "standby": ("muster.cli.commands.standby", "move all resources away from a node"),
-    "unstandby": ("muster.cli.commands.unstandby", "let a node run resources again"),
+    "adopt": ("muster.cli.commands.adopt", "take over a cluster that was built with pcs"),
+    "spec": ("muster.cli.commands.spec", "edit muster.toml and distribute it to all members"),
+    "standby": ("muster.cli.commands.standby", "move all resources off a node"),
+    "unstandby": ("muster.cli.commands.unstandby", "take a node out of standby"),
     "move": ("muster.cli.commands.move", "move a resource or a group to another node"),
-    "reboot": ("muster.cli.commands.reboot", "reboot nodes one by one, with resources elsewhere"),
-    "maintenance": ("muster.cli.commands.maintenance", "have Pacemaker leave resources alone"),
+    "reboot": ("muster.cli.commands.reboot", "drain and reboot nodes, one at a time"),
+    "maintenance": ("muster.cli.commands.maintenance", "turn maintenance mode on or off"),
     "leave": ("muster.cli.commands.leave", "remove a member from the cluster"),
     "doctor": ("muster.cli.commands.doctor", "check ports, permissions and configuration"),
     "fence-test": (
         "muster.cli.commands.fence_verify",
-        "fence a node as a test, and watch it come back",
+        "test fencing by fencing a node",
     ),
-    "events": ("muster.cli.commands.events", "show what happened on this node"),
+    "events": ("muster.cli.commands.events", "show this node's events"),
     "history": ("muster.cli.commands.history", "show failovers, fences and planned moves"),
     "timeline": ("muster.cli.commands.timeline", "show the founding from boot to formed"),
-    "report": ("muster.cli.commands.report", "write an archive for those who help you"),
-    "backup": ("muster.cli.commands.backup", "write the spec and Pacemaker's configuration"),
-    "restore": ("muster.cli.commands.restore", "configure the cluster like a backup"),
+    "report": ("muster.cli.commands.report", "collect logs and configuration for support"),
+    "backup": ("muster.cli.commands.backup", "back up the spec and Pacemaker's configuration"),
+    "restore": ("muster.cli.commands.restore", "restore the configuration from a backup"),
     "metrics": ("muster.cli.commands.metrics", "print metrics for Prometheus"),
     "config": (
         "muster.cli.commands.config",
         "show the effective spec and the source of each value",
     ),
-    "image": ("muster.cli.commands.image", "make an AMI and launch nodes"),
+    "image": ("muster.cli.commands.image", "build an AMI, launch nodes, replace their image"),
     "seal": ("muster.cli.commands.seal", "remove this node's identity before making an image"),
-    "token": ("muster.cli.commands.token", "make a cluster token, or exchange it"),
+    "token": ("muster.cli.commands.token", "generate or rotate the cluster token"),
 }
 
 HELP_WIDTH = 80  # columns
@@ -77,8 +77,8 @@ Controls musterd, which turns EC2 instances into one fenced Pacemaker cluster.
 {verbs}
 
 `muster VERB --help` shows options and examples; so does `man muster`.
-Exit codes: 0 done, 1 refused or failed, 2 wrong usage, 3 timed out, 4 this node
-failed, 5 musterd does not answer."""
+Exit codes: 0 done, 1 refused or failed, 2 usage error, 3 timed out, 4 this node
+failed, 5 musterd is unreachable."""
 
 
 def _version() -> str:
@@ -145,7 +145,7 @@ def main(arguments: Sequence[str] | None = None, context: Context | None = None)
         _drop_output()
         return PIPE_CLOSED
     except OSError as error:  # a full disk behind the output, or a file that cannot be used
-        context.complain(f"muster: {error}", "  next: free the disk, or correct the file it names")
+        context.complain(f"muster: {error}", "  next: free disk space, or correct the named file")
         _drop_output()
         return Exit.ERROR
 

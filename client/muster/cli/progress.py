@@ -94,7 +94,7 @@ class Progress:
         identity = text(node, "instance_id")
         track = self._history.tracks.get(OWN if identity == own else identity, Track(""))
         bar = track.now or (track.bars[-1] if track.bars else None)
-        said = text(node, "phase") or "no answer yet"
+        said = text(node, "phase") or "no response yet"
         label, time = said, ""
         if bar is not None and said not in {"formed", "failed"}:
             label, time = bar.label, f"{bar.lasted(self._elapsed()):.1f} s"

@@ -16,7 +16,7 @@ HEX_DIGITS = b"0123456789abcdefABCDEF"
 
 def _wrong(why: str) -> UnintelligibleError:
     return UnintelligibleError(
-        "the answer on musterd's socket is not valid HTTP",
+        "the response on musterd's socket is not valid HTTP",
         why=why,
         fix="muster --version; systemctl status musterd",
     )
@@ -75,8 +75,8 @@ class Response:
             self.done = True
         if not self.done:
             raise UnreachableError(
-                "musterd did not finish its answer",
-                why="the connection was closed before the end",
+                "musterd's response is incomplete",
+                why="the connection was closed early",
                 fix="sudo journalctl -u musterd -n 50",
             )
 
@@ -85,7 +85,7 @@ class Response:
         end = self._buffer.find(CRLF + CRLF)
         if end < 0:
             if len(self._buffer) > HEAD_LIMIT:
-                raise _wrong(f"its head is longer than {HEAD_LIMIT} bytes")
+                raise _wrong(f"its header is longer than {HEAD_LIMIT} bytes")
             return False
         lines = self._buffer[:end].decode("latin-1").split("\r\n")
         self._buffer = self._buffer[end + 4 :]
@@ -145,19 +145,19 @@ class Response:
         end = self._buffer.find(CRLF)
         if end < 0:
             if len(self._buffer) > CHUNK_LINE_LIMIT:
-                raise _wrong("a chunk's size line has no end")
+                raise _wrong("a chunk size line is not terminated")
             return False
         line, self._buffer = self._buffer[:end], self._buffer[end + 2 :]
         if self._trailer:
             self.done = not line
         elif self._in_chunk:
             if line:
-                raise _wrong("a chunk is longer than its size says")
+                raise _wrong("a chunk is longer than its declared size")
             self._in_chunk = False
         else:
             size = line.partition(b";")[0].strip()
             if not size or size.strip(HEX_DIGITS):
-                raise _wrong(f"a chunk's size is {size[:20]!r}")
+                raise _wrong(f"invalid chunk size {size[:20]!r}")
             self._left = int(size, 16)
             self._trailer = self._left == 0
             self._in_chunk = not self._trailer

@@ -70,7 +70,7 @@ def explain(error: OSError, path: str) -> ClientError:
         own = path == ADMIN_SOCKET
         return NotAllowedError(
             f"cannot use {path}",
-            why="only root may use it" if own else "only root and the group muster may use it",
+            why="it requires root" if own else "it requires root or membership in the group muster",
             fix="run it with sudo"
             + ("" if own else ", or: sudo usermod -aG muster USER, and log in again"),
         )
@@ -79,7 +79,7 @@ def explain(error: OSError, path: str) -> ClientError:
     if isinstance(error, ConnectionRefusedError):
         return UnreachableError(what, why=f"nothing listens on {path}", fix=start)
     if isinstance(error, TimeoutError):
-        return UnreachableError(what, why="it did not answer in time", fix=logs, late=True)
+        return UnreachableError(what, why="the request timed out", fix=logs, late=True)
     return UnreachableError(what, why=f"{path}: {error.strerror or error}", fix=logs)
 
 
@@ -91,7 +91,7 @@ def _check(response: Response, body: bytes, asked: str) -> None:
     if problem is None:
         problem = {"detail": body[:200].decode("utf-8", "replace").strip()}
     raise RefusedError(
-        text(problem, "title") or f"musterd answered {response.status} to {asked}",
+        text(problem, "title") or f"musterd returned {response.status} for {asked}",
         why=text(problem, "detail"),
         fix=text(problem, "remedy"),
         status=response.status,
@@ -312,8 +312,8 @@ class Transport:
         document = decode(answer)
         if document is None:
             raise UnintelligibleError(
-                "cannot read musterd's answer",
-                why=f"the answer to {asked} is not a JSON object",
+                "cannot read musterd's response",
+                why=f"the response to {asked} is not a JSON object",
                 fix="muster --version; systemctl status musterd",
             )
         return document
@@ -337,8 +337,8 @@ class Transport:
                     size += len(parts[-1])
                     if size > ANSWER_LIMIT:
                         raise UnintelligibleError(
-                            "cannot read musterd's answer",
-                            why=f"the answer to {asked} is larger than {ANSWER_LIMIT} bytes",
+                            "cannot read musterd's response",
+                            why=f"the response to {asked} is larger than {ANSWER_LIMIT} bytes",
                             fix="systemctl status musterd",
                         )
             except OSError as error:

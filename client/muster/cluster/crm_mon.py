@@ -17,7 +17,9 @@ def shown() -> "Element":
     try:
         return ElementTree.fromstring(output(*COMMAND))  # noqa: S314 (Pacemaker's own output)
     except ElementTree.ParseError as error:
-        raise ClientError("cannot ask Pacemaker", why=str(error), fix="sudo crm_mon -1") from error
+        raise ClientError(
+            "cannot query Pacemaker", why=str(error), fix="sudo crm_mon -1"
+        ) from error
 
 
 def idle(root: "Element") -> list[str]:

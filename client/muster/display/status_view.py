@@ -268,7 +268,7 @@ def _fencing(document: Document, screen: Screen) -> None:
     device, targets = text(fencing, "device"), part(fencing, "map")
     if not device and not targets:
         return
-    words = [f"{device} ({text(fencing, 'agent')})" if device else "no device runs yet"]
+    words = [f"{device} ({text(fencing, 'agent')})" if device else "no device is running yet"]
     proofs = [proof for proof in rows(fencing, "proved") if text(proof, "node") in targets]
     for how in sorted({text(proof, "how") for proof in proofs}):
         times = sorted(text(proof, "at") for proof in proofs if text(proof, "how") == how)

@@ -46,7 +46,7 @@ def read(client: Transport, since: float) -> History:
     events, begins = _of_journal(since)
     if begins is None:
         events = of_documents(client.recorded_events())
-        gaps.append("this user cannot read the journal: only events since musterd started")
+        gaps.append("this user cannot read the journal; showing only events since musterd started")
     elif not Path(journal.PERSISTENT).is_dir():
         keep = f"sudo mkdir {journal.PERSISTENT} && sudo journalctl --flush"
         gaps.append(f"the journal is lost when this node reboots; to keep it: {keep}")
@@ -54,7 +54,7 @@ def read(client: Transport, since: float) -> History:
         fences = of_pacemaker()
     except ClientError as error:
         fences = []
-        gaps.append(f"Pacemaker's own list of fences is missing: {error.why}")
+        gaps.append(f"Pacemaker's fencing history is unavailable: {error.why}")
     found = incidents(events, fences)
     return History([one.cleaned(redact) for one in found if one.end >= since], begins, gaps)
 

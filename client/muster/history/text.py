@@ -43,7 +43,7 @@ def draw(history: History, screen: Screen) -> list[str]:
         lines.append(screen.paint(lead, PAINT.get(one.kind, "")) + first)
         lines += [" " * len(lead) + piece for piece in rest]
     if not lines:
-        lines = ["nothing has happened"]
+        lines = ["no incidents"]
     known = f"; the journal begins {stamp(history.begins)}" if history.begins is not None else ""
     remarks = [f"times in UTC{known}", *history.gaps]
     return lines + [screen.paint(line, FAINT) for each in remarks for line in screen.wrap(each, 0)]
@@ -70,7 +70,7 @@ def sentence(one: Incident) -> str:
         [what] = one.started
         target = f" {what.name}" if what.name else ""
         where = f" to {host(what.node)}" if what.node else ""
-        return f"asked for here: {one.cause}{target}{where}"
+        return f"requested here: {one.cause}{target}{where}"
     if one.kind == FENCE_FAILED:
         return f"{node} could not be fenced" + (f": {one.cause}" if one.cause else "")
     parts = [f"{node} {_why(one)}"]
@@ -104,9 +104,9 @@ def _after(each: Started) -> str:
 def _why(one: Incident) -> str:
     """Say what became of a node that was lost or fenced."""
     if not _by_cluster(one):
-        return f"was fenced by hand ({one.by})"
+        return f"was fenced manually ({one.by})"
     if one.cause == UNCLEAN:
-        return "did not answer"
+        return "did not respond"
     if one.fenced is not None:
         return "was fenced by the cluster"
-    return "was lost" if one.kind in {LOST, FAILOVER} and not one.cause else "was stopped in order"
+    return "was lost" if one.kind in {LOST, FAILOVER} and not one.cause else "was shut down cleanly"

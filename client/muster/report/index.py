@@ -108,7 +108,7 @@ def _state(report: Report) -> Iterable[str]:
     bad = report.down or text(status, "phase") == "failed"
     errors = sum(text(one, "severity") == ERROR for one in rows(status, "findings"))
     mood = " bad" if bad or errors else " odd" if text(status, "phase") != "formed" else ""
-    words = text(status, "reason") or text(status, "phase") or "its state is not known"
+    words = text(status, "reason") or text(status, "phase") or "state unknown"
     if words.partition(" ")[0] != text(part(status, "cluster"), "name"):  # a name stays as it is
         words = words[:1].upper() + words[1:]
     yield f'<div class="state{mood}">'
@@ -134,7 +134,7 @@ def _findings(status: Document, members: Sequence[Document]) -> Iterable[str]:
         new = [one for one in rows(part(member, "status"), "findings") if one not in seen]
         seen = [*seen, *new]
         found = [*found, *({**one, "what": f"{name}: {text(one, 'what')}"} for one in new)]
-    yield "<h2>Problems, and what to type</h2>"
+    yield "<h2>Problems and fixes</h2>"
     if not found:
         yield "<p>None.</p>"
         return
@@ -158,9 +158,9 @@ def _fix(words: str) -> str:
 
 
 def _happened(incidents: Sequence[Incident]) -> Iterable[str]:
-    yield "<h2>What happened</h2>"
+    yield "<h2>History</h2>"
     if not incidents:
-        yield "<p>Nothing that this node knows of.</p>"
+        yield "<p>This node has recorded no incidents.</p>"
         return
     yield '<p class="faint">Times in UTC, newest last.</p>\n<ul>'
     for one in incidents[-SHOWN:]:
@@ -194,7 +194,7 @@ def _nodes(status: Document) -> Iterable[str]:
 def _timeline(picture: str) -> Iterable[str]:
     if picture:
         source = b64encode(picture.encode("utf-8", "replace")).decode()
-        yield "<h2>How the cluster formed</h2>"
+        yield "<h2>Founding timeline</h2>"
         yield '<a class="picture" href="timeline.svg"><img alt="One bar for each step of each node"'
         yield f' src="data:image/svg+xml;base64,{source}"></a>'
 
@@ -217,6 +217,6 @@ def _files(parts: Sequence[Part]) -> Iterable[str]:
             yield f'<li class="row"><a href="{name}">{name}</a><span>{_safe(one.what)}</span>'
     yield "</ul>"
     yield (
-        '<p class="faint">muster has replaced secrets with (hidden). Names, addresses and instance'
-        " ids are still there: read the files before you give them to others.</p>"
+        '<p class="faint">muster has replaced secrets with (hidden). Names, addresses and'
+        " instance ids are still there: review the files before you share them.</p>"
     )

@@ -53,15 +53,15 @@ def sources(since: float) -> list[Source]:
             "journal of Corosync, Pacemaker and pcsd",
             partial(logs, CLUSTER_UNITS),
         ),
-        Source("crm_mon.txt", "Pacemaker's state, for people", partial(output, *CRM_MON)),
+        Source("crm_mon.txt", "Pacemaker's status as text", partial(output, *CRM_MON)),
         Source(
             "crm_mon.xml",
-            "Pacemaker's state, with its list of fences",
+            "Pacemaker's status, with the fencing history",
             partial(output, *CRM_MON, "--output-as=xml"),
         ),
         Source("cib.xml", "Pacemaker's configuration", partial(output, "cibadmin", "--query")),
         Source("corosync.conf", "Corosync's configuration", corosync_conf),
-        Source("versions.txt", "releases of what runs here", versions),
+        Source("versions.txt", "versions of the installed software", versions),
     ]
 
 

@@ -5,9 +5,9 @@ from collections.abc import Callable, Sequence
 from muster.rotation.tokens import Tokens, name
 from muster_api.json_fields import Document, flag, rows, text
 
-TRUST = "every member accepts the new token beside the old one"
+TRUST = "every member accepts both the new token and the old one"
 ISSUE = "every member uses the new token"
-DROP = "the old token is worth nothing any more"
+DROP = "the old token is no longer accepted"
 
 
 def following(tokens: Tokens, make: Callable[[str], str]) -> tuple[Tokens, str]:

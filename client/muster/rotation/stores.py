@@ -109,8 +109,8 @@ def _unless_roots(path: Path) -> None:
         raise ClientError(f"cannot read {path}", why=str(error), fix="muster config") from error
     if weak is not None:
         raise ClientError(
-            f"{path} is not replaced",
-            why=f"others than root can change {weak}",
+            f"refusing to replace {path}",
+            why=f"{weak} is writable by a user other than root",
             fix=f"move the token to {DEFAULT_PATH} on every node, and change [secret] path",
         )
 
@@ -140,8 +140,11 @@ def _aws(words: tuple[str, ...], said: str = "") -> str:
         raise ClientError(
             f"`aws secretsmanager {words[0]}` failed",
             why=why,
-            fix="the nodes' role may not write the secret. Use an administrator's credentials:"
-            " sudo --preserve-env=AWS_ACCESS_KEY_ID,AWS_SECRET_ACCESS_KEY,AWS_SESSION_TOKEN"
-            " muster token rotate",
+            fix=(
+                "the nodes' role is not allowed to write the secret. Use an administrator's"
+                " credentials: sudo"
+                " --preserve-env=AWS_ACCESS_KEY_ID,AWS_SECRET_ACCESS_KEY,AWS_SESSION_TOKEN"
+                " muster token rotate"
+            ),
         ) from None
     return done.stdout

@@ -48,7 +48,7 @@ def run(command: Sequence[str], timeout: float) -> "subprocess.CompletedProcess[
         raise ClientError(
             f"cannot seal: `{' '.join(command)}` could not run",
             why=str(error),
-            fix="sudo muster seal, which continues where it stopped",
+            fix="sudo muster seal, which resumes",
         ) from None
 
 
@@ -107,7 +107,7 @@ class Eraser:
                     kept = [line for number, line in enumerate(lines) if number not in gone]
                     self.tree.write(found.path, "".join(kept))
                 case Removal.BY_HAND:
-                    raise ValueError(f"{found.path} is not ours to remove")
+                    raise ValueError(f"refusing to remove {found.path}, which muster does not own")
         except OSError as error:
             raise ClientError(
                 f"cannot remove {found.path}",

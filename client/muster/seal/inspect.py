@@ -142,7 +142,7 @@ def _initiator(tree: Tree) -> Iterator[Find]:
     if re.search(r"^\s*InitiatorName\s*=", tree.text(INITIATOR), re.MULTILINE):
         debian = any(tree.real(script) for script in GENERATORS)
         removal = Removal.RENEW if debian else Removal.DELETE
-        yield Find(INITIATOR, "the name of this host for iSCSI", removal=removal)
+        yield Find(INITIATOR, "this host's iSCSI initiator name", removal=removal)
 
 
 def _enabled(tree: Tree) -> Iterator[Find]:
@@ -182,7 +182,7 @@ def _tokens(tree: Tree) -> Iterator[Find]:
     if not isinstance(secret, dict):
         return
     if secret.get("token"):
-        what = "a cluster token, readable to everybody who can launch or copy the image"
+        what = "a cluster token, readable by anyone who can launch or copy the image"
         yield Find(SPEC, what, f"sudoedit {SPEC}", Removal.BY_HAND)
     path = secret.get("path")
     if isinstance(path, str) and path.startswith("/") and (real := tree.real(path)):

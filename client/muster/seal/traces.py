@@ -82,7 +82,7 @@ _MAC = r"([0-9A-Fa-f]{2}:){5}"
 _INTERFACE = "the hardware address of an interface, which no clone has"
 _LEASE = "the address and the DHCP id of an instance"
 _TARGET = "an iSCSI disk that every clone would attach"
-_LOGIN = "keys that open every clone; cloud-init puts those of the key pair there again"
+_LOGIN = "authorized SSH keys, valid on every clone; cloud-init adds the key pair again"
 
 # Names of the host and of its disks.
 HOST = (
@@ -94,14 +94,17 @@ HOST = (
     ),
     Trace(
         "/etc/machine-info",
-        "the host name of an instance, as people see it",
+        "the pretty host name of an instance",
         removal=Removal.LINES,
         lines=r"PRETTY_HOSTNAME=",
     ),
-    Trace("/etc/nvme/hostnqn", "the name of this host for NVMe"),
-    Trace("/etc/nvme/hostid", "the name of this host for NVMe"),
-    Trace("/etc/lvm/devices/system.devices", "LVM's list of disks; it ignores those of a clone"),
-    Trace("/etc/lvm/devices/backup/*", "LVM's list of disks"),
+    Trace("/etc/nvme/hostnqn", "this host's NVMe identity"),
+    Trace("/etc/nvme/hostid", "this host's NVMe identity"),
+    Trace(
+        "/etc/lvm/devices/system.devices",
+        "LVM's devices file, which would exclude the disks of a clone",
+    ),
+    Trace("/etc/lvm/devices/backup/*", "LVM's devices file"),
     Trace("/etc/multipath/wwids", "multipath's list of disks"),
     Trace("/etc/multipath/bindings", "multipath's list of disks"),
     Trace("/var/lib/iscsi/nodes/*", _TARGET),
@@ -150,29 +153,29 @@ REGISTRATIONS = (
     Trace("/var/lib/amazon/ssm/Vault/Store/*", "the registration with Systems Manager"),
     Trace("/var/lib/amazon/ssm/i-*", "Systems Manager's state of an instance"),
     Trace("/var/lib/amazon/ssm/mi-*", "Systems Manager's state of an instance"),
-    Trace("/root/.aws/*/cache/*", "a session of an AWS account"),
-    Trace("/home/*/.aws/*/cache/*", "a session of an AWS account"),
+    Trace("/root/.aws/*/cache/*", "cached AWS credentials"),
+    Trace("/home/*/.aws/*/cache/*", "cached AWS credentials"),
     Trace("/etc/insights-client/machine-id", "the registration with Red Hat Insights"),
     Trace("/etc/insights-client/.registered", "the registration with Red Hat Insights"),
-    Trace("/etc/salt/minion_id", "the name of this host for Salt"),
-    Trace("/etc/salt/pki/minion/minion.p*", "the key of this host for Salt"),
-    Trace("/etc/puppetlabs/puppet/ssl/*", "the key of this host for Puppet"),
-    Trace("/var/lib/tailscale/tailscaled.state", "the key of this host for Tailscale"),
-    Trace("/etc/chef/client.pem", "the key of this host for Chef"),
-    Trace("/var/lib/docker/engine-id", "the name of this host for Docker"),
-    Trace("/etc/docker/key.json", "the name of this host for Docker"),
-    Trace("/etc/openvswitch/system-id.conf", "the name of this host for Open vSwitch"),
+    Trace("/etc/salt/minion_id", "this host's Salt minion id"),
+    Trace("/etc/salt/pki/minion/minion.p*", "this host's Salt key"),
+    Trace("/etc/puppetlabs/puppet/ssl/*", "this host's Puppet key"),
+    Trace("/var/lib/tailscale/tailscaled.state", "this host's Tailscale key"),
+    Trace("/etc/chef/client.pem", "this host's Chef key"),
+    Trace("/var/lib/docker/engine-id", "this host's Docker engine id"),
+    Trace("/etc/docker/key.json", "this host's Docker engine id"),
+    Trace("/etc/openvswitch/system-id.conf", "this host's Open vSwitch system id"),
 )
 
 # In the order of removal. The files that show that the node was a member come last, so that a seal
 # that was interrupted still finds them when it is started again.
 FILES = (
-    Trace("/etc/corosync/authkey", "the key of Corosync's traffic"),
+    Trace("/etc/corosync/authkey", "Corosync's authkey"),
     Trace("/etc/corosync/*.muster-new", "a half-written cluster file"),
-    Trace("/etc/pacemaker/authkey", "the key of Pacemaker Remote"),
+    Trace("/etc/pacemaker/authkey", "Pacemaker Remote's authkey"),
     Trace("/etc/pacemaker/*.muster-new", "a half-written key"),
     Trace("/var/lib/pacemaker/cib/*", "a cluster's configuration"),
-    Trace("/var/lib/pacemaker/pengine/*", "past decisions of Pacemaker"),
+    Trace("/var/lib/pacemaker/pengine/*", "Pacemaker's scheduler inputs"),
     Trace("/var/lib/corosync/ringid_*", "the ring ids of Corosync"),
     Trace("/var/lib/pcsd/pcsd.crt", "the certificate of this node's pcsd"),
     Trace("/var/lib/pcsd/pcsd.key", "the private key of this node's pcsd"),
@@ -208,12 +211,12 @@ FILES = (
     Trace("/var/lib/musterd/*", "musterd's state of this node"),
     Trace(COROSYNC_CONF, "a cluster's configuration"),
 )
-HOST_KEYS = Trace("/etc/ssh/ssh_host_*", "a host key of sshd", BY_HOST_KEYS)
+HOST_KEYS = Trace("/etc/ssh/ssh_host_*", "an SSH host key", BY_HOST_KEYS)
 
 # Only the administrator can remove these: they give access, or a server must be notified.
 BY_HAND = (
-    Trace("/root/.aws/credentials", "keys of an AWS account", "rm {path}", Removal.BY_HAND),
-    Trace("/home/*/.aws/credentials", "keys of an AWS account", "rm {path}", Removal.BY_HAND),
+    Trace("/root/.aws/credentials", "AWS access keys", "rm {path}", Removal.BY_HAND),
+    Trace("/home/*/.aws/credentials", "AWS access keys", "rm {path}", Removal.BY_HAND),
     Trace(
         "/etc/pki/consumer/cert.pem",
         "a subscription that every clone would share",
@@ -222,7 +225,7 @@ BY_HAND = (
     ),
     Trace(
         "/etc/krb5.keytab",
-        "the host's key in a domain",
+        "the host's Kerberos keytab",
         "realm leave, or rm {path}",
         Removal.BY_HAND,
     ),

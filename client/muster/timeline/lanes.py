@@ -26,8 +26,8 @@ STEPS = {
     "start": "start the cluster",
     "build": "build the configuration",
     "configure": "load the configuration",
-    "trust": "connect pcs with the nodes",
-    "probe-fencing": "try the fence agent",
+    "trust": "authenticate pcs to the nodes",
+    "probe-fencing": "test the fence agent",
 }
 NAMES = {"dc": "DC", "ec2": "EC2"}
 

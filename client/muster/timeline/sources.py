@@ -50,8 +50,8 @@ def of_journal() -> History:
         if tells_founding(history):
             return history
     raise NotAllowedError(
-        "there are no events of the founding",
-        why="musterd has none, and this user finds none in the journal",
+        "no events of the founding are available",
+        why="musterd has none, and this user cannot find any in the journal",
         fix="sudo muster timeline, or muster timeline FILE with saved events",
     )
 

@@ -7,7 +7,7 @@ from muster_common.messages.message import Message, Severity
 NO_CREDENTIALS = Message(
     "aws-no-credentials",
     "no credentials for {action}",
-    "instance metadata offers no role",
+    "the instance has no IAM role",
     "attach an instance profile with muster's policy: `aws ec2 associate-iam-instance-profile"
     " --instance-id ID --iam-instance-profile Name=NAME`",
 )
@@ -19,9 +19,9 @@ CREDENTIALS_REJECTED = Message(
 )
 DENIED = Message(
     "aws-denied",
-    "the instance's role may not call {action}",
+    "the instance's role is not authorized to call {action}",
     "{why}",
-    "allow {action} in the policy of the instance's role; muster's policy has it, within bounds",
+    "allow {action} in the policy of the instance's role; muster's policy includes it",
 )
 DENIED_EXPLICITLY = Message(
     "aws-denied-explicitly",
@@ -35,9 +35,10 @@ DENIED_BY_ORGANIZATION = Message(
     "aws-denied-by-organization",
     "a policy of the AWS organization denies {action}",
     "{why}",
-    "have {action} allowed for this account in the organization's policies; the management account"
-    " lists them with `aws organizations list-policies-for-target --target-id ACCOUNT --filter"
-    " SERVICE_CONTROL_POLICY` (or RESOURCE_CONTROL_POLICY). The role's own policy cannot help",
+    "have {action} allowed for this account in the organization's policies; the management"
+    " account lists them with `aws organizations list-policies-for-target --target-id ACCOUNT"
+    " --filter SERVICE_CONTROL_POLICY` (or RESOURCE_CONTROL_POLICY). The role's own policy"
+    " cannot override them",
 )
 DENIED_BY_BOUNDARY = Message(
     "aws-denied-by-boundary",
@@ -50,8 +51,8 @@ DENIED_BY_SESSION = Message(
     "aws-denied-by-session",
     "the session policy of this node's credentials denies {action}",
     "{why}",
-    "let musterd use the instance's own role: remove other AWS credentials from its environment,"
-    " which `systemctl show musterd --property Environment` prints",
+    "make musterd use the instance's own role: remove other AWS credentials from its"
+    " environment, which `systemctl show musterd --property Environment` prints",
 )
 DENIED_BY_ENDPOINT = Message(
     "aws-denied-by-endpoint",
@@ -64,45 +65,45 @@ DENIED_BY_RESOURCE = Message(
     "aws-denied-by-resource",
     "the policy of the resource denies {action}",
     "{why}",
-    "allow {action} for the instance's role in the resource's own policy; a secret's is printed by"
-    " `aws secretsmanager get-resource-policy --secret-id NAME`",
+    "allow {action} for the instance's role in the resource's own policy; for a secret, see `aws"
+    " secretsmanager get-resource-policy --secret-id NAME`",
 )
 THROTTLED = Message(
     "aws-throttled",
-    "AWS throttles {action}",
+    "AWS is throttling {action}",
     "{why}",
-    "nothing to do: muster asks again, more slowly",
+    "nothing to do: muster retries with backoff",
 )
 AWS_SERVICE_FAILED = Message(
     "aws-service-failed",
-    "{service} cannot answer {action} now",
+    "{service} is unavailable for {action}",
     "{why}",
-    "nothing to do: muster asks again; AWS's health page reports trouble with {service}",
+    "nothing to do: muster retries; check the AWS Health Dashboard for {service}",
 )
 UNREACHABLE = Message(
     "aws-unreachable",
-    "no answer to {action}",
+    "no response to {action}",
     "{why}",
     "give the subnet a route to {service}: a NAT gateway, or a VPC endpoint for {endpoint} whose"
-    " security group lets this node in",
+    " security group allows this node",
 )
 REFUSED = Message(
     "aws-refused",
-    "AWS refused {action}",
+    "AWS rejected {action}",
     "{why}",
-    "correct what the error code names; AWS's API reference explains it under {action}",
+    "look up the error code under {action} in the AWS API reference",
 )
 NOT_AWS = Message(
     "aws-answer-strange",
     "{action} failed",
     "{why}",
-    "AWS does not answer like this: check that no proxy answers in its place",
+    "the response is not a valid AWS response: check whether a proxy intercepts the request",
 )
 INSTANCE_INCOMPLETE = Message(
     "aws-instance-incomplete",
     "EC2 describes {instance} without its primary interface",
-    "it is {state}, and the answer is not complete yet",
-    "nothing to do: muster asks again",
+    "it is {state}, and its description is still incomplete",
+    "nothing to do: muster retries",
 )
 
 # --- instance metadata ------------------------------------------------------------------------
@@ -110,32 +111,35 @@ INSTANCE_INCOMPLETE = Message(
 TAGS_NOT_IN_METADATA = Message(
     "aws-tags-not-in-metadata",
     "this instance's tags are not in its metadata",
-    "IMDS answered 404: InstanceMetadataTags is disabled, or the instance has no tags",
+    "IMDS returned 404: InstanceMetadataTags is disabled, or the instance has no tags",
     "from a workstation: `aws ec2 modify-instance-metadata-options --instance-id ID"
     " --instance-metadata-tags enabled`, and set the same in the launch template; or name the"
     " cluster in /etc/muster/muster.toml",
 )
 METADATA_OFF = Message(
     "aws-metadata-off",
-    "the instance metadata service is switched off",
-    "it answered 403: HttpEndpoint is disabled for this instance, or a proxy is in the way",
+    "the instance metadata service is disabled",
+    "it returned 403: HttpEndpoint is disabled for this instance, or a proxy intercepts the"
+    " request",
     "from a workstation: `aws ec2 modify-instance-metadata-options --instance-id ID --http-endpoint"
     " enabled --http-tokens required`",
 )
 METADATA_SILENT = Message(
     "aws-metadata-silent",
-    "the instance metadata service does not answer",
+    "the instance metadata service does not respond",
     "{why}",
-    "from a workstation: `aws ec2 modify-instance-metadata-options --instance-id ID --http-endpoint"
-    " enabled --http-put-response-hop-limit 1` (2 in a container); then look at `ip route get"
-    " 169.254.169.254` and at the firewall's rules for the user musterd. The node tries again by"
-    " itself",
+    "from a workstation: `aws ec2 modify-instance-metadata-options --instance-id ID"
+    " --http-endpoint enabled --http-put-response-hop-limit 1` (2 in a container); then check"
+    " `ip route get 169.254.169.254` and the firewall rules for the user musterd. The node"
+    " retries automatically",
 )
 METADATA_STRANGE = Message(
     "aws-metadata-strange",
-    "the instance metadata service answers with status {status}",
-    fix="see what answers: `curl -sv -X PUT http://169.254.169.254/latest/api/token"
-    " -H 'X-aws-ec2-metadata-token-ttl-seconds: 60'`",
+    "the instance metadata service returns status {status}",
+    fix=(
+        "inspect the response: `curl -sv -X PUT http://169.254.169.254/latest/api/token -H"
+        " 'X-aws-ec2-metadata-token-ttl-seconds: 60'`"
+    ),
 )
 
 # --- the cluster token ------------------------------------------------------------------------
@@ -144,40 +148,41 @@ TOKEN_MALFORMED = Message(
     "token-malformed",
     "the cluster token is malformed",
     "{why}",
-    "type `muster token` and put its whole output where [secret] says the token is",
+    "type `muster token`, and store its complete output in the location that [secret] names",
 )
 TOKENS_MALFORMED = Message(
     "token-secret-malformed",
     "the value of the cluster's secret is malformed",
     'it is not JSON of the form {{"v": 1, "issue": TOKEN, "trust": [TOKEN, ...]}}',
-    "restore its previous version; before the cluster is founded you can also delete the secret for"
-    " good, and the first node creates a new one",
+    "restore its previous version; before the cluster is founded you can also delete the secret"
+    " permanently, and the first node creates a new one",
 )
 SECRET_WITHOUT_VALUE = Message(
     "token-secret-without-value",
     "the secret {name} has no value",
-    "Secrets Manager says that it exists, and finds no value in it",
+    "it exists in Secrets Manager, but has no current version",
     "type `muster token > new && aws secretsmanager put-secret-value --secret-id {name}"
-    " --secret-string file://new; shred -u new`; the node reads it again by itself",
+    " --secret-string file://new; shred -u new`; the node retries automatically",
 )
 SECRET_DELETED = Message(
     "token-secret-deleted",
     "the secret {name} is scheduled for deletion",
     "{why}",
-    "type `aws secretsmanager restore-secret --secret-id {name}`; or delete it for good"
-    " (`aws secretsmanager delete-secret --secret-id {name} --force-delete-without-recovery`), or"
-    " give the cluster another name",
+    "type `aws secretsmanager restore-secret --secret-id {name}`; or delete it permanently (`aws"
+    " secretsmanager delete-secret --secret-id {name} --force-delete-without-recovery`), or give"
+    " the cluster another name",
 )
 SECRET_GONE = Message(
     "token-secret-gone",
-    "the secret {name} is gone, or has no value any more",
+    "the secret {name} was deleted, or no longer has a value",
     "{why}",
-    "this node keeps the token it has. Put the same one back, or another: `aws secretsmanager"
-    " create-secret --name {name} --secret-string file://FILE` (docs/security-peers.md)",
+    "this node keeps its current token. Recreate the secret with the same token or a new one:"
+    " `aws secretsmanager create-secret --name {name} --secret-string file://FILE`"
+    " (docs/security-peers.md)",
 )
 SECRET_KEY_DENIED = Message(
     "token-secret-key-denied",
-    "the instance's role may not use the KMS key of the secret {name}",
+    "the instance's role is not authorized to use the KMS key of the secret {name}",
     "{why}",
     "allow kms:Decrypt on that key (and kms:GenerateDataKey, if the first node creates the secret),"
     " in the role's policy and in the key's own; `aws secretsmanager describe-secret --secret-id"
@@ -187,18 +192,20 @@ SECRET_KEY_UNUSABLE = Message(
     "token-secret-key-unusable",
     "the KMS key of the secret {name} is disabled or deleted",
     "{why}",
-    "`aws secretsmanager describe-secret --secret-id {name} --query KmsKeyId` names the key; type"
-    " `aws kms enable-key --key-id KEY`, after `aws kms cancel-key-deletion --key-id KEY` if it is"
-    " to be deleted",
+    "`aws secretsmanager describe-secret --secret-id {name} --query KmsKeyId` names the key;"
+    " type `aws kms enable-key --key-id KEY`, after `aws kms cancel-key-deletion --key-id KEY`"
+    " if it is scheduled for deletion",
 )
 SECRET_UNREADABLE = Message(
     "token-secret-unreadable", "the secret {name} cannot be read", "{why}", "{fix}"
 )
 TOKEN_FILE_MISSING = Message(
     "token-file-missing",
-    "there is no token file {path}",
-    fix="put the same token there on every node (`muster token` makes one), then type `chown"
-    " root:{group} {path} && chmod 0640 {path}`",
+    "the token file {path} does not exist",
+    fix=(
+        "put the same token there on every node (`muster token` generates one), then type `chown"
+        " root:{group} {path} && chmod 0640 {path}`"
+    ),
 )
 TOKEN_FILE_UNREADABLE = Message(
     "token-file-unreadable",
@@ -214,26 +221,26 @@ TOKEN_FILE_NOT_REGULAR = Message(
 )
 TOKEN_FILE_UNSAFE = Message(
     "token-file-unsafe",
-    "others than root can touch the token file {path}",
+    "the token file {path} has unsafe ownership or permissions",
     "{why}",
     "type `chown root:{group} {path} && chmod 0640 {path}`",
 )
 TOKEN_FILE_NOT_ASCII = Message(
     "token-file-not-ascii",
-    "the token file {path} holds no token",
+    "the token file {path} does not contain a token",
     "it is not plain ASCII",
-    "put the output of `muster token` there, nothing else",
+    "store only the output of `muster token` in it",
 )
 
 # --- what preflight finds ---------------------------------------------------------------------
 
-SERVICE_ANSWERS = Message("aws-service-answers", "{service} answers", severity=Severity.OK)
+SERVICE_ANSWERS = Message("aws-service-answers", "{service} is reachable", severity=Severity.OK)
 ALLOWED = Message("aws-allowed", "{action} is allowed", severity=Severity.OK)
 ADDRESS_MOVES_UNPROVEN = Message(
     "aws-address-moves-unproven",
-    "ec2:AssignPrivateIpAddresses and ec2:UnassignPrivateIpAddresses cannot be tried beforehand",
-    "they have no DryRun",
-    "nothing to do if the role has muster's policy; the address group shows it",
+    "ec2:AssignPrivateIpAddresses and ec2:UnassignPrivateIpAddresses cannot be tested in advance",
+    "they do not support DryRun",
+    "nothing to do if the role has muster's policy; starting the address resource tests them",
     Severity.UNPROVEN,
 )
 PROFILE_ATTACHED = Message(
@@ -249,15 +256,15 @@ PROFILE_MISSING = Message(
 METADATA_SAFE = Message("aws-metadata-safe", "{instance} requires IMDSv2", severity=Severity.OK)
 METADATA_V1 = Message(
     "aws-metadata-v1",
-    "the metadata service of {instance} answers IMDSv1 too",
-    "any process there that can be made to fetch a URL reveals the role's credentials",
+    "the metadata service of {instance} also accepts IMDSv1",
+    "a request forgery in any process on it can expose the role's credentials",
     "type `aws ec2 modify-instance-metadata-options --instance-id {instance} --http-tokens"
     " required`",
     Severity.WARNING,
 )
 METADATA_HOPS = Message(
     "aws-metadata-hops",
-    "metadata answers of {instance} travel {hops} hops, beyond the instance",
+    "the metadata hop limit of {instance} is {hops}, so responses can leave the instance",
     fix="type `aws ec2 modify-instance-metadata-options --instance-id {instance}"
     " --http-put-response-hop-limit 1` (2 with containers)",
     severity=Severity.WARNING,
@@ -272,22 +279,22 @@ SCALING_GROUP_ACTS = Message(
 )
 FLOATING_IP_CONFIGURED = Message(
     "aws-floating-ip-configured",
-    "this node's interface has the floating address {address}, and no cluster has put it there",
+    "this node's interface has the floating address {address}, but Pacemaker did not add it",
     "cloud-init or amazon-ec2-net-utils adds every address that EC2 gives an interface; Pacemaker"
     " would find it on two nodes",
-    "type `ip -4 address show to {address}` to see the interface, and turn off what adds it"
-    " (docs/operations.md, Other programs)",
+    "type `ip -4 address show to {address}` to see the interface, and disable the service that"
+    " adds it (docs/operations.md, Other programs)",
     Severity.WARNING,
 )
 NO_OTHER_CONTROLLER = Message(
     "aws-no-other-controller",
-    "no Auto Scaling group and no other program acts on the nodes",
+    "no Auto Scaling group or other program interferes with the nodes",
     severity=Severity.OK,
 )
 ZONE_WITH_MAJORITY = Message(
     "aws-zone-with-majority",
     "zone {zone} has {count} of {total} nodes",
-    "without that zone the cluster has no quorum",
+    "losing that zone loses quorum",
     "spread the nodes so that no zone has more than half of them",
     Severity.WARNING,
 )
@@ -298,9 +305,9 @@ CAN_BE_STOPPED = Message(
 STOP_PROTECTED = Message(
     "aws-stop-protected",
     "{instance} cannot be fenced: it has stop protection",
-    "while its attribute disableApiStop is true, EC2 stops it for nobody",
+    "while its attribute disableApiStop is true, EC2 rejects StopInstances",
     "type `aws ec2 modify-instance-attribute --instance-id {instance} --no-disable-api-stop`;"
-    " musterd reads it again by itself",
+    " musterd rechecks automatically",
 )
 ROOT_NOT_ON_EBS = Message(
     "aws-root-not-on-ebs",
@@ -319,28 +326,28 @@ SPOT_ONE_TIME = Message(
 SPOT_INTERRUPTED = Message(
     "aws-spot-interrupted",
     "{instance} is a Spot Instance: EC2 may {action} it at any time",
-    "the cluster then has one node less, until EC2 has capacity again",
+    "the cluster is then one node short until EC2 has capacity again",
     "use on-demand instances where that matters",
     Severity.WARNING,
 )
 MAY_HIBERNATE = Message(
     "aws-may-hibernate",
     "{instance} can be hibernated",
-    "a node that wakes up goes on with resources that run on another node by then",
+    "a node that resumes continues with resources that may already run on another node",
     "never stop it with `--hibernate`; only a new launch without HibernationOptions turns it off",
     Severity.WARNING,
 )
 BOUND_TO_HOST = Message(
     "aws-bound-to-host",
     "{instance} starts only on its own Dedicated Host",
-    "its affinity is `host`: after a fence it stays off while that host is full or broken",
+    "its affinity is `host`: after a fence it cannot start while that host is full or unavailable",
     "stop it, then type `aws ec2 modify-instance-placement --instance-id {instance} --affinity"
     " default`",
     Severity.WARNING,
 )
 SHUTDOWN_TERMINATES = Message(
     "aws-shutdown-terminates",
-    "{instance} is terminated when somebody shuts it down from inside",
+    "{instance} is terminated by a shutdown from inside the instance",
     "its InstanceInitiatedShutdownBehavior is terminate",
     "type `aws ec2 modify-instance-attribute --instance-id {instance}"
     " --instance-initiated-shutdown-behavior stop`",
@@ -348,12 +355,12 @@ SHUTDOWN_TERMINATES = Message(
 )
 VOLUME_KEY_UNPROVEN = Message(
     "aws-volume-key-unproven",
-    "it is not proven that EC2 starts {instance} again after a fence",
-    "its volumes are encrypted with {key}; if that key is customer managed, the nodes' role needs"
-    " rights on it, which cannot be tried beforehand",
+    "it has not been verified that EC2 can start {instance} after a fence",
+    "its volumes are encrypted with {key}; if that key is customer managed, the nodes' role"
+    " needs permissions on it, which cannot be tested in advance",
     "type `aws kms describe-key --key-id {key} --query KeyMetadata.KeyManager`: if it prints"
     " CUSTOMER, give the role the policy of packaging/aws/volume-key-policy.json. `muster"
-    " fence-test` proves it",
+    " fence-test` verifies it",
     Severity.UNPROVEN,
 )
 SOURCE_DEST_CHECK_OFF = Message(
@@ -384,28 +391,28 @@ GROUP_TERMINATES = Message(
 )
 
 EVENT_IMMINENT = Message("event-imminent", "EC2 is about to interrupt {node}", severity=Severity.OK)
-EVENT_OVER = Message("event-over", "EC2's event for {node} is over", severity=Severity.OK)
+EVENT_OVER = Message("event-over", "the EC2 event for {node} is over", severity=Severity.OK)
 EVENT_UNKNOWN = Message(
     "event-unknown",
     "{node} keeps its resources",
-    "root finds no event of EC2 that is to come soon, or [scheduled-events] mode is tell",
-    "musterd asks the metadata service again by itself",
+    "the root helper finds no imminent EC2 event, or [scheduled-events] mode is tell",
+    "musterd polls the metadata service automatically",
 )
 EVENT_NOT_OVER = Message(
     "event-not-over",
-    "{node} runs no resources yet",
-    "EC2's event is not over",
+    "{node} stays in standby",
+    "the EC2 event is not over",
     "musterd tries again by itself",
 )
 NODE_TO_DRAIN = Message(
     "node-to-drain",
-    "resources will leave {node} when its turn comes, because EC2 is about to interrupt it",
-    fix="type `muster reboot --cancel {node}` if they should stay",
+    "resources will move off {node} in its turn, because EC2 is about to interrupt it",
+    fix="type `muster reboot --cancel {node}` to keep them there",
     severity=Severity.WARNING,
 )
 NODE_DRAINED = Message(
     "node-drained",
-    "{node} runs no resources until EC2's event is over",
-    fix="type `muster unstandby {node}` if it should run them now",
+    "{node} is in standby until the EC2 event is over",
+    fix="type `muster unstandby {node}` to end the standby now",
     severity=Severity.WARNING,
 )

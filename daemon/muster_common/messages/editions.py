@@ -16,7 +16,7 @@ EDITION_OUTDATED = Message(
 )
 FOUNDER_EDITION_DIFFERS = Message(
     "peer-edition-differs",
-    "{node} would found the cluster with other defaults or agents than this node",
-    "it runs another release of muster, or the two specs do not name the same agents",
+    "{node} would found the cluster with different defaults or agents than this node",
+    "it runs a different release of muster, or the two specs do not name the same agents",
     "launch all founders from one image and with one spec",
 )

@@ -4,15 +4,15 @@ from muster_common.messages.message import Message, Severity
 
 FENCE_OPTION_WRONG = Message(
     "fence-option-wrong",
-    "the fence agent cannot use {option}",
+    "invalid option {option} for the fence agent",
     "{why}",
     "correct the option; `fence_muster --help` lists them",
 )
 FENCE_NO_METADATA = Message(
     "fence-no-metadata",
-    "the fence agent cannot read instance metadata, which has its credentials",
+    "the fence agent cannot read its credentials from instance metadata",
     "{why}",
-    "Pacemaker asks another node. If this lasts, run `muster doctor` on this one",
+    "Pacemaker tries another node. If this persists, run `muster doctor` on this one",
 )
 FENCE_INSTANCE_UNKNOWN = Message(
     "fence-instance-unknown",
@@ -23,25 +23,25 @@ FENCE_INSTANCE_UNKNOWN = Message(
 )
 FENCE_OWN_INSTANCE_DOWN = Message(
     "fence-own-instance-down",
-    "this node does not stop {instance}",
+    "this node refuses to stop {instance}",
     "its own instance is {state}, and two nodes must not stop each other",
-    "nothing to do: Pacemaker asks another node",
+    "nothing to do: Pacemaker tries another node",
 )
 FENCE_STATE_NOT_REACHED = Message(
     "fence-state-not-reached",
     "{instance} is not {wanted}",
     "EC2 reports it as {state} after {seconds} s",
-    "nothing to do at first: Pacemaker repeats a failed fence. Contact AWS Support about an"
-    " instance that is stuck for ten minutes",
+    "no immediate action is needed: Pacemaker retries a failed fence. Contact AWS Support about"
+    " an instance that is stuck for ten minutes",
 )
 
 # --- muster doctor ----------------------------------------------------------------------------
 
 FENCE_AWS_UNLIMITED = Message(
     "fence-aws-unlimited",
-    "{path} does not limit the calls of fence_aws",
-    "Pacemaker asks no other node after a fence has timed out",
-    "nothing to do: musterd adds the limits",
+    "{path} sets no timeouts for the API calls of fence_aws",
+    "Pacemaker does not try another node after a fence has timed out",
+    "nothing to do: musterd adds the timeouts",
     Severity.WARNING,
 )
 SHUTDOWN_NOT_SKIPPED = Message(

@@ -3,33 +3,34 @@
 from muster_common.messages.message import Message, Severity
 
 _JOURNAL = "type `journalctl -u 'muster-helper@*' -n 50`; musterd tries again by itself"
-_PREPARES = "nothing to do: musterd does it; `muster status` says if something keeps it from that"
+_PREPARES = "nothing to do: musterd corrects this; `muster status` reports it if that fails"
 
 REQUEST_INVALID = Message(
     "helper-request-invalid",
-    "muster-helper got a request that it does not know",
+    "muster-helper received an unknown request",
     "{why}",
-    "type `systemctl restart musterd`: both programs must be of one release",
+    "type `systemctl restart musterd`: both programs must have the same version",
 )
 CALLER_NOT_ALLOWED = Message(
     "helper-caller-not-allowed",
-    "user {uid} may not use muster-helper",
-    "only {daemon} and root may",
-    "use `muster`: every user may run it",
+    "user {uid} is not allowed to use muster-helper",
+    "only {daemon} and root are",
+    "use the `muster` command, which every user can run",
 )
 HELPER_BUSY = Message(
     "helper-busy",
     "muster-helper has been busy for {seconds} s",
     "it makes one change at a time",
-    "type `systemctl list-units 'muster-helper@*'` to see what runs; musterd tries again by itself",
+    "type `systemctl list-units 'muster-helper@*'` to see the running request; musterd tries"
+    " again by itself",
 )
 FILE_NOT_CHANGED = Message(
     "helper-file-not-changed", "{verb} did not finish on this node", "{file}: {why}", _JOURNAL
 )
 ANSWER_TOO_LONG = Message(
     "helper-answer-too-long",
-    "the answer of muster-helper is too long",
-    "it has {size} bytes, and {limit} are allowed",
+    "the response of muster-helper is too large",
+    "it has {size} bytes, and the limit is {limit}",
     _JOURNAL,
 )
 
@@ -38,14 +39,14 @@ ANSWER_TOO_LONG = Message(
 PROGRAM_NOT_INSTALLED = Message(
     "host-program-not-installed",
     "{program} is not installed",
-    fix="type `muster doctor`: it names the package",
+    fix="type `muster doctor` to see which package provides it",
 )
 COMMAND_TOO_SLOW = Message(
-    "host-command-too-slow", "`{command}` took longer than {seconds} s", "{why}", _JOURNAL
+    "host-command-too-slow", "`{command}` timed out after {seconds} s", "{why}", _JOURNAL
 )
 SYSTEMD_NOT_ANSWERING = Message(
     "host-systemd-not-answering",
-    "systemd does not show the state of the cluster's services",
+    "cannot read the state of the cluster services from systemd",
     fix="type `systemctl status` on this node",
 )
 UNITS_NOT_RELOADED = Message(
@@ -66,7 +67,7 @@ SERVICE_FAILED = Message(
 SERVICE_MASKED = Message(
     "host-service-masked",
     "{unit} is masked on this node",
-    "systemd starts no masked unit, and the cluster needs this one",
+    "the cluster requires this unit, and systemd does not start masked units",
     "type `systemctl unmask {unit}`, then `muster join`",
 )
 FIREWALL_NOT_CHANGED = Message(
@@ -76,13 +77,13 @@ FIREWALL_NOT_CHANGED = Message(
 )
 FIREWALLD_NOT_ANSWERING = Message(
     "host-firewalld-not-answering",
-    "firewalld runs, but does not say which ports are open",
+    "firewalld is running, but cannot list its open ports",
     fix="type `firewall-cmd --state`, and `systemctl status firewalld` if it is not running",
 )
 CLUSTER_USER_MISSING = Message(
     "host-cluster-user-missing",
     "this node has no user {user}",
-    "the package of Pacemaker makes it",
+    "the Pacemaker package creates it",
     "type `apt install pacemaker` or `dnf install pacemaker`",
 )
 
@@ -90,20 +91,20 @@ CLUSTER_USER_MISSING = Message(
 
 AWS_PROFILE_BROKEN = Message(
     "aws-profile-broken",
-    "{path} is not a profile file of the AWS command line",
+    "{path} is not a valid AWS CLI configuration file",
     "{why}",
     "correct {path}: the agents awsvip and awseip need its [default] section",
 )
 AWS_PROFILE_REGION_EMPTY = Message(
     "aws-profile-region-empty",
     "the [default] section of {path} has an empty region",
-    "the agents awsvip and awseip need one, and muster changes no value of yours",
-    "write the region there, or remove the line",
+    "the agents awsvip and awseip need one, and muster does not overwrite your settings",
+    "set the region, or remove the line",
 )
 PROXY_HIDES_METADATA = Message(
     "host-proxy-hides-metadata",
-    "Pacemaker's agents would ask a proxy for this instance's credentials",
-    "Pacemaker has a proxy for HTTP, and its NO_PROXY does not name {service}",
+    "Pacemaker's agents would send metadata requests through a proxy",
+    "Pacemaker has an HTTP proxy, and its NO_PROXY does not include {service}",
     "type `systemctl edit pacemaker`, and add {service} to NO_PROXY there or in the file that sets"
     " it; then type `pcs cluster stop`, `pcs cluster start` and `muster join`",
 )
@@ -119,7 +120,7 @@ REGION_UNKNOWN = Message(
 )
 ANNOUNCEMENTS_UNKNOWN = Message(
     "ec2-events-unknown",
-    "root cannot read from the instance metadata service what EC2 has scheduled",
+    "root cannot read scheduled events from the instance metadata service",
     "{why}",
     _METADATA,
 )
@@ -132,7 +133,7 @@ EC2_NOT_ANSWERING = Message(
 SUBNET_UNKNOWN = Message(
     "host-subnet-unknown",
     "the kernel has no subnet on interface {interface}",
-    "it has no direct route there",
+    "the interface has no link-scope route",
     "type `ip route show dev {interface}` on this node; musterd tries again by itself",
 )
 
@@ -140,20 +141,21 @@ SUBNET_UNKNOWN = Message(
 
 STUB_CLUSTER_FOUND = Message(
     "host-stub-cluster-found",
-    "the distribution's one-node cluster is still on this node",
+    "the distribution's default one-node cluster is still configured on this node",
     fix=_PREPARES,
     severity=Severity.WARNING,
 )
 PCSD_OFF = Message(
     "host-pcsd-off",
-    "pcsd does not run, or does not start at boot",
+    "pcsd is not running, or is not enabled at boot",
     fix=_PREPARES,
     severity=Severity.WARNING,
 )
 CLOUD_SETUP_ON = Message(
     "host-cloud-setup-on",
-    "nm-cloud-setup runs: it changes the interface's floating addresses",
-    "before NetworkManager 1.42 it removes them, since then it brings back what Pacemaker stopped",
+    "nm-cloud-setup is active and interferes with floating addresses",
+    "before NetworkManager 1.42 it removes them; later versions restore addresses that Pacemaker"
+    " has removed",
     fix=_PREPARES,
     severity=Severity.WARNING,
 )
@@ -179,27 +181,31 @@ PACKAGE_MISSING = Message(
 )
 AWS_CLI_MISSING = Message(
     "host-aws-cli-missing",
-    "aws, which the AWS resource agents call, is not installed",
-    fix="type `{command}`, then `muster join`. RHEL 9.0 to 9.4 have no package of it: there take"
-    " AWS's own, and type `./aws/install --bin-dir /usr/bin`",
+    "the AWS CLI, which the AWS resource agents require, is not installed",
+    fix=(
+        "type `{command}`, then `muster join`. RHEL 9.0 to 9.4 do not package it: download AWS's"
+        " installer, and type `./aws/install --bin-dir /usr/bin`"
+    ),
 )
 AWS_CLI_ELSEWHERE = Message(
     "host-aws-cli-elsewhere",
-    "the AWS resource agents do not find the AWS command line",
-    "it is {path}, and they call /usr/bin/aws",
+    "the AWS resource agents cannot find the AWS CLI",
+    "it is installed as {path}, and they call /usr/bin/aws",
     "type `ln -s {path} /usr/bin/aws`, then `muster join`",
 )
 KERNEL_MODULE_MISSING = Message(
     "host-kernel-module-missing",
     "this kernel has no module {module}, which [[resource]] {resource} needs",
-    fix="run a kernel that has it, or take the resource out of the spec; then type `muster join`."
-    " Debian's kernels for the cloud lack it, its package linux-image-amd64 has it;"
-    " RHEL 10 has none",
+    fix=(
+        "run a kernel that has it, or remove the resource from the spec; then type `muster"
+        " join`. Debian's cloud kernels lack it, linux-image-amd64 has it; RHEL 10 does not ship"
+        " it"
+    ),
 )
 AGENT_MISSING = Message(
     "host-agent-missing",
     "agent {agent} of [[resource]] {resource} is not installed",
-    fix="install the package that has it, or correct the spec; then type `muster join`",
+    fix="install the package that provides it, or correct the spec; then type `muster join`",
 )
 UNIT_UNUSABLE = Message(
     "host-unit-unusable",
@@ -208,7 +214,7 @@ UNIT_UNUSABLE = Message(
 )
 AGENT_AMBIGUOUS = Message(
     "host-agent-ambiguous",
-    "agent {agent} of [[resource]] {resource} means several agents",
+    "agent {agent} of [[resource]] {resource} is ambiguous",
     fix="write {choices} in the spec, then type `muster join`",
 )
 AGENT_FENCES = Message(
@@ -218,12 +224,12 @@ AGENT_FENCES = Message(
 )
 AGENT_METADATA_MISSING = Message(
     "host-agent-metadata-missing",
-    "agent {agent} does not print its metadata",
+    "agent {agent} does not provide metadata",
     fix="type `{command}` on this node",
 )
 AGENT_METADATA_INVALID = Message(
     "host-agent-metadata-invalid",
-    "agent {agent} prints metadata that is not XML",
+    "the metadata of agent {agent} is not valid XML",
     "{why}",
     "type `{command}` on this node; reinstall the agent's package",
 )

@@ -210,7 +210,7 @@ async def _adopt(door: ControlDoor, request: web.Request) -> web.StreamResponse:
 async def _apply(door: ControlDoor, request: web.Request) -> web.StreamResponse:
     plan, restart = request.query.get("plan", ""), request.query.get("restart", "0")
     if not _PLAN_NAME.fullmatch(plan) or restart not in {"0", "1"}:
-        why = "plan is the name that GET /v1/plan gives, restart is 0 or 1"
+        why = "plan is the name from GET /v1/plan, restart is 0 or 1"
         invalid = messages.QUERY_INVALID(why=why, fix="POST /v1/apply?plan=NAME&restart=0")
         return problem_response(400, invalid, "request")
     by = f"uid {caller_of(request).uid}"
@@ -231,7 +231,7 @@ ROUTES: tuple[Route, ...] = (
         "/metrics",
         Access.READ,
         _metrics,
-        "Counters and gauges for Prometheus",
+        "Prometheus metrics",
         "text/plain; version=0.0.4",
     ),
     Route(
@@ -239,7 +239,7 @@ ROUTES: tuple[Route, ...] = (
         "/v1/adopt",
         Access.ADMIN,
         _adopt,
-        "Take over the cluster that runs on this node and was made by hand",
+        "Adopt the cluster that runs on this node and was built with pcs",
         Operation,
         202,
     ),
@@ -248,12 +248,12 @@ ROUTES: tuple[Route, ...] = (
         "/v1/apply",
         Access.ADMIN,
         _apply,
-        "Carry out exactly the plan that is named",
+        "Apply the named plan",
         Operation,
         202,
         query=(
-            Query("plan", "string", "the plan's name, as GET /v1/plan gives it"),
-            Query("restart", "integer", "1: the whole cluster may be stopped for it", (0, 1)),
+            Query("plan", "string", "the plan's name, from GET /v1/plan"),
+            Query("restart", "integer", "1: allow a restart of the whole cluster", (0, 1)),
         ),
     ),
     Route(
@@ -261,7 +261,7 @@ ROUTES: tuple[Route, ...] = (
         "/v1/config",
         Access.READ,
         _config,
-        "The effective spec and where each value came from",
+        "The effective spec and the source of each value",
         Config,
     ),
     Route(
@@ -269,12 +269,14 @@ ROUTES: tuple[Route, ...] = (
         "/v1/events",
         Access.READ,
         _events,
-        "What happened, one Event a line",
+        "Events, one per line",
         LINES,
         query=(
-            Query("since", "number", "only what is later than that: seconds from the start"),
-            Query("follow", "integer", "1: stay, and get each new event as it happens", (0, 1)),
-            Query("beat", "integer", "1: a follower gets an empty line twice a second", (0, 1)),
+            Query(
+                "since", "number", "only events after this many seconds from the start of musterd"
+            ),
+            Query("follow", "integer", "1: keep the connection open and stream new events", (0, 1)),
+            Query("beat", "integer", "1: send an empty line twice a second as a heartbeat", (0, 1)),
         ),
     ),
     Route(
@@ -284,16 +286,14 @@ ROUTES: tuple[Route, ...] = (
         _export,
         "The running cluster as the tables of muster.toml",
         Export,
-        query=(
-            Query("adoption", "integer", "1: also what keeps muster from taking it over", (0, 1)),
-        ),
+        query=(Query("adoption", "integer", "1: also list the obstacles to adoption", (0, 1)),),
     ),
     Route(
         "POST",
         "/v1/fence-test",
         Access.ADMIN,
         _fence_test,
-        "Fence every member for real, one after another",
+        "Test fencing of every member in turn",
         Operation,
         202,
     ),
@@ -302,36 +302,42 @@ ROUTES: tuple[Route, ...] = (
         "/v1/fence-test/{node}",
         Access.ADMIN,
         _fence_test,
-        "Fence one member (name or instance id) for real",
+        "Test fencing of one member (name or instance id)",
         Operation,
         202,
     ),
     Route(
-        "POST", "/v1/join", Access.ADMIN, _join, "Join the cluster the spec names", Operation, 202
+        "POST",
+        "/v1/join",
+        Access.ADMIN,
+        _join,
+        "Join the cluster that the spec names",
+        Operation,
+        202,
     ),
     Route(
         "POST",
         "/v1/leave",
         Access.ADMIN,
         _leave,
-        "Take a member out of the formed cluster, once root has marked it there (`muster leave`)",
+        "Follow the removal of a member that root has marked (`muster leave`)",
         Operation,
         202,
-        query=(Query("node", "string", "name of the member; this node without it"),),
+        query=(Query("node", "string", "name of the member; default: this node"),),
     ),
     Route(
         "POST",
         "/v1/maintenance",
         Access.ADMIN,
         _maintenance,
-        "Check that maintenance work is safe now, and follow it; root begins it in the cluster"
-        " (`muster standby`, `move`, `maintenance`, `reboot`)",
+        "Validate and follow a maintenance operation that root starts (`muster standby`, `move`,"
+        " `maintenance`, `reboot`)",
         Operation,
         202,
         query=(
-            Query("work", "string", "what is to be done", tuple(Work)),
-            Query("target", "string", "a member, or the resource or group to move; else all"),
-            Query("to", "string", "the member that a resource is to move to"),
+            Query("work", "string", "the operation", tuple(Work)),
+            Query("target", "string", "a member, or the resource or group to move; default: all"),
+            Query("to", "string", "the target node of a move"),
         ),
     ),
     Route(
@@ -339,7 +345,7 @@ ROUTES: tuple[Route, ...] = (
         "/v1/members",
         Access.READ,
         _members,
-        "What the other members show their own users, asked now",
+        "The current status of each other member",
         Members,
     ),
     Route(
@@ -347,7 +353,7 @@ ROUTES: tuple[Route, ...] = (
         "/v1/openapi.json",
         Access.READ,
         _openapi,
-        "This description of what the sockets answer",
+        "This OpenAPI document",
         "application/json",
     ),
     Route(
@@ -355,7 +361,7 @@ ROUTES: tuple[Route, ...] = (
         "/v1/operations/{id}",
         Access.ADMIN,
         _operation,
-        "How far a change is that was asked for",
+        "The progress of an operation",
         Operation,
     ),
     Route(
@@ -363,7 +369,7 @@ ROUTES: tuple[Route, ...] = (
         "/v1/plan",
         Access.READ,
         _plan,
-        "What of the cluster is not as the spec says, and what would be done about it",
+        "The differences between the spec and the cluster, and the commands that resolve them",
         Plan,
     ),
     Route(
@@ -371,10 +377,12 @@ ROUTES: tuple[Route, ...] = (
         "/v1/preflight",
         Access.READ,
         _preflight,
-        "What stands in the cluster's way, looked at now",
+        "Run the checks of `muster doctor`",
         Preflight,
     ),
-    Route("GET", "/v1/status", Access.READ, _status, "Everything known now", Status),
+    Route(
+        "GET", "/v1/status", Access.READ, _status, "The status of this node and its cluster", Status
+    ),
 )
 
 

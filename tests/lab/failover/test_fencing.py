@@ -132,7 +132,7 @@ def test_a_fence_test_fences_one_node_and_dates_the_proof(web: Proven) -> None:
     before = real(status(lab, asker))[target.hostname]
     boot = boot_id(lab, target.instance_id)
     done = lab.run(asker, "muster", "fence-test", target.hostname, timeout=240)
-    assert f"fenced and back: {target.hostname}" in done.stdout
+    assert f"fenced and rejoined: {target.hostname}" in done.stdout
     assert boot_id(lab, target.instance_id) != boot
     assert real(status(lab, asker))[target.hostname] > before
     wait_for(lab, "healthy", web.ids)
@@ -179,7 +179,7 @@ def test_a_member_that_somebody_stops_stays_off_until_somebody_starts_it(web: Pr
 def test_what_cannot_be_tested_is_refused(web: Proven) -> None:
     own = web.lab.run(web.ids[0], "muster", "fence-test", web.nodes[0].hostname, check=False)
     assert own.returncode == 1
-    assert "does not fence itself" in own.stderr
+    assert "cannot test its own fencing" in own.stderr
     stranger = web.lab.run(web.ids[0], "muster", "fence-test", "nobody", check=False)
     assert "no member" in stranger.stderr
     assert len(stops(web.lab, web.ids[0])) == 4

@@ -155,7 +155,7 @@ def test_a_secret_that_may_not_be_read_names_the_action(nodes: Nodes) -> None:
 TROUBLE: dict[str, tuple[dict[str, object], str]] = {
     "refuses": ({"code": "UnauthorizedOperation", "status": 403}, "may not call"),
     "throttles": ({"code": "RequestLimitExceeded", "status": 503}, "throttles"),
-    "hangs": ({"hang": True}, "no answer to"),
+    "hangs": ({"hang": True}, "no response to"),
 }
 
 
@@ -200,7 +200,7 @@ def test_a_foreign_cluster_is_left_alone_and_named(nodes: Nodes) -> None:
     lab, node = nodes.lab, nodes.tagged
     lab.run(node, "sh", "-c", f"cat > {CONF}", stdin=FOREIGN)
     _give(lab, node, GOOD)
-    _complains(lab, node, "failed", "not muster's", "'theirs'", "pcs cluster destroy")
+    _complains(lab, node, "failed", "muster did not create", "'theirs'", "pcs cluster destroy")
     _complains(lab, nodes.bare, "waiting", "cannot take part", "'theirs'")
     assert said(lab, node, "cat", CONF) == FOREIGN.strip()
     lab.run(node, "rm", CONF)

@@ -9,7 +9,7 @@ from troubled import case
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
 
-SILENT = "to answer on TCP 7224"
+SILENT = "to respond on TCP 7224"
 LATE = 60.0
 """Seconds by which founders boot late, counted from the first one's first read of EC2."""
 

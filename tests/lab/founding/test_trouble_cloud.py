@@ -19,8 +19,8 @@ def test_ec2_is_out_of_order_for_two_minutes(lab: Lab) -> None:
     with case(lab, "outage") as one:
         nodes = one.launch(3)
         for node in nodes:
-            told = "EC2 cannot answer ec2:DescribeInstances now: Unavailable"
-            one.says(node, "waiting", told, cure="nothing to do: muster asks again")
+            told = "EC2 is unavailable for ec2:DescribeInstances: Unavailable"
+            one.says(node, "waiting", told, cure="nothing to do: muster retries")
         for node in nodes:
             until_calls(
                 lab,
@@ -41,7 +41,7 @@ def test_one_node_sees_only_itself(lab: Lab) -> None:
         *others, alone = one.launch(3)
         lab.fault("DescribeInstances", caller=alone, omit=others)
         seen = "1 of 3 instances have the tag muster:cluster=alone"
-        called = "EC2 does not list every caller with this cluster's token"
+        called = "EC2 does not list some peers that have this cluster's token"
         one.says(alone, "waiting", seen, called, *others, cure="is in the same VPC")
         for node in others:
             refused = f"{alone} refused the request: 403: {node} is not a member here"

@@ -33,7 +33,7 @@ def test_a_split_of_one_and_two_during_the_vote(lab: Lab) -> None:
             leader, _ = feed.until(leads)
             one.tell(f"{leader} leads the side of two")
         silent, cure = (
-            "to answer on TCP 7224",
+            "to respond on TCP 7224",
             "security group accept TCP 7224 from its own members",
         )
         for node in (odd, same):

@@ -226,7 +226,10 @@ AWAY: dict[str, tuple[str, str]] = {
         "/usr/lib/ocf/resource.d/heartbeat/awsvip",
         "resource agent awsvip is not installed",
     ),
-    "awscli": ("/usr/bin/aws", "aws, which the AWS resource agents call, is not installed"),
+    "awscli": (
+        "/usr/bin/aws",
+        "the AWS CLI, which the AWS resource agents require, is not installed",
+    ),
 }
 
 
@@ -249,7 +252,7 @@ def test_a_foreign_cluster_is_named(two: Waiting) -> None:
     errors = told(doctor(two, 4), "corosync", "error")
     lab.run(node, "rm", "/etc/corosync/corosync.conf")
     assert len(errors) == 1
-    assert "corosync.conf on this node is not this cluster's" in errors[0]
+    assert "corosync.conf on this node belongs to another cluster" in errors[0]
     assert told(doctor(two, 0), "corosync", "ok")
 
 

@@ -274,7 +274,7 @@ def leads(event: Document) -> bool:
     message = str(event["message"])
     return (
         event["kind"] == "election"
-        and re.fullmatch(r"this node leads term \d+", message) is not None
+        and re.fullmatch(r"this node is the leader of term \d+", message) is not None
     )
 
 

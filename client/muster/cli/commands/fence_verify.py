@@ -13,8 +13,8 @@ EXAMPLE = """example:
   sudo muster fence-test ip-10-0-0-12
 
 Pacemaker fences the node. The test passes when the node has booted again and
-EC2 reports that it was stopped and started. With --all, the next node follows
-when the cluster is healthy again: those with floating addresses late, and this
+EC2 reports that it was stopped and started. With --all, each node is tested
+once the cluster is healthy again: holders of floating addresses late, and this
 node last."""
 
 
@@ -36,7 +36,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     """Start the test and print its progress."""
     if bool(options.node) == options.all:
         context.complain(
-            "muster fence-test: give a node or --all", "  next: muster fence-test --help"
+            "muster fence-test: specify a node or --all", "  next: muster fence-test --help"
         )
         return Exit.USAGE
     require_root("fence a node")

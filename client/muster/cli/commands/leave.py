@@ -15,7 +15,7 @@ EXAMPLE = """example, on any member:
 Its resources move to other members first. muster refuses if the cluster would
 lose quorum or keep only one node. Members whose instance is terminated are
 removed automatically, unless [replace] mode is "manual". To add the node again,
-type `muster join` on it."""
+run `muster join` on it."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:

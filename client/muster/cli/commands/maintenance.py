@@ -10,8 +10,8 @@ EXAMPLE = """example, on any member:
   sudo muster maintenance on     # stop, start or upgrade services by hand
   sudo muster maintenance off
 
-Resources keep running, but Pacemaker starts, stops and moves nothing: a failed
-node's resources stay down until maintenance ends."""
+Resources keep running, but Pacemaker does not start, stop or move them: the
+resources of a failed node stay down until maintenance ends."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:

@@ -25,9 +25,9 @@ from muster_common.redaction import redact_output, tree
 EXAMPLE = """example:
   sudo muster report --from 2d
 
-The archive has the status of every member, the plan, configuration and
-history, this node's journals, and what Pacemaker and Corosync say. Open
-index.html in it first. Secrets are hidden; names and addresses are not."""
+The archive contains the status of every member, the plan, configuration and
+history, this node's journals, and the state of Pacemaker and Corosync. Start
+with its index.html. Secrets are hidden; names and addresses are not."""
 DAY = 86_400.0  # seconds
 
 
@@ -39,7 +39,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
         dest="begin",
         metavar="TIME",
         default="1d",
-        help=f"begin of the journals: {history.TIME}; default: 1d",
+        help=f"start of the journals: {history.TIME}; default: 1d",
     )
     parser.add_argument("--output", metavar="FILE", help="the archive, a new .tar.gz file")
 
@@ -55,7 +55,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     context.say(f"wrote {path}: open {folder}/index.html in it first")
     if missing:
         names = ", ".join(one.file for one in missing)
-        context.say(f"missing: {names}; the page says why")
+        context.say(f"missing: {names}; index.html explains why")
         if os.geteuid() != 0:
             context.say("  next: sudo muster report")
     return Exit.OK
@@ -101,12 +101,12 @@ class _Report:
     def _sources(self) -> list[Source]:
         client = self._context.client
         return [
-            Source("status.txt", "the cluster at a glance", self._status_text),
-            Source("status.json", "the same for programs", lambda: _json(self._known_status())),
-            Source("members.txt", "the same as every other member shows it", self._members_text),
-            Source("cloud.json", "what musterd knows from metadata and EC2", self._cloud),
+            Source("status.txt", "cluster status", self._status_text),
+            Source("status.json", "cluster status as JSON", lambda: _json(self._known_status())),
+            Source("members.txt", "status as reported by each other member", self._members_text),
+            Source("cloud.json", "instance metadata and EC2 data known to musterd", self._cloud),
             Source("history.txt", "failovers, fences and moves", self._history_text),
-            Source("timeline.svg", "how the cluster formed", self._timeline),
+            Source("timeline.svg", "timeline of the founding", self._timeline),
             Source("events.json", "events since musterd started", self._events),
             Source("plan.txt", "differences from the spec", _drawn(client.plan, plan.draw)),
             Source("config.toml", "the spec, with its sources", _drawn(client.config, config.draw)),
@@ -121,7 +121,9 @@ class _Report:
 
     def _known_status(self) -> Document:
         if not self._status:
-            raise ClientError("there is no status", why=self._down, fix="systemctl status musterd")
+            raise ClientError(
+                "no status is available", why=self._down, fix="systemctl status musterd"
+            )
         return self._status
 
     def _status_text(self) -> str:

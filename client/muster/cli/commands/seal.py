@@ -19,10 +19,9 @@ EXAMPLE = """examples:
   sudo muster seal && sudo muster seal --check    # last step of an image build
   sudo muster seal --root /mnt --check            # an image mounted somewhere
 
-It removes the names of the host and its disks, what pcs, Corosync, Pacemaker,
-musterd and cloud-init keep, the journal, and who may log in (cloud-init adds
-the key pair again). The spec stays. It refuses on a member of a cluster without
---abandon.
+Removes the host's identity, the state of pcs, Corosync, Pacemaker, musterd and
+cloud-init, the journal, and authorized SSH keys (cloud-init adds the key pair
+again). The spec is kept. On a cluster member it requires --abandon.
 
 exit codes of --check: 0 nothing found   1 something found, one line each"""
 
@@ -31,12 +30,14 @@ def configure(parser: argparse.ArgumentParser) -> None:
     """Declare the options."""
     parser.epilog = EXAMPLE
     mode = parser.add_mutually_exclusive_group()
-    mode.add_argument("--check", action="store_true", help="only report what is left")
+    mode.add_argument("--check", action="store_true", help="only report remaining traces")
     mode.add_argument("--dry-run", action="store_true", help="only report what would be removed")
     parser.add_argument(
         "--host-keys",
         action="store_true",
-        help="remove the keys of sshd too (cloud-init replaces them unless ssh_deletekeys is off)",
+        help=(
+            "also remove the SSH host keys (cloud-init replaces them unless ssh_deletekeys is off)"
+        ),
     )
     parser.add_argument(
         "--root", type=Path, default=Path("/"), metavar="DIR", help="a mounted image (default: /)"
@@ -44,7 +45,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--abandon",
         metavar="CLUSTER",
-        help="seal a member of this cluster, which it leaves for good",
+        help="seal a member of this cluster, removing it permanently",
     )
 
 
@@ -59,7 +60,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
         raise ClientError(
             f"cannot search {eraser.tree.root}",
             why=str(error),
-            fix="move the file it names out of the way, then this command again",
+            fix="move the named file elsewhere, then repeat the command",
         ) from error
 
 
@@ -74,8 +75,8 @@ def seal(options: argparse.Namespace, context: Context, eraser: Eraser, user: in
     tree = eraser.tree
     if not tree.real("/etc/."):
         raise ClientError(
-            f"{tree.root} contains no system",
-            why="there is no folder etc in it",
+            f"{tree.root} is not the root of a system",
+            why="it has no etc directory",
             fix="sudo muster seal --root DIR, where the image is mounted",
         )
     left = finds(tree, host_keys=options.host_keys)
@@ -100,13 +101,13 @@ def _report(context: Context, left: list[Find]) -> int:
     context.say(*(f"{found.path}: {found.what}; type: {found.next}" for found in left))
     if left:
         return Exit.ERROR
-    context.say("sealed: nothing of a node is left")
+    context.say("sealed: no node identity is left")
     return Exit.OK
 
 
 def _would(found: Find) -> str:
     if found.removal is Removal.BY_HAND:
-        return f"would leave {found.path} ({found.what}); type: {found.next}"
+        return f"would leave {found.path} ({found.what}); run: {found.next}"
     return f"would remove {found.path} ({found.what})"
 
 
@@ -123,7 +124,7 @@ def _refuse_member(cluster: Membership | None, eraser: Eraser, abandon: str | No
         return
     if cluster is None and runs:
         raise ClientError(
-            "cannot seal: Corosync or Pacemaker runs here",
+            "cannot seal: Corosync or Pacemaker is running",
             why="this node has no corosync.conf, so its cluster is unknown",
             fix="systemctl status corosync pacemaker",
         )
@@ -134,15 +135,17 @@ def _refuse_member(cluster: Membership | None, eraser: Eraser, abandon: str | No
     if abandon is not None:
         raise ClientError(
             f"cannot seal: this node belongs to cluster {name}, not to {abandon}",
-            why="--abandon must give the name of this node's cluster",
+            why="--abandon must name this node's cluster",
             fix="muster status",
         )
     raise ClientError(
         f"cannot seal: this node belongs to cluster {name}{nodes}",
         why="sealing would remove its keys and configuration"
         + (", and the cluster is running here" if runs else ""),
-        fix=f"to leave {name} for good: sudo muster seal --abandon {name}, then on another member:"
-        f" sudo pcs cluster node remove {os.uname().nodename}",
+        fix=(
+            f"to leave {name} permanently: sudo muster seal --abandon {name}, then on another"
+            f" member: sudo pcs cluster node remove {os.uname().nodename}"
+        ),
     )
 
 
@@ -154,7 +157,7 @@ def _end(context: Context, left: list[Find], *, live: bool) -> int:
             by_hand = found.next if found.removal is Removal.BY_HAND else f"{BY_SEAL} (again)"
             context.complain(f"  why:  {found.path}: {found.what}", f"  next: {by_hand}")
         return Exit.ERROR
-    context.say("sealed: nothing of a node is left")
+    context.say("sealed: no node identity is left")
     if live:
         context.say("  next: capture the image now, before this instance boots again")
     return Exit.OK

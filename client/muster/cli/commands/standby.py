@@ -10,8 +10,8 @@ EXAMPLE = """example, on any member:
   sudo muster standby ip-10-0-0-12 --wait && sudo dnf upgrade
   sudo muster unstandby ip-10-0-0-12
 
-muster refuses while another member is away. To reboot nodes one after another,
-type `muster reboot`."""
+muster refuses while another member is offline or in standby. For a rolling
+reboot, use `muster reboot`."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:

@@ -15,8 +15,8 @@ EXAMPLE = """examples:
   muster timeline --svg founding.svg
   muster timeline node-1.json node-2.json    # `muster events --json` of each
 
-Of other nodes it shows only what they reported to this one; files with the
-events of each node give the full picture. After a restart of musterd, it reads
+For other nodes it shows only the steps that they reported to this one; pass
+each node's events for the full picture. After a restart of musterd, it reads
 the events from the journal."""
 
 

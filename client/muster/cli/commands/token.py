@@ -22,18 +22,18 @@ EXAMPLE = """examples:
   sudo muster token rotate
 
 Without `rotate` it prints a new token, for [secret] source = "file"; copy the
-file to every node. Everybody who has the token can join the cluster.
+file to every node. Anyone who has the token can join the cluster.
 
-`rotate` exchanges the token while the cluster runs. With Secrets Manager it
-needs an administrator's AWS credentials; with files, type it on every member.
-If it is cut off, type it again."""
+`rotate` replaces the token while the cluster runs. With Secrets Manager it
+needs an administrator's AWS credentials; with files, run it on every member.
+If it is interrupted, run it again."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
     """Declare the options."""
     parser.epilog = EXAMPLE
     parser.add_argument(
-        "action", nargs="?", choices=("rotate",), help="exchange the token of this cluster"
+        "action", nargs="?", choices=("rotate",), help="replace the token of this cluster"
     )
 
 
@@ -46,7 +46,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
 
 
 def _rotate(context: Context) -> int:
-    require_root("exchange the token")
+    require_root("rotate the token")
     store = stores.of_node(Path(context.spec_file))
     tokens = store.read()
     outcome = ""
@@ -66,9 +66,9 @@ def _unless_complete(context: Context) -> None:
     missing = steps.away(status)
     if missing or text(status, "phase") != "formed":
         raise ClientError(
-            "the token is not exchanged now",
-            why=f"{', '.join(missing) or 'this node'} could not follow",
-            fix="muster status; then muster token rotate again, which continues",
+            "cannot rotate the token now",
+            why=f"{', '.join(missing) or 'this node'} would miss the change",
+            fix="muster status; then muster token rotate again, which resumes",
         )
 
 
@@ -78,14 +78,14 @@ def _until_read(context: Context, tokens: Tokens, *, shared: bool) -> None:
     while left := steps.awaited(context.client.status(), tokens):
         waiting = f"waiting for {', '.join(left)}"
         if not shared:
-            waiting += ": type `sudo muster token rotate` there, too"
+            waiting += ": run `sudo muster token rotate` there too"
         if waiting != said:
             context.say(waiting)
             said = waiting
         if time.monotonic() > deadline:
             raise TimedOutError(
                 f"not every member has read the token after {span(PATIENCE)}",
-                why=f"{', '.join(left)} still has the one before; both are accepted",
-                fix="muster token rotate, which continues",
+                why=f"{', '.join(left)} still has the previous token; both are accepted",
+                fix="muster token rotate, which resumes",
             )
         time.sleep(POLL)

@@ -9,8 +9,8 @@ from muster_api.constants import Work
 EXAMPLE = """example, on any member:
   sudo muster unstandby ip-10-0-0-12
 
-It also ends a planned reboot of the node. Resources stay where they are; type
-`muster move` to bring one back."""
+It also cancels a planned reboot of the node. Resources stay where they are; use
+`muster move` to move one back."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:

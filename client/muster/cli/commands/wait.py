@@ -24,7 +24,9 @@ def configure(parser: argparse.ArgumentParser) -> None:
         dest="goal",
         choices=GOALS,
         default="formed",
-        help="formed (default): this node is a member; healthy: and `muster status` lists no error",
+        help=(
+            "formed (default): this node is a member; healthy: `muster status` also lists no error"
+        ),
     )
     parser.add_argument(
         "--timeout", type=seconds, metavar="S", help="seconds to wait (default: no limit)"
@@ -32,7 +34,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--progress", action="store_true", help="show progress (default on a terminal)"
     )
-    parser.add_argument("--quiet", action="store_true", help="show no progress")
+    parser.add_argument("--quiet", action="store_true", help="do not show progress")
 
 
 def seconds(words: str) -> float:

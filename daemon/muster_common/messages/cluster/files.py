@@ -3,8 +3,8 @@
 from muster_common.messages.message import Message
 
 _OTHER_CLUSTER = (
-    "to have muster look after that cluster, type `sudo muster adopt --dry-run`; to keep muster"
-    " away from it, remove the instance's tag; to give it up, type `pcs cluster destroy` on this"
+    "to let muster manage that cluster, type `sudo muster adopt --dry-run`; to keep muster from"
+    " touching it, remove the instance's tag; to destroy it, type `pcs cluster destroy` on this"
     " node, then `muster join`"
 )
 
@@ -18,29 +18,29 @@ ADDRESS_NOT_HERE = Message(
     "cluster-address-not-here",
     "cluster {cluster} lists {node} at {address}, which this node does not have",
     "another instance has the same host name",
-    "compare `ip address` with `muster status`; each member needs a name of its own",
+    "compare `ip address` with `muster status`; each member needs a unique host name",
 )
 CLUSTER_DIFFERS = Message(
     "cluster-files-of-another",
-    "corosync.conf on this node is not that of cluster {cluster} ({uuid})",
+    "corosync.conf on this node does not belong to cluster {cluster} ({uuid})",
     "found: {found}",
     _OTHER_CLUSTER,
 )
 MEMBERS_DIFFER = Message(
     "cluster-members-differ",
-    "corosync.conf on this node lists other members of cluster {cluster}",
+    "corosync.conf on this node lists different members for cluster {cluster}",
     "{difference}",
-    "wait: musterd reads the node again; `muster status` lists the members",
+    "wait until musterd has surveyed the node again; `muster status` lists the members",
 )
 CLUSTER_RENAMED = Message(
     "cluster-renamed",
     "this node's cluster is {found}, not {cluster}",
-    "cluster_name in {path} says so",
-    "type `pcs cluster rename {cluster}`, or put the old name into the spec",
+    "according to cluster_name in {path}",
+    "type `pcs cluster rename {cluster}`, or restore the old name in the spec",
 )
 COROSYNC_CONF_FOREIGN = Message(
     "corosync-conf-foreign",
-    "this node already has a corosync.conf that is not muster's",
+    "this node already has a corosync.conf that muster did not create",
     "{found}",
     _OTHER_CLUSTER,
 )
@@ -52,18 +52,18 @@ COROSYNC_CONF_GONE = Message(
 )
 COROSYNC_CONF_BROKEN = Message(
     "corosync-conf-broken",
-    "corosync.conf on this node is broken",
+    "corosync.conf on this node is invalid",
     "{why}",
     "type `pcs cluster sync` on another member",
 )
 COROSYNC_CONF_NOT_WRITTEN = Message(
     "corosync-conf-not-written",
     "pcs did not write corosync.conf",
-    fix="type `muster config` to see the values that pcs got",
+    fix="type `muster config` to see the values passed to pcs",
 )
 COROSYNC_CONF_UNEXPECTED = Message(
     "corosync-conf-unexpected",
-    "pcs wrote another corosync.conf than muster asked for",
+    "the corosync.conf that pcs wrote differs from the requested one",
     "{why}",
     "nothing was changed; compare `pcs --version` with the other nodes",
 )
@@ -71,14 +71,14 @@ VERB_NOT_FOR_NODE = Message(
     "helper-verb-not-for-node",
     "the root helper refuses {verb} on {node}, which is a {state} node",
     "each verb runs only in the node states listed for it (docs/security.md, Node states)",
-    "if you typed a command, type it on a member. Otherwise look for the cause in"
-    " `journalctl -u musterd`: musterd does not normally ask for this",
+    "if you ran a command, run it on a member. Otherwise check `journalctl -u musterd`: musterd"
+    " does not normally send this request",
 )
 NODE_IS_REMOTE = Message(
     "node-is-remote",
-    "this node is a remote node of a cluster, or was one",
-    "it takes no other key or token while Pacemaker Remote is enabled or runs, nor afterwards"
-    " until root asks for it",
+    "this node is or was a remote node of a cluster",
+    "it accepts no other key or token while Pacemaker Remote is enabled or running, or"
+    " afterwards until root requests it",
     "type `muster leave {node}` on a member, or if no cluster uses this node"
     " `systemctl disable --now pacemaker_remote` here; then `sudo muster join` here",
 )
@@ -98,13 +98,13 @@ STUB_NOT_CLEARED = Message(
     "cluster-stub-not-cleared",
     "the distribution's one-node cluster is still on this node",
     "musterd has not finished preparing the node",
-    "wait: musterd removes it first; `muster status` says if something keeps it from that",
+    "wait: musterd removes it first; `muster status` reports it if that fails",
 )
 STUB_CONFIGURED = Message(
     "cluster-stub-configured",
     "the distribution's one-node cluster (named debian) has a configuration",
     "its CIB, or a backup of it, has resources, constraints or other nodes",
-    "to give it up, type `pcs cluster destroy` on this node, then `muster join`",
+    "to destroy it, type `pcs cluster destroy` on this node, then `muster join`",
 )
 AUTHKEY_BROKEN = Message(
     "cluster-authkey-broken",
@@ -114,7 +114,7 @@ AUTHKEY_BROKEN = Message(
 )
 AUTHKEY_LOST = Message(
     "cluster-authkey-lost",
-    "this node's cluster has run, but its authkeys are not complete",
+    "this node's cluster has run, but its authkeys are incomplete",
     "{corosync_key} or {pacemaker_key} is missing or too short",
     "type `pcs cluster authkey corosync` on another member",
 )
@@ -122,11 +122,11 @@ SPEC_OF_ANOTHER_CLUSTER = Message(
     "spec-of-another-cluster",
     "the spec names cluster {wanted}, but this node belongs to {cluster}",
     "{path}, the user data or the instance's tag {tag} has changed",
-    "put the name {cluster} back; another cluster needs new instances",
+    "restore the name {cluster}; a different cluster needs new instances",
 )
 SPEC_CHANGED = Message(
     "spec-changed",
-    "the spec on disk is not the one that musterd uses",
+    "the spec on disk differs from the one that musterd has loaded",
     "{path} or the user data has changed since musterd read it",
     "type `muster join`, then compare `muster config` on all nodes",
 )
@@ -135,10 +135,10 @@ SPEC_DIFFERS = Message(
     "the spec on this node does not describe cluster {cluster}",
     "{path} or the user data has name {wanted} and token {wanted_ms} ms; the cluster was founded"
     " with name {cluster} and token {token_ms} ms",
-    "put the old values back into {path}, then type `muster join`",
+    "restore the old values in {path}, then type `muster join`",
 )
 SPEC_UNUSABLE = Message(
-    "spec-unusable", "{what}", "the spec asks for it", "{fix}; then type `muster join`"
+    "spec-unusable", "{what}", "the spec requires it", "{fix}; then type `muster join`"
 )
 
 # --- manual drift: what differs in the cluster although the spec has not changed --------------
@@ -146,12 +146,12 @@ SPEC_UNUSABLE = Message(
 DRIFT_DELETED = Message(
     "drift-deleted",
     "the cluster has no {what}",
-    fix="type `{command}` to create it again, or take it out of the spec of every node",
+    fix="type `{command}` to recreate it, or remove it from the spec on every node",
 )
 DRIFT_DEVICE_DELETED = Message(
     "drift-device-deleted",
     "the cluster has no stonith device {device}",
-    fix="type `{command}` to create it again: without it no member can be fenced",
+    fix="type `{command}` to recreate it: without it no member can be fenced",
 )
 DRIFT_ADDED = Message(
     "drift-added",
@@ -161,56 +161,64 @@ DRIFT_ADDED = Message(
 DRIFT_RESOURCE_ADDED = Message(
     "drift-resource-added",
     "the spec has no resource {resource}",
-    fix="type `pcs resource delete {resource}` to remove it, or write it into the spec of every"
-    " node to keep it",
+    fix=(
+        "type `pcs resource delete {resource}` to remove it, or add it to the spec on every node"
+        " to keep it"
+    ),
 )
 DRIFT_CONSTRAINT_ADDED = Message(
     "drift-constraint-added",
     "the spec has no constraint {constraint}",
-    fix="type `pcs constraint delete {constraint}` to remove it, or write it as a [[constraint]]"
-    " into the spec of every node to keep it",
+    fix=(
+        "type `pcs constraint delete {constraint}` to remove it, or add it as a [[constraint]]"
+        " to the spec on every node to keep it"
+    ),
 )
 DRIFT_PART_ADDED = Message(
     "drift-part-added",
     "the spec has no {kind} {id}",
-    fix="type `{delete}` to remove it, or write it as {table} into the spec of every node to keep"
-    " it",
+    fix="type `{delete}` to remove it, or add it as {table} to the spec on every node to keep it",
 )
 DRIFT_CLONED = Message(
     "drift-cloned",
-    "{resource} is cloned, and the spec does not say so",
-    fix="type `pcs resource unclone {resource}` to run it once, or write clone = true beside its id"
-    " into the spec of every node to keep it",
+    "{resource} is cloned in the cluster, but not in the spec",
+    fix=(
+        "type `pcs resource unclone {resource}` to run a single instance, or set clone = true"
+        " for it in the spec on every node"
+    ),
 )
 DRIFT_CLONE_RENAMED = Message(
     "drift-clone-renamed",
-    "the clone of {resource} is not called {clone}",
+    "the clone of {resource} is not named {clone}",
     fix="type `pcs resource unclone {resource}`, then `{command}`",
 )
 DRIFT_REPLACED = Message(
     "drift-replaced",
     "{what} differs, and pcs cannot change it in place",
-    fix="type `{delete}`, then `{command}` to create it again",
+    fix="type `{delete}`, then `{command}` to recreate it",
 )
 DRIFT_VALUE_CHANGED = Message(
     "drift-value-changed",
     "{what} differs",
-    fix="type `{command}` to change it back, or write it into {table} in the spec of every node to"
-    " keep it",
+    fix=(
+        "type `{command}` to revert it, or add it to {table} in the spec on every node to keep it"
+    ),
 )
 DRIFT_VALUE_DELETED = Message(
     "drift-value-deleted",
     "the cluster has no {what}",
-    fix="type `{command}` to set it again, or take it out of {table} in the spec of every node",
+    fix="type `{command}` to restore it, or remove it from {table} in the spec on every node",
 )
 DRIFT_OPTION_DELETED = Message(
     "drift-option-deleted",
     "the cluster has no {what}",
-    fix='type `{command}` to set it again, or write {name} = "" into {table} in the spec of every'
-    " node to do without it",
+    fix=(
+        'type `{command}` to restore it, or set {name} = "" in {table} in the spec on every node'
+        " to leave it unset"
+    ),
 )
 DRIFT_VALUE_WITHOUT_KEY = Message(
     "drift-value-without-key",
-    "{what} differs, and the spec has no key for it",
-    fix="type `{command}` to change it back; `muster plan` reports it until then",
+    "{what} differs, and the spec cannot express it",
+    fix="type `{command}` to revert it; `muster plan` reports it until then",
 )

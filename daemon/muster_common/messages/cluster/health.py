@@ -9,13 +9,13 @@ _LOG = "`journalctl -u muster-supervisor -u pacemaker -u corosync -n 50`"
 STACK_HUNG = Message(
     "stack-hung",
     "{stack} hangs on this node, so the state of the cluster is unknown here",
-    "no answer from {parts}",
+    "no response from {parts}",
     f"muster-supervisor recovers it after a minute; type {_LOG} to look for the cause",
 )
 STACK_FAILED = Message(
     "stack-failed",
     "{parts} has failed on this node",
-    fix=f"muster-supervisor starts it again, with growing pauses; type {_LOG} for the cause",
+    fix=f"muster-supervisor restarts it with increasing delays; type {_LOG} to find the cause",
 )
 PEER_HUNG = Message(
     "member-hung",
@@ -39,7 +39,7 @@ SUPERVISOR_MISSING = Message(
 
 # --- why the supervisor waits ---
 
-_HELD = "muster does not recover this node now"
+_HELD = "muster cannot recover this node automatically now"
 _BY_HAND = "type `systemctl reboot --force` here"
 HELD_UNMANAGED = Message(
     "recovery-unmanaged",
@@ -65,14 +65,14 @@ HELD_FENCING_OFF = Message(
 HELD_OTHER_NODE = Message(
     "recovery-queued",
     _HELD,
-    "Pacemaker is restarted on one node at a time, and it is not this node's turn",
-    "nothing to do: this node follows",
+    "Pacemaker is restarted on one node at a time, and another node goes first",
+    "nothing to do: this node is restarted afterwards",
     Severity.WARNING,
 )
 HELD_QUORUM = Message(
     "recovery-needs-quorum",
     _HELD,
-    "it may be fenced for a restart of Pacemaker, and the cluster needs its vote for quorum",
+    "a restart of Pacemaker may get it fenced, and the cluster needs its vote for quorum",
     f"start the members that are offline; to accept an outage instead, {_BY_HAND}",
     Severity.WARNING,
 )
@@ -82,7 +82,7 @@ HELD_QUORUM = Message(
 STACK_RESUMED = Message(
     "repair-stack-resumed",
     "{stack} on {node} was resumed with SIGCONT",
-    "it was stopped by a signal, and {parts} did not answer for a minute",
+    "it was stopped by a signal, and {parts} did not respond for a minute",
     severity=Severity.OK,
 )
 FENCER_KILLED = Message(
@@ -94,19 +94,19 @@ FENCER_KILLED = Message(
 STACK_RESTARTED = Message(
     "repair-stack-restarted",
     "{stack} on {node} was killed and restarted",
-    "{parts} did not answer for a minute",
+    "{parts} did not respond for a minute",
     severity=Severity.OK,
 )
 STACK_STARTED = Message(
     "repair-stack-started",
-    "the cluster services on {node} were started again",
+    "the cluster services on {node} were restarted",
     "{parts} had failed",
     severity=Severity.OK,
 )
 VIEW_RESTARTED = Message(
     "repair-view-restarted",
     "muster-watch on {node} was restarted",
-    "it no longer followed the cluster",
+    "it had stopped receiving cluster updates",
     severity=Severity.OK,
 )
 RESOURCE_REFRESHED = Message(
@@ -120,14 +120,14 @@ RESOURCE_REFRESHED = Message(
 
 FENCE_AWAITS_EC2 = Message(
     "fence-awaits-ec2",
-    "the fence of {member} waits for EC2 to call {instance} stopped or terminated",
-    "EC2 says {state}, and nothing else proves that the node is off",
+    "fencing of {member} is waiting for EC2 to report {instance} as stopped or terminated",
+    "EC2 reports {state}, and nothing else proves that the node is off",
     "type `aws ec2 stop-instances --force --instance-ids {instance}`; if the state lasts for ten"
     " minutes, open a case with AWS Support",
 )
 FENCE_FAILING = Message(
     "fence-failing",
-    "the fence of {member} has failed, and its resources wait for one that succeeds",
+    "fencing of {member} has failed, and its resources are blocked until it succeeds",
     "{reason}",
     "type `pcs stonith history` and `muster doctor`: a member must reach EC2 and be allowed to"
     " stop {instance}",
@@ -135,7 +135,7 @@ FENCE_FAILING = Message(
 FENCE_PENDING = Message(
     "fence-pending",
     "{member} is online, but a fence of it is pending",
-    fix="type `pcs stonith history` to see who asked for it",
+    fix="type `pcs stonith history` to see which node requested it",
     severity=Severity.WARNING,
 )
 
@@ -143,7 +143,7 @@ FENCE_PENDING = Message(
 
 ADDRESS_UNREACHABLE = Message(
     "address-unreachable",
-    "{address} does not answer, although Pacemaker runs it on {node}",
+    "{address} is unreachable, although Pacemaker runs it on {node}",
     "{seen_by} cannot reach it, but can reach that node at its own address",
     "check the firewall and `ip address` on {node}, or type `muster move {address}`",
 )
@@ -151,22 +151,25 @@ RESOURCE_BLOCKED = Message(
     "resource-blocked",
     "resource {resource} is blocked",
     "Pacemaker cannot stop it or does not know its state, and will not recover it",
-    "type `crm_mon -1rf` to see why, then `pcs resource cleanup {resource}`",
+    "type `crm_mon -1rf` for the cause, then `pcs resource cleanup {resource}`",
 )
 RESOURCE_DUPLICATE = Message(
     "resource-multiple-active",
     "resource {resource} runs on more than one node: {nodes}",
-    fix="type `crm_mon -1rf`; check that nothing but Pacemaker starts it, such as systemd at boot",
+    fix=(
+        "type `crm_mon -1rf`; make sure that only Pacemaker starts it, and that it is not"
+        " enabled in systemd"
+    ),
 )
 UNMANAGED_DOWN = Message(
     "resource-unmanaged-down",
     "resource {resource} is not running, and Pacemaker will not start it",
-    "it is unmanaged or in maintenance mode, and Pacemaker says {state}",
-    "type `muster maintenance off` or `pcs resource manage {resource}` when it may run again",
+    "it is unmanaged or in maintenance mode, and Pacemaker reports {state}",
+    "type `muster maintenance off` or `pcs resource manage {resource}` to let it start",
 )
 OUTAGE_ENDED = Message(
     "outage-ended",
-    "{address} and its group run on {node}, {seconds} s after the last sign of life of {source}",
+    "{address} and its group run on {node}, {seconds} s after the last contact with {source}",
     severity=Severity.OK,
 )
 
@@ -180,8 +183,11 @@ MEMBERS_TOO_FEW = Message(
 )
 STRANGER_UNSETTLED = Message(
     "node-unknown-unsettled",
-    "Pacemaker lists {node}, which is no member, as {state}",
-    fix="type `crm_mon -1n`; if the node is gone for good, type `crm_node --remove {node} --force`",
+    "Pacemaker lists {node}, which is not a member, as {state}",
+    fix=(
+        "type `crm_mon -1n`; if the node is permanently lost, type `crm_node --remove {node}"
+        " --force`"
+    ),
 )
 NEWCOMER_STUCK = Message(
     "instance-cannot-join",

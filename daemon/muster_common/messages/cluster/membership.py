@@ -6,15 +6,15 @@ _AGAIN = "musterd tries again by itself"
 
 HOST_NAME_UNUSABLE = Message(
     "member-host-name-unusable",
-    "{instance} cannot be a member under the name {name}",
-    "it is an address, has a meaning of its own, or lies in another domain than {node}",
+    "{instance} cannot join with the host name {name}",
+    "the name is an IP address, is reserved, or is in a different domain than {node}",
     "type `hostnamectl set-hostname NAME` there",
 )
 MEMBERS_UNKNOWN = Message(
     "members-unexpected",
-    "musterd and the cluster's own files disagree about the members",
+    "musterd and the cluster configuration disagree about the members",
     "corosync.conf and the stonith device list {members}",
-    "wait: musterd reads the node again",
+    "wait until musterd has surveyed the node again",
 )
 NOT_IN_PEERS = Message(
     "member-not-in-peers",
@@ -25,7 +25,7 @@ NOT_IN_PEERS = Message(
 NOT_OF_CLUSTER = Message(
     "member-not-of-cluster",
     "{node} ({instance}) is not an instance of this cluster",
-    "EC2 has it as {state}, with {tag}={value} and the addresses {addresses}; expected were"
+    "EC2 reports it as {state}, with {tag}={value} and the addresses {addresses}; expected were"
     " {tag}={cluster} and {address}",
     "correct the instance in EC2; " + _AGAIN,
 )
@@ -39,9 +39,9 @@ NEWCOMER_NOT_LISTED = Message(
 )
 NEWCOMER_NOT_READY = Message(
     "add-node-not-ready",
-    "{node} does not accept this node's pcs yet",
-    "musterd took it for a member, but corosync.conf does not list it",
-    "wait: musterd reads the node again",
+    "pcs on this node is not authenticated to {node} yet",
+    "musterd treated it as a member, but corosync.conf does not list it",
+    "wait until musterd has surveyed the node again",
 )
 LINK_INTERFACE_MISSING = Message(
     "link-interface-missing",
@@ -53,25 +53,26 @@ LINK_INTERFACE_MISSING = Message(
 LINK_NOT_IN_KERNEL = Message(
     "link-not-in-kernel",
     "the kernel of {node} does not have {address}, the address of link {link}",
-    "EC2 has it on a network interface that the operating system has not configured",
-    "configure the interface there, for example with DHCP, and let the image do it from now on",
+    "EC2 assigns it to a network interface that the operating system has not configured",
+    "configure the interface there, for example with DHCP, and add that configuration to the image",
 )
 LINK_ADDRESS_MISSING = Message(
     "add-node-link-address-missing",
     "{node} ({instance}) has no address for Corosync's link {link}",
-    "on this node the link uses {address}, of {interface}, and EC2 shows none like it there",
-    "attach such a network interface to {instance}, or type `pcs cluster link remove {link}` to do"
-    " without the link; musterd tries again",
+    "on this node the link uses {address}, of {interface}, and EC2 shows no matching interface"
+    " on that instance",
+    "attach such a network interface to {instance}, or type `pcs cluster link remove {link}` to"
+    " remove the link; musterd retries automatically",
 )
 MEMBER_EXISTS = Message(
     "add-node-exists",
     "{node} ({instance}) at {address} cannot be added: the cluster has {member}",
-    "a name, an address and an instance belong to one member",
-    "launch it again with a host name of its own, or wait until the other has left",
+    "the name, address and instance of a member must be unique",
+    "relaunch it with a unique host name, or wait until the other member has left",
 )
 JOIN_NOT_UNDONE = Message(
     "add-node-not-undone",
-    "this node has been part of the cluster already",
+    "this node has already been part of the cluster",
     "corosync or pacemaker is active, or has left its configuration",
     "type `pcs cluster node remove {node}` on a member, then `muster join` here",
 )
@@ -87,70 +88,70 @@ REMOVES_ITSELF = Message(
 STILL_ONLINE = Message(
     "remove-node-online",
     "{node} is online in Pacemaker",
-    "muster removes a running member only if you ask for it",
-    "type `muster leave {node}` if it is to go",
+    "muster removes a running member only on request",
+    "type `muster leave {node}` to remove it",
 )
 NOT_TERMINATED = Message(
     "remove-node-not-terminated",
-    "{node} may still run: its instance {instance} is not terminated",
-    "EC2 has it as {state}",
+    "{node} may still be running: its instance {instance} is not terminated",
+    "EC2 reports it as {state}",
     "wait, or type `muster leave {node}`",
 )
 NOT_FENCED = Message(
     "remove-node-not-fenced",
-    "{node} may still run: its instance {instance} is not terminated",
-    "EC2 has it as {state}, and Pacemaker has not fenced it yet",
+    "{node} may still be running: its instance {instance} is not terminated",
+    "EC2 reports it as {state}, and Pacemaker has not fenced it yet",
     "wait until Pacemaker has fenced it; " + _AGAIN,
 )
 INSTANCE_FORGOTTEN = Message(
     "remove-node-instance-unknown",
-    "{node} may still run: EC2 does not know its instance {instance}",
+    "{node} may still be running: EC2 does not know its instance {instance}",
     "EC2 forgets an instance about an hour after it was terminated",
-    "type `pcs stonith confirm {node}` if you know that it is gone for good",
+    "type `pcs stonith confirm {node}` if you know that it is permanently off",
 )
 NOT_ASKED_TO_LEAVE = Message(
     "remove-node-not-asked",
-    "root has not asked that {node} leaves",
+    "root has not requested the removal of {node}",
     "it lacks the node attribute {attribute} in the cluster",
-    "type `muster leave {node}` on a member if it is to go",
+    "type `muster leave {node}` on a member to remove it",
 )
 QUORUM_AT_RISK = Message(
     "remove-node-quorum-at-risk",
     "without {node} the cluster would have no quorum",
-    "of {left} members left, {online} are online",
+    "of the {left} remaining members, {online} are online",
     "bring the missing members back; " + _AGAIN,
 )
 STANDBY_FAILED = Message(
     "remove-node-standby-failed",
-    "{node} could not be put on standby",
+    "{node} could not be put in standby",
     fix="type `pcs status` on this node; " + _AGAIN,
 )
 RESOURCES_STAYED = Message(
     "remove-node-resources-stayed",
-    "not all resources have left {node}",
+    "not all resources have moved off {node}",
     fix="type `pcs status` on this node; " + _AGAIN,
 )
 FENCE_NOT_CONFIRMED = Message(
     "remove-node-fence-not-confirmed",
-    "Pacemaker did not accept that {node} is off",
+    "Pacemaker did not accept the confirmation that {node} is off",
     fix="type `pcs stonith confirm {node}`",
 )
 FENCE_UNDER_WAY = Message(
     "remove-node-fence-under-way",
     "Pacemaker is still fencing {node}",
-    "the fence of a terminated instance fails by itself",
+    "fencing of a terminated instance ends with a failure",
     "nothing to do: " + _AGAIN,
 )
 STALE_NODE_NOT_REMOVED = Message(
     "stale-node-not-removed",
-    "Pacemaker did not remove {node} from its memory",
+    "Pacemaker did not remove {node} from its node cache",
     fix="type `crm_node --force --remove {node}` on this node; " + _AGAIN,
 )
 STALE_NODES_LEFT = Message(
     "stale-nodes-left",
     "Pacemaker still knows {nodes}, which corosync.conf does not list",
-    "its controller counts it as a member, or missed the request to forget it",
-    _AGAIN + "; if it lasts, type `systemctl restart pacemaker` on one member after the other",
+    "its controller counts it as a member, or missed the removal request",
+    _AGAIN + "; if this persists, type `systemctl restart pacemaker` on one member at a time",
 )
 
 # --- a node that joins ------------------------------------------------------------------------
@@ -161,7 +162,7 @@ JOIN_VERIFIED = Message(
 )
 MEMBER_ANSWER_AWAITED = Message(
     "wait-member-answer",
-    "waiting for a member of cluster {cluster} to answer",
+    "waiting for a member of cluster {cluster} to respond",
     severity=Severity.OK,
 )
 ADDITION_AWAITED = Message(
@@ -170,30 +171,30 @@ ADDITION_AWAITED = Message(
 LISTING_AWAITED = Message(
     "wait-listing", "waiting for the members to list this node", severity=Severity.OK
 )
-MEMBER_SAYS = Message("join-member-says", "{member} says: {reason}", severity=Severity.OK)
+MEMBER_SAYS = Message("join-member-says", "{member} reports: {reason}", severity=Severity.OK)
 JOINS_WITH_OTHER_SPEC = Message(
     "join-spec-differs",
     "this node's spec differs from the members' in {keys}",
-    fix="make it the same (`muster config` shows it on both), then type `muster join`",
+    fix="make the specs identical (`muster config` shows each), then type `muster join`",
 )
 MEMBERS_TERMINATED = Message(
     "join-members-terminated",
     "no remaining member can add this node",
     "every member of cluster {uuid} is terminated: {members}",
-    "terminate the instances that wait, and launch as many new ones as the cluster needs",
+    "terminate the waiting instances, and launch as many new ones as the cluster needs",
 )
 MEMBERS_UNLISTED = Message(
     "join-members-unlisted",
     "EC2 does not list {members} with the tag, so this node cannot reach it",
-    fix="give every member its tag again",
+    fix="restore the tag on every member",
 )
 
 # --- what the conductor does with it ----------------------------------------------------------
 
-ASKS_TO_JOIN = Message("add-node-asked", "{node} asks to join", severity=Severity.OK)
+ASKS_TO_JOIN = Message("add-node-asked", "{node} is asking to join", severity=Severity.OK)
 ADDS_MISSED_CHANGE = Message(
     "add-node-missed-change",
-    "{instance} was away when the members changed, and still lists the old ones",
+    "{instance} was offline when the membership changed, and has an outdated member list",
     severity=Severity.OK,
 )
 MEMBERS_JOINING_AWAITED = Message(
@@ -202,24 +203,24 @@ MEMBERS_JOINING_AWAITED = Message(
 NEWCOMER_SPEC_DIFFERS = Message(
     "add-node-spec-differs",
     "{node} ({instance}) cannot join: its spec differs in {keys}",
-    fix="make its spec the same as the members', then type `muster join` there",
+    fix="make its spec identical to the members', then type `muster join` there",
 )
 NEWCOMER_NAME_TAKEN = Message(
     "add-node-name-taken",
-    "{node} ({instance}) cannot join: member {member} has this name already",
+    "{node} ({instance}) cannot join: member {member} already has this name",
     fix="type `hostnamectl set-hostname NAME` on {instance}",
 )
 NEWCOMER_NAME_UNUSABLE = Message(
     "add-node-name-unusable",
-    "{node} ({instance}) cannot join under this name",
-    "it is an address, has a meaning of its own, or lies in another domain than the members' names",
+    "{node} ({instance}) cannot join with this host name",
+    "the name is an IP address, is reserved, or is in a different domain than the members' names",
     "type `hostnamectl set-hostname NAME` there",
 )
 PACEMAKER_TOO_OLD = Message(
     "join-pacemaker-too-old",
     "this node's Pacemaker is too old for the cluster",
-    "it has feature set {own}, and {member} has {theirs}: Pacemaker lets only the same or newer"
-    " ones join",
+    "it has feature set {own}, and {member} has {theirs}: a joining node needs the same feature"
+    " set or a newer one",
     "launch the instance from the image of the members, or from a newer one",
 )
 PACEMAKERS_DIFFER = Message(
@@ -245,7 +246,7 @@ CONFIRMS_TERMINATED = Message(
     severity=Severity.OK,
 )
 REMOVES_ASKED = Message(
-    "remove-node-asked", "an administrator asked {member} to leave", severity=Severity.OK
+    "remove-node-asked", "an administrator requested the removal of {member}", severity=Severity.OK
 )
 REMOVAL_AWAITED = Message(
     "leave-removal-awaited", "waiting for {dc} to remove {node}", severity=Severity.OK
@@ -257,12 +258,12 @@ REMOVES_BLANK = Message(
     severity=Severity.OK,
 )
 REMOVES_REMAINS = Message(
-    "remove-node-remains", "only the fencing device still lists {instance}", severity=Severity.OK
+    "remove-node-remains", "only the fence device still lists {instance}", severity=Severity.OK
 )
 MEMBER_TERMINATED = Message(
     "member-terminated",
     "{member} ({instance}) is terminated",
-    'it stays a member, as the spec has [replace] mode = "manual"',
+    'it remains a member, because the spec has [replace] mode = "manual"',
     "type `muster leave {member}`",
     Severity.WARNING,
 )
@@ -273,11 +274,11 @@ MEMBER_REPLACED = Message(
     severity=Severity.WARNING,
 )
 LOSS_AWAITED = Message(
-    "wait-loss", "waiting for Pacemaker to notice that {member} is gone", severity=Severity.OK
+    "wait-loss", "waiting for Pacemaker to detect the loss of {member}", severity=Severity.OK
 )
 RECOVERY_AWAITED = Message(
     "wait-recovery",
-    "waiting for the resources of a lost node to run again before the members change",
+    "waiting for the resources of a lost node to recover before changing the membership",
     severity=Severity.OK,
 )
 RETURN_AWAITED = Message(
@@ -292,19 +293,19 @@ QUORUM_NEEDED = Message(
 LAST_PAIR = Message(
     "leave-last-pair",
     "{member} cannot leave",
-    "one member would be left, and nobody to fence it",
-    "add another node first; or type `pcs cluster destroy --all` to end the cluster",
+    "only one member would remain, with no peer to fence it",
+    "add another node first; or type `pcs cluster destroy --all` to destroy the cluster",
 )
 LEAVE_ENDS_QUORUM = Message(
     "leave-ends-quorum",
     "{member} cannot leave now",
-    "while {missing} is away, the others would have no quorum",
+    "while {missing} is offline, the others would have no quorum",
     "bring {first} back first",
 )
 LEAVE_MISSED = Message(
     "leave-missed",
     "{member} cannot leave now",
-    "{missing} is away, and would come back with an outdated list of members",
+    "{missing} is offline, and would return with an outdated member list",
     "bring {first} back first, or terminate it",
 )
 DC_LEAVES = Message(
@@ -315,15 +316,15 @@ DC_LEAVES = Message(
 )
 NO_CLUSTER_TO_LEAVE = Message(
     "leave-no-cluster",
-    "no member can leave from here",
-    "this node is in no formed cluster",
-    "type `muster status`; to take away a node that only waits, terminate it",
+    "members cannot be removed from this node",
+    "this node is not part of a formed cluster",
+    "type `muster status`; to remove a node that is still waiting to join, terminate it",
 )
 MEMBER_UNKNOWN = Message(
     "member-unknown",
     "the cluster has no member {node}",
     "its members are {members}",
-    "type the command again with one of these",
+    "repeat the command with one of these",
 )
 REMOVED = Message(
     "member-removed",
@@ -333,7 +334,7 @@ REMOVED = Message(
 )
 REMOVED_WHILE_AWAY = Message(
     "member-removed-while-away",
-    "this node was removed from {cluster} while it was away",
+    "this node was removed from {cluster} while it was offline",
     "its cluster files are outdated",
     "type `pcs cluster destroy` here, and to join again `muster join`",
     Severity.WARNING,
@@ -346,14 +347,16 @@ IS_MEMBER_AGAIN = Message(
     "members-with-this-node", "this node is a member of the cluster again", severity=Severity.OK
 )
 JOINS = Message(
-    "members-joined", "this node asks to join the cluster of {members}", severity=Severity.OK
+    "members-joined", "this node is asking to join the cluster of {members}", severity=Severity.OK
 )
 OFFER_TO_STRANGER = Message(
     "join-token-refused",
-    "{peer} may not have this node's join token",
-    "it is not the one member that says it conducts",
+    "{peer} is not allowed to fetch this node's join token",
+    "it is not the only member that claims to be the conductor",
 )
 OFFER_MISSING = Message(
-    "join-token-missing", "this node has no join token yet", fix="ask again in a few seconds"
+    "join-token-missing", "this node has no join token yet", fix="retry in a few seconds"
 )
-NEWCOMER_GONE = Message("add-node-gone", "{instance} has not said hello", "it may be gone again")
+NEWCOMER_GONE = Message(
+    "add-node-gone", "{instance} has not sent a hello", "it may no longer be running"
+)

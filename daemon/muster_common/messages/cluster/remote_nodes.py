@@ -12,14 +12,14 @@ REMOTES_BEFORE_FOUNDERS = Message(
 )
 REMOTES_NOT_MAPPED = Message(
     "spec-remote-not-mapped",
-    "[remote] needs the fence agent {agent}, with the map that muster writes",
-    "the map says which instance each remote node is",
-    'set agent = "{agent}" in [fencing] and take {option} out of its options, or remove [remote]',
+    "[remote] requires the fence agent {agent} with the host map that muster maintains",
+    "the host map assigns each remote node to its instance",
+    'set agent = "{agent}" in [fencing] and remove {option} from its options, or remove [remote]',
 )
 REMOTES_WITHOUT_DISKS = Message(
     "spec-remote-without-disks",
-    "[remote] cannot go together with a [[shared_disk]]",
-    "remote nodes have no Corosync, which the locks of a shared disk need",
+    "[remote] cannot be combined with a [[shared_disk]]",
+    "locking on a shared disk requires Corosync, which remote nodes do not run",
     "remove one of the two tables",
 )
 
@@ -27,18 +27,18 @@ REMOTES_WITHOUT_DISKS = Message(
 
 REMOTES_FULL = Message(
     "add-remote-full",
-    "{node} ({instance}) cannot join: the cluster has its {members} members and {most} remote"
-    " nodes",
-    fix="terminate it, or set a greater max in [remote] (docs/operations.md, Remote nodes)",
+    "{node} ({instance}) cannot join: the cluster already has {members} members and {most}"
+    " remote nodes",
+    fix="terminate it, or raise max in [remote] (docs/operations.md, Remote nodes)",
 )
 REMOTE_NAME_UNUSABLE = Message(
     "add-remote-name-unusable",
-    "{node} ({instance}) cannot join as a remote node under this name",
-    "Pacemaker's resource for it has the same name, which must begin with a letter",
+    "{node} ({instance}) cannot join as a remote node with this host name",
+    "the name is also the id of its connection resource, which must begin with a letter",
     "type `hostnamectl set-hostname NAME` there",
 )
 ASKS_TO_SERVE = Message(
-    "add-remote-asked", "{node} asks to join, as a remote node", severity=Severity.OK
+    "add-remote-asked", "{node} is asking to join as a remote node", severity=Severity.OK
 )
 REMOTE_AWAITED = Message(
     "wait-remote-connection",
@@ -48,14 +48,14 @@ REMOTE_AWAITED = Message(
 
 REMOTE_TOKEN_OUTDATED = Message(
     "step-trust-remote",
-    "pcsd on this remote node does not have the token that only root knows yet",
+    "pcsd on this remote node has not received its root-only token yet",
     severity=Severity.OK,
 )
 
 REMOTE_UNCONNECTED = Message(
     "remote-unconnected",
     "no member is connected to this remote node",
-    "it runs no resources until one is",
+    "it cannot run resources until a member connects",
     "type `muster status` on a member; the members must reach TCP port 3121 here",
 )
 
@@ -74,7 +74,7 @@ NODE_OF_OTHER_KIND = Message(
 )
 NODE_NAME_IS_ID = Message(
     "add-node-name-is-id",
-    "{node} cannot join under this name",
+    "{node} cannot join with this host name",
     "a resource or a guest node of the cluster has the same name",
     "type `hostnamectl set-hostname NAME` there",
 )
@@ -87,12 +87,14 @@ REMOTE_NOT_WANTED = Message(
 )
 REMOTE_SILENT = Message(
     "add-remote-silent",
-    "pcs cannot reach {node}, which is to become a remote node",
-    fix="let the members reach its TCP port 2224; musterd tries again",
+    "pcs cannot reach {node}, which is joining as a remote node",
+    fix="allow TCP port 2224 from the members; musterd retries automatically",
 )
 REMOTE_NOT_CONNECTED = Message(
     "add-remote-not-connected",
-    "the cluster does not reach Pacemaker Remote on {node}",
-    fix="let the members reach TCP port 3121 there (security group, firewall); Pacemaker tries"
-    " again by itself",
+    "Pacemaker Remote on {node} is unreachable",
+    fix=(
+        "allow TCP port 3121 from the members (security group, firewall); Pacemaker retries"
+        " automatically"
+    ),
 )

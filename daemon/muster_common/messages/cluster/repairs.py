@@ -53,17 +53,18 @@ CLUSTER_FORGOTTEN = Message(
 
 DC_DECIDES = Message(
     "repair-dc-decides",
-    "{dc}, the DC of this partition, checks whether it may go on without the missing members",
-    fix="type `muster status` on {dc} to see what it waits for",
+    "{dc}, the DC of this partition, is checking whether it can continue without the missing"
+    " members",
+    fix="type `muster status` on {dc} to see what it is waiting for",
     severity=Severity.WARNING,
 )
 MAJORITY_AWAITED = Message(
     "repair-majority-awaited",
     "waiting for members that may still return",
     "{states}",
-    "start or reconnect them. If they are lost for good, type `aws ec2 terminate-instances"
-    " --instance-ids {instances}`, and muster goes on without them. For an instance that EC2 no"
-    " longer knows, see recovery.md",
+    "start or reconnect them. If they are permanently lost, type `aws ec2 terminate-instances"
+    " --instance-ids {instances}`, and muster continues without them. For an instance that EC2"
+    " no longer knows, see recovery.md",
 )
 PEER_NOT_STOPPED = Message(
     "repair-peer-not-stopped",
@@ -76,7 +77,7 @@ PEER_AWAITED = Message(
     "repair-peer-awaited",
     "waiting for {member} ({instance}), which is stopped and may have newer data",
     "{why}",
-    "type `aws ec2 start-instances --instance-ids {instance}`. To go on with this node's data"
+    "type `aws ec2 start-instances --instance-ids {instance}`. To continue with this node's data"
     " instead, type `sudo pcs quorum unblock`",
 )
 SUCCESSOR_POSSIBLE = Message(
@@ -94,32 +95,32 @@ SUCCESSORS_UNKNOWN = Message(
 )
 LIST_AWAITED = Message(
     "repair-list-awaited",
-    "about to go on without the terminated {members}",
+    "about to continue without the terminated {members}",
     "EC2 must first list no other instance with cluster files for {seconds} s",
     severity=Severity.WARNING,
 )
 REPLICA_MAY_BE_BEHIND = Message(
     "repair-replica-may-be-behind",
-    "not going on without {members}, because that could lose data",
+    "not continuing without {members}, because that could lose data",
     "the replica of {resources} here may be behind: it is not known to have been promoted last",
-    "recover the newest data from their volumes or a backup. To go on with the data that is here,"
+    "recover the newest data from their volumes or a backup. To continue with the local data,"
     " type `{commands}`",
 )
 REPAIR_MANUAL = Message(
     "repair-manual",
-    "this partition could go on safely without the missing members",
-    '`[replace] mode = "manual"` leaves that to you',
+    "this partition could continue safely without the missing members",
+    '`[replace] mode = "manual"` disables automatic recovery',
     "type `{commands}`",
 )
 REPAIR_IN_MAINTENANCE = Message(
     "repair-in-maintenance",
-    "this partition could go on safely without the missing members",
-    "muster repairs nothing while the cluster or a node is in maintenance mode",
+    "this partition could continue safely without the missing members",
+    "muster does not repair the cluster while it or a node is in maintenance mode",
     "type `sudo pcs property set maintenance-mode=false` and `sudo pcs node unmaintenance --all`",
 )
 REPAIR_UNSUPPORTED = Message(
     "repair-unsupported",
-    "not going on without {members}",
+    "not continuing without {members}",
     "muster does that only with fencing enabled, and without a quorum device, a tie breaker or"
     " `wait_for_all = false`",
     "bring them back, or see recovery.md",
@@ -149,13 +150,13 @@ REPLACEMENT_NEEDS_MEMBERS = Message(
     "repair-members-awaited",
     "no spare replaces {members}",
     "muster replaces a member only while all others are online",
-    "start them, or terminate those that are lost for good",
+    "start them, or terminate those that are permanently lost",
     Severity.WARNING,
 )
 FORMER_MEMBER_EXISTS = Message(
     "repair-former-member-exists",
     "no spare replaces {members}",
-    "{instances} may have cluster files, and former members together could get quorum",
+    "{instances} may have cluster files, and former members together could form a quorum",
     "wait for instances that are booting; terminate any that is stopped or a former member",
     Severity.WARNING,
 )

@@ -5,21 +5,21 @@ from muster_common.messages.message import Message, Severity
 _AGAIN = "type `pcs status --full` on this node; musterd tries again by itself"
 CLUSTER_NOT_RUNNING = Message(
     "cluster-not-running",
-    "the cluster does not run on this node",
+    "the cluster is not running on this node",
     "corosync or pacemaker is not active",
     "type `systemctl status corosync pacemaker` on this node",
 )
 NOT_DC = Message(
     "cluster-not-dc",
-    "this node may not change the cluster: it is not Pacemaker's DC",
+    "this node cannot change the cluster: it is not Pacemaker's DC",
     "the DC is {dc}",
-    "wait: musterd on the DC does it; type `muster apply` there to apply a plan",
+    "wait: musterd on the DC makes the change; to apply a plan, type `muster apply` there",
 )
 STATE_NOT_SHOWN = Message(
-    "cluster-state-not-shown", "crm_mon does not show the state of the cluster", fix=_AGAIN
+    "cluster-state-not-shown", "cannot read the cluster state with crm_mon", fix=_AGAIN
 )
 CIB_NOT_SHOWN = Message(
-    "cluster-cib-not-shown", "the cluster does not show its configuration", fix=_AGAIN
+    "cluster-cib-not-shown", "cannot read the cluster configuration", fix=_AGAIN
 )
 COMMAND_FAILED = Message("cluster-command-failed", "`{command}` failed", fix=_AGAIN)
 
@@ -32,20 +32,20 @@ ADDRESS_SETTLES = Message(
     "address-settles",
     "{address} has just moved to {node}",
     "{views}",
-    "nothing to do: nodes and EC2 are asked again within a minute",
+    "nothing to do: the nodes and EC2 are checked again within a minute",
     severity=Severity.WARNING,
 )
 ADDRESS_FAILED_OVER = Message(
     "address-failed-over",
-    "{address} runs on {target} now, because {source} was lost",
+    "{address} now runs on {target}, because {source} was lost",
     severity=Severity.OK,
 )
-NODE_LOST = Message("node-lost", "{node} is not online any more", severity=Severity.OK)
+NODE_LOST = Message("node-lost", "{node} went offline", severity=Severity.OK)
 NODE_FENCED = Message("node-fenced", "{node} was fenced at {at}", severity=Severity.OK)
 NODE_FENCED_UNSEEN = Message(
     "node-fenced-unseen",
     "{node} was lost, and fenced at {at}",
-    fix="type `muster history`; when you know enough, `sudo muster history --acknowledge`",
+    fix="type `muster history` for details, then `sudo muster history --acknowledge`",
     severity=Severity.WARNING,
 )
 NODE_RECOVERED = Message("node-recovered", "{node} is online again", severity=Severity.OK)
@@ -53,14 +53,14 @@ RESOURCE_PROMOTED = Message(
     "resource-promoted", "{resource} is promoted on {node}", severity=Severity.OK
 )
 
-WORK_ASKED = Message("work-asked", "asked for: {work} {target}", severity=Severity.OK)
+WORK_ASKED = Message("work-asked", "requested: {work} {target}", severity=Severity.OK)
 
 # --- nodes that are online, and not well ---
 
 NODE_ON_STANDBY = Message(
     "node-on-standby",
-    "{node} is on standby: it runs no resources",
-    fix="type `muster unstandby {node}` when it may run them again",
+    "{node} is in standby: it runs no resources",
+    fix="type `muster unstandby {node}` to end the standby",
     severity=Severity.WARNING,
 )
 STATE_BEGUN = Message("state-begun", "since {since}, by {user} on {node}", severity=Severity.OK)
@@ -73,114 +73,116 @@ NODE_STANDBY_AFTER_FAILURE = Message(
 )
 NODE_IN_MAINTENANCE = Message(
     "node-in-maintenance",
-    "{node} is in maintenance: Pacemaker does not watch the resources there",
+    "{node} is in maintenance: Pacemaker does not monitor its resources",
     fix="type `muster maintenance off {node}` when the work is done",
     severity=Severity.WARNING,
 )
 ALL_STOPPED = Message(
     "cluster-stops-everything",
     "Pacemaker runs no resource",
-    "its property stop-all-resources is true",
-    "type `pcs property set stop-all-resources=false` when they may run again",
+    "the cluster property stop-all-resources is true",
+    "type `pcs property set stop-all-resources=false` to start them",
     Severity.WARNING,
 )
 NODE_UNHEALTHY = Message(
     "node-unhealthy",
     "the health of {node} is {health}",
-    fix="type `crm_mon -1 --show-node-attributes`: an attribute whose name begins with #health"
-    " says why",
+    fix=(
+        "type `crm_mon -1 --show-node-attributes`, and check the attributes whose names begin"
+        " with #health"
+    ),
     severity=Severity.WARNING,
 )
 
 MOVE_BANS = Message(
     "move-bans",
-    "{resource} may not run on {node}",
+    "{resource} is banned from {node}",
     "`pcs resource ban` or `move` has left the constraint {constraint}",
-    "type `pcs resource clear {resource}` when it may run there again",
+    "type `pcs resource clear {resource}` to lift the ban",
     Severity.WARNING,
 )
 MOVE_PREFERS = Message(
     "move-prefers",
     "{resource} always returns to {node}",
     "`pcs resource move` has left the constraint {constraint}",
-    "type `pcs resource clear {resource}` to let it stay where it runs",
+    "type `pcs resource clear {resource}` to remove the constraint",
     Severity.WARNING,
 )
 RESOURCE_DISABLED = Message(
     "resource-disabled",
     "{resource} is disabled: Pacemaker does not start it",
-    fix="type `pcs resource enable {resource}` when it may run",
+    fix="type `pcs resource enable {resource}` to start it",
     severity=Severity.WARNING,
 )
 RESOURCE_UNMANAGED = Message(
     "resource-unmanaged",
-    "{resource} is unmanaged: Pacemaker neither starts, stops nor moves it",
-    fix="type `pcs resource manage {resource}` when Pacemaker may do so again",
+    "{resource} is unmanaged: Pacemaker does not start, stop or move it",
+    fix="type `pcs resource manage {resource}` to return it to Pacemaker's control",
     severity=Severity.WARNING,
 )
 RESOURCE_NOT_PROMOTED = Message(
     "resource-not-promoted",
     "no instance of {resource} is promoted",
-    fix="type `crm_mon -1rfA`: it shows failures, and the agent's promotion scores on each node",
+    fix="type `crm_mon -1rfA` to see failures and the agent's promotion scores on each node",
 )
 
 # --- the configuration ---
 
 CONFIGURED_ALREADY = Message(
     "cluster-configured-already",
-    "the cluster is configured already",
+    "the cluster is already configured",
     "muster configures a cluster once, when it is founded",
     "type `muster plan` to see where it differs from the spec",
 )
 CONFIGURED_OTHERWISE = Message(
     "cluster-configured-otherwise",
-    "the cluster is configured, but not as the spec says",
+    "the cluster is configured, but differs from the spec",
     "{difference}",
     "change the cluster with pcs, or the spec, until `muster plan` shows no difference: muster"
-    " never undoes what you configured",
+    " does not revert your changes automatically",
 )
 CONFIGURATION_REFUSED = Message(
     "cluster-configuration-refused",
-    "Pacemaker does not accept the configuration that the spec asks for",
-    fix="correct the [[resource]] that it names, then type `muster join`",
+    "Pacemaker rejects the configuration that the spec describes",
+    fix="correct the [[resource]] named in the error, then type `muster join`",
 )
 PCS_REFUSED = Message(
     "cluster-pcs-refused",
-    "pcs did not accept `{command}`",
+    "pcs rejected `{command}`",
     fix="correct that part of the spec, then type `muster join`",
 )
 CONFIGURATION_NOT_PUSHED = Message(
-    "cluster-configuration-not-pushed", "the cluster did not take the configuration", fix=_AGAIN
+    "cluster-configuration-not-pushed", "the cluster rejected the configuration", fix=_AGAIN
 )
 CONFIGURATION_INCOMPLETE = Message(
     "cluster-configuration-incomplete",
-    "the cluster did not take the whole configuration",
+    "the cluster accepted only part of the configuration",
     "{difference}",
     _AGAIN,
 )
 ADDRESS_OF_MEMBER = Message(
     "spec-address-of-member",
-    "[[address]] {address} is the own address of {member}",
-    "a floating address must belong to no instance",
+    "[[address]] {address} is the primary address of {member}",
+    "a floating address must not belong to an instance",
     "choose a free address of {subnet}, then type `muster join`",
 )
 EC2_RESOURCE_MISSING = Message(
     "ec2-resource-missing",
     "EC2 shows no {what}",
-    "what was made a moment ago may take seconds to show",
-    "wait a minute; if this lasts, look for it in EC2, in this region and account",
+    "a new EC2 resource can take a few seconds to appear",
+    "wait a minute; if this persists, check that it exists in this region and account",
 )
 EC2_RESOURCE_AMBIGUOUS = Message(
     "ec2-resource-ambiguous",
     "EC2 shows more than one {what}",
     "{found}",
-    "remove the tags of those that you do not mean; musterd asks EC2 again",
+    "remove the tags from the unwanted ones; musterd retries automatically",
 )
 EC2_RESOURCE_SHARED = Message(
     "ec2-resource-shared",
-    "{names} of the spec would both be {id}",
-    "the spec names it for one, and its tags say it is the other",
-    "name another in the spec, or correct the tags; then type `muster join`",
+    "{names} of the spec both resolve to {id}",
+    "the spec names it for one, and its tags assign it to the other",
+    "name a different one in the spec, or correct the tags; then type `muster join`",
 )
 
 # --- a plan ---
@@ -188,30 +190,31 @@ EC2_RESOURCE_SHARED = Message(
 PLAN_OUTDATED = Message(
     "plan-outdated",
     "the plan is out of date: the cluster or the spec has changed",
-    "the plan is {current} now, not {given}",
-    "type `muster plan`, and apply what it shows",
+    "the current plan is {current}, not {given}",
+    "type `muster plan`, and apply the new plan",
 )
 RESTART_NOT_ALLOWED = Message(
     "plan-restart-not-allowed",
     "the plan needs a restart of the whole cluster",
     "{why}",
-    "type `muster apply --allow-restart` when every resource may be down for a minute",
+    "type `muster apply --allow-restart` when a one-minute outage of all resources is acceptable",
 )
 PLAN_COMMAND_FAILED = Message(
     "plan-command-failed",
     "`{command}` failed",
-    fix="type `muster plan` to see what is left of the plan",
+    fix="type `muster plan` to see the remaining changes",
 )
 PLAN_INCOMPLETE = Message(
     "plan-incomplete",
-    "the cluster did not take the whole plan",
+    "only part of the plan was applied",
     "{why}",
-    "type `muster plan` to see what is left of it",
+    "type `muster plan` to see the remaining changes",
 )
 RESTART_WITHOUT_MEMBER = Message(
     "cluster-restart-without-member",
     "the whole cluster cannot be restarted while a member is missing",
-    "not online: {members}; pcs would stop the others, and could not change the files there",
+    "not online: {members}; pcs would stop the other members, but could not update the files on"
+    " these",
     "bring the missing members back, or remove them with `muster leave NODE`; then type"
     " `muster plan`",
 )
@@ -225,19 +228,19 @@ CLUSTER_NOT_STARTED = Message(
 
 FENCE_OF_STRANGER = Message(
     "fence-of-stranger",
-    "{instance} is no member of cluster {cluster}",
+    "{instance} is not a member of cluster {cluster}",
     "only members are fenced",
-    "type `muster status`: it lists the members",
+    "type `muster status` to list the members",
 )
 FENCE_OF_ITSELF = Message(
     "fence-of-itself",
-    "a node does not fence itself",
-    "that would prove nothing",
+    "a node cannot test its own fencing",
+    "the test would prove nothing",
     "type `muster fence-test {node}` on another member",
 )
 FENCE_UNSAFE = Message(
     "fence-unsafe",
-    "{node} is not fenced while another member is missing",
+    "{node} cannot be fenced for a test while another member is missing",
     "missing: {missing}; the other members could be left without quorum",
     "type `muster status`; try again when all members are online",
 )
@@ -249,21 +252,19 @@ FENCE_FAILED = Message(
 )
 HOST_MAP_WRONG = Message(
     "fence-map-wrong",
-    "fencing would go wrong: pcmk_host_map of the stonith device is not right",
+    "pcmk_host_map of the stonith device is incorrect",
     "{fault}",
-    "correct it with `pcs stonith update`, then type `muster fence-test --all` to prove fencing"
-    " again",
+    "correct it with `pcs stonith update`, then type `muster fence-test --all` to verify fencing",
 )
 FENCE_WRONG_INSTANCE = Message(
     "fence-wrong-instance",
     "fencing would stop the wrong instance",
     "{why}",
-    "correct [discovery] peers, or the addresses, so that they agree with EC2; musterd looks again"
-    " by itself",
+    "correct [discovery] peers, or the addresses, to match EC2; musterd rechecks automatically",
 )
 POWER_STATE_UNKNOWN = Message(
     "fence-power-state-unknown",
-    "the fencing agent does not know the power state of {members}",
+    "the fence agent cannot read the power state of {members}",
     "{answers}",
     "check that the instance profile allows ec2:DescribeInstances; musterd tries again by itself",
 )
@@ -274,21 +275,21 @@ FENCE_TEST_TOO_EARLY = Message(
     "fence-test-too-early",
     "fencing cannot be tested before the cluster is formed",
     "{reason}",
-    'type `muster wait`; to prove it while founding, set [fencing] prove = "real"',
+    'type `muster wait`; to test it during the founding, set [fencing] prove = "real"',
 )
 FENCE_TEST_DISTURBED = Message(
     "fence-test-disturbed",
-    "fencing is not tested while something else is wrong",
+    "fencing is not tested while the cluster has other problems",
     "{reason}",
-    "type `muster status`, and try again when all is well",
+    "type `muster status`, and try again when the cluster is healthy",
 )
 FENCE_TEST_ALONE = Message(
     "fence-test-alone",
-    "a node does not fence itself",
-    "it could not see whether that worked",
+    "a node cannot test its own fencing",
+    "it could not verify the result",
     "type `muster fence-test {node}` on another member, or `muster fence-test --all`",
 )
-FENCE_TESTED = Message("fence-test-done", "fenced and back: {members}", severity=Severity.OK)
+FENCE_TESTED = Message("fence-test-done", "fenced and rejoined: {members}", severity=Severity.OK)
 FENCE_TEST_BEGUN = Message("fence-test-begun", "no member fenced yet", severity=Severity.OK)
 FENCE_TEST_NEXT = Message("fence-test-next", "next: {member}", severity=Severity.OK)
 FENCE_TEST_ITSELF = Message(
@@ -300,20 +301,20 @@ FENCED_STARTED = Message(
     "fenced-started", "started {member} ({instance}) again after its fence", severity=Severity.OK
 )
 FENCED_AWAITED = Message(
-    "wait-fenced", "waiting for {members} to come back after being fenced", severity=Severity.OK
+    "wait-fenced", "waiting for {members} to rejoin after being fenced", severity=Severity.OK
 )
 BOOT_AWAITED = Message(
     "wait-boot", "waiting for {members} to report its boot", severity=Severity.OK
 )
 FENCED_LATE = Message(
     "fence-test-late",
-    "{members} was fenced and did not come back within {seconds} s",
+    "{members} was fenced and did not rejoin within {seconds} s",
     fix="type `aws ec2 describe-instances --instance-ids {first}`",
 )
 FENCE_UNCONFIRMED = Message(
     "fence-test-unconfirmed",
-    "{instance} rebooted, but EC2 says that it was not stopped",
-    "something else rebooted it: that proves nothing about fencing",
+    "{instance} rebooted, but EC2 reports that it was not stopped",
+    "the reboot had another cause, so it does not verify fencing",
     "type `pcs stonith history`, then `muster fence-test {instance}`",
 )
 
@@ -328,8 +329,8 @@ NO_CLUSTER_TO_COMPARE = Message(
 CLUSTER_NAME_CHANGED = Message(
     "plan-cluster-name-changed",
     "the name of a cluster cannot be changed",
-    "the spec says {wanted}, and the cluster is {cluster}",
-    "put the name {cluster} back; another cluster needs new instances",
+    "the spec has {wanted}, but the cluster is named {cluster}",
+    "restore the name {cluster}; a different cluster needs new instances",
 )
 PLAN_UNDER_WAY = Message(
     "plan-under-way",
@@ -343,21 +344,21 @@ PLAN_APPLYING = Message("plan-applying", "plan {plan}", severity=Severity.OK)
 
 NO_CLUSTER_TO_MAINTAIN = Message(
     "work-no-cluster",
-    "this needs a formed cluster with quorum",
+    "this command requires a formed cluster with quorum",
     "{reason}",
-    "type `muster wait`, then the command again",
+    "type `muster wait`, then repeat the command",
 )
 WORK_UNSAFE = Message(
     "work-unsafe",
     "{what} must wait",
-    "{away} is away: the resources would have too few nodes",
+    "{away} is unavailable, which would leave too few nodes for the resources",
     "type `muster status`; bring {first} back first",
 )
 WORK_UNDER_WAY = Message(
     "work-under-way",
     "{what} must wait",
     "{other} is being rebooted",
-    "type `muster status --watch`, and the command again when that is done",
+    "type `muster status --watch`, and repeat the command when the reboot is done",
 )
 RESOURCE_UNKNOWN = Message(
     "work-resource-unknown",
@@ -367,24 +368,24 @@ RESOURCE_UNKNOWN = Message(
 )
 RESOURCE_NOWHERE = Message(
     "work-resource-stopped",
-    "{resource} runs on no node, so it cannot move",
+    "{resource} is not running, so it cannot be moved",
     fix="type `pcs resource` to see why",
 )
 RESOURCE_THERE = Message(
     "work-resource-there",
-    "{resource} runs on {node} already",
+    "{resource} is already running on {node}",
     fix="type `muster move {resource}` to move it to any other member",
 )
 RESOURCES_UNMANAGED = Message(
     "work-maintenance-mode",
     "{resource} cannot move in maintenance mode",
-    "Pacemaker starts and stops nothing",
+    "Pacemaker does not start or stop resources in maintenance mode",
     "type `muster maintenance off` first",
 )
 TARGET_NOT_READY = Message(
     "work-target-not-ready",
     "{resource} cannot move to {node}",
-    "{node} is offline or on standby",
+    "{node} is offline or in standby",
     "type `muster unstandby {node}`, or choose another member",
 )
 RESOURCES_LEAVE = Message(
@@ -396,7 +397,7 @@ RESOURCES_ARRIVE = Message(
     "work-resources-arrive", "waiting for {resource} to start on {node}", severity=Severity.OK
 )
 PACEMAKER_TO_FOLLOW = Message(
-    "work-pacemaker-awaited", "waiting for Pacemaker to follow", severity=Severity.OK
+    "work-pacemaker-awaited", "waiting for Pacemaker to apply the change", severity=Severity.OK
 )
 WORK_DONE = Message("work-done", "done", severity=Severity.OK)
 REBOOTS_AWAITED = Message(
@@ -404,84 +405,89 @@ REBOOTS_AWAITED = Message(
 )
 REBOOT_NEXT = Message("reboot-next", "{node} is the next to reboot", severity=Severity.OK)
 REBOOT_DRAINED = Message(
-    "reboot-drained", "{node} runs no resources and may reboot", severity=Severity.OK
+    "reboot-drained", "{node} runs no resources and is ready to reboot", severity=Severity.OK
 )
 REBOOT_OVER = Message("reboot-over", "{node} has rebooted", severity=Severity.OK)
 NODE_REBOOTS = Message(
     "node-reboots",
-    "{node} is being rebooted, as {by} asked",
+    "{node} is being rebooted at the request of {by}",
     severity=Severity.WARNING,
 )
 NODE_TO_REBOOT = Message(
     "node-to-reboot",
-    "{node} will reboot when its turn comes, as {by} asked",
-    fix="type `muster reboot --cancel {node}` if it should not",
+    "{node} is queued for a reboot at the request of {by}",
+    fix="type `muster reboot --cancel {node}` to cancel it",
     severity=Severity.WARNING,
 )
 REBOOT_ASKED_BEFORE = Message(
     "reboot-asked-before",
-    "{node} is to reboot already",
-    "{by} has asked for it",
-    "type `muster status --watch` to see it, or `muster reboot --cancel {node}` and this again",
+    "a reboot of {node} is already pending",
+    "{by} requested it",
+    "type `muster status --watch` to follow it, or `muster reboot --cancel {node}` and repeat"
+    " the command",
 )
 REBOOT_PROGRAM_FAILED = Message(
     "reboot-program-failed",
-    "{program} failed on {node}, so nothing more is rebooted",
-    fix="type `journalctl -u muster-reboot` there; then `muster reboot {node}` to repeat it, or"
-    " `muster unstandby {node}` to go on without",
+    "{program} failed on {node}, so the rolling reboot has stopped",
+    fix=(
+        "type `journalctl -u muster-reboot` there; then `muster reboot {node}` to repeat it, or"
+        " `muster unstandby {node}` to skip it"
+    ),
 )
 NOT_ASKED_TO_REBOOT = Message(
     "reboot-not-asked",
-    "nobody has asked that {node} reboots now",
-    "root has not marked it, or it has rebooted already",
+    "no reboot of {node} is pending",
+    "root has not requested one, or the node has already rebooted",
     "type `muster reboot {node}`",
 )
 REBOOTS_ITSELF = Message(
-    "reboot-other-node", "only {node} itself may reboot {node}", fix="musterd there does it"
+    "reboot-other-node",
+    "only {node} itself may reboot {node}",
+    fix="musterd on that node starts the reboot",
 )
 REBOOT_UNSAFE = Message(
     "reboot-unsafe",
     "{node} cannot reboot now",
-    "{missing} is away",
-    "musterd tries again when it is back",
+    "{missing} is unavailable",
+    "musterd retries when it is back",
 )
 REBOOT_PROGRAM_UNSAFE = Message(
     "reboot-program-unsafe",
     "{program} cannot be run on {node} before the reboot",
-    "it is missing, cannot be executed, or others than root can change it",
-    "put it below /usr/local/sbin on every node, owned by root with mode 0755",
+    "it is missing, not executable, or writable by a user other than root",
+    "install it in /usr/local/sbin on every node, owned by root with mode 0755",
 )
 REBOOT_MARK_NOT_SET = Message(
     "reboot-mark-not-set",
-    "the progress of the reboot of {node} could not be written into the cluster's configuration",
+    "cannot record the progress of the reboot of {node} in the CIB",
     fix=_AGAIN,
 )
-REBOOT_NOT_BEGUN = Message("reboot-not-begun", "the reboot of {node} could not begin", fix=_AGAIN)
+REBOOT_NOT_BEGUN = Message("reboot-not-begun", "cannot start the reboot of {node}", fix=_AGAIN)
 # --- the resource agent ocf:muster:awsaddress ---
 
 AGENT_PARAMETER_WRONG = Message(
     "agent-parameter-wrong",
-    "resource {resource} has an unusable {parameter}",
+    "resource {resource} has an invalid {parameter}",
     "{why}",
     "type `pcs resource update {resource} {parameter}=VALUE`; `pcs resource describe"
     " ocf:muster:awsaddress` explains it",
 )
 AGENT_ADDRESS_TAKEN = Message(
     "agent-address-taken",
-    "{address} is in this node's kernel, and EC2 sends its traffic elsewhere",
-    "somebody has moved it in EC2",
-    "nothing to do: Pacemaker starts {resource} again, which takes the address back",
+    "{address} is configured on this node, but EC2 routes its traffic elsewhere",
+    "it was reassigned in EC2",
+    "nothing to do: Pacemaker restarts {resource}, which reclaims the address",
 )
 AGENT_KERNEL_REFUSED = Message(
     "agent-kernel-refused",
-    "the kernel did not change {address}",
+    "cannot add or remove {address} on the network interface",
     "{why}",
     "type `ip address` on this node, correct the cause, then type `pcs resource cleanup"
     " {resource}`",
 )
 AGENT_METADATA_UNUSABLE = Message(
     "agent-metadata-unusable",
-    "this node cannot read which network interface is its own",
+    "cannot determine this node's network interface",
     "{why}",
     "type `muster doctor` on this node, correct the cause, then type `pcs resource cleanup"
     " {resource}`",
@@ -490,7 +496,8 @@ AGENT_NOT_RELEASED = Message(
     "agent-address-not-released",
     "{address} is still assigned to this node in EC2, although its resource is disabled",
     "{why}",
-    "nothing to do: nothing answers there, and the next start moves it. To free it, type `aws ec2"
-    " unassign-private-ip-addresses --network-interface-id ID --private-ip-addresses {address}`",
+    "nothing to do: the address is unused, and the next start moves it. To release it, type `aws"
+    " ec2 unassign-private-ip-addresses --network-interface-id ID --private-ip-addresses"
+    " {address}`",
     Severity.WARNING,
 )

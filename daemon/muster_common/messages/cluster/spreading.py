@@ -4,14 +4,15 @@ from muster_common.messages.message import Message, Severity
 
 SPEC_NOT_AS_SEEN = Message(
     "spec-not-as-seen",
-    "{path} on this node is another file than the one that was to be replaced",
-    "somebody has changed it here",
-    "compare it with the other members', make them equal, then type `sudo muster spec push` again",
+    "{path} on this node differs from the version that the push replaces",
+    "it was modified locally",
+    "compare it with the other members', make them identical, then type `sudo muster spec push`"
+    " again",
 )
 SPEC_MEMBERS_AWAITED = Message(
     "spec-members-awaited",
-    "no member takes the new muster.toml before all can",
-    "{members} has not said which one it has",
+    "the new muster.toml is not installed until all members are ready",
+    "{members} has not reported its current version",
     "wait; if it takes longer than a minute, type `muster status` there",
 )
 SPEC_OF_OTHER_CLUSTER = Message(
@@ -20,18 +21,18 @@ SPEC_OF_OTHER_CLUSTER = Message(
     fix="correct [cluster] name, then type `sudo muster spec push` again",
 )
 SPEC_INHERITING = Message(
-    "spec-inheriting", "taking the cluster's spec from {member}", severity=Severity.OK
+    "spec-inheriting", "fetching the cluster's spec from {member}", severity=Severity.OK
 )
 SPEC_INHERITED = Message(
     "spec-inherited",
-    "{node} took the cluster's spec from {member}",
-    "the one it was launched with differed in {keys}",
+    "{node} fetched the cluster's spec from {member}",
+    "its launch spec differed in {keys}",
     severity=Severity.OK,
 )
 SPEC_CAUGHT_UP = Message(
     "spec-caught-up",
-    "{node} took the pushed muster.toml",
-    "it was away during `muster spec push`",
+    "{node} installed the pushed muster.toml",
+    "it was offline during `muster spec push`",
     severity=Severity.OK,
 )
 SPEC_RESTORED = Message(
@@ -42,47 +43,47 @@ SPEC_RESTORED = Message(
 )
 SPEC_NOT_INHERITED = Message(
     "spec-not-inherited",
-    "this node does not take the spec of {member}",
-    "it differs in {keys}, which a node never takes from the members",
-    "make that the same (`muster config` shows it on both), then type `muster join`",
+    "this node cannot use the spec of {member}",
+    "it differs in {keys}, which a node never inherits from the members",
+    "make these keys identical (`muster config` shows each spec), then type `muster join`",
 )
 SPEC_NOT_SIGNED = Message(
     "spec-not-signed",
     "the spec that musterd has fetched is not signed by root on {member}",
     "the signature does not match the certificate of pcsd there",
-    "if pcsd's key was replaced, type `systemctl restart pcsd` on {member}; else read the journal"
-    " of musterd on both nodes",
+    "if pcsd's key was replaced, type `systemctl restart pcsd` on {member}; otherwise read the"
+    " journal of musterd on both nodes",
 )
 SPEC_NOT_SHARED = Message(
     "spec-not-shared",
     "{node} does not share the cluster's spec",
     "it is not the conductor",
-    "wait: the node that joins asks the next conductor",
+    "wait: the joining node asks the next conductor",
 )
 SPEC_SIGNING = Message(
     "spec-signing",
     "{node} has not signed the cluster's spec yet",
-    "its root helper is busy; the node that joins asks again",
+    "its root helper is busy; the joining node retries",
     "wait; if it takes longer than ten minutes, type `muster status` there",
 )
 SPEC_BEHIND = Message(
     "spec-behind",
     "{node} does not share its spec yet",
-    "it was away during `muster spec push`, and has not caught up",
+    "it was offline during `muster spec push`, and has not caught up",
     "wait; if it takes longer than a minute, type `muster status` there",
 )
 SPEC_TOO_LARGE = Message(
     "spec-too-large-to-share",
-    "the spec is too large to be sent to a node that joins",
-    "packed it has {size} characters, and the limit is {most}",
+    "the spec is too large to be sent to a joining node",
+    "it has {size} characters after compression, and the limit is {most}",
     "copy /etc/muster/muster.toml to that node, then type `muster join` there",
 )
 PCSD_KEY_UNUSABLE = Message(
     "spec-signing-key-unusable",
     "cannot sign the spec with {path}",
     "{why}",
-    "type `systemctl restart pcsd`, which creates a missing key; or copy /etc/muster/muster.toml to"
-    " the node that joins",
+    "type `systemctl restart pcsd`, which creates a missing key; or copy /etc/muster/muster.toml"
+    " to the joining node",
 )
 PCSD_UNREACHABLE = Message(
     "spec-certificate-unreachable",

@@ -140,7 +140,7 @@ def test_nothing_is_written_while_a_member_is_away(
     file, musterd = cluster
     musterd.status = dict(status(dict.fromkeys(MEMBERS, Tokens(OLD, (OLD,))), away="db3"))
     assert cli.main(["token", "rotate"], context) == 1
-    assert "db3 could not follow" in printed(context.err)
+    assert "db3 would miss the change" in printed(context.err)
     assert file.read_text() == OLD + "\n"
 
 

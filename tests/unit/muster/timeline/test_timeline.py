@@ -68,7 +68,7 @@ def test_the_verb_draws_what_musterd_tells(
     assert cli.main(["timeline"], context) == 0
     lines = printed(context.out).splitlines()
     assert lines[0].startswith("3 nodes formed 3")
-    assert any(line.startswith("try the fence agent") and "3.9 s" in line for line in lines)
+    assert any(line.startswith("test the fence agent") and "3.9 s" in line for line in lines)
 
 
 def test_the_verb_writes_a_picture(musterd: Musterd, context: Context, tmp_path: Path) -> None:

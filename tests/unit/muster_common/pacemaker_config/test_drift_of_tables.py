@@ -96,7 +96,7 @@ def test_what_was_deleted_by_hand_is_told_with_its_command() -> None:
     assert "`pcs stonith level add 1 'regexp%.*' net`" in level.cure
     [device] = compared(WANTED, without(NET)).differences
     assert "`pcs stonith create net fence_dummy power_timeout=9`" in device.cure
-    assert "or take it out of the spec" in device.cure
+    assert "or remove it from the spec" in device.cure
 
 
 def test_what_only_the_cluster_has_can_be_kept_or_deleted() -> None:

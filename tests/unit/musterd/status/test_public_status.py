@@ -211,8 +211,8 @@ def test_a_lost_member_is_not_said_to_be_what_it_was_before(known: NodeState) ->
     assert status_of(state, WALL).nodes[1].reason == "every member is online"
     state = replace(state, cluster=lost)
     assert status_of(state, WALL).nodes[1].code == PEER_LOST.code
-    state = heard(state, online=(), reason="Pacemaker does not answer on this node")
-    assert status_of(state, WALL).nodes[1].reason == "Pacemaker does not answer on this node"
+    state = heard(state, online=(), reason="Pacemaker does not respond on this node")
+    assert status_of(state, WALL).nodes[1].reason == "Pacemaker does not respond on this node"
 
 
 def test_a_terminated_member_is_shown_as_such_whatever_it_said_last(known: NodeState) -> None:

@@ -205,7 +205,7 @@ def test_everything_goes_and_the_check_then_passes(
     links = (root / "etc/systemd/system/multi-user.target.wants").iterdir()
     assert [link.name for link in links] == ["pcsd.service"]
     assert do(context, eraser, root, "--host-keys", "--check") == Exit.OK
-    assert printed(context.out).endswith("sealed: nothing of a node is left\n")
+    assert printed(context.out).endswith("sealed: no node identity is left\n")
 
 
 def test_the_check_names_each_trace_with_what_to_type(

@@ -169,7 +169,7 @@ async def test_what_passes_is_tried_again(
 @pytest.mark.parametrize(
     ("status", "message"),
     [(403, messages.METADATA_OFF), (400, messages.METADATA_STRANGE)],
-    ids=["switched off", "not a metadata service"],
+    ids=["is disabled", "not a metadata service"],
 )
 async def test_what_does_not_pass_is_told_at_once(
     service: Service, clock: VirtualClock, status: int, message: Message
