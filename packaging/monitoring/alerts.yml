@@ -46,12 +46,41 @@ groups:
           summary: "Pacemaker, EC2 and the kernels do not agree on who has {{ $labels.private_ip }}"
           next: "on any node: muster status names each view"
       - alert: MusterResourceDown
-        expr: min by (resource) (muster_resource_started and on (instance) muster_quorate == 1) == 0
+        expr: >-
+          min by (resource) ((muster_resource_started and on (instance) muster_quorate == 1)
+          unless muster_resource_disabled == 1) == 0
         for: 3m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.resource }} is not started"
           next: "on any node: sudo crm_mon -1rf -n"
+      # Each node counts for itself, from 0 at each start of musterd; the lost one counts nothing.
+      - alert: MusterFailover
+        expr: >-
+          max by (cluster) (increase(muster_failovers_total[10m])
+          * on (instance) group_left (cluster) muster_info) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "cluster {{ $labels.cluster }} has failed over in the last 10 minutes"
+          next: "on any node: sudo muster history --since 1h"
+      - alert: MusterResourceFailing
+        expr: >-
+          max by (cluster, resource, node) (muster_resource_failures
+          * on (instance) group_left (cluster) muster_info) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.resource }} has failed on {{ $labels.node }}"
+          next: "on any node: muster status; then sudo pcs resource cleanup {{ $labels.resource }}"
+      - alert: MusterLinkDown
+        expr: >-
+          muster_corosync_link_up == 0
+          and on (instance, node) muster_node_online == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "Corosync link {{ $labels.link }} from {{ $labels.instance }} to {{ $labels.node }} is down"
+          next: "on it: sudo corosync-cfgtool -s"
       - alert: MusterStackDown
         expr: muster_finding{code=~"stack-hung|stack-failed|member-hung|cluster-view-missing"} == 1
         for: 2m

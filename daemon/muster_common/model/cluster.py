@@ -187,6 +187,16 @@ class Start:
 
 
 @dataclass(frozen=True)
+class FailCount:
+    """How often a resource has failed on a node, and at which count it is banned from there."""
+
+    resource: str
+    node: str
+    count: int
+    threshold: int
+
+
+@dataclass(frozen=True)
 class ClusterState:
     """The running cluster, from crm_mon's XML. `online` and `offline` are members only."""
 
@@ -220,6 +230,7 @@ class ClusterState:
     fence_failures: Mapping[str, str] = field(default_factory=dict)
     blocked: frozenset[str] = frozenset()  # resources that Pacemaker neither stops nor recovers
     starts: Mapping[str, Start] = field(default_factory=dict)  # by resource, where it runs
+    fail_counts: tuple[FailCount, ...] = ()
 
     @property
     def standby(self) -> frozenset[str]:

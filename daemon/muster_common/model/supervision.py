@@ -60,6 +60,15 @@ class Departure:
 
 
 @dataclass(frozen=True)
+class Link:
+    """One Corosync link from this node to another."""
+
+    number: int
+    node: str
+    up: bool
+
+
+@dataclass(frozen=True)
 class Supervision:
     """The report.
 
@@ -71,6 +80,8 @@ class Supervision:
         hung_peers: other nodes whose supervisor announces a hung Pacemaker.
         departures: of the nodes that are away now, by name.
         repairs: the latest ones since Pacemaker was started, oldest first.
+        links: to the other members; none while Corosync does not answer.
+        votes: of this node's partition: present, and needed for quorum.
     """
 
     running: bool = True
@@ -80,3 +91,5 @@ class Supervision:
     hung_peers: tuple[str, ...] = ()
     departures: dict[str, Departure] = field(default_factory=dict)
     repairs: tuple[Repair, ...] = ()
+    links: tuple[Link, ...] = ()
+    votes: tuple[int, int] | None = None

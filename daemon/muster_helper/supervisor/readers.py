@@ -49,6 +49,15 @@ def ring(shown: str) -> Ring | None:
         return None
 
 
+def links(shown: str) -> dict[tuple[int, int], bool]:
+    """Return (link, node id) -> connected, from `corosync-cfgtool -s`, without this node."""
+    found = {}
+    for link, block in re.findall(r"^LINK ID (\d+)(.*?)(?=^LINK ID|\Z)", shown, re.M | re.S):
+        for node, state in re.findall(r"nodeid:? +(\d+):\s+(connected|disconnected)\b", block):
+            found[int(link), int(node)] = state == "connected"
+    return found
+
+
 def signals(shown: str) -> dict[int, Signal]:
     """Return what each node announces, from `corosync-cpgtool -e`."""
     found, known, group = {}, {str(signal): signal for signal in Signal}, ""

@@ -20,6 +20,7 @@ from muster_common.model.supervision import (
     REPORT_FILE,
     Departure,
     Fault,
+    Link,
     Remedy,
     Repair,
     Supervision,
@@ -60,6 +61,7 @@ class Supervisor:
         self._ring: Ring | None = None
         self._departures: dict[str, Departure] = {}
         self._placement: Placement | None = None
+        self._down: dict[tuple[int, int], float] = {}  # links to connected nodes, and since when
         self._options: tuple[int, Options] | None = None  # with the time of their file
         self._doubted: tuple[bytes, float] | None = None  # an outdated view, and since when
         self._unhandled: expiry.Unhandled = {}
@@ -80,7 +82,11 @@ class Supervisor:
             hung_peers=tuple(sorted(self._name(node) for node in hung if node != own_id)),
             departures=dict(self._departures),
             repairs=self._repairs,
+            links=self._reported.links if self._reported is not None else (),
+            votes=(seen.ring.total, seen.ring.quorum) if seen.ring is not None else None,
         )
+        self._report(report)  # before the links are read: musterd waits for departures
+        report = replace(report, links=self._read_links() if seen.ring is not None else ())
         self._report(report)
         if decision.fault is not None and decision.remedy is not None:
             self._repair(report, Repair(time.time(), decision.fault, decision.remedy, seen.parts))
@@ -144,6 +150,18 @@ class Supervisor:
             noticed = self._announcer.changed_at
             for node in before.votes.keys() - self._ring.votes.keys():
                 self._departures[self._name(node)] = Departure(noticed, noticed - silence)
+
+    def _read_links(self) -> tuple[Link, ...]:
+        """Return the links. Those of a node that has just connected get time to follow."""
+        found, now = readers.links(self._output("corosync-cfgtool", "-s")), time.monotonic()
+        reached = {node for (_, node), up in found.items() if up}
+        down = (key for key, up in found.items() if not up and key[1] in reached)
+        self._down = {key: self._down.get(key, now) for key in down}
+        recent = {key for key, since in self._down.items() if now - since < ANSWER}
+        return tuple(
+            Link(link, self._name(node), up or (link, node) in recent)
+            for (link, node), up in found.items()
+        )
 
     def _name(self, node: int) -> str:
         return self._names.get(node, f"node {node}")

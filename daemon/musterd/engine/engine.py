@@ -50,7 +50,11 @@ class Engine(Loop):
         """Return Prometheus text."""
         term = self._state.election.durable.term
         failover, outage = self._seconds_of("failover"), self._seconds_of("outage")
-        return metrics_of(self.status(), term, self.journal.counts(), failover, outage)
+        return metrics_of(
+            *(self.status(), term, self.journal.counts(), failover, outage),
+            cluster=self._state.cluster,
+            supervision=self._state.supervision,
+        )
 
     def _seconds_of(self, kind: str) -> float | None:
         last = self.journal.last(kind)

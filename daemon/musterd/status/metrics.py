@@ -1,19 +1,21 @@
-"""The public status as Prometheus text (exposition format 0.0.4): the same facts, nothing more."""
+"""This node's view as Prometheus text (exposition format 0.0.4)."""
 
-from collections.abc import Iterable, Mapping
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 
-from muster_api.models import Status
+from muster_api.models import ResourceStatus, Status
 from muster_common.messages.message import Severity
-from muster_common.model.cluster import Phase, ResourceState
+from muster_common.model.cluster import ClusterState, NodeCondition, Phase, ResourceState
+from muster_common.model.supervision import Supervision
 
 Labels = Mapping[str, str]
 
 
 @dataclass(frozen=True)
 class Family:
-    """One metric: its name, type, sentence, and samples (labels, value)."""
+    """One metric: its name, type, help text, and samples (labels, value)."""
 
     name: str
     kind: str
@@ -27,6 +29,9 @@ def metrics_of(
     events: Mapping[str, int],
     last_failover: float | None = None,
     last_outage: float | None = None,
+    *,
+    cluster: ClusterState | None = None,
+    supervision: Supervision | None = None,
 ) -> str:
     """Return the text of `GET /metrics`.
 
@@ -36,10 +41,16 @@ def metrics_of(
         events: how many events of each kind there were since the start.
         last_failover: seconds for which the address was down that failed over last.
         last_outage: seconds from a crashed node's last sign of life until its service ran again.
+        cluster: Pacemaker's view, for what the status leaves out; None if there is none.
+        supervision: the supervisor's report, for Corosync's links and votes.
     """
     families = (
         *_of_node(status, term),
         *_of_cluster(status),
+        *_of_members(status),
+        *_of_resources(status),
+        *(_of_pacemaker(cluster) if cluster is not None else ()),
+        *(_of_corosync(supervision) if supervision is not None else ()),
         *_of_failovers(events.get("failover", 0), last_failover),
         _gauge(
             "muster_last_outage_seconds",
@@ -52,7 +63,7 @@ def metrics_of(
 
 
 def _of_node(status: Status, term: int) -> Iterable[Family]:
-    """What this node says of itself."""
+    """Yield the metrics of this node."""
     about = {
         "cluster": status.cluster.name,
         "uuid": status.cluster.uuid,
@@ -93,7 +104,7 @@ def _of_node(status: Status, term: int) -> Iterable[Family]:
 
 
 def _of_cluster(status: Status) -> Iterable[Family]:
-    """What this node says of the cluster."""
+    """Yield the metrics of the cluster as a whole."""
     yield _gauge(
         "muster_quorate",
         "Whether this node's partition has quorum.",
@@ -119,15 +130,105 @@ def _of_cluster(status: Status) -> Iterable[Family]:
         "Whether Pacemaker, EC2 and the kernels name one holder of the floating address.",
         [({"private_ip": a.private_ip}, a.agrees) for a in status.addresses],
     )
+
+
+def _of_members(status: Status) -> Iterable[Family]:
+    """Yield the states of the nodes that Pacemaker knows."""
+    nodes = [node for node in status.nodes if node.state]
     yield _gauge(
+        "muster_node_state",
+        "Whether the node is in this state in Pacemaker; exactly one is 1.",
+        [({"node": n.name, "state": s}, s == n.state) for n in nodes for s in NodeCondition],
+    )
+    yield _gauge(
+        "muster_node_standby",
+        "Whether the node is on standby.",
+        [({"node": n.name}, n.standby) for n in nodes],
+    )
+    yield _gauge(
+        "muster_node_maintenance",
+        "Whether the node is in maintenance mode.",
+        [({"node": n.name}, n.maintenance) for n in nodes],
+    )
+
+
+def _of_resources(status: Status) -> Iterable[Family]:
+    """Yield the resources; the instances of a clone share their id."""
+
+    def of_any(name: str, text: str, holds: Callable[[ResourceStatus], bool]) -> Family:
+        return _gauge(name, text, [({"resource": r.id}, holds(r)) for r in status.resources])
+
+    yield of_any(
         "muster_resource_started",
-        "Whether Pacemaker calls the resource started.",
-        [({"resource": r.id}, r.state == ResourceState.STARTED) for r in status.resources],
+        "Whether the resource is started; for a clone, whether any instance is.",
+        lambda r: r.state == ResourceState.STARTED,
+    )
+    yield of_any(
+        "muster_resource_failed",
+        "Whether the resource, or any instance of it, has failed and is not recovered yet.",
+        lambda r: r.state == ResourceState.FAILED,
+    )
+    yield of_any(
+        "muster_resource_managed", "Whether Pacemaker manages the resource.", lambda r: r.managed
+    )
+    yield of_any(
+        "muster_resource_disabled", "Whether the resource is disabled.", lambda r: r.disabled
+    )
+    placed = Counter((r.id, r.node, r.role or r.state) for r in status.resources)
+    yield _gauge(
+        "muster_resource_instances",
+        "Instances of the resource on a node in a role; stopped ones have no node.",
+        [({"resource": r, "node": n, "role": role}, k) for (r, n, role), k in placed.items()],
+    )
+
+
+def _of_pacemaker(cluster: ClusterState) -> Iterable[Family]:
+    """Yield Pacemaker's options and failure handling."""
+    yield _gauge(
+        "muster_fencing_enabled", "Whether fencing is enabled.", [({}, not cluster.unfenced)]
+    )
+    yield _gauge(
+        "muster_maintenance_mode",
+        "Whether the cluster is in maintenance mode.",
+        [({}, cluster.maintained)],
+    )
+    yield _gauge(
+        "muster_resource_blocked",
+        "Whether Pacemaker can neither stop nor recover the resource.",
+        [({"resource": r.id}, r.id in cluster.blocked) for r in cluster.resources],
+    )
+    # Zero where it runs, so that the first failure is an increase.
+    counts = [({"resource": r.id, "node": r.node}, 0) for r in cluster.resources if r.node]
+    failed = [({"resource": f.resource, "node": f.node}, f) for f in cluster.fail_counts]
+    yield _gauge(
+        "muster_resource_failures",
+        "Pacemaker's fail count of the resource on the node; 1000000 is INFINITY.",
+        [*counts, *((labels, f.count) for labels, f in failed)],
+    )
+    yield _gauge(
+        "muster_resource_migration_threshold",
+        "The fail count at which a resource that has failed on the node is banned from it.",
+        [(labels, f.threshold) for labels, f in failed],
+    )
+
+
+def _of_corosync(report: Supervision) -> Iterable[Family]:
+    """Yield Corosync's links and votes, as the supervisor has last read them."""
+    yield _gauge(
+        "muster_corosync_link_up",
+        "Whether this node's Corosync link to the node is connected.",
+        [({"link": str(one.number), "node": one.node}, one.up) for one in report.links],
+    )
+    votes = report.votes
+    yield _gauge(
+        "muster_corosync_votes",
+        "Votes that this node's partition has (total), and that it needs (quorum).",
+        [({"type": "total"}, votes[0]), ({"type": "quorum"}, votes[1])] if votes else [],
     )
 
 
 def _of_failovers(count: int, seconds: float | None) -> Iterable[Family]:
-    """What happened to floating addresses whose node was lost."""
+    """Yield the metrics of floating addresses whose node was lost."""
     what = "Floating addresses that run elsewhere after their node was lost, since musterd started."
     yield Family("muster_failovers_total", "counter", what, (({}, float(count)),))
     yield _gauge(
@@ -151,7 +252,12 @@ def _proofs(status: Status) -> list[tuple[Labels, float]]:
 
 
 def _gauge(name: str, text: str, samples: Iterable[tuple[Labels, float]]) -> Family:
-    return Family(name, "gauge", text, tuple(samples))
+    """Return a gauge with the highest value of each series: Prometheus rejects duplicates."""
+    series: dict[tuple[tuple[str, str], ...], float] = {}
+    for labels, value in samples:
+        key = tuple(labels.items())
+        series[key] = max(series.get(key, value), value)
+    return Family(name, "gauge", text, tuple((dict(key), value) for key, value in series.items()))
 
 
 def _moment(labels: Labels, stamp: str) -> list[tuple[Labels, float]]:

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from muster_common.messages import phases
 from muster_common.messages.cluster import health
 from muster_common.messages.message import Problem
+from muster_common.messages.monitoring import LINK_DOWN
 from muster_common.model.supervision import Fault, Hold
 from musterd.state.node_state import NodeState
 
@@ -44,3 +45,9 @@ def findings(state: NodeState) -> Iterator[Problem]:
     if report is not None and report.hold is not None:
         yield _HOLDS[report.hold]()
     yield from hung_peers(state)
+    links = report.links if report is not None else ()
+    reached = {one.node for one in links if one.up}  # a node without any link is offline
+    down = [one for one in links if not one.up and one.node in reached]
+    for number in sorted({one.number for one in down}):
+        nodes = ", ".join(one.node for one in down if one.number == number)
+        yield LINK_DOWN(link=number, nodes=nodes)

@@ -11,7 +11,10 @@ from tests.unit.muster.conftest import formed
 from tests.unit.muster.states import fenced
 
 from muster_api import models
+from muster_common.model.cluster import ClusterResource, ClusterState, FailCount, ResourceState
+from muster_common.model.supervision import Link, Supervision
 from musterd.status.metrics import metrics_of
+from promtool import promtool
 
 ROOT = Path(__file__).resolve().parents[4]
 MONITORING = ROOT / "packaging" / "monitoring"
@@ -66,8 +69,77 @@ def test_a_name_cannot_break_out_of_its_label() -> None:
     assert samples(odd)['muster_resource_started{resource="a\\"} 1\\nb\\\\"}'] == "1"
 
 
+def everything() -> str:
+    """Return the metrics of a damaged cluster with a promotable clone and a replaced node."""
+    status = fenced()
+    places = (("Started", "a", "Promoted"), ("Failed", "b", "Unpromoted"))
+    clone = tuple(
+        models.ResourceStatus("db", "ocf:pacemaker:Stateful", "", *one)
+        for one in (*places, *[("Stopped", "", "Stopped")] * 2)
+    )
+    replaced = replace(status.nodes[0], instance_id="i-0", online=False, state="")
+    nodes = (
+        *(replace(n, state="online" if n.online else "unclean") for n in status.nodes),
+        replaced,
+    )
+    running = ClusterResource("db", "", "", ResourceState.STARTED, "a")
+    cluster = ClusterState(
+        "a", True, ("a",), (), (running,), (), fail_counts=(FailCount("db", "b", 2, 3),)
+    )
+    report = Supervision(links=(Link(0, "b", True), Link(1, "b", False)), votes=(2, 2))
+    status = replace(status, resources=clone, nodes=nodes)
+    return metrics_of(status, 7, EVENTS, 5.5, 14.0, cluster=cluster, supervision=report)
+
+
+def test_no_series_is_duplicated_by_a_clone_or_a_reused_node_name():
+    series = [line.rpartition(" ")[0] for line in everything().splitlines() if line[0] != "#"]
+    assert sorted(series) == sorted(set(series))
+
+
+@pytest.mark.parametrize(
+    "sample",
+    [
+        'muster_resource_started{resource="db"} 1',
+        'muster_resource_failed{resource="db"} 1',
+        'muster_resource_instances{resource="db",node="a",role="Promoted"} 1',
+        'muster_resource_instances{resource="db",node="",role="Stopped"} 2',
+        'muster_resource_failures{resource="db",node="a"} 0',
+        'muster_resource_failures{resource="db",node="b"} 2',
+        'muster_resource_migration_threshold{resource="db",node="b"} 3',
+        'muster_node_online{node="ip-10-0-0-11"} 1',
+        'muster_node_state{node="ip-10-0-0-13",state="unclean"} 1',
+        'muster_node_state{node="ip-10-0-0-13",state="online"} 0',
+        'muster_corosync_link_up{link="1",node="b"} 0',
+        'muster_corosync_votes{type="quorum"} 2',
+        "muster_fencing_enabled 1",
+    ],
+)
+def test_resources_nodes_and_links_have_their_samples(sample):
+    assert sample in everything().splitlines()
+
+
+def test_promtool_accepts_the_metrics():
+    assert promtool("check", "metrics", stdin=everything()) == (0, "")
+
+
+def test_promtool_tests_every_alert_rule():
+    code, said = promtool("test", "rules", MONITORING / "alerts_test.yml")
+    assert code == 0, said
+    rules = re.findall(r"- alert: (\w+)", (MONITORING / "alerts.yml").read_text())
+    tested = re.findall(r'alertname[:=][ "]+(\w+)', (MONITORING / "alerts_test.yml").read_text())
+    assert set(rules) == set(tested)
+
+
+def test_promtool_parses_every_panel(tmp_path):
+    panels = json.loads((MONITORING / "grafana-dashboard.json").read_text())["panels"]
+    rules = [{"record": f"panel{one['id']}", "expr": one["targets"][0]["expr"]} for one in panels]
+    (tmp_path / "panels.yml").write_text(json.dumps({"groups": [{"name": "all", "rules": rules}]}))
+    code, said = promtool("check", "rules", "--lint-fatal", tmp_path / "panels.yml")
+    assert code == 0, said
+
+
 def families() -> set[str]:
-    text = metrics_of(fenced(), 7, EVENTS, 5.5, 14.0)
+    text = everything()
     told = set(re.findall(r"^# HELP (\w+) .+\.$", text, re.MULTILINE))
     assert told == set(re.findall(r"^# TYPE (\w+) (?:gauge|counter)$", text, re.MULTILINE))
     return told
@@ -96,15 +168,15 @@ def test_every_metric_that_is_watched_exists(name: str) -> None:
 
 @pytest.mark.parametrize("name", ["alerts.yml", "grafana-dashboard.json"])
 def test_every_label_that_is_watched_exists(name: str) -> None:
-    text = metrics_of(fenced(), 7, EVENTS)
+    text = everything()
     for expression in expressions(name):
         for metric, matchers in re.findall(r"\b(muster_\w+)\{([^}]*)\}", expression):
             for label in re.findall(r"(\w+)[!=]", matchers):
                 assert re.search(rf"^{metric}\{{[^}}]*\b{label}=", text, re.MULTILINE), expression
 
 
-def test_every_metric_is_watched_or_told_in_the_journal_s_page() -> None:
-    page = (ROOT / "docs" / "journal.md").read_text(encoding="utf-8")
+def test_every_metric_is_documented() -> None:
+    page = (ROOT / "docs" / "monitoring.md").read_text(encoding="utf-8")
     assert {name for name in families() if f"`{name}" not in page} == set()
 
 
