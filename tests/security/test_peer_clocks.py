@@ -19,7 +19,7 @@ DAY = 86_400.0
 
 async def greet_somebody(port: "Port") -> None:
     """Have the node make its next call, as it does every few seconds; nobody answers."""
-    with pytest.raises(PeerError, match="cannot be reached"):
+    with pytest.raises(PeerError, match="is unreachable"):
         await port.peers.hello(CALLER, "127.0.0.9", hello_of(SERVER))
 
 

@@ -8,83 +8,83 @@ PORT_NOT_OPENED = Message(
     "peer-port-not-opened",
     "cannot listen on TCP {port}",
     "{why}",
-    "type `ss -ltnp 'sport = :{port}'` to see which program has the port",
+    "type `ss -ltnp 'sport = :{port}'` to find the process that uses the port",
 )
 TOKEN_UNKNOWN = Message(
     "peer-token-unknown",
-    "peers cannot be called yet",
-    "the cluster token is not known",
-    "type `muster status`: it says what the token waits for",
+    "cannot contact peers yet",
+    "the cluster token has not been read",
+    "type `muster status` to see why the token is unavailable",
 )
 CERTIFICATE_NOT_MADE = Message(
     "peer-certificate-not-made",
-    "this node's certificate cannot be made",
+    "cannot create this node's certificate",
     "{why}",
-    "type `systemctl status musterd`, and see whether memory or processes ran out",
+    "type `systemctl status musterd`, and check the memory and process limits",
 )
 CERTIFICATE_NOT_LOADED = Message(
     "peer-certificate-not-loaded",
-    "the new certificate cannot be used",
+    "cannot load the new certificate",
     "{why}",
-    "nothing to do: musterd tries again within minutes; `journalctl -u musterd` has more",
+    "nothing to do: musterd retries within minutes; see `journalctl -u musterd`",
 )
 PEER_UNREACHABLE = Message(
     "peer-unreachable",
-    "{peer} ({address}) cannot be reached",
+    "{peer} ({address}) is unreachable",
     "{why}",
-    "let the cluster's security group accept TCP 7224 from its own members, and type `systemctl"
+    "allow TCP 7224 between the members of the cluster's security group, and type `systemctl"
     " status musterd` on that node",
 )
 PEER_REFUSED = Message(
     "peer-refused",
     "{peer} refused the request",
     "{why}",
-    "type `muster status` on that node: it says how it sees this one",
+    "type `muster status` on that node to see why",
 )
 PEER_NOT_PROVEN = Message(
     "peer-not-proven",
-    "the host at {address} cannot prove that it is {peer} of this cluster",
+    "the host at {address} failed to authenticate as {peer} of this cluster",
     "{why}",
-    "compare on both nodes the cluster's name and [secret] (`muster config`) and the clock"
-    " (`chronyc tracking`). musterd needs 10 s to notice that another instance has the address",
+    "compare the cluster name and [secret] (`muster config`) and the clock (`chronyc tracking`)"
+    " on both nodes. If another instance has taken the address, musterd notices within 10 s",
 )
 PEER_OF_OTHER_VERSION = Message(
     "peer-of-other-version",
-    "{peer} does not speak this node's protocol",
+    "{peer} uses an incompatible protocol version",
     "{why}",
     "type `muster --version` on both nodes and install the same version",
 )
 
 PEER_ADDRESS_DIFFERS = Message(
     "peer-address-differs",
-    "{peer} gives another address than EC2",
-    "EC2 lists {address}, and its hello says {given}",
-    "type `muster status` there: it shows the address that its metadata names",
+    "{peer} reports a different address than EC2",
+    "EC2 lists {address}, but its hello has {given}",
+    "type `muster status` on that node to see the address in its metadata",
 )
 
 # --- calls from peers -------------------------------------------------------------------------
 
 CALLER_CERTIFICATE_WRONG = Message(
     "peer-caller-certificate-wrong",
-    "a peer's certificate does not name one node of this cluster",
-    "it has {count} names; there must be the instance id and its URI, nothing else",
+    "a peer's certificate does not identify a single node of this cluster",
+    "it has {count} names; expected are the instance id and its URI only",
 )
-CALLER_HAS_OWN_ID = Message("peer-caller-has-own-id", "{address} claims to be this very node")
+CALLER_HAS_OWN_ID = Message("peer-caller-has-own-id", "{address} claims this node's identity")
 CALLER_NOT_MEMBER = Message(
     "peer-caller-not-member",
-    "{peer} is not a member here",
+    "{peer} is not a known peer",
     "EC2 does not list it with this cluster's tag in this VPC, or it is terminated",
-    "compare its tags with another member's; a new instance is known within 10 s",
+    "compare its tags with a member's; new instances are discovered within 10 s",
 )
 CALLER_AT_FOREIGN_ADDRESS = Message(
     "peer-caller-at-foreign-address",
-    "{peer} calls from a foreign address",
+    "{peer} connects from an unexpected address",
     "EC2 does not list {address} among its private addresses",
-    "let peers reach each other without address translation",
+    "remove the address translation between the peers",
 )
 REQUEST_CONTRADICTS_CALLER = Message(
     "peer-request-contradicts-caller",
-    "{peer} sent a request that names another {part}",
+    "{peer} sent a request that names a different {part}",
     fix="type `muster --version` on both nodes: no release of muster sends this",
 )
 REQUEST_MALFORMED = Message(
@@ -95,8 +95,8 @@ REQUEST_MALFORMED = Message(
 )
 ALREADY_FORMED = Message(
     "peer-already-formed",
-    "founding is over here",
-    "this node's cluster is formed; a hello tells its uuid",
+    "the cluster is already formed",
+    "this node no longer takes part in elections; its hello has the cluster's uuid",
 )
 HANDSHAKE_FAILED = Message(
     "peer-handshake-failed", "a TLS handshake with {address} failed", "{why}"
@@ -104,12 +104,12 @@ HANDSHAKE_FAILED = Message(
 HANDSHAKE_UNFINISHED = Message(
     "peer-handshake-unfinished",
     "{address} did not finish a TLS handshake",
-    "it was silent for too long, or it left: perhaps it does not accept our certificate",
+    "it timed out or closed the connection; it may not accept this node's certificate",
 )
 TOO_MANY_CONNECTIONS = Message(
     "peer-too-many-connections",
     "{address} opens too many connections",
-    "it gets no more until others of it end",
+    "further connections are rejected until some are closed",
 )
 
 # --- requests on the control sockets ----------------------------------------------------------
@@ -117,33 +117,33 @@ TOO_MANY_CONNECTIONS = Message(
 HTTP_REFUSED = Message(
     "api-http-refused", "{reason}", "{request}", "GET /v1/openapi.json lists all requests"
 )
-QUERY_INVALID = Message("api-query-invalid", "the query is not valid", "{why}", "{fix}")
+QUERY_INVALID = Message("api-query-invalid", "invalid query", "{why}", "{fix}")
 BODY_NOT_EMPTY = Message(
     "api-body-not-empty",
-    "{request} takes no values in its body",
-    "its path and its query say everything",
+    "{request} does not accept a request body",
+    "its parameters are in the path and the query",
     "GET /v1/openapi.json describes the query of each request",
 )
 TOO_MANY_FOLLOWERS = Message(
     "api-too-many-followers",
-    "too many clients follow the events already",
+    "too many clients are following events",
     "{count} streams are open on this socket",
-    "end one of them (`muster events --follow`, `muster status --watch`)",
+    "close one of them (`muster events --follow`, `muster status --watch`)",
 )
 NOT_ROOT = Message(
-    "api-not-root", "only root may ask for this", "uid {uid} is not root", "run it with sudo"
+    "api-not-root", "this request requires root", "uid {uid} is not root", "run it with sudo"
 )
 
 # --- what preflight finds on the way between two nodes ----------------------------------------
 
 _SECURITY_GROUP = (
-    "let the cluster's security group in on {target}: `aws ec2 authorize-security-group-ingress"
-    " --group-id SG --protocol {protocol} --port {port} --source-group SG`; then check network ACLs"
-    " and the node's own firewall"
+    "allow traffic from the cluster's security group on {target}: `aws ec2"
+    " authorize-security-group-ingress --group-id SG --protocol {protocol} --port {port}"
+    " --source-group SG`; then check network ACLs and the node's own firewall"
 )
 _ONE_GROUP = (
-    "put every node into one security group that accepts TCP 2224 and 7224 and UDP 5404 to 5412"
-    " from its own members, and lets everything out"
+    "put every node into one security group that allows inbound TCP 2224 and 7224 and UDP 5404"
+    " to 5412 from its own members, and all outbound traffic"
 )
 
 PORT_OPEN = Message(
@@ -161,50 +161,51 @@ PORT_NOT_SERVED = Message(
 )
 PORTS_NOT_TRIED = Message(
     "peer-ports-not-tried",
-    "the ports of {target} could not be tried from {source}",
+    "the ports of {target} could not be tested from {source}",
     "{why}",
     "type `muster status` on {source}",
     Severity.UNPROVEN,
 )
 UDP_NOT_TRIED = Message(
     "peer-udp-not-tried",
-    "UDP {port} from {source} to {target} could not be tried",
-    "musterd of {peer} does not answer",
-    "make TCP 7224 of {peer} answer first",
+    "UDP {port} from {source} to {target} could not be tested",
+    "musterd on {peer} does not respond",
+    "make TCP 7224 of {peer} reachable first",
     Severity.UNPROVEN,
 )
 UDP_PORT_HELD = Message(
     "peer-udp-port-held",
-    "UDP {port} from {source} to {target} could not be tried",
-    "Corosync has the port, and {peer} is not online",
+    "UDP {port} from {source} to {target} could not be tested",
+    "Corosync is using the port, and {peer} is not online",
     "type `corosync-cfgtool -s`",
     Severity.UNPROVEN,
 )
 GROUP_BLOCKS_IN = Message(
     "peer-group-blocks-in",
-    "no security group lets in {protocol} {port} from {pairs}",
+    "no security group allows inbound {protocol} {port} from {pairs}",
     fix=_ONE_GROUP,
 )
 GROUP_BLOCKS_OUT = Message(
     "peer-group-blocks-out",
-    "no security group lets out {protocol} {port} from {pairs}",
+    "no security group allows outbound {protocol} {port} from {pairs}",
     fix=_ONE_GROUP,
 )
 GROUPS_OPEN = Message(
     "peer-groups-open",
-    "the security groups let the cluster's ports in and out everywhere",
+    "the security groups allow the cluster's ports between all nodes",
     severity=Severity.OK,
 )
 CLOCK_AGREES = Message(
-    "peer-clock-agrees", "the clock of {peer} agrees within {seconds} s", severity=Severity.OK
+    "peer-clock-agrees",
+    "the clock of {peer} is within {seconds} s of this node's",
+    severity=Severity.OK,
 )
 CLOCK_DIFFERS = Message(
     "peer-clock-differs",
     "the clock of {peer} is {seconds} s {direction} this node's",
-    "the logs of two such nodes cannot be compared, and AWS refuses requests that are 5 minutes"
-    " off",
-    "let both follow 169.254.169.123: `chronyc sources` shows the sources, `chronyc makestep` sets"
-    " the clock",
+    "their logs cannot be compared, and AWS rejects requests with a clock skew of 5 minutes",
+    "synchronize both with 169.254.169.123: `chronyc sources` lists the sources, `chronyc"
+    " makestep` sets the clock",
     Severity.WARNING,
 )
 VERSIONS_EQUAL = Message(
@@ -212,9 +213,9 @@ VERSIONS_EQUAL = Message(
 )
 VERSIONS_DIFFER = Message(
     "peer-versions-differ",
-    "{program} is not the same on every node",
+    "the version of {program} differs between nodes",
     "{versions}",
-    "install the same version of {program} on every node, best by one image",
+    "install the same version of {program} on every node, preferably from one image",
 )
 VERSIONS_UNKNOWN = Message(
     "peer-versions-unknown",

@@ -202,7 +202,7 @@ def test_a_security_group_that_lets_corosync_not_in_is_named(two: Waiting) -> No
     lab.aws("ec2", "authorize-security-group-ingress", *own, everything)
     lab.aws("ec2", "revoke-security-group-ingress", *own, json.dumps([tcp]))
     assert len(errors) == 1
-    assert errors[0].startswith("no security group lets in UDP 5405 from i-")
+    assert errors[0].startswith("no security group allows inbound UDP 5405 from i-")
     assert told(doctor(two, 0), "security-groups", "ok")
 
 
@@ -276,7 +276,7 @@ def test_programs_that_are_not_the_same_everywhere_are_named(two: Waiting) -> No
     other = version[:-1] + ("0" if version[-1] != "0" else "1")
     lab.run(node, "sh", "-euc", OTHER_RELEASE, "other", version, other)
     lab.run(node, "muster", "doctor", check=False)  # has it looked at
-    words = f"corosync is not the same on every node: {two.here.hostname} has {version}"
+    words = f"the version of corosync differs between nodes: {two.here.hostname} has {version}"
     code, found = looked(two)
     while not (errors := told(found, "versions", "error")):
         code, found = looked(two)  # its next greeting tells; pytest's time-out bounds this

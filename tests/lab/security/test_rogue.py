@@ -102,10 +102,10 @@ def test_it_was_founded_under_four_hundred_silent_connections_each(scene: Scene)
 def test_the_right_tag_and_a_wrong_token_get_nothing(scene: Scene) -> None:
     lab, misled = scene.lab, scene.misled
     for node in scene.founders:
-        scene.until_written(node, f"cannot prove that it is {misled}")
+        scene.until_written(node, f"failed to authenticate as {misled}")
         told = {each["instance_id"] for each in status(lab, node)["nodes"] if each["last_heard"]}
         assert misled not in told
-    scene.until_written(misled, f"cannot prove that it is {scene.founders[0]}")
+    scene.until_written(misled, f"failed to authenticate as {scene.founders[0]}")
     own = status(lab, misled)
     assert own["cluster"]["uuid"] == ""
     assert own["phase"] != "formed"
@@ -123,9 +123,9 @@ def test_the_right_token_and_no_tag_are_refused_by_name_and_by_address(scene: Sc
     for answer in (as_itself, as_member, as_target):
         assert answer["status"] == 403
         assert uuid not in answer["body"]
-    scene.until_written(target, "refused a peer", f"{scene.thief} is not a member here")
-    scene.until_written(target, "refused a peer", f"{member} calls from a foreign address")
-    scene.until_written(target, "refused a peer", "claims to be this very node")
+    scene.until_written(target, "refused a peer", f"{scene.thief} is not a known peer")
+    scene.until_written(target, "refused a peer", f"{member} connects from an unexpected address")
+    scene.until_written(target, "refused a peer", "claims this node's identity")
     other = scene.intrude(scene.thief, "call", "db", scene.thief, FOUNDERS[0], target, stdin=RIGHT)
     assert "error" in other  # the same token gives another authority for another cluster
 
@@ -174,7 +174,7 @@ def test_a_node_that_takes_over_an_address_is_not_taken_for_its_owner(scene: Sce
     seen = [
         node
         for node in scene.founders
-        if f"the host at {address} cannot prove that it is {scene.misled}" in scene.journal(node)
+        if f"the host at {address} failed to authenticate as {scene.misled}" in scene.journal(node)
     ]
     assert seen != []
 
