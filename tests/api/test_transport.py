@@ -145,6 +145,13 @@ def test_no_socket_means_unreachable(tmp_path: Path) -> None:
     assert caught.value.fix == "sudo systemctl start musterd"
 
 
+@pytest.mark.parametrize(("installed", "told"), [(False, "not a muster node"), (True, "systemctl")])
+def test_only_a_node_is_told_to_start_musterd(tmp_path, monkeypatch, installed, told):
+    daemon = tmp_path if installed else tmp_path / "none"
+    monkeypatch.setattr("muster.client.transport.DAEMON", str(daemon))
+    assert told in "\n".join(explain(FileNotFoundError(), STATUS_SOCKET).lines())
+
+
 def test_a_socket_without_listener_means_unreachable(tmp_path: Path) -> None:
     path = str(tmp_path / "left.sock")
     with socket.socket(socket.AF_UNIX) as left:

@@ -1,5 +1,6 @@
 """Requests to musterd on its unix sockets. Every answer has a time limit and a size limit."""
 
+import os
 import socket
 import time
 
@@ -25,6 +26,7 @@ ANSWER_LIMIT = 8 * 1024 * 1024  # bytes of one document; 16 nodes take a few ten
 ACTIVATION = 30.0  # seconds: the request may start musterd first (socket activation)
 LINE_LIMIT = 1024 * 1024  # bytes of one event
 RECEIVE = 65_536  # bytes
+DAEMON = "/usr/sbin/musterd"  # the deb and the RPM install it; pip does not
 
 
 def _connect(path: str, seconds: float) -> socket.socket:
@@ -75,6 +77,12 @@ def explain(error: OSError, path: str) -> ClientError:
             + ("" if own else ", or: sudo usermod -aG muster USER, and log in again"),
         )
     if isinstance(error, FileNotFoundError):
+        if path in {STATUS_SOCKET, ADMIN_SOCKET} and not os.path.exists(DAEMON):
+            return UnreachableError(
+                "this machine is not a muster node",
+                why="musterd is not installed as a service; that needs the deb or the RPM",
+                fix="run this command on a node. `muster check`, `policy` and `image` work here",
+            )
         return UnreachableError(what, why=f"there is no socket {path}", fix=start)
     if isinstance(error, ConnectionRefusedError):
         return UnreachableError(what, why=f"nothing listens on {path}", fix=start)
