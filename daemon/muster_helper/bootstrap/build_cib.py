@@ -15,7 +15,6 @@ from muster_common.messages.cluster.running import (
     ADDRESS_OF_MEMBER,
     CONFIGURATION_REFUSED,
     CONFIGURED_ALREADY,
-    PCS_REFUSED,
 )
 from muster_common.messages.message import Problem
 from muster_common.model.cluster import Member
@@ -32,11 +31,10 @@ from muster_common.spec.schema import Spec
 from muster_helper.checks.ec2_resources import found
 from muster_helper.checks.guards import if_found, own_spec, refuse, unless_ours
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import agent_metadata, cib
+from muster_helper.cluster import agent_metadata, cib, offline
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
-_PCS_TIMEOUT = 90.0  # seconds each; a tenth of one at rest, more when an agent is slow
 _NOTE = "built.json"  # which cluster and spec the kept file is for
 # crm_verify has one exit status for warnings and errors; only its words differ (2.1.5, 3.0.0 and
 # 3.0.2).
@@ -96,13 +94,13 @@ def made_of(host: Host, seed: bytes, commands: Sequence[PcsCommand]) -> bytes:
     with host.scratch() as folder:
         draft = folder / "cib.xml"
         draft.write_bytes(seed)
-        for command in commands:
-            host.say(f"configuration: {' '.join(command.argv[:3])}")
-            must(
-                host.run(["pcs", "-f", str(draft), *command.argv], timeout=_PCS_TIMEOUT),
-                PCS_REFUSED(command=" ".join(("pcs", *command.argv[:4]))),
-            )
-        verified = host.run(["crm_verify", "--xml-file", str(draft)], timeout=_PCS_TIMEOUT)
+        offline.run(
+            host,
+            draft,
+            [command.argv for command in commands],
+            lambda words: host.say(f"configuration: {' '.join(words[:3])}"),
+        )
+        verified = host.run(["crm_verify", "--xml-file", str(draft)], timeout=offline.TIMEOUT)
         if ONLY_WARNS.search(f"{verified.out}\n{verified.err}"):
             host.say(f"configuration: {verified.words()}")
         else:

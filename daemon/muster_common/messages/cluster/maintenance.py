@@ -6,30 +6,30 @@ WORK_IN_MAINTENANCE_MODE = Message(
     "work-cluster-in-maintenance",
     "cannot {what} in maintenance mode",
     "Pacemaker would not move resources away from the node",
-    "type `muster maintenance off` first",
+    "run `muster maintenance off` first",
 )
 WORK_NODE_IN_MAINTENANCE = Message(
     "work-node-in-maintenance",
     "cannot {what} while {node} is in maintenance mode",
     "Pacemaker moves no resources to or from {node}",
-    "type `muster maintenance off {node}` first",
+    "run `muster maintenance off {node}` first",
 )
 WORK_RESOURCE_UNMANAGED = Message(
     "work-resource-unmanaged",
     "cannot {what} while {resource} is unmanaged",
     "Pacemaker would leave it running on {node}",
-    "type `pcs resource manage {resource}` first, or `pcs resource meta {resource} maintenance=`"
+    "run `pcs resource manage {resource}` first, or `pcs resource meta {resource} maintenance=`"
     " if it is in maintenance mode",
 )
 WORK_RESOURCE_BLOCKED = Message(
     "work-resource-blocked",
     "cannot {what} while {resource} is blocked",
     "it may still be running on {node}, and Pacemaker does not stop it",
-    "make sure that it is stopped, then type `pcs resource cleanup {resource}`",
+    "make sure that it is stopped, then run `pcs resource cleanup {resource}`",
 )
 NODE_NOT_EMPTY = Message(
     "node-not-empty",
     "{node} still runs {resources}",
     "Pacemaker does not move resources that are unmanaged, blocked or in maintenance mode",
-    "type `muster status`; musterd tries again once they can move",
+    "run `muster status`; musterd tries again once they can move",
 )
