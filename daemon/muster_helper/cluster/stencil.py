@@ -149,7 +149,7 @@ class Stencil:
             return cib.configuration.find(place.path)
         anchor = cib.by_id.get(self._renamed(place.anchor, renames))
         owner = cib.by_id.get(renames[self.owners[place.anchor]])
-        is_own = anchor is not None and owner in cib.lineage(anchor)
+        is_own = anchor is not None and any(each is owner for each in cib.lineage(anchor))
         return anchor.find(place.path) if anchor is not None and is_own else None
 
 
