@@ -22,8 +22,8 @@ FOLDERS = ("daemon", "client", "packaging", "tests", "tools")
 # not those in its own line; the modules of one package may import each other.
 LAYERS = {
     "muster_common": """
-        redaction shapes root_paths
-        messages
+        redaction shapes root_paths saved_text durations
+        messages toml_text
         errors atomic_files corosync_timeouts interruption
         spec
         model
@@ -76,7 +76,7 @@ LAYERS = {
         metadata yaml_text
         parts toml
         mapping
-        __main__
+        __main__ inspection
     """,
     "muster_check": """
         statements risks summary local_build
@@ -110,7 +110,15 @@ OTHERS = {  # what a project package may import beside itself
     "muster": {"muster_api", "muster_check"},
 }
 # Modules of another project: the client hides secrets and checks paths as the helper does.
-SHARED = {"muster": {"muster_common.redaction", "muster_common.root_paths"}}
+SHARED = {
+    "muster": {
+        "muster_common.redaction",
+        "muster_common.root_paths",
+        "muster_common.saved_text",
+        "muster_common.toml_text",
+        "muster_common.durations",
+    }
+}
 # Layers that only the composition root uses: the rest sees the ports.
 ROOT_ONLY = {"adapters.aws", "adapters.node", "adapters.peers", "api", "logging_setup"}
 COMPOSITION = {"app", "__main__"}
@@ -118,6 +126,7 @@ COMPOSITION = {"app", "__main__"}
 # No I/O, no clock, no chance: layers, and modules of layers that are not pure as a whole.
 PURE = (
     "muster_common.redaction", "muster_common.messages", "muster_common.errors",
+    "muster_common.saved_text", "muster_common.toml_text", "muster_common.durations",
     "muster_common.shapes", "muster_common.spec", "muster_common.model",
     "muster_common.repair", "muster_common.workloads",
     "muster_common.pacemaker_config", "musterd.election", "musterd.preflight",

@@ -49,10 +49,25 @@ class Metadata:
             raise OSError(f"instance metadata has no keys of the role {role}") from None
 
 
+def user_data(service: tuple[str, int]) -> bytes:
+    """Return the instance's user data, b"" if it has none. Raises OSError."""
+    life = f"X-aws-ec2-metadata-token-ttl-seconds: {_LIFE}"
+    token = _request(service, "PUT", "api/token", life)
+    if token is None:
+        raise OSError("instance metadata issues no IMDSv2 token (404)")
+    header = f"X-aws-ec2-metadata-token: {token.decode('ascii', 'ignore')}"
+    return _request(service, "GET", "user-data", header) or b""
+
+
 def _asked(method: str, path: str, header: str) -> str | None:
-    request = f"{method} /latest/{path} HTTP/1.1\r\nHost: {SERVICE[0]}\r\nConnection: close\r\n"
+    body = _request(SERVICE, method, path, header)
+    return None if body is None else body.decode("ascii", "replace")
+
+
+def _request(service: tuple[str, int], method: str, path: str, header: str) -> bytes | None:
+    request = f"{method} /latest/{path} HTTP/1.1\r\nHost: {service[0]}\r\nConnection: close\r\n"
     until, answer = monotonic() + _TIMEOUT, b""
-    with create_connection(SERVICE, _TIMEOUT) as connection:
+    with create_connection(service, _TIMEOUT) as connection:
         connection.sendall(f"{request}{header}\r\nContent-Length: 0\r\n\r\n".encode("ascii"))
         while True:
             connection.settimeout(max(until - monotonic(), 0.001))
@@ -60,11 +75,15 @@ def _asked(method: str, path: str, header: str) -> str | None:
             if not part:
                 break
             answer += part
-    head, _, body = answer.partition(b"\r\n\r\n")
+    head, blank_line, body = answer.partition(b"\r\n\r\n")
     status = head.split(b" ", 2)[1:2]
     if status == [b"404"]:
         return None
     if status != [b"200"]:
         word = status[0].decode("ascii", "replace") if status else "nothing"
         raise OSError(f"instance metadata answered {path} with {word}")
-    return body.decode("ascii", "replace")
+    # A connection that ends early looks like a complete, shorter answer.
+    length = head.lower().partition(b"\r\ncontent-length:")[2].split()[:1]
+    if not blank_line or length not in ([], [b"%d" % len(body)]):
+        raise OSError(f"instance metadata sent a truncated answer for {path}")
+    return body

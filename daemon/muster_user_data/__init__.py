@@ -1,4 +1,5 @@
-"""muster-user-data: the `muster:` mapping of user data becomes /run/muster/user-data.toml.
+"""muster-user-data: converts the `muster:` mapping of user data to /run/muster/user-data.toml.
 
-Runs as root before musterd, on the distribution's Python with PyYAML and the standard library.
+Runs as root before musterd, with only the standard library and the distribution's PyYAML.
+`inspection`, which `muster check` uses, also needs pydantic.
 """

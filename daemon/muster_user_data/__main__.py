@@ -1,9 +1,9 @@
-"""Reads user data, writes what it says for musterd, and says in one line what was done.
+"""Reads user data, writes its `muster:` mapping for musterd, and logs the result in one line.
 
-User data without the mapping, or none at all, removes the file. What could not be read is no empty
-answer: until there is one, the file holds a table `[unreadable]` with the code of a message, and
-musterd founds nothing and says why.
-A table `[awaited]` has it wait for /etc/muster/muster.toml.
+Without a mapping the file is removed. Unreadable user data is not the same as none: the file then
+has a table `[unreadable]` with a message code, and musterd reports it and founds no cluster. A
+table `[awaited]` makes musterd wait for /etc/muster/muster.toml. Comments at the top list mistakes
+that prevent only a founding.
 """
 
 import argparse
@@ -14,6 +14,7 @@ import time
 import traceback
 from pathlib import Path
 
+from muster_common.toml_text import NOTE
 from muster_user_data import mapping, metadata, toml
 from muster_user_data.refusals import Refusal, SilentError, UserDataError
 
@@ -24,7 +25,7 @@ UNREADABLE = "[unreadable]\n"  # how a file begins that tells why there is no ma
 
 
 def replace(path: Path, text: str) -> None:
-    """Write the file as a whole, mode 0640."""
+    """Replace the file atomically, with mode 0640."""
     beside = path.with_name(path.name + ".new")
     beside.unlink(missing_ok=True)
     descriptor = os.open(beside, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o640)
@@ -47,7 +48,7 @@ def refusal(error: UserDataError) -> str:
 
 
 def put(output: Path, endpoint: str, spec_file: Path) -> str:
-    """Have the file say what the user data says; return in words what was done.
+    """Update the file from user data; return a line for the log.
 
     Args:
         output: the file that musterd reads.
@@ -55,20 +56,21 @@ def put(output: Path, endpoint: str, spec_file: Path) -> str:
         spec_file: /etc/muster/muster.toml, which cloud-init may have written already.
 
     Raises:
-        UserDataError: it cannot be used; with which, or why, is known to the file as well.
+        UserDataError: it is unusable. The file records why, unless it has an earlier mapping.
     """
     kept = usable(output)
     if not output.exists():
-        # First of all: a killed process has no moment to say so.
+        # Written first, in case this process is killed.
         replace(output, refusal(SilentError(Refusal.UNFINISHED)))
     try:
-        user_data = metadata.read(endpoint, DEADLINE)
-        found = mapping.read(user_data)
-        if mapping.makes_spec_file(user_data) and not spec_file.exists():
+        reading = mapping.reading(metadata.read(endpoint, DEADLINE))
+        found = reading.mapping()
+        if reading.awaited and not spec_file.exists():
             found = {**(found or {}), "awaited": {}}
-        if found is not None:
-            replace(output, toml.document(found))
-            return f"wrote {output} from user data"
+        if found is not None or reading.mistakes:
+            notes = (f"{NOTE}{each.code};{each.params['where']}\n" for each in reading.mistakes)
+            replace(output, "".join(notes) + toml.document(found or {}))
+            return "\n".join((f"wrote {output} from user data", *map(str, reading.mistakes)))
     except Exception as error:  # noqa: BLE001 - whatever it is, it is no empty answer
         known = error if isinstance(error, UserDataError) else _unforeseen(error)
         if not kept:
@@ -79,7 +81,7 @@ def put(output: Path, endpoint: str, spec_file: Path) -> str:
 
 
 def _unforeseen(error: Exception) -> UserDataError:
-    # Its own words may quote the cluster token; the lines of code where it arose do not.
+    # The exception's message may contain the cluster token; its traceback does not.
     print("".join(traceback.format_tb(error.__traceback__)), file=sys.stderr)
     return UserDataError(Refusal.READER_FAILED)
 
@@ -94,9 +96,9 @@ def ready() -> None:
 
 
 def main(arguments: list[str] | None = None) -> int:
-    """Read, translate, write.
+    """Fetch, convert and write the mapping.
 
-    While the metadata service is silent and no earlier run left a mapping, it is asked for ever:
+    If the metadata service does not answer and no earlier run left a mapping, retry indefinitely:
     musterd waits for the answer, the boot does not.
     """
     parser = argparse.ArgumentParser(prog="muster-user-data")

@@ -1,71 +1,128 @@
-"""The one `muster:` mapping of the user data, or why there is none that could be used."""
+"""Finds the one `muster:` mapping in user data."""
 
 import re
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from difflib import get_close_matches
 
 from muster_user_data.parts import CONFIG, INCLUDE, PATCH, PROGRAM, Part, parts
 from muster_user_data.refusals import ContentError, Refusal, UserDataError
-from muster_user_data.yaml_text import MAY_HOLD, Value, muster_of
+from muster_user_data.yaml_text import MAY_HOLD, Section, Value, muster_of
 
-# What makes /etc/muster/muster.toml while cloud-init runs, which is after musterd's start.
+# Commands that create /etc/muster/muster.toml while cloud-init runs, after musterd has started.
 JOINS = re.compile(
     r"""muster[\s"',-]+join\b.{0,200}?--(?:cluster|size|address)\b|\bmuster\.toml\b""",
     re.DOTALL,
 )
-COMMENT = re.compile(r"^\s*#.*$", re.MULTILINE)
-# As cloud-init's filters/launch_index.py has it: the others of one launch do not get that part.
+COMMENT = re.compile(r"^[ \t]*#.*$", re.MULTILINE)
+# As in cloud-init's filters/launch_index.py: other instances of the launch do not get that part.
 SOME = re.compile(r"""launch-index["']?\s*:""")
-SPEC_TABLE = re.compile(r"^\s*\[cluster\]\s*(?:#.*)?$", re.MULTILINE)
+SPEC_TABLE = re.compile(r"^[ \t]*\[cluster\][ \t\r]*(?:#.*)?$", re.MULTILINE | re.IGNORECASE)
 MERGES = re.compile(r"""merge_(?:how|type)["']?\s*:""")
+# A key with the spec's tables below it, and those tables without any key above them.
+_ABOVE_SPEC = re.compile(
+    r"^(?P<indent>[ -]*+)(?P<key>\w{4,12}+):[\s{]++(?:cluster|address|resource)\s*:", re.MULTILINE
+)
+_BARE_SPEC = re.compile(
+    r"^(?:cluster:(?=.{0,100}\bsize:)|address:(?=.{0,100}private.ip:)|resource:(?=.{0,200}agent:))",
+    re.MULTILINE | re.DOTALL,
+)
+
+
+@dataclass
+class Reading:
+    """What user data has for muster.
+
+    Attributes:
+        section: the one that counts, None if there is none.
+        text: of the part that has the section or the errors; their lines refer to it.
+        errors: why the user data is unusable.
+        mistakes: what was probably meant for muster and is not read. Release 0.1.0 ignored these,
+            so they prevent a founding but stop no running cluster.
+        awaited: whether a script or command creates /etc/muster/muster.toml.
+    """
+
+    section: Section | None = None
+    text: str = ""
+    errors: list[UserDataError] = field(default_factory=list)
+    mistakes: list[ContentError] = field(default_factory=list)
+    awaited: bool = False
+
+    def mapping(self) -> dict[str, Value] | None:
+        """Return the mapping, None if there is none. Raises the first error."""
+        if self.errors:
+            raise self.errors[0]
+        return self.section.mapping if self.section else None
 
 
 def read(user_data: bytes) -> dict[str, Value] | None:
-    """Return the mapping, None when there is none.
-
-    The last part that has one counts, as cloud-init replaces a key by that of a later part. So a
-    part that may have one and cannot be read matters only if none follows. A part that cloud-init
-    overlooks counts only if no other has one.
+    """Return the mapping, None if there is none.
 
     Raises:
         UserDataError: there is, or may be, a mapping that cannot be read.
     """
-    found: dict[str, Value] | None = None
-    refused: UserDataError | None = None
+    return reading(user_data).mapping()
+
+
+def reading(user_data: bytes) -> Reading:
+    """Return the mapping with all of its problems.
+
+    The last part with a mapping counts, as cloud-init replaces a key by that of a later part. So an
+    unreadable part matters only if no mapping follows. A part that cloud-init ignores counts only
+    if no other has a mapping.
+    """
+    found, awaited, mistakes = Reading(), False, []
     for part in parts(user_data):
+        joins = JOINS.search(COMMENT.sub("", part.text)) is not None
+        awaited |= joins and part.kind in {CONFIG, PROGRAM} and not part.damage
+        if joins and (not part.kind or part.damage):
+            mistakes.append(ContentError(part.damage or Refusal.HEADER, 1))
         try:
-            mapping = _of(part)
-            if mapping is None or (part.overlooked and found is not None):
+            section = _section(part)
+            if section is None:
+                mistakes += _overlooked(part.text) if part.kind == CONFIG else ()
                 continue
-            if (found is not None or refused) and (part.merges or MERGES.search(part.text)):
+            if part.overlooked and found.section and not (found.errors or section.errors):
+                continue
+            if (found.section or found.errors) and (part.merges or MERGES.search(part.text)):
                 raise ContentError(Refusal.MERGE)
             if part.some or SOME.search(part.text):
                 raise ContentError(Refusal.SOME)
-            found, refused = mapping, None
+            found = Reading(section, part.text, [*section.errors], section.mistakes)
         except UserDataError as error:
-            found, refused = None, error
-    if refused:
-        raise refused
+            found = Reading(None, part.text, [error])
+    found.awaited, found.mistakes = awaited, [*found.mistakes, *mistakes]
     return found
 
 
-def makes_spec_file(user_data: bytes) -> bool:
-    """Return True if a script or command of the user data writes /etc/muster/muster.toml."""
-    return any(
-        part.kind in {CONFIG, PROGRAM} and JOINS.search(COMMENT.sub("", part.text))
-        for part in parts(user_data)
-    )
-
-
-def _of(part: Part) -> dict[str, Value] | None:
+def _section(part: Part) -> Section | None:
     if part.refusal:
         raise part.refusal
     if part.kind == INCLUDE:
         raise ContentError(Refusal.INCLUDE)
     if part.kind == PATCH and "muster" in part.text:
         raise ContentError(Refusal.PATCH)
-    if not part.kind and SPEC_TABLE.search(part.text):
+    if not part.kind and not part.damage and SPEC_TABLE.search(part.text):
         raise ContentError(Refusal.TOML)
     if part.kind in {PROGRAM, PATCH} or not MAY_HOLD.search(part.text):
         return None
     if part.kind != CONFIG:
-        raise ContentError(Refusal.HEADER)
-    return muster_of(part.text)
+        raise ContentError(part.damage or Refusal.HEADER, 1)
+    section = muster_of(part.text)
+    if section and part.damage and not section.is_alone:
+        raise ContentError(part.damage, 1)  # cloud-init would skip the other keys
+    return section
+
+
+def _overlooked(text: str) -> Iterator[ContentError]:
+    """Yield the signs of a spec in a cloud-config that has no top-level `muster:` key."""
+    for found in _ABOVE_SPEC.finditer(text):
+        if (
+            get_close_matches(found["key"].lower(), ["muster"], 1, 0.8)
+            and found["key"] != "cluster"
+        ):
+            code = Refusal.PLACE if found["indent"] else Refusal.SPELLING
+            yield ContentError(code, text.count("\n", 0, found.start()) + 1)
+            return
+    if bare := _BARE_SPEC.search(text):
+        yield ContentError(Refusal.OUTDENTED, text.count("\n", 0, bare.start()) + 1, bare[0][:-1])

@@ -1,8 +1,8 @@
-"""The texts in user data, and what cloud-init takes each for.
+"""Splits user data into its texts, each with the content type that cloud-init gives it.
 
 The rules are those of cloud-init 22.4 to 26.2 (cloudinit/user_data.py, UserDataProcessor;
 cloudinit/handlers, type_from_starts_with). Where they are stricter than their purpose (a byte order
-mark, whitespace in base64), the text is read all the same: it asks for a cluster.
+mark, whitespace in base64), the text is still read.
 """
 
 import binascii
@@ -15,10 +15,13 @@ from dataclasses import dataclass, replace
 from email import message_from_bytes
 from io import BytesIO
 
+from muster_common import saved_text
 from muster_user_data.refusals import ContentError, Refusal, UserDataError
 from muster_user_data.yaml_text import MAY_HOLD, entries
 
-UNPACKED_LIMIT = 1_048_576  # bytes after gzip
+UNPACKED_LIMIT = saved_text.MAX_BYTES  # of one text, also after gzip
+_PER_PART = 4_096  # bytes that a part counts for beside its own: at most 1,024 parts
+_BOUNDARIES, _NESTED = 5_000, 32  # lines that begin with `--`, and multipart containers
 LAYERS = 4  # of gzip and base64 around one text
 HEADERS = 4_096  # bytes at the start, in which cloud-init looks for a MIME header
 MIME = re.compile(rb"mime-version:|\Acontent-type:", re.IGNORECASE)
@@ -30,7 +33,7 @@ ARCHIVE = "text/cloud-config-archive"
 PATCH = "text/cloud-config-jsonp"
 INCLUDE = "text/x-include-url"
 PROGRAM = "text/x-shellscript"
-# How a text begins, in small letters, and what it then is; the first that fits.
+# How a text begins, in lower case, and its type; the first match counts.
 BEGINNINGS = (
     ("#cloud-config-archive", ARCHIVE),
     ("#cloud-config-jsonp", PATCH),
@@ -42,7 +45,7 @@ BEGINNINGS = (
 )
 JINJA = "text/jinja2"
 OF_ARCHIVE = "text/x-of-archive"  # our own: an entry of a cloud-config archive without a type
-# A part is what it is declared to be,
+# A part has its declared type,
 DECLARED = {
     **{each: each for each in (CONFIG, ARCHIVE, PATCH, INCLUDE)},
     "text/x-include-once-url": INCLUDE,
@@ -50,13 +53,13 @@ DECLARED = {
     "text/part-handler": PROGRAM,
     **{f"text/x-shellscript-per-{often}": PROGRAM for often in ("boot", "instance", "once")},
 }
-# but for these, which are what they begin with, and this if that says nothing.
+# except for these, whose beginning decides; the value is the default.
 UNDECIDED = {PROGRAM: PROGRAM, OF_ARCHIVE: CONFIG}
-# Of others, and of what is packed within a part, cloud-init takes no notice.
+# cloud-init ignores other types, and compressed data inside these.
 HANDLED = {*DECLARED, *UNDECIDED, "", "text/plain", "text/x-not-multipart", JINJA}
 COMPRESSED = "application/"
 TEMPLATE_LINE = re.compile(r"\s*##\s*template:\s*jinja[^\n]*", re.IGNORECASE)
-EXPRESSION = re.compile(r"\{[{%#]")  # a template without any says what it says
+EXPRESSION = re.compile(r"\{[{%#]")  # a template without any is plain text
 
 
 @dataclass(frozen=True)
@@ -64,10 +67,11 @@ class Part:
     """One text of the user data.
 
     Attributes:
-        kind: the content type that cloud-init takes it for, "" for none that it knows.
+        kind: its content type for cloud-init, "" for an unknown one.
         merges: whether its headers say how to merge it into the parts before.
-        some: whether its headers keep it from all instances but one of a launch.
-        overlooked: whether cloud-init takes no notice of it.
+        some: whether its headers limit it to one instance of a launch.
+        overlooked: whether cloud-init ignores it.
+        damage: why cloud-init cannot read it, though muster can.
         refusal: why it could not be read.
     """
 
@@ -76,68 +80,89 @@ class Part:
     merges: bool = False
     some: bool = False
     overlooked: bool = False
+    damage: Refusal | None = None
     refusal: UserDataError | None = None
 
 
-def parts(
-    content: bytes, declared: str = "", *, merges: bool = False, some: bool = False
-) -> Iterator[Part]:
-    """Yield the texts in the order in which cloud-init merges them.
+def parts(content: bytes) -> Iterator[Part]:
+    """Yield the texts of user data in the order in which cloud-init merges them."""
+    return _Splitter().parts(content, "", Part(""))
 
-    Args:
-        content: the user data, or one part of it.
-        declared: a part's content type.
-        merges: whether a part's headers have a merge type.
-        some: whether they have a launch index.
-    """
-    try:
-        packed, content = content, _unpacked(content)
-        if not declared and MIME.search(content[:HEADERS]):
-            yield from _of_message(content.lstrip())
-            return
-        overlooked = not declared.startswith(COMPRESSED) and (
-            declared not in HANDLED or (declared != "" and content != packed)
-        )
-        part = replace(_part(content, declared), merges=merges, some=some, overlooked=overlooked)
-        if part.kind != ARCHIVE:
-            yield part
-            return
-        for entry, kind, others in entries(part.text):
-            merges, some = "merge-type" in others, "launch-index" in others
+
+class _Splitter:
+    """Splits user data within one budget of bytes, however it is compressed and nested."""
+
+    def __init__(self) -> None:
+        self._left = LAYERS * UNPACKED_LIMIT
+
+    def parts(self, content: bytes, declared: str, headers: Part) -> Iterator[Part]:
+        """Yield the texts of user data, or of a part with this content type and these headers."""
+        if self._left < 0:
+            return  # refused already
+        try:
+            if len(content) > UNPACKED_LIMIT:
+                raise ContentError(Refusal.LARGE)
+            packed, content = content, _unpacked(content)
+            self._left -= len(content) + _PER_PART
+            if self._left < 0:
+                raise ContentError(Refusal.LARGE)
+            if not declared and MIME.search(content[:HEADERS]):
+                yield from self._of_message(content.lstrip())
+                return
+            overlooked = not declared.startswith(COMPRESSED) and (
+                declared not in HANDLED or (declared != "" and content != packed)
+            )
+            part = _part(content, declared, replace(headers, overlooked=overlooked))
+            yield from self._of_archive(part.text) if part.kind == ARCHIVE else (part,)
+        except UserDataError as error:
+            self._left -= UNPACKED_LIMIT * (error.code is Refusal.LARGE)
+            yield Part("", refusal=ContentError(Refusal.LARGE) if self._left < 0 else error)
+
+    def _of_archive(self, text: str) -> Iterator[Part]:
+        for entry, kind, others in entries(text):
+            headers = Part("", merges="merge-type" in others, some="launch-index" in others)
             exact = kind in {"", JINJA, *DECLARED}  # the beginning of an entry changes no type
-            for found in parts(entry, kind or OF_ARCHIVE, merges=merges, some=some):
+            for found in self.parts(entry, kind or OF_ARCHIVE, headers):
                 yield replace(found, overlooked=found.overlooked or not exact)
-    except UserDataError as error:
-        yield Part("", refusal=error)
+
+    def _of_message(self, content: bytes) -> Iterator[Part]:
+        if content.count(b"\n--") > _BOUNDARIES or content.lower().count(b"boundary=") > _NESTED:
+            raise ContentError(Refusal.SIZE)
+        for part in message_from_bytes(content).walk():
+            body = None if part.is_multipart() else part.get_payload(decode=True)
+            if isinstance(body, bytes):
+                merges = "Merge-Type" in part or "X-Merge-Type" in part
+                headers = Part("", merges=merges, some="Launch-Index" in part)
+                yield from self.parts(body, part.get_content_type(), headers)
 
 
-def _of_message(content: bytes) -> Iterator[Part]:
-    for part in message_from_bytes(content).walk():
-        body = None if part.is_multipart() else part.get_payload(decode=True)
-        if isinstance(body, bytes):
-            merges = "Merge-Type" in part or "X-Merge-Type" in part
-            some = "Launch-Index" in part
-            yield from parts(body, part.get_content_type(), merges=merges, some=some)
-
-
-def _part(content: bytes, declared: str) -> Part:
-    text = content.decode("utf-8-sig", "replace")
+def _part(content: bytes, declared: str, headers: Part) -> Part:
+    text, damage = content.decode("utf-8-sig", "replace"), None
+    if saved_text.wide_encoding(content):
+        text, damage = (
+            saved_text.UNDECODED.sub("\ufffd", saved_text.decode(content)),
+            Refusal.ENCODING,
+        )
+    if text.lstrip().startswith(("```", "~~~")):
+        text, damage = saved_text.without_fence(text.replace("\r\n", "\n")), Refusal.FENCE
     header = TEMPLATE_LINE.match(text)
     if header:
         text = "\n" * header[0].count("\n") + text[header.end() :]  # lines keep their numbers
     kind = DECLARED.get(declared) or _beginning(text) or UNDECIDED.get(declared, "")
+    if damage and kind != CONFIG:
+        kind = ""  # cloud-init does not recognize it
     unfilled = header and EXPRESSION.search(text)
     if unfilled and kind not in {PROGRAM, INCLUDE} and MAY_HOLD.search(text):
         raise ContentError(Refusal.TEMPLATE)
     if not kind:
-        _judge_unknown(content)
-    return Part(kind, text)
+        _reject_unknown(content)
+    return replace(headers, kind=kind, text=text, damage=damage)
 
 
-def _judge_unknown(content: bytes) -> None:
+def _reject_unknown(content: bytes) -> None:
     if content.startswith(OTHER_PACKERS):
         raise ContentError(Refusal.PACKED)
-    # UTF-16 has a zero beside each letter.
+    # UTF-16 has a zero byte beside each ASCII character.
     if b"\0" in content and MAY_HOLD.search(content.replace(b"\0", b"").decode("latin-1")):
         raise ContentError(Refusal.ENCODING)
 
@@ -148,7 +173,7 @@ def _beginning(text: str) -> str:
 
 
 def _unpacked(content: bytes) -> bytes:
-    """Return the content without gzip and base64, which tools put around what is packed already."""
+    """Return the content without gzip and base64, which tools may apply more than once."""
     for _ in range(LAYERS):
         if content.startswith(GZIP):
             content = _unzip(content)

@@ -1,13 +1,17 @@
-"""What is refused of user data, by code; muster's catalogue has the words.
+"""Errors of user data, by code; muster's message catalogue has the text.
 
-The catalogue is loaded only to print them: the boot waits for this program.
+The catalogue is loaded only when an error is printed, because the boot waits for this program.
 """
 
 from enum import StrEnum
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from muster_common.messages.message import Problem
 
 
 class Refusal(StrEnum):
-    """A code of `muster_common.messages.host`, which a test compares."""
+    """A code of `muster_common.messages.user_data`, which a test compares."""
 
     UNFINISHED = "user-data-unfinished"
     SILENT = "user-data-silent"
@@ -27,6 +31,9 @@ class Refusal(StrEnum):
     YAML = "user-data-not-yaml"
     PLACE = "user-data-misplaced"
     SPELLING = "user-data-misspelled"
+    OUTDENTED = "user-data-outdented"
+    PASTED = "user-data-pasted"
+    FENCE = "user-data-markdown-fence"
     SECTIONS = "user-data-without-sections"
     TWICE = "user-data-key-twice"
     EMPTY = "user-data-value-missing"
@@ -36,12 +43,11 @@ class Refusal(StrEnum):
 
 
 class UserDataError(Exception):
-    """The user data cannot be used.
+    """The user data is unusable.
 
     Attributes:
-        code: names the message.
-        params: its parameters, without any value that the user data holds: it may be the cluster
-            token.
+        code: of the message.
+        params: its parameters. They contain no value of the user data, which may be the token.
     """
 
     def __init__(self, code: Refusal, **params: str) -> None:
@@ -49,21 +55,29 @@ class UserDataError(Exception):
         self.code = code
         self.params = params
 
-    def __str__(self) -> str:
-        """Return what, why and what to do in one line."""
-        from muster_common.messages import host  # noqa: F401 - it fills the catalogue
+    def problem(self) -> "Problem":
+        """Return the message from the catalogue."""
+        from muster_common.messages import user_data  # noqa: F401 - it fills the catalogue
         from muster_common.messages.message import Message
 
-        problem = Message.catalogue[self.code](**self.params)
+        return Message.catalogue[self.code](**self.params)
+
+    def __str__(self) -> str:
+        """Return problem, cause and fix in one line."""
+        problem = self.problem()
         return f"{problem.sentence}; {problem.fix}"
 
 
 class SilentError(UserDataError):
-    """There is no answer yet, which may pass by itself."""
+    """The metadata service has not answered yet, which may be temporary."""
 
 
 class ContentError(UserDataError):
-    """The user data must be written otherwise."""
+    """The user data must be corrected; line, key and cause are given where they are known."""
 
-    def __init__(self, code: Refusal, where: str = "") -> None:
-        super().__init__(code, where=where)
+    def __init__(
+        self, code: Refusal, line: int | None = None, key: str = "", *, cause: str = ""
+    ) -> None:
+        texts = ((key, f": `{key}`"), (line, f" at line {line}"), (cause, f" ({cause})"))
+        super().__init__(code, where="".join(text for known, text in texts if known))
+        self.line, self.key, self.cause = line, key, cause

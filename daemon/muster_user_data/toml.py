@@ -1,4 +1,4 @@
-"""Plain data as TOML 1.0."""
+"""Writes plain data as TOML 1.0."""
 
 import json
 import re
@@ -10,7 +10,7 @@ BARE_KEY = re.compile(r"[A-Za-z0-9_-]+")  # TOML 1.0, "Keys"
 
 
 def document(table: Mapping[str, Value]) -> str:
-    """Return the table as a file: a section a top-level table, everything below inline."""
+    """Return the table as a file: one header per top-level table, the rest inline."""
     lines: list[str] = []
     for name, section in table.items():
         if isinstance(section, dict):
@@ -33,5 +33,5 @@ def _value(value: Value) -> str:
         return f"[{', '.join(map(_value, value))}]"
     if isinstance(value, dict):
         return f"{{{', '.join(f'{_key(key)} = {_value(below)}' for key, below in value.items())}}}"
-    # JSON writes numbers, truth and strings as TOML does, but for DEL and escaped surrogate pairs.
+    # JSON writes scalars as TOML does, except DEL and escaped surrogate pairs.
     return json.dumps(value, ensure_ascii=False).replace("\x7f", "\\u007f")

@@ -1,122 +1,212 @@
-"""YAML as it is written: `0644`, `NO` and `1:30` stay what they are, and no key is lost.
+"""Reads YAML as it is written: `0644`, `NO` and `1:30` stay text, and no key is lost.
 
-PyYAML's nodes are read, not its values: YAML 1.1 makes 420, false and 90 of those, keeps the last
-of two equal keys, and fails for tags of other tools anywhere in the text.
+It works on PyYAML's nodes, not its values. YAML 1.1 turns those three into 420, false and 90, keeps
+the last of two equal keys, and fails on another tool's tags anywhere in the text.
 """
 
 import json
 import re
 from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass, field
 from typing import Any
 
+from muster_common import saved_text
+from muster_common.saved_text import DASHES, INVISIBLE, MAX_BYTES, MAX_DEPTH, MAX_ITEMS, SPACES
+from muster_common.toml_text import folded
 from muster_user_data.refusals import ContentError, Refusal, UserDataError
 
 Value = str | int | bool | list["Value"] | dict[str, "Value"]
 
-# Without it a text has no `muster` key: as such, as an explicit key, or with a letter escaped.
+# A text without a match has no `muster` key: plain, as an explicit key, or with a letter escaped.
 MAY_HOLD = re.compile(
-    r"""muster["']?\s*:|\?\s+["']?muster|\\(?:x|u00|U000000)[4-7]""", re.IGNORECASE
+    rf"""muster["'{INVISIBLE}]?\s*:|\?\s+["']?muster|\\(?:x|u00|U000000)[4-7]""", re.IGNORECASE
 )
-NUMBER_OR_TRUTH = re.compile(r"-?[1-9][0-9]*|0|true|false")  # the same in YAML, JSON and TOML
+# The spec's tables, and the keys of [cluster]. cloud-init has no top-level key of these names.
+SECTIONS = frozenset(
+    """acl-group acl-role acl-user address alert bundle cluster constraint corosync discovery
+    fencing founding group monitoring node property quorum remote replace resource
+    resource-defaults resource-defaults-set resource-op-defaults resource-op-defaults-set
+    scheduled-events secret shared-disk stonith tag size edition private-ip elastic-ip""".split()  # noqa: SIM905
+)
+# The same in YAML, JSON and TOML.
+NUMBER_OR_TRUTH = re.compile(r"-?[1-9][0-9]{0,199}|0|true|false")
 YAML_TYPE = "tag:yaml.org,2002:"
 MERGE = f"{YAML_TYPE}merge"
 KINDS = {"bool", "float", "int", "map", "merge", "seq", "str", "timestamp", "value"}
 # A key may be a mistyped token (`token:secret`), so only what looks like a name is shown.
-SHOWN = re.compile(r"[A-Za-z][A-Za-z0-9_-]{0,31}")
-LARGEST = 5_000  # values; aliases of aliases make any number of them from a few lines
+SHOWN = re.compile(r"[A-Za-z][A-Za-z0-9_-]{0,31}|[0-9]{1,5}")
 NO_TEXT = re.compile("[\ud800-\udfff\N{REPLACEMENT CHARACTER}]")  # the latter: it was not UTF-8
+_DEEPEST = 64  # levels of a whole cloud-config
+_MOST_ERRORS = 100
+
+_ODD = f"[{SPACES}{INVISIBLE}]"
+# Typographic characters in the places where YAML needs a space or a dash.
+_PASTED = re.compile(
+    rf"""^ [ ]*+ (?: {_ODD} [ {SPACES}{INVISIBLE}]*+ (?:[{DASHES}]\s)? | [{DASHES}]\s )
+    | (?<=[:,{{\[-]) [ ]*+ {_ODD} [ {SPACES}{INVISIBLE}]*+
+    | (?<!{_ODD}) {_ODD}++ (?= [ ]*+ (?:[:,\#}}\]]|\r?$) )""",
+    re.MULTILINE | re.VERBOSE,
+)
+_CURLY_QUOTED = re.compile("[\u201c\u201e\u2018].*[\u201c\u201d\u2019]")
 
 
-def muster_of(text: str) -> dict[str, Value] | None:
-    """Return what a cloud-config has under `muster:`, None when it has no such key.
+@dataclass
+class Section:
+    """The `muster:` section of a cloud-config.
+
+    Attributes:
+        mapping: its valid values.
+        lines: `folded` dotted key -> line number.
+        errors: keys and values that cannot be read.
+        mistakes: what was probably meant for the mapping, and did not reach it as meant.
+        is_alone: whether the cloud-config has no other key.
+        is_garbled: whether a typographic space or dash has changed the structure.
+    """
+
+    mapping: dict[str, Value] = field(default_factory=dict)
+    lines: dict[str, int] = field(default_factory=dict)
+    errors: list[ContentError] = field(default_factory=list)
+    mistakes: list[ContentError] = field(default_factory=list)
+    is_alone: bool = True
+    is_garbled: bool = False
+
+
+def muster_of(text: str) -> Section | None:
+    """Return the `muster:` section of a cloud-config, None if it has none.
+
+    Text pasted from a web page is repaired, unless it has keys for cloud-init, which would not
+    repair it.
 
     Raises:
-        ContentError: it is no YAML, or the mapping cannot be taken as it is written.
-        UserDataError: the library is missing.
+        ContentError: it is invalid YAML, exceeds a limit, or the section is not a mapping.
+        UserDataError: PyYAML is missing.
     """
+    pasted = _PASTED.search(text)
+    try:
+        section = _section(text)
+        if pasted is None or not (section and (section.is_garbled or section.errors)):
+            return section
+    except ContentError as error:
+        if pasted is None or error.code is Refusal.SIZE:
+            raise
+    section = _section(_PASTED.sub(lambda found: saved_text.plain(found[0]), text))
+    if section is not None and not section.is_alone:
+        line = text.count("\n", 0, pasted.start()) + 1
+        raise ContentError(Refusal.PASTED, line, cause=saved_text.typographic(pasted[0]))
+    return section
+
+
+def _section(text: str) -> Section | None:
     document = _document(text)
     if document is None or document.id != "mapping":
         raise ContentError(Refusal.PLACE)
-    # Only what concerns us is judged: `muster` in any spelling, and what `<<` brings in.
+    named = [(key, value) for key, value in document.value if key.id == "scalar"]
+    # Only `muster`, and what `<<` brings in, is validated; the rest is cloud-init's.
     document.value = [
-        (key, value)
-        for key, value in document.value
-        if key.id == "scalar" and (key.tag == MERGE or _is_ours(key.value))
+        (key, value) for key, value in named if key.tag == MERGE or _is_ours(key.value)
     ]
     reader = _Reader()
-    try:
-        ours = {key: value for key, value in reader.keys(document).items() if _is_ours(key)}
-        if not ours:
-            return None
-        if "muster" not in ours:
-            raise ContentError(Refusal.SPELLING, _line(*ours.values()))
-        found = reader.value(ours["muster"], "muster")
-    except RecursionError:
-        raise ContentError(Refusal.SIZE) from None
-    if not isinstance(found, dict):
-        raise ContentError(Refusal.SECTIONS, _line(ours["muster"]))
-    return found
+    ours = {key: pair for key, pair in reader.pairs(document, "", 0).items() if _is_ours(key)}
+    if not ours:
+        return None
+    key, node = ours.get("muster") or next(iter(ours.values()))
+    if len(ours) > 1 and "muster" not in ours:
+        raise ContentError(Refusal.SPELLING, _line(key))
+    section, mapping = reader.section, reader.value(node, "", 0)
+    if not isinstance(mapping, dict) and mapping is not None:
+        raise ContentError(Refusal.SECTIONS, _line(node))
+    section.mapping = mapping or {}
+    others = [key for key, value in named if id(value) not in reader.seen and key.tag != MERGE]
+    section.is_alone = not others
+    for other in others:
+        if _PASTED.match(other.value):
+            cause = saved_text.typographic(other.value)
+            section.mistakes.append(ContentError(Refusal.PASTED, _line(other), cause=cause))
+        elif _is_ours(other.value):
+            section.mistakes.append(ContentError(Refusal.SPELLING, _line(other)))
+        elif folded(other.value) in SECTIONS:
+            section.mistakes.append(ContentError(Refusal.OUTDENTED, _line(other), other.value))
+    return section
 
 
 class _Reader:
-    """Turns nodes into values, up to a number of them."""
+    """Converts nodes to values, within the spec's limits: an alias counts each time it is used."""
 
     def __init__(self) -> None:
-        self._left = LARGEST
+        self.section = Section()
+        self.seen: set[int] = set()
+        self._items = self._characters = 0
 
-    def keys(self, node: Any, name: str = "") -> dict[str, Any]:
-        """Return a mapping's nodes by key, with those that `<<` brings in below its own."""
-        own: dict[str, Any] = {}
-        merged: dict[str, Any] = {}
+    def pairs(self, node: Any, path: str, depth: int) -> dict[str, tuple[Any, Any]]:
+        """Return a mapping's key and value nodes by name; its own override those from `<<`."""
+        own: dict[str, tuple[Any, Any]] = {}
+        merged: dict[str, tuple[Any, Any]] = {}
+        self.seen.add(id(node))
         for key, value in node.value:
-            self._count()
+            self._count(key, depth)
             if key.tag == MERGE:
                 for source in value.value if value.id == "sequence" else [value]:
                     if source.id != "mapping":
                         raise ContentError(Refusal.YAML, _line(key))
-                    merged = {**self.keys(source, name), **merged}
+                    merged = {**self.pairs(source, path, depth + 1), **merged}
             elif key.id != "scalar":
-                raise ContentError(Refusal.KEY, _line(key))
+                self._refuse(Refusal.KEY, key)
             elif NO_TEXT.search(key.value):
-                raise ContentError(Refusal.ENCODING, _line(key))
+                self._refuse(Refusal.ENCODING, key)
             elif key.value in own:
-                raise ContentError(Refusal.TWICE, _line(key, f"{name}.{key.value}".strip(".")))
+                self._refuse(Refusal.TWICE, key, f"{path}.{key.value}")
             else:
-                own[key.value] = value
+                own[key.value] = key, value
         return merged | own
 
-    def value(self, node: Any, name: str) -> Value:
-        """Return a node as plain data.
-
-        Args:
-            node: of PyYAML's.
-            name: its dotted key, for the error.
-        """
-        self._count()
+    def value(self, node: Any, path: str, depth: int) -> Value | None:
+        """Return a node as plain data, None if it is invalid. `path` begins with a dot."""
+        self._count(node, depth)
+        self.seen.add(id(node))
         kind = node.tag.removeprefix(YAML_TYPE)
-        if kind == "null":
-            raise ContentError(Refusal.EMPTY, _line(node, name))
         if kind not in KINDS:
-            raise ContentError(Refusal.TAG, _line(node, name))
+            self._refuse(Refusal.EMPTY if kind == "null" else Refusal.TAG, node, path)
+            return None
+        if node.id == "scalar":
+            return self._scalar(node, path, is_text=kind == "str")
         if node.id == "mapping":
-            return {
-                key: self.value(value, f"{name}.{key}")
-                for key, value in self.keys(node, name).items()
-            }
-        if node.id == "sequence":
-            return [self.value(each, name) for each in node.value]
+            children = self.pairs(node, path, depth)
+        else:
+            children = {str(index): (each, each) for index, each in enumerate(node.value)}
+        found = {}
+        for name, (key, child) in children.items():
+            self.section.lines[f"{path}.{folded(name)}"[1:]] = _line(key)
+            if (value := self.value(child, f"{path}.{folded(name)}", depth + 1)) is not None:
+                found[name] = value
+        return found if node.id == "mapping" else list(found.values())
+
+    def _scalar(self, node: Any, path: str, *, is_text: bool) -> Value | None:
         written = str(node.value)
         if NO_TEXT.search(written):
-            raise ContentError(Refusal.ENCODING, _line(node, name))
-        if kind != "str" and NUMBER_OR_TRUTH.fullmatch(written):
+            self._refuse(Refusal.ENCODING, node, path)
+            return None
+        if not node.style and _CURLY_QUOTED.fullmatch(written):
+            cause = saved_text.typographic(written)
+            self.section.mistakes.append(ContentError(Refusal.PASTED, _line(node), cause=cause))
+        if not is_text and NUMBER_OR_TRUTH.fullmatch(written):
             number: int | bool = json.loads(written)
             return number
         return written
 
-    def _count(self) -> None:
-        self._left -= 1
-        if self._left < 0:
+    def _count(self, node: Any, depth: int) -> None:
+        self._items += 1
+        if node.id == "scalar":
+            self._characters += len(node.value)
+            self.section.is_garbled |= not node.style and bool(_PASTED.search(node.value))
+        if self._items > MAX_ITEMS or self._characters > MAX_BYTES or depth > MAX_DEPTH:
             raise ContentError(Refusal.SIZE)
+
+    def _refuse(self, code: Refusal, node: Any, path: str | None = None) -> None:
+        name = "" if path is None else f"muster{path}".replace("muster.muster", "muster")
+        shown = all(SHOWN.fullmatch(word) for word in name.split("."))
+        if len(self.section.errors) < _MOST_ERRORS:
+            self.section.errors.append(ContentError(code, _line(node), name if shown else ""))
 
 
 def entries(text: str) -> Iterator[tuple[bytes, str, frozenset[str]]]:
@@ -138,7 +228,8 @@ def entries(text: str) -> Iterator[tuple[bytes, str, frozenset[str]]]:
             fields = {str(key.value): value for key, value in entry.value}
         content, kind = fields.get("content"), fields.get("type")
         if listed and content is not None and content.id == "scalar":
-            yield content.value.encode(), kind.value if kind else "", frozenset(fields)
+            body = content.value.encode(errors="replace")
+            yield body, str(kind.value) if kind else "", frozenset(fields)
         elif entry and MAY_HOLD.search(text[entry.start_mark.index : entry.end_mark.index]):
             raise ContentError(Refusal.PLACE, _line(entry))
 
@@ -149,20 +240,50 @@ def _document(text: str) -> Any:
         import yaml  # type: ignore[import-untyped] # it ships no types
     except ImportError:
         raise UserDataError(Refusal.LIBRARY_MISSING) from None
+    # libyaml measures a large text 20 times faster, but cloud-init's parser decides what is valid.
+    with suppress(yaml.YAMLError, UnicodeError):
+        _measure(yaml.parse(text, Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader)))
     try:
         return yaml.compose(text, Loader=yaml.SafeLoader)
     except yaml.YAMLError as error:
-        # Only the place: the text may hold the cluster token.
-        mark = getattr(error, "problem_mark", None)
-        raise ContentError(Refusal.YAML, f" at line {mark.line + 1}" if mark else "") from None
+        raise _invalid(error, text) from None
     except RecursionError:
         raise ContentError(Refusal.SIZE) from None
 
 
+def _measure(events: Iterator[Any]) -> None:
+    depth = items = 0
+    for event in events:
+        kind = type(event).__name__
+        depth += kind.endswith("StartEvent") - kind.endswith("EndEvent")
+        items += not kind.endswith("EndEvent")
+        if depth > _DEEPEST or items > MAX_ITEMS:
+            raise ContentError(Refusal.SIZE)
+
+
+def _invalid(error: Exception, text: str) -> ContentError:
+    """Return a syntax error with its line and cause, but no content: that may be the token."""
+    mark, context = getattr(error, "problem_mark", None), getattr(error, "context_mark", None)
+    at = mark.index if mark else getattr(error, "position", 0)
+    number = text.count("\n", 0, min(at, len(text.rstrip()))) + 1
+    line = text.split("\n")[number - 1]
+    doing = str(getattr(error, "context", ""))
+    if context is not None and ("flow" in doing or "quoted" in doing):
+        cause = f"the bracket or quote on line {min(context.line + 1, number)} is not closed"
+    elif "single document" in doing:
+        cause = "a second document begins"
+    elif text[at : at + 1] == "\t":
+        cause = "a tab; use spaces"
+    elif line.lstrip().startswith(("```", "~~~")):
+        cause = "a Markdown fence"
+    else:
+        cause = saved_text.typographic(line) or ("check the indentation" * ("block" in doing))
+    return ContentError(Refusal.YAML, number, cause=cause)
+
+
 def _is_ours(key: str) -> bool:
-    return key.strip().lower() == "muster"
+    return folded(key) == "muster"
 
 
-def _line(node: Any, name: str = "") -> str:
-    shown = name and all(SHOWN.fullmatch(word) for word in name.split("."))
-    return f"{f': `{name}`' if shown else ''} at line {node.start_mark.line + 1}"
+def _line(node: Any) -> int:
+    return int(node.start_mark.line) + 1

@@ -10,6 +10,7 @@ from muster_packages.distribution import Target, everything
 from muster_packages.errors import PackagingError
 from muster_packages.libraries import pip_options
 
+NOT_BUNDLED = ("pyyaml",)  # only muster-user-data and `muster check` need it
 HEADER = """\
 # What the packages bundle, exactly: written by `make lock` from the dependencies in pyproject.toml.
 # One hash for each wheel of the packages' Pythons and processors; pip refuses any other file.
@@ -23,7 +24,8 @@ def write(checkout: Checkout) -> None:
         PackagingError: pip found no set of wheels, or one of another version for some target.
     """
     project = tomllib.loads((checkout.root / "pyproject.toml").read_text(encoding="utf-8"))
-    wanted: list[str] = project["project"]["dependencies"]
+    dependencies: list[str] = project["project"]["dependencies"]
+    wanted = [each for each in dependencies if not each.startswith(NOT_BUNDLED)]
     first, *others = everything()
     found = _resolved(first, wanted)
     pinned = [f"{name}=={version}" for name, version in found]

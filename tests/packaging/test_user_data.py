@@ -19,7 +19,7 @@ from threading import Event, Thread
 import pytest
 
 from muster_common.errors import NoClusterError, SettingsError
-from muster_common.messages import host as messages
+from muster_common.messages import user_data as messages
 from muster_common.messages.message import Message
 from muster_common.spec.loader import load as load_settings
 from muster_common.spec.schema import Tags
@@ -167,21 +167,22 @@ def test_without_a_mapping_an_old_file_goes(
 @pytest.mark.parametrize(
     ("text", "sentence"),
     [
-        ("muster: yes", "not a mapping of sections at line 2"),
-        ("muster: {cluster: [", "no valid YAML at line"),
-        ("muster: {cluster: {name: }}", "no value: `muster.cluster.name` at line 2"),
-        ("muster: {cluster: {name: ~}}", "no value: `muster.cluster.name`"),
-        ("muster: {cluster: {name: a, name: b}}", "twice: `muster.cluster.name`"),
+        ("muster: yes", "not a mapping at line 2"),
+        ("muster: {cluster: [", "invalid YAML at line"),
+        ("muster: {cluster: {name: }}", "without a value: `muster.cluster.name` at line 2"),
+        ("muster: {cluster: {name: ~}}", "without a value: `muster.cluster.name`"),
+        ("muster: {cluster: {name: a, name: b}}", "duplicate key: `muster.cluster.name`"),
         ("muster: {cluster: {name: !Ref Name}}", "a YAML tag: `muster.cluster.name`"),
-        ("muster: {cluster: {[a, b]: x}}", "a key is not plain text at line 2"),
-        ("muster: {cluster: {<<: x}}", "no valid YAML at line 2"),
-        ("muster: &all {cluster: *all}", "refers to itself"),
-        ("muster: &all {<<: *all}", "refers to itself"),
-        ("muster: " + "[" * 5_000, "refers to itself"),
+        ("muster: {cluster: {[a, b]: x}}", "a key is not a string at line 2"),
+        ("muster: {cluster: {<<: x}}", "invalid YAML at line 2"),
+        ("muster: &all {cluster: *all}", "nested more than 16"),
+        ("muster: &all {<<: *all}", "nested more than 16"),
+        ("muster: " + "[" * 5_000, "nested more than 16"),
         (
             "a: &a [x, x, x, x, x, x, x, x]\nb: &b [*a, *a, *a, *a, *a, *a, *a, *a, *a]\n"
-            "c: &c [*b, *b, *b, *b, *b, *b, *b, *b]\nd: &d [*c, *c, *c]\nmuster: {a: [*d, *d, *d]}",
-            "too large",
+            "c: &c [*b, *b, *b, *b, *b, *b, *b, *b]\nd: &d [*c, *c, *c, *c, *c, *c]\n"
+            "e: &e [*d, *d, *d, *d, *d, *d]\nmuster: {a: [*e, *e, *e]}",
+            "more than 50,000",
         ),
     ],
 )
@@ -234,7 +235,7 @@ def test_a_fault_of_the_reader_holds_the_node_back_without_quoting_user_data(
         raise LookupError(user_data)
 
     imds.user_data = b"canary"
-    monkeypatch.setattr(mapping, "read", fail)
+    monkeypatch.setattr(mapping, "reading", fail)
     output = tmp_path / "user-data.toml"
     assert program.main(["--endpoint", imds.address, "--output", str(output)]) == 1
     said = capsys.readouterr().err
@@ -262,7 +263,7 @@ def test_a_missing_library_is_told_with_the_package_that_has_it(
     monkeypatch.setitem(sys.modules, "yaml", None)
     output = tmp_path / "user-data.toml"
     assert program.main(["--endpoint", imds.address, "--output", str(output)]) == 1
-    assert "python3.11-pyyaml" in capsys.readouterr().err
+    assert "python3.12-pyyaml" in capsys.readouterr().err
     refused = refusal(output)
     assert not isinstance(refused, NoClusterError), "a person is needed"
     assert "python3-yaml" in refused.fix
@@ -298,7 +299,7 @@ def test_a_spec_that_cloud_init_is_still_to_write_is_waited_for(
     output, spec_file = tmp_path / "user-data.toml", tmp_path / "muster.toml"
     assert run(imds, output).returncode == 0
     tags = Tags(cluster="web", size=3)
-    with pytest.raises(NoClusterError, match="not done yet") as waits:
+    with pytest.raises(NoClusterError, match="not happened yet") as waits:
         load_settings(tags, output, spec_file)
     assert "cloud-init-output.log" in waits.value.fix
     spec_file.write_text("[cluster]\nsize = 2\n", encoding="utf-8")
@@ -362,7 +363,7 @@ def test_silence_holds_the_node_back_and_is_asked_again_until_it_ends(
     assert ended == [0]
     assert tomllib.loads(output.read_text(encoding="utf-8")) == SPEC
     assert isinstance(waits[0], NoClusterError), "nobody has to do anything"
-    assert {"answered 500" in each.sentence for each in waits} == {True}, "the reason stands"
+    assert {"with 500" in each.sentence for each in waits} == {True}, "the reason stands"
     assert "metadata service" in waits[0].fix
 
 
@@ -393,7 +394,7 @@ def test_silence_ends(imds: Imds) -> None:
 
 
 def test_a_bomb_is_refused() -> None:
-    with pytest.raises(ContentError, match="unpacks to more than"):
+    with pytest.raises(ContentError, match="larger than 1 MiB"):
         mapping.read(gzip.compress(b"#cloud-config\n" + b" " * 2_000_000))
 
 
@@ -414,7 +415,7 @@ def test_the_page_lists_every_refusal() -> None:
         for each in wrong
     ]
     assert rows[1:] == listed
-    assert messages.USER_DATA_AWAITED.why.partition(",")[0] in page
+    assert messages.USER_DATA_AWAITED.what in page
 
 
 def test_the_catalogue_has_every_refusal() -> None:
@@ -427,4 +428,4 @@ def test_user_data_that_can_be_used_is_read_without_the_catalogue() -> None:
     done = subprocess.run(
         [sys.executable, "-c", loaded], capture_output=True, text=True, check=True, cwd=SOURCE
     )
-    assert not [name for name in done.stdout.split() if name.startswith("muster_common")]
+    assert not [name for name in done.stdout.split() if name.startswith(("muster_common.m", "pyd"))]

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping
 
 import pytest
 
-from muster_common.messages.host import USER_DATA_CORRECT
+from muster_common.messages.user_data import USER_DATA_CORRECT
 from muster_lab.client import Lab
 from observe import Document, own_lab, said, status, tags, until, wait_for
 from user_data_shapes import ASKED, NOTHING, READ, READ_BY_MUSTER, REFUSED, judged

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from muster_common.errors import NoClusterError, SettingsError
-from muster_common.messages import host
 from muster_common.messages import spec as messages
+from muster_common.messages import user_data as of_user_data
 from muster_common.messages.message import Message
 from muster_common.spec.digest import beyond_defaults, differing
 from muster_common.spec.loader import Settings, load, public, tags_of
@@ -173,7 +173,7 @@ def test_a_complaint_names_the_source_the_value_came_from(read: Reader) -> None:
         read(user_data="[cluster]\nsize = 99\n")
 
 
-@pytest.mark.parametrize("content", [b"[cluster\n", b"\xff\xfe"])
+@pytest.mark.parametrize("content", [b"[cluster\n", b"\xff\xfd"])
 def test_a_file_that_is_not_toml_is_refused(read: Reader, content: bytes) -> None:
     read.spec_file.write_bytes(content)
     with refused(messages.FILE_NOT_TOML, file=read.spec_file):
@@ -187,7 +187,7 @@ def test_a_file_that_cannot_be_read_is_an_error_never_an_empty_spec(read: Reader
 
 
 def test_user_data_that_could_not_be_used_is_an_error_never_an_empty_spec(read: Reader) -> None:
-    with refused(host.USER_DATA_YAML, where=" at line 3") as e:
+    with refused(of_user_data.USER_DATA_YAML, where=" at line 3") as e:
         read(
             '[cluster]\nname = "web"\n',
             user_data='[unreadable]\ncode = "user-data-not-yaml"\nwhere = " at line 3"\n',
@@ -196,7 +196,7 @@ def test_user_data_that_could_not_be_used_is_an_error_never_an_empty_spec(read: 
 
 
 def test_user_data_that_is_still_being_read_is_waited_for(read: Reader) -> None:
-    with refused(host.USER_DATA_UNFINISHED) as caught:
+    with refused(of_user_data.USER_DATA_UNFINISHED) as caught:
         read(user_data='[unreadable]\ncode = "user-data-unfinished"\n')
     assert isinstance(caught.value, NoClusterError)
 

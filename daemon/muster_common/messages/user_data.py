@@ -1,0 +1,141 @@
+"""Problems with user data.
+
+`muster-user-data` passes a code to musterd, which reports the message. docs/user-data.md lists the
+ones made by `_invalid`; a test compares them.
+"""
+
+from muster_common.messages.message import Message
+
+_RETRY = "run `systemctl restart muster-user-data`, then `muster join`"
+USER_DATA_CORRECT = (
+    ". On a launched instance: stop it, change its user data"
+    " (`aws ec2 modify-instance-attribute`), start it again"
+)
+
+
+def _unread(code: str, why: str, fix: str) -> Message:
+    """Return a message for a condition that may be temporary."""
+    return Message(code, "user data has not been read yet", why, fix)
+
+
+def _unusable(code: str, why: str, fix: str) -> Message:
+    return Message(code, "user data cannot be used", why, fix)
+
+
+def _invalid(code: str, why: str, fix: str) -> Message:
+    """Return a message for user data that must be corrected; `where` has key and line."""
+    return _unusable(code, f"{why}{{where}}", f"{fix}{USER_DATA_CORRECT}")
+
+
+USER_DATA_AWAITED = Message(
+    "user-data-awaited",
+    "waiting for cloud-init",
+    "user data writes /etc/muster/muster.toml or runs `muster join`, which has not happened yet",
+    "wait for cloud-init. If it failed, see /var/log/cloud-init-output.log; `muster join --cluster"
+    " NAME --size N` continues without it",
+)
+USER_DATA_UNFINISHED = _unread("user-data-unfinished", "muster-user-data has not finished", _RETRY)
+USER_DATA_SILENT = _unread(
+    "user-data-silent",
+    "cannot read user data from {endpoint}: {why}",
+    "check that the instance's metadata service is enabled with IMDSv2. muster keeps retrying; to"
+    f" retry now, {_RETRY}",
+)
+USER_DATA_PASSING = frozenset({USER_DATA_UNFINISHED.code, USER_DATA_SILENT.code})
+
+USER_DATA_LIBRARY_MISSING = _unusable(
+    "user-data-library-missing",
+    "PyYAML is not installed",
+    "install python3-yaml (RHEL 10: python3-pyyaml; RHEL 8 and 9: python3.12-pyyaml, because"
+    f" cloud-init uses another Python), {_RETRY}",
+)
+USER_DATA_READER_FAILED = _unusable(
+    "user-data-reader-failed",
+    "muster-user-data crashed, which is a bug",
+    "report the output of `journalctl -u muster-user-data`; meanwhile, launch instances with"
+    " simpler user data",
+)
+
+USER_DATA_TORN = _invalid("user-data-torn", "damaged gzip data", "compress it again")
+USER_DATA_LARGE = _invalid(
+    "user-data-too-large", "larger than 1 MiB when uncompressed", "move large files out of it"
+)
+USER_DATA_PACKED = _invalid(
+    "user-data-packed-otherwise", "unsupported compression format", "use gzip, or no compression"
+)
+USER_DATA_ENCODING = _invalid("user-data-not-utf8", "not encoded in UTF-8", "save it as UTF-8")
+USER_DATA_FENCE = _invalid(
+    "user-data-markdown-fence", "enclosed in a Markdown fence", "delete the lines of backquotes"
+)
+USER_DATA_PASTED = _invalid(
+    "user-data-pasted",
+    "typographic character in place of a space, dash or quote",
+    "retype it; web pages and word processors substitute these",
+)
+USER_DATA_HEADER = _invalid(
+    "user-data-without-header",
+    "`muster:` or `muster join` is in a text without a header",
+    "make `#cloud-config` the first line, or `#!/bin/sh` for a script",
+)
+USER_DATA_TEMPLATE = _invalid(
+    "user-data-template",
+    "`muster:` is in a Jinja template with expressions",
+    "move `muster:` to a separate cloud-config part without expressions",
+)
+USER_DATA_INCLUDE = _invalid(
+    "user-data-include",
+    "it includes a URL, which may contain a `muster:` mapping",
+    "add a final cloud-config part with the mapping, or with `muster: {{}}` if there is none",
+)
+USER_DATA_PATCH = _invalid(
+    "user-data-patch",
+    "a JSON patch (`#cloud-config-jsonp`) changes `muster`",
+    "put the mapping in a cloud-config part",
+)
+USER_DATA_MERGE = _invalid(
+    "user-data-merge",
+    "the `muster:` mapping is to be merged with an earlier part",
+    "put the whole mapping in one part",
+)
+USER_DATA_SOME = _invalid(
+    "user-data-launch-index",
+    "`launch-index` limits the `muster:` mapping to one instance",
+    "remove it: all nodes need the same spec",
+)
+USER_DATA_TOML = _invalid(
+    "user-data-toml",
+    "it is a muster.toml, which cloud-init does not accept",
+    "write the same settings as YAML, below `#cloud-config` and `muster:`",
+)
+USER_DATA_YAML = _invalid("user-data-not-yaml", "invalid YAML", "correct that line")
+USER_DATA_PLACE = _invalid(
+    "user-data-misplaced",
+    "`muster:` is not a top-level key",
+    "write `muster:` without indentation, outside any list",
+)
+USER_DATA_SPELLING = _invalid(
+    "user-data-misspelled", "`muster:` is misspelled", "write `muster:` once, in lower case"
+)
+USER_DATA_OUTDENTED = _invalid(
+    "user-data-outdented", "a key of the spec is outside `muster:`", "indent it below `muster:`"
+)
+USER_DATA_SECTIONS = _invalid(
+    "user-data-without-sections",
+    "`muster:` is not a mapping",
+    "write `cluster:` and the other sections below it",
+)
+USER_DATA_TWICE = _invalid("user-data-key-twice", "duplicate key", "keep one of the two")
+USER_DATA_EMPTY = _invalid(
+    "user-data-value-missing",
+    "key without a value",
+    "add the value or indent the lines below it; put `null` and `~` in quotes",
+)
+USER_DATA_TAG = _invalid(
+    "user-data-yaml-tag", "value with a YAML tag", "remove the tag and put the value in quotes"
+)
+USER_DATA_KEY = _invalid("user-data-key-unusable", "a key is not a string", "put the key in quotes")
+USER_DATA_SIZE = _invalid(
+    "user-data-mapping-too-large",
+    "more than 50,000 keys and values, or nested more than 16 levels deep",
+    "reduce it; an alias counts each time it is used",
+)
