@@ -117,6 +117,8 @@ def deletion(kind: Trusted, name: Trusted) -> Command | None:
     named = r"\d target \S+" if kind == "stonith level" else r"[A-Za-z_][\w.-]*"
     if kind not in _DELETABLE or not re.fullmatch(named, name):
         return None
+    if kind == "constraint" and name.startswith("drbd-fence-by-handler"):
+        return None  # DRBD set it, so that an outdated copy is not promoted
     return Command(["pcs", *kind.split(), "delete", *name.split()])
 
 

@@ -72,3 +72,8 @@ def test_without_a_terminal_names_are_needed(context: Context, ran: list[str]) -
     assert cli.main(["apply", "--prune"], context) == 2
     assert ran == []
     assert "sudo muster apply --prune old mine" in printed(context.err)
+
+
+def test_drbds_fencing_constraint_is_never_deleted():
+    assert cluster_change.deletion("constraint", "drbd-fence-by-handler-r0-mirror-clone") is None
+    assert cluster_change.deletion("constraint", "drbd-first") is not None
