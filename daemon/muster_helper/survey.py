@@ -85,6 +85,7 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
         edition=edition,
         workloads=workloads.problems(host, spec) if spec else (),
         drbd_ports=workloads.drbd_ports(host, spec) if spec else (),
+        blocked=_blocked(found),
         guard=imds_guard.check(host, found.units[systemd.IMDS_GUARD]),
         terminated=_terminated(found, params),
         spec_rewritten=spec_file.follow(host),
@@ -93,6 +94,14 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
     if not ours or identity is None or settings is None:
         return facts
     return _with_cluster(facts, found, identity, settings.spec)
+
+
+def _blocked(found: Snapshot) -> tuple[Problem, ...]:
+    """Return the required unit that keeps an enabled cluster from running, as after a boot."""
+    if found.running or not found.enabled:
+        return ()
+    cause = systemd.failed_dependency(found.host.run, systemd.CLUSTER)
+    return (cause,) if cause else ()
 
 
 def _terminated(found: Snapshot, params: SurveyParams) -> tuple[str, ...]:

@@ -2,6 +2,8 @@
 
 from muster_common.messages.message import Message, Severity
 
+_THEN = ". A founding or join then continues by itself; a member needs `pcs cluster start`"
+
 AGENT_NOT_BUILT = Message(
     "host-agent-not-built",
     "{what} is not available on this platform",
@@ -13,13 +15,13 @@ DEPENDENCY_FAILED = Message(
     "{required} {state}, and {unit} requires it",
     fix="run `journalctl -u {required}` on this node and repair it. If the cluster does not need"
     " it, run `systemctl disable {required}` or remove the dependency that `systemctl cat {unit}`"
-    " shows; musterd retries by itself",
+    " shows" + _THEN,
 )
 SBD_FAILED = Message(
     "host-sbd-failed",
     "sbd.service {state}, and {unit} requires it",
     fix="run `systemctl disable sbd` on every node and in the image: Debian enables it at"
-    " installation, and muster fences without it; musterd retries by itself",
+    " installation, and muster fences without it" + _THEN,
 )
 GUARD_WITHOUT_RULES = Message(
     "host-imds-guard-without-rules",

@@ -99,4 +99,5 @@ class NodeFacts:
     spec_rewritten: bool = False  # cloud-init has replaced the muster.toml that the cluster gave it
     workloads: Many[Reported] = ()  # unmet safety prerequisites in the workloads' configuration
     drbd_ports: Many[Annotated[int, Field(ge=1, le=65_535)]] = ()  # of the spec's DRBD resources
+    blocked: Many[Reported] = ()  # a required unit that keeps Corosync or Pacemaker from starting
     guard: Many[Reported] = ()  # the state of muster-imds-guard's rules; empty while it is off

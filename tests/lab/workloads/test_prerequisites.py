@@ -1,6 +1,6 @@
 """One founding that meets a failed dependency, a closed replication port and an unloaded guard.
 
-The tests run in order: Debian's sbd holds the founding up until the last one disables it.
+The tests run in order: Debian's sbd holds the founding up until one of them disables it.
 """
 
 import json
@@ -28,7 +28,7 @@ table ip closed {{
 
 @pytest.fixture(scope="module")
 def stalled():
-    with own_lab("prerequisites") as lab:
+    with own_lab("needs") as lab:
         nodes = lab.launch(2, tags={"muster:cluster": "postgres", "muster:size": "16"})
         lab.wait_boot()
         debian_packages.install(lab, ids(nodes), ("sbd", "resource-agents-paf"))
@@ -105,3 +105,20 @@ def test_the_fix_lets_the_founding_finish(stalled):
     for node in ids(nodes):
         said(lab, node, "systemctl", "disable", "sbd")
     wait_for(lab, "healthy", ids(nodes))
+
+
+def test_a_member_that_boots_with_a_failed_dependency_names_it(stalled):
+    lab, here, there = stalled
+    node = there.instance_id
+    unit = "[Service]\nType=oneshot\nExecStart=/bin/ls /no-such-disk\n"
+    unit += "[Unit]\nBefore=corosync.service\n[Install]\nRequiredBy=corosync.service\n"
+    lab.run(node, *INSTALL, "/etc/systemd/system/storage.service", stdin=unit)
+    said(lab, node, "systemctl", "enable", "storage")
+    lab.stop(node)
+    lab.start_node(node)
+    said_why = "storage.service failed, and corosync.service requires it"
+    lab.wait_boot(node)
+    until(lab, node, lambda now: said_why in now["reason"], 120)
+    said(lab, node, "systemctl", "disable", "storage")
+    said(lab, node, "pcs", "cluster", "start")
+    wait_for(lab, "healthy", ids((here, there)))
