@@ -27,9 +27,9 @@ LAYERS = {
         errors atomic_files corosync_timeouts interruption
         spec
         model
-        spec_keys workloads
-        pacemaker_config repair
-        cluster_settings
+        cib workloads repair
+        tables
+        plan
     """,
     "musterd": """
         election preflight security
@@ -48,7 +48,6 @@ LAYERS = {
     "muster_helper": """
         system
         cluster
-        export
         checks
         host_setup membership
         bootstrap
@@ -129,7 +128,8 @@ PURE = (
     "muster_common.saved_text", "muster_common.toml_text", "muster_common.durations",
     "muster_common.shapes", "muster_common.spec", "muster_common.model",
     "muster_common.repair", "muster_common.workloads",
-    "muster_common.pacemaker_config", "musterd.election", "musterd.preflight",
+    "muster_common.cib", "muster_common.tables", "muster_common.plan",
+    "musterd.election", "musterd.preflight",
     "musterd.security.cluster_token", "musterd.security.cluster_keys",
     "musterd.security.certificates", "musterd.state", "musterd.lifecycle", "musterd.operations",
     "musterd.events", "musterd.status", "musterd.engine.scheduler",

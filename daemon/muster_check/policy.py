@@ -5,7 +5,6 @@ from collections.abc import Callable, Iterable, Iterator
 
 from muster_check import statements
 from muster_check.statements import Scope, Statement
-from muster_common.pacemaker_config.fence_agents import EC2_AGENTS
 from muster_common.spec.schema import (
     ALLOCATE,
     AddressKind,
@@ -13,12 +12,13 @@ from muster_common.spec.schema import (
     SecretSource,
     Spec,
 )
+from muster_common.tables.fencing.fence_agents import EC2_AGENTS
 
 PLACEHOLDERS = Scope("REGION", "ACCOUNT", "NAME")
 
 
 def _fences(spec: Spec) -> bool:
-    return any(each.agent in EC2_AGENTS for each in (spec.fencing, *spec.stonith))
+    return not EC2_AGENTS.isdisjoint((spec.fencing.agent, *(each.agent for each in spec.stonith)))
 
 
 def _addresses_of(spec: Spec, kind: AddressKind) -> bool:
@@ -138,7 +138,8 @@ def for_spec(
 
 def uncovered(spec: Spec) -> list[str]:
     """Return the AWS agents that the spec configures itself; their calls depend on options."""
-    agents = (each.agent for each in (spec.fencing, *spec.stonith, *spec.resource))
+    agents = {spec.fencing.agent, *(each.agent for each in spec.stonith)}
+    agents |= {each.agent for each in spec.resource}
     return sorted({agent for agent in agents if "aws" in agent} - EC2_AGENTS)
 
 

@@ -34,8 +34,8 @@ def answer(host: Host, question: Sequence[str]) -> dict[str, Any]:
                 {"what": each.sentence, "cure": each.fix, "code": each.code}
                 for each in found.obstacles
             ]
-            unsaid = [asdict(each) for each in found.unsaid]
-            return {"spec": found.spec, "unsaid": unsaid, "obstacles": obstacles}
+            unsupported = [asdict(each) for each in found.unsupported]
+            return {"spec": found.spec, "unsaid": unsupported, "obstacles": obstacles}
         case ["surplus"]:
             return {"surplus": _surplus(host)}
         case ["nodes", instance_id] if re.fullmatch(INSTANCE_ID, instance_id):

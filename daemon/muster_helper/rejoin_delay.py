@@ -12,7 +12,7 @@ import time
 from pathlib import Path
 
 from muster_common import corosync_timeouts
-from muster_helper.cluster.corosync_conf import BrokenConfigError, nodes, parse
+from muster_common.cib.corosync_conf import BrokenConfigError, nodes, parse
 from muster_helper.system.paths import Paths
 
 _MARGIN = 1.0  # seconds, for what the peers do once the new membership stands

@@ -4,7 +4,6 @@ import re
 from contextlib import suppress
 from dataclasses import replace
 
-from muster_common.cluster_settings import fence_devices
 from muster_common.errors import HelperError, NoClusterError, SettingsError
 from muster_common.messages.cluster.running import MOVE_PREFERS
 from muster_common.messages.fence_agent import FENCE_AWS_UNLIMITED
@@ -19,17 +18,19 @@ from muster_common.messages.message import Problem
 from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import Identity, SurveyParams, members_of
 from muster_common.model.node_facts import CorosyncConfig, NodeFacts
-from muster_common.pacemaker_config import agent_checks, stonith
-from muster_common.pacemaker_config.fence_agents import (
+from muster_common.spec.loader import Settings
+from muster_common.spec.schema import INSTANCE_ID, Spec
+from muster_common.tables import facts
+from muster_common.tables.fencing import devices, stonith
+from muster_common.tables.fencing.fence_agents import (
     AWS_AGENT,
     EC2_AGENTS,
     SKIP_SHUTDOWN,
     needs_deadline,
     stops_instances,
 )
-from muster_common.pacemaker_config.pcs_arguments import fence_device
-from muster_common.spec.loader import Settings
-from muster_common.spec.schema import INSTANCE_ID, Spec
+from muster_common.tables.resource_ids import fence_device
+from muster_common.tables.resources import agent_checks
 from muster_helper.bootstrap import full_restart
 from muster_helper.bootstrap.authorize_pcs import outdated_remotes, trusted
 from muster_helper.bootstrap.build_cib import kept
@@ -185,25 +186,25 @@ def _unsuitable(host: Host, spec: Spec) -> tuple[Problem, ...]:
     Asked here, as root, because here their answers are kept: a fence agent's library alone would
     fill a quarter of the daemon's memory. Pacemaker will run the same files as root.
     """
-    known: dict[str, agent_checks.Metadata] = {}
-    found = list(stonith.refusals(spec))
+    known: dict[str, facts.Metadata] = {}
+    found = list(stonith.validate(spec))
     try:
         for resource in spec.resource:
             metadata = agent_metadata.of_resource(host, resource.agent)
             if metadata is not None:
                 known[resource.agent] = metadata
-        for where, alone in fence_devices.options(spec) if not found else ():
+        for where, alone in devices.options(spec) if not found else ():
             device = alone.fencing
             # Its own defaults suit the agent: only changed options are checked.
             if device.options or device.agent not in EC2_AGENTS:
                 fence = agent_metadata.fence_agent(host, device.agent)
-                found += stonith.refusals(alone, (), fence.parameters, where)
+                found += stonith.validate(alone, (), fence.parameters, where)
                 found += agent_checks.missing_fencing_options(
                     where, device.agent, device.options, fence.required
                 )
     except HelperError as failed:
         return (failed.problem,)
-    found += agent_checks.refusals(spec, known)
+    found += agent_checks.validate(spec, known)
     return tuple(replace(each, fix=f"{each.fix}; then type `muster join`") for each in found)
 
 

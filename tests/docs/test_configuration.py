@@ -7,10 +7,10 @@ import pytest
 
 from muster.cli import main as cli
 from muster_common.model.cluster import Member
-from muster_common.pacemaker_config import stonith
 from muster_common.spec import schema
 from muster_common.spec.loader import DEFAULT_SIZE, load
 from muster_common.spec.schema import Tags
+from muster_common.tables.fencing import stonith
 from muster_pages import spec_schema
 
 DOCUMENTS = Path(__file__).parents[2] / "docs"

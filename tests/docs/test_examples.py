@@ -5,9 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from muster_common.cluster_settings import alerts, nodes, properties
-from muster_common.pacemaker_config import constraints, resources, shared_disks, stonith
-from muster_common.pacemaker_config.resources import Found
+from generated_specs import commands, problems
 from muster_common.spec.loader import load
 from muster_common.spec.schema import Spec, Tags
 
@@ -22,14 +20,8 @@ def loaded(file: Path) -> Spec:
 @pytest.mark.parametrize("file", EXAMPLES, ids=lambda file: file.stem)
 def test_an_example_can_be_founded(file: Path) -> None:
     spec = loaded(file)
-    assert resources.refusals(spec, SUBNET, (VPC,)) == ()
-    for table in (stonith, properties, nodes, alerts, constraints, shared_disks):
-        assert table.refusals(spec) == ()
-    found = Found(disks={str(disk.name): "/dev/disk" for disk in spec.shared_disk})
-    made = [
-        command.argv
-        for command in resources.pcs_commands(spec, "eu-west-1", SUBNET, {}, found=found)
-    ]
+    assert problems(spec, SUBNET, (VPC,)) == ()
+    made = [command.argv for command in commands(spec)]
     for resource in spec.resource:
         assert ("resource", "create", resource.id, resource.agent) in {argv[:4] for argv in made}
 
@@ -37,5 +29,5 @@ def test_an_example_can_be_founded(file: Path) -> None:
 def test_the_address_of_a_database_follows_the_promoted_instance() -> None:
     for name in ("postgresql", "sap-hana"):
         [file] = [file for file in EXAMPLES if file.stem == name]
-        [together, *_] = constraints.pcs_commands(loaded(file))
+        [together, *_] = commands(loaded(file), "constraint")
         assert "Promoted" in together.argv

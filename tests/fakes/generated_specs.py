@@ -1,22 +1,27 @@
 """Specs that Hypothesis makes up, the clusters that come of them, and the plans for those."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import replace
 from ipaddress import IPv4Network
 from typing import Any
 from xml.etree.ElementTree import Element
 
 from hypothesis import strategies as st
 
-from muster_common import spec_keys
-from muster_common.cluster_settings import bundles, corosync, every_table, fence_devices
+from muster_common.cib import corosync_conf
+from muster_common.messages.message import Problem
 from muster_common.model.cluster import Member
 from muster_common.model.config_diff import Comparison, PcsCommand
-from muster_common.pacemaker_config import constraints, drift, resources, stonith
+from muster_common.plan import build, diff, read
+from muster_common.plan.export import exported
+from muster_common.plan.validate import validate
 from muster_common.spec.loader import of_tables, tables_of
 from muster_common.spec.schema import Spec
-from muster_helper.cluster import cib, cib_values, corosync_conf
-from muster_helper.export.operations import Recommended
-from muster_helper.export.spec_of_cluster import Live, exported
+from muster_common.tables import corosync
+from muster_common.tables.facts import Facts, Metadata
+from muster_common.tables.live import Live, Recommended
+from muster_common.tables.registry import TABLES
+from muster_helper.cluster import cib
 from played_pcs import configure
 
 REGION, SUBNET = "eu-west-1", IPv4Network("10.0.0.0/24")
@@ -33,18 +38,44 @@ def members(spec: Spec) -> tuple[Member, ...]:
     return tuple(Member(f"i-{n:017x}", f"ip-10-0-0-{n}", f"10.0.0.{n}") for n in numbers)
 
 
-def commands(spec: Spec) -> tuple[PcsCommand, ...]:
-    disks = {each.name: DISK for each in spec.shared_disk if each.name}
-    found = resources.Found({each.private_ip: ELASTIC for each in spec.floating_ips}, disks)
-    agents = {name: frozenset[str]() for name in resources.AWS_AGENTS}
-    return (
-        *stonith.pcs_commands(spec, members(spec), REGION, PARAMETERS),
-        *fence_devices.pcs_commands(spec, members(spec), REGION, {"fence_aws": PARAMETERS}),
-        *bundles.pcs_commands(spec),
-        *resources.pcs_commands(spec, REGION, SUBNET, agents, found=found),
-        *constraints.pcs_commands(spec),
-        *every_table.pcs_commands(spec),
+def agents(parameters: Mapping[str, Iterable[str]]) -> dict[str, Metadata]:
+    """The metadata of agents that have these parameters."""
+    none = frozenset[str]()
+    return {name: Metadata(frozenset(each), none, none) for name, each in parameters.items()}
+
+
+def facts(spec: Spec, **given: Any) -> Facts:
+    """The facts of a cluster with this spec in the usual subnet."""
+    usual = Facts(
+        members(spec),
+        region=REGION,
+        subnet=SUBNET,
+        agents=agents({"fence_aws": PARAMETERS, "fence_muster": PARAMETERS}),
+        elastics={each.private_ip: ELASTIC for each in spec.floating_ips},
+        disks={each.name: DISK for each in spec.shared_disk if each.name},
     )
+    return replace(usual, **given)
+
+
+def problems(spec: Spec, subnet: IPv4Network = SUBNET, vpc=()) -> tuple[Problem, ...]:
+    """What a node in this subnet finds wrong with a spec."""
+    return validate(spec, Facts(subnet=subnet, vpc=tuple(vpc)))
+
+
+def without_keys(found: Iterable[Problem]) -> tuple[Problem, ...]:
+    """The problems as the catalogue makes them."""
+    return tuple(
+        replace(each, params={k: v for k, v in each.params.items() if k != "key"}) for each in found
+    )
+
+
+def commands(spec: Spec, *keys: str, **given: Any) -> tuple[PcsCommand, ...]:
+    """The commands that build the CIB: all, or those of the tables with these keys."""
+    known = facts(spec, **given)
+    if not keys:
+        return build.commands(spec, known)
+    tables = (each for each in TABLES if each.keys[0] in keys)
+    return tuple(command for each in tables for command in each.create(spec, known))
 
 
 def made(spec: Spec) -> Element:
@@ -58,11 +89,10 @@ def made(spec: Spec) -> Element:
 def sections(spec: Spec) -> dict[str, str]:
     """corosync.conf of that cluster, as far as the spec sets it: its sections."""
     found = {"totem": f" cluster_name: {spec.cluster.name}\n", "quorum": ""}
+    if device := spec.quorum.device:
+        net = f"host: {device.host}\n algorithm: {device.algorithm}"
+        found["quorum"] += f" device {{\n model: net\n net {{\n {net}\n }}\n }}\n"
     for place, value in corosync.wanted(spec).items():
-        if place.kind == spec_keys.DEVICE:
-            net = value.replace("=", ": ").replace(" algorithm", "\n algorithm")
-            found["quorum"] += f" device {{\n model: net\n net {{\n {net}\n }}\n }}\n"
-            continue
         prefix = {"crypto": "crypto_", "compression": "knet_compression_"}.get(place.part, "")
         found["quorum" if place.part == "quorum" else "totem"] += (
             f" {prefix}{place.name}: {value}\n"
@@ -88,8 +118,8 @@ def exported_from(
     root: Element, spec: Spec, recommended: Callable[[str], Recommended] = only_monitors
 ) -> Spec:
     """The spec of a cluster with this CIB, which has nothing unsupported."""
-    found, unsaid = exported(live_cluster(root, spec, recommended))
-    assert unsaid == ()
+    found, unsupported = exported(live_cluster(root, spec, recommended))
+    assert unsupported == ()
     return found
 
 
@@ -98,11 +128,8 @@ def compared(spec: Spec, live: Element, fresh: Element, *changed: str) -> Compar
 
     `fresh` is the CIB that the spec makes.
     """
-    own = {resource.id for resource in spec.resource}
-    floating = {*resources.wanted_ids(spec)[1:]} - own
-    defaults = {kind: cib.changing_defaults(live, kind) for kind in drift.DEFAULTS}
-    values = (cib_values.values(fresh), cib_values.values(live))
-    return drift.compare(*values, commands(spec), changed, floating, defaults)
+    values = (read.values(fresh), read.values(live))
+    return diff.compare(spec, *values, commands(spec), diff.Change(changed), live)
 
 
 # --- specs ------------------------------------------------------------------------------------

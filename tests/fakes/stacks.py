@@ -9,16 +9,19 @@ from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree
 
-from muster_common.cluster_settings import bundles, corosync, every_table, fence_devices
+from generated_specs import agents
+from muster_common.cib import pcs
 from muster_common.model.cluster import Member
 from muster_common.model.config_diff import Comparison, PcsCommand
-from muster_common.pacemaker_config import constraints, drift, resources, stonith
+from muster_common.plan import build, diff, read
 from muster_common.spec.cluster_tables import QuorumDevice
 from muster_common.spec.digest import differing
 from muster_common.spec.loader import Settings, load
 from muster_common.spec.schema import Tags
 from muster_common.spec.values import Options
-from muster_helper.cluster import cib, cib_values
+from muster_common.tables import corosync, quorum
+from muster_common.tables.facts import Facts
+from muster_helper.cluster import cib
 
 STACKS = Path(__file__).resolve().parents[1] / "stacks"
 RECORDED = STACKS / "pcs"
@@ -56,11 +59,11 @@ def on_node() -> tuple[tuple[str, ...], ...]:
         ("cluster", "stop", "ip-10-0-0-11", "--force"),
         ("cluster", "start", "ip-10-0-0-11"),
         ("cluster", "start", "--wait=60"),
-        drift.STOP_ALL,
+        pcs.STOP_ALL,
         ("cluster", "config", "update", "totem", "token=5000"),
         ("quorum", "update", "wait_for_all=1"),
-        drift.START_ALL,
-        *(command.argv for command in corosync.device(watched)),
+        pcs.START_ALL,
+        *(command.argv for command in quorum.device_commands(watched)),
     )
 
 
@@ -71,19 +74,16 @@ def settings(name: str) -> Settings:
 
 def commands(spec: Settings, parameters: Mapping[str, list[str]]) -> tuple[PcsCommand, ...]:
     """Return every command that makes a configuration, for agents with these parameters."""
-    fence = frozenset(parameters[FENCE_AGENT])
-    agents = {Path(path).name: frozenset(names) for path, names in parameters.items()}
-    elastics = {IPv4Address("10.0.0.68"): ("192.0.2.10", "eipalloc-0123456789abcdef0")}
-    subnet = IPv4Network("10.0.0.0/24")
-    found = resources.Found(elastics)
-    return (
-        *stonith.pcs_commands(spec.spec, NODES, "eu-west-1", fence),
-        *fence_devices.pcs_commands(spec.spec, NODES, "eu-west-1", {"fence_aws": fence}),
-        *bundles.pcs_commands(spec.spec),
-        *resources.pcs_commands(spec.spec, "eu-west-1", subnet, agents, "ens5", found),
-        *constraints.pcs_commands(spec.spec),
-        *every_table.pcs_commands(spec.spec),
+    known = agents({Path(path).name: names for path, names in parameters.items()})
+    facts = Facts(
+        NODES,
+        region="eu-west-1",
+        subnet=IPv4Network("10.0.0.0/24"),
+        interface="ens5",
+        agents=known,
+        elastics={IPv4Address("10.0.0.68"): ("192.0.2.10", "eipalloc-0123456789abcdef0")},
     )
+    return build.commands(spec.spec, facts)
 
 
 def compared(
@@ -91,14 +91,13 @@ def compared(
 ) -> Comparison:
     """Return what `muster plan` says after the spec was changed, and that CIB still runs."""
     before, after = settings("spec"), settings("changed")
-    return drift.compare(
-        cib_values.values(wanted),
-        cib_values.values(live),
+    return diff.compare(
+        after.spec,
+        read.values(wanted),
+        read.values(live),
         commands(after, parameters),
         # A list counts as a whole, as in musterd/operations/applied_spec.py.
-        differing(before.keys, after.keys),
-        frozenset(resources.wanted_ids(after.spec)[1:])
-        - {resource.id for resource in after.spec.resource},
+        diff.Change(differing(before.keys, after.keys)),
     )
 
 

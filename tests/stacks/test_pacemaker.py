@@ -10,8 +10,8 @@ from xml.etree import ElementTree
 
 import pytest
 
+from muster_common.cib.crm_mon import read
 from muster_common.model.cluster import ClusterState, NodeCondition, ResourceState
-from muster_common.pacemaker_config.crm_mon import read
 from stacks import STACKS
 
 ROOT = STACKS.parents[1]

@@ -7,11 +7,12 @@ from typing import Any
 
 import pytest
 
-from muster_common.cluster_settings import corosync
-from muster_common.model.config_diff import Place
+from muster_common.cib import corosync_conf
+from muster_common.model.config_diff import Part, Place
+from muster_common.plan.export import exported
 from muster_common.spec.loader import tables_of
-from muster_helper.cluster import cib_values, corosync_conf
-from muster_helper.export.spec_of_cluster import Live, exported
+from muster_common.tables import corosync, nodes
+from muster_common.tables.live import Live
 from stacks import (
     FENCE_AGENT,
     NODES,
@@ -96,17 +97,17 @@ def test_export_reads_the_same_spec_from_every_release() -> None:
 
 @each_release
 def test_the_attributes_of_a_node_are_read(release: Recording) -> None:
-    found = cib_values.of_nodes(release.cib("applied"))
+    found = nodes.live_values(release.cib("applied"))
     name = NODES[0].name
-    assert found[Place("node", name, "attribute", "zone")] == "eu-west-1a"
-    assert found[Place("node", name, "utilization", "memory")] == "64"
+    assert found[Place("node", name, Part.ATTRIBUTE, "zone")] == "eu-west-1a"
+    assert found[Place("node", name, Part.UTILIZATION, "memory")] == "64"
 
 
 @each_release
 def test_its_corosync_conf_is_read(release: Recording) -> None:
     conf = corosync_conf.parse((release.folder / "corosync.conf").read_text(encoding="utf-8"))
     assert corosync_conf.nodes(conf) == [(node.name, node.address) for node in NODES]
-    told, wanted = cib_values.of_corosync(conf), corosync.wanted(settings("spec").spec)
+    told, wanted = corosync.live_values(conf), corosync.wanted(settings("spec").spec)
     assert {place: told.get(place) for place in wanted} == wanted
 
 

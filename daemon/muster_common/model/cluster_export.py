@@ -1,4 +1,4 @@
-"""A running cluster in the words of the spec, and what the spec has no words for."""
+"""A running cluster exported as a spec, and the configuration that the spec cannot express."""
 
 from dataclasses import dataclass, field
 from typing import Any
@@ -8,8 +8,8 @@ from muster_common.model.cluster import Member
 
 
 @dataclass(frozen=True)
-class Unsaid:
-    """Something in the cluster that no key of the spec can say, and the command that makes it."""
+class Unsupported:
+    """Configuration that the spec cannot express, and the command that recreates it."""
 
     what: str
     command: str
@@ -17,18 +17,18 @@ class Unsaid:
 
 @dataclass(frozen=True)
 class ClusterExport:
-    """What the root helper reads off the running cluster.
+    """The root helper's export of the running cluster.
 
     Attributes:
         spec: the tables of `muster.toml`, without values that are the defaults.
-        unsaid: what is missing in them.
+        unsupported: the configuration that they omit.
         uuid: of the cluster, "" where corosync.conf has none.
         members: by corosync.conf and the fencing device's map; an unknown instance id is "".
         obstacles: why muster could not take this cluster over as it is; all of them.
     """
 
     spec: dict[str, Any]
-    unsaid: tuple[Unsaid, ...] = ()
+    unsupported: tuple[Unsupported, ...] = ()
     uuid: str = ""
     members: tuple[Member, ...] = ()
     obstacles: tuple[Problem, ...] = field(default=())

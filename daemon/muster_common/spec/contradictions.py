@@ -18,7 +18,7 @@ _BEGINS = frozenset({"start", "promote"})
 Pair = tuple[str, str]
 
 
-def refusals(
+def validate(
     wanted: Collection[Constraint],
     members: Mapping[str, Collection[str]],
     everywhere: Collection[str],

@@ -4,30 +4,24 @@ import hashlib
 import json
 import re
 from collections.abc import Sequence
-from dataclasses import asdict
-from ipaddress import IPv4Network
+from dataclasses import asdict, replace
 from pathlib import Path
 
 from muster_common import atomic_files
-from muster_common.cluster_settings import bundles, every_table, fence_devices
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.running import (
     ADDRESS_OF_MEMBER,
     CONFIGURATION_REFUSED,
     CONFIGURED_ALREADY,
 )
-from muster_common.messages.message import Problem
-from muster_common.model.cluster import Member
-from muster_common.model.config_diff import PcsCommand
+from muster_common.model.config_diff import PcsCommand, Scope
 from muster_common.model.helper_protocol import ConfigureParams, Done, Identity, members_of
-from muster_common.pacemaker_config import (
-    constraints,
-    fence_agents,
-    resources,
-    shared_disks,
-    stonith,
-)
+from muster_common.plan import build as build_plan
+from muster_common.plan.validate import validate
 from muster_common.spec.schema import Spec
+from muster_common.tables.addresses.base import aws_agents
+from muster_common.tables.facts import Facts
+from muster_common.tables.fencing import fence_agents
 from muster_helper.checks.ec2_resources import found
 from muster_helper.checks.guards import if_found, own_spec, refuse, unless_ours
 from muster_helper.checks.snapshot import Snapshot
@@ -56,7 +50,7 @@ def build(host: Host, params: ConfigureParams) -> Done:
 
 def first_built(host: Host, params: ConfigureParams, spec: Spec) -> tuple[tuple[str, ...], Path]:
     """Return what `built` does, of the configuration with which the cluster begins."""
-    return built(host, params, (*planned(host, params, spec), *every_table.beginning(spec)))
+    return built(host, params, build_plan.commands(*facts_for(host, params, spec), Scope.FOUNDING))
 
 
 def built(
@@ -125,7 +119,7 @@ def wanted(host: Host, params: ConfigureParams) -> Spec:
     """
     spec = own_spec(host, params.identity, params.tags, params.spec_digest)
     subnet = host.subnet()
-    if_found(refusals(spec, subnet))
+    if_found(validate(spec, Facts(subnet=subnet)))
     taken = {member.address: member.name for member in params.identity.members}
     for address in spec.floating_ips:
         if address.private_ip in taken:
@@ -134,43 +128,24 @@ def wanted(host: Host, params: ConfigureParams) -> Spec:
     return spec
 
 
-def refusals(spec: Spec, subnet: IPv4Network) -> tuple[Problem, ...]:
-    """Return why no cluster can be as the spec says; empty when one can."""
-    return (
-        *stonith.refusals(spec),
-        *every_table.refusals(spec),
-        *resources.refusals(spec, subnet),
-        *constraints.refusals(spec),
-        *shared_disks.refusals(spec),
-    )
+def facts_for(host: Host, params: ConfigureParams, spec: Spec) -> tuple[Spec, Facts]:
+    """Return the spec as it applies to this machine, and the facts that building it needs.
 
-
-def planned(
-    host: Host, params: ConfigureParams, spec: Spec, remotes: tuple[Member, ...] = ()
-) -> tuple[PcsCommand, ...]:
-    """Return every pcs command of the wanted CIB, in order.
-
-    `remotes` are the running cluster's remote nodes, which the fence devices have to know.
+    Raises:
+        HelperError: the spec does not suit the members or the installed fence agents.
     """
-    members = members_of(params.identity)
-    names = resources.agents(spec)
-    parameters = {
-        name: agent_metadata.resource_agent(host, "heartbeat", name).parameters for name in names
+    agents = {
+        name: agent_metadata.resource_agent(host, "heartbeat", name) for name in aws_agents(spec)
     }
-    fencing = {
-        agent: agent_metadata.fence_agent(host, agent).parameters
-        for agent in dict.fromkeys((spec.fencing.agent, *(each.agent for each in spec.stonith)))
-    }
-    fence = fencing[spec.fencing.agent]
+    for name in dict.fromkeys((spec.fencing.agent, *(each.agent for each in spec.stonith))):
+        agents[name] = agent_metadata.fence_agent(host, name)
     if (host.read(host.paths.below("/sys/hypervisor/type")) or "").strip() == "xen":
-        spec = fence_agents.on_xen(spec, fence)
-    if_found((*stonith.refusals(spec, members, fence), *fence_devices.refusals(spec, fencing)))
+        spec = fence_agents.on_xen(spec, agents[spec.fencing.agent].parameters)
+    facts = Facts(members_of(params.identity), agents=agents)
+    if_found(validate(spec, facts))
     region, subnet, there = host.region(), host.subnet(), found(host, spec)
-    own = resources.pcs_commands(spec, region, subnet, parameters, host.interface(), there)
-    rest = (*constraints.pcs_commands(spec), *every_table.pcs_commands(spec))
-    further = fence_devices.pcs_commands(spec, members, region, fencing, remotes)
-    own = (*bundles.pcs_commands(spec), *own)
-    return (*stonith.pcs_commands(spec, members, region, fence, remotes), *further, *own, *rest)
+    facts = replace(facts, region=region, subnet=subnet, interface=host.interface())
+    return spec, replace(facts, elastics=there.elastics, disks=there.disks)
 
 
 def _identity_digest(identity: Identity) -> str:

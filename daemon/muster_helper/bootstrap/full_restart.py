@@ -10,11 +10,11 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 
 from muster_common import atomic_files
+from muster_common.cib.crm_mon import node_states, quorate
+from muster_common.cib.pcs import START_ALL
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.running import CLUSTER_NOT_STARTED, RESTART_WITHOUT_MEMBER
 from muster_common.model.cluster import NodeCondition
-from muster_common.pacemaker_config.crm_mon import node_states, quorate
-from muster_common.pacemaker_config.drift import START_ALL
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.system.node import CallerGone, Host

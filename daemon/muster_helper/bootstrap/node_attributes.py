@@ -7,11 +7,12 @@ configuration is pushed, and a newcomer once it is online.
 from collections.abc import Collection, Iterator, Mapping
 from itertools import groupby
 
-from muster_common.cluster_settings import nodes
 from muster_common.messages.cluster.running import COMMAND_FAILED
 from muster_common.model.cluster import Member
-from muster_common.model.config_diff import Place
+from muster_common.model.config_diff import Part, Place
 from muster_common.spec.schema import Spec
+from muster_common.tables import nodes
+from muster_common.tables.facts import Placement
 from muster_helper.system.ec2_instance import Described
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
@@ -19,12 +20,17 @@ from muster_helper.system.subprocesses import must
 _TIMEOUT = 60.0  # seconds; half a second at rest
 
 
+def placements(host: Host, members: Collection[Member]) -> dict[str, Placement]:
+    """Return each member's zone and tags. Raises HelperError if EC2 does not answer."""
+    return {one.name: Placement(there.zone, there.tags) for one, there in _described(host, members)}
+
+
 def wanted(host: Host, spec: Spec, members: Collection[Member]) -> dict[Place, str]:
     """Return the values for these members. Raises HelperError if EC2 does not answer."""
     return {
         place: value
-        for member, there in _described(host, members)
-        for place, value in nodes.wanted(spec, member.name, there.zone, there.tags).items()
+        for name, there in placements(host, members).items()
+        for place, value in nodes.wanted(spec, name, there.zone, there.tags).items()
     }
 
 
@@ -35,7 +41,7 @@ def apply(host: Host, spec: Spec, members: Collection[Member]) -> Iterator[str]:
         about = (spec, member.name, there.zone, there.tags)
         values |= nodes.wanted(*about)
         if nodes.begins_on_standby(*about):
-            values[Place("node", member.name, "attribute", "standby")] = "on"
+            values[Place("node", member.name, Part.ATTRIBUTE, "standby")] = "on"
     yield from assign(host, values)
 
 
@@ -44,7 +50,7 @@ def assign(host: Host, values: Mapping[Place, str]) -> Iterator[str]:
     for (name, part), places in groupby(sorted(values), key=lambda each: (each.owner, each.part)):
         pairs = [f"{place.name}={values[place]}" for place in places]
         must(
-            host.run(["pcs", "node", part, name, *pairs], timeout=_TIMEOUT),
+            host.run(["pcs", "node", part.value, name, *pairs], timeout=_TIMEOUT),
             COMMAND_FAILED(command=f"pcs node {part} {name}"),
         )
         yield f"node {name}: {', '.join(pairs)}"

@@ -7,7 +7,7 @@ undone.
 from collections.abc import Iterator
 from pathlib import Path
 
-from muster_common.cluster_settings import corosync
+from muster_common.cib import corosync_conf, reader
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.quorum import QUORUM_DEVICE_NOT_ADDED
 from muster_common.messages.cluster.running import (
@@ -17,13 +17,14 @@ from muster_common.messages.cluster.running import (
 )
 from muster_common.messages.cluster.settings import QUORUM_DEVICE_IS_MEMBER
 from muster_common.model.helper_protocol import ConfigureParams, Done, members_of
+from muster_common.plan.read import lacking
 from muster_common.spec.schema import Spec
+from muster_common.tables import quorum
 from muster_helper.bootstrap import node_attributes
 from muster_helper.bootstrap.build_cib import first_built, kept, wanted
 from muster_helper.checks.guards import refuse, unless_ours, unless_running
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import cib, corosync_conf, pcs_tokens
-from muster_helper.cluster.cib_values import lacking
+from muster_helper.cluster import cib, pcs_tokens
 from muster_helper.cluster.stonith_device import map_faults
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
@@ -52,7 +53,7 @@ def configure(host: Host, params: ConfigureParams) -> Done:
     _unless_configured(found, difference)
     changed += tuple(_add_device(found, spec, params))
     # First: a location rule about zones holds from the first start.
-    online = cib.node_names(found.cib)
+    online = reader.node_names(found.cib)
     members = [member for member in members_of(params.identity) if member.name in online]
     changed += tuple(node_attributes.apply(host, spec, members))
     host.say("the configuration is pushed into the cluster")
@@ -75,7 +76,7 @@ def _add_device(found: Snapshot, spec: Spec, params: ConfigureParams) -> Iterato
             refuse(QUORUM_DEVICE_IS_MEMBER(device=device.host, member=member.name))
     pcs_tokens.authorize_device(host, device)
     host.say(f"adding the quorum device {device.host}")
-    for command in corosync.device(spec):
+    for command in quorum.device_commands(spec):
         must(
             host.run(["pcs", *command.argv], timeout=_DEVICE_TIMEOUT),
             QUORUM_DEVICE_NOT_ADDED(device=device.host),

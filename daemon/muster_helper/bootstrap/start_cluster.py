@@ -2,13 +2,14 @@
 
 from collections.abc import Iterator, Sequence
 
+from muster_common.cib import corosync_conf
 from muster_common.messages.cluster.files import AUTHKEY_BROKEN
 from muster_common.messages.host import SERVICE_MASKED
 from muster_common.model.helper_protocol import Done, StartParams, members_of
 from muster_helper.bootstrap import full_restart, node_attributes
 from muster_helper.checks.guards import own_spec, refuse, unless_ours
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import cib, corosync_conf, pcs_cluster
+from muster_helper.cluster import cib, pcs_cluster
 from muster_helper.cluster.stonith_device import map_faults
 from muster_helper.system import systemd
 from muster_helper.system.node import Host

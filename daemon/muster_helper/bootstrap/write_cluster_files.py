@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from typing import NoReturn
 
 from muster_common import atomic_files
-from muster_common.cluster_settings import corosync
+from muster_common.cib.corosync_conf import BrokenConfigError, difference, nodes, parse, with_uuid
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.files import (
     AUTHKEY_LOST,
@@ -22,7 +22,9 @@ from muster_common.messages.cluster.membership import (
 )
 from muster_common.model.helper_protocol import Done, Identity, LayParams
 from muster_common.model.node_facts import CorosyncConfig
+from muster_common.plan.validate import validate
 from muster_common.spec.schema import Options, Spec
+from muster_common.tables import corosync
 from muster_helper.checks.guards import (
     if_found,
     refuse,
@@ -34,13 +36,6 @@ from muster_helper.checks.guards import (
 )
 from muster_helper.checks.snapshot import Snapshot, judge
 from muster_helper.cluster import cib, pcs_tokens
-from muster_helper.cluster.corosync_conf import (
-    BrokenConfigError,
-    difference,
-    nodes,
-    parse,
-    with_uuid,
-)
 from muster_helper.host_setup import hosts_file
 from muster_helper.system.ec2_instance import Described
 from muster_helper.system.node import Host
@@ -60,7 +55,7 @@ def lay(host: Host, params: LayParams) -> Done:
     unless_free(found)
     if found.kind is not CorosyncConfig.OURS:
         spec = unless_wanted(host, params.identity)
-        if_found(corosync.refusals(spec))
+        if_found(validate(spec))
         unless_named_alike(host, params.identity.members)
         written = tuple(_write_keys(host, params))
         return Done((*written, *_write_others(host, params.identity, spec, found)))

@@ -13,15 +13,16 @@ from muster_common.messages.cluster.running import (
     EC2_RESOURCE_MISSING,
     EC2_RESOURCE_SHARED,
 )
-from muster_common.pacemaker_config import floating_ip_checks, shared_disks
-from muster_common.pacemaker_config.resources import Found
 from muster_common.spec.schema import ALLOCATE, Address, Spec
+from muster_common.tables import shared_disks
+from muster_common.tables.addresses import floating_ip_checks
+from muster_common.tables.facts import Facts
 from muster_helper.checks.guards import refuse
 from muster_helper.system.ec2_instance import Owned
 from muster_helper.system.node import Host
 
 
-def found(host: Host, spec: Spec) -> Found:
+def found(host: Host, spec: Spec) -> Facts:
     """Return every elastic address and disk that the spec uses; ask EC2 only where it must say.
 
     Raises:
@@ -42,7 +43,10 @@ def found(host: Host, spec: Spec) -> Found:
         volumes[str(disk.name)] = _only(what, _tagged(listed, shared_disks.tags(spec, disk))).id
     _unless_apart({str(at): elastic for at, (elastic, _) in elastics.items()})
     _unless_apart(volumes)
-    return Found(elastics, {name: shared_disks.path(volume) for name, volume in volumes.items()})
+    return Facts(
+        elastics=elastics,
+        disks={name: shared_disks.path(volume) for name, volume in volumes.items()},
+    )
 
 
 def _elastic(spec: Spec, address: Address, listed: Sequence[Owned]) -> tuple[str, str]:

@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 from typing import NoReturn
 
+from muster_common.cib import corosync_conf
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.files import (
     ADDRESS_NOT_HERE,
@@ -29,7 +30,6 @@ from muster_common.model.node_facts import CorosyncConfig
 from muster_common.spec.schema import Spec, Tags, may_join_as
 from muster_helper.checks.node_state import NodeState, state_of
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import corosync_conf
 from muster_helper.system.node import Host
 
 

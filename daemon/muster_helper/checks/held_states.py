@@ -9,10 +9,10 @@ from datetime import UTC, datetime
 from pathlib import Path
 from xml.etree.ElementTree import Element, ParseError, fromstring
 
-from muster_common import spec_keys
+from muster_common.cib import reader
+from muster_common.cib.states import OF_MOVES
 from muster_common.model.node_facts import HeldState
 from muster_common.spec.bounds import MANY
-from muster_helper.cluster import cib
 
 _YES = frozenset({"true", "on", "yes", "y", "1"})
 _WRITTEN = "%a %b %d %H:%M:%S %Y"  # of `cib-last-written`, in the node's time zone
@@ -26,16 +26,16 @@ def states(root: Element) -> frozenset[State]:
 
 
 def _cluster(root: Element) -> Iterator[State]:
-    if cib.properties(root).get("maintenance-mode", "").lower() in _YES:
+    if reader.properties(root).get("maintenance-mode", "").lower() in _YES:
         yield "maintenance", ""
     for constraint in root.iterfind("configuration/constraints/rsc_location"):
-        if constraint.get("id", "").startswith(spec_keys.OF_MOVES):
+        if constraint.get("id", "").startswith(OF_MOVES):
             yield "move", constraint.get("id", "")
 
 
 def _nodes(root: Element) -> Iterator[State]:
     for node in root.iterfind("configuration/nodes/node"):
-        given = cib.pairs(node, "instance_attributes")
+        given = reader.pairs(node, "instance_attributes")
         for kind in ("standby", "maintenance"):
             if given.get(kind, "").lower() in _YES:
                 yield kind, node.get("uname", "")
@@ -43,7 +43,7 @@ def _nodes(root: Element) -> Iterator[State]:
 
 def _resources(root: Element) -> Iterator[State]:
     for each in root.iterfind("configuration/resources//*[meta_attributes]"):
-        given, name = cib.pairs(each, "meta_attributes"), each.get("id", "")
+        given, name = reader.pairs(each, "meta_attributes"), each.get("id", "")
         if given.get("target-role", "").lower() == "stopped":
             yield "disabled", name
         managed = given.get("is-managed", "true").lower() in _YES

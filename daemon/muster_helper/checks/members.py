@@ -13,9 +13,9 @@ from muster_common.messages.cluster.remote_nodes import NODE_OF_OTHER_KIND
 from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import Identity, WireMember
 from muster_common.model.steps import Verb
-from muster_common.pacemaker_config.fence_agents import stops_instances
-from muster_common.pacemaker_config.pcs_arguments import fence_device
 from muster_common.spec.schema import DiscoverySource, Spec
+from muster_common.tables.fencing.fence_agents import stops_instances
+from muster_common.tables.resource_ids import fence_device
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import stonith_device

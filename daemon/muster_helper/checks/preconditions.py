@@ -1,18 +1,12 @@
 """Who may change the running cluster, and by which spec."""
 
+from muster_common.cib.crm_mon import being_fenced, current_dc, node_states, quorate, remote_states
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.running import NOT_DC
 from muster_common.model.cluster import NodeCondition
 from muster_common.model.helper_protocol import AddRemoteParams, AdmitParams, ExpelParams
-from muster_common.pacemaker_config import stonith
-from muster_common.pacemaker_config.crm_mon import (
-    being_fenced,
-    current_dc,
-    node_states,
-    quorate,
-    remote_states,
-)
 from muster_common.spec.schema import Spec
+from muster_common.tables.fencing import stonith
 from muster_helper.checks.guards import if_found, own_spec, unless_of_cluster, unless_running
 from muster_helper.checks.snapshot import Snapshot
 
@@ -27,7 +21,7 @@ def acting(found: Snapshot, params: AdmitParams | AddRemoteParams | ExpelParams)
     unless_of_cluster(found, params.identity)
     unless_running(found)
     spec = own_spec(found.host, params.identity, params.tags, params.spec_digest)
-    if_found(stonith.refusals(spec))
+    if_found(stonith.validate(spec))
     unless_dc(found)
     return spec
 

@@ -10,9 +10,10 @@ from muster_common.messages.host import (
 )
 from muster_common.messages.message import Problem
 from muster_common.messages.platforms import AGENT_NOT_BUILT
-from muster_common.pacemaker_config import resources, shared_disks
-from muster_common.pacemaker_config.fence_agents import AWS_AGENT, OWN_AGENT
 from muster_common.spec.schema import Resource, Spec
+from muster_common.tables import shared_disks
+from muster_common.tables.addresses import base
+from muster_common.tables.fencing.fence_agents import AWS_AGENT, OWN_AGENT
 from muster_helper.checks import agents
 from muster_helper.checks.packages import Package, installing, is_debian, red_hat_on_arm
 from muster_helper.cluster import agent_metadata
@@ -99,7 +100,7 @@ def _service_missing(host: Host, spec: Spec) -> Iterator[Problem]:
 
 def _for_addresses(host: Host, spec: Spec) -> Iterator[Problem]:
     """Yield a problem for each agent of an `[[address]]`, and each program that these call."""
-    needed = sorted(resources.agents(spec))
+    needed = sorted(base.aws_agents(spec))
     if "awsvip" in needed:
         needed.append("IPaddr2")
     unavailable = False
@@ -107,7 +108,7 @@ def _for_addresses(host: Host, spec: Spec) -> Iterator[Problem]:
         if agent_metadata.installed(host.paths, f"ocf:heartbeat:{agent}"):
             continue
         instead = 'set agent = "muster" in each [[address]]'
-        if agent == resources.NAME_AGENT:
+        if agent == base.NAME_AGENT:
             instead = 'replace kind = "dns" by an overlay address'
         if refusal := _not_built(host, agent, instead):
             unavailable = True
@@ -129,7 +130,7 @@ def _not_built(host: Host, agent: str, instead: str) -> Problem | None:
 
 def _called_missing(host: Host, agents: Collection[str]) -> Iterator[Problem]:
     """Yield a problem for each program that these AWS resource agents call."""
-    if resources.NAME_AGENT in agents and not _program(host.paths, "dig"):
+    if base.NAME_AGENT in agents and not _program(host.paths, "dig"):
         yield _package(host, "dig, which the agent of a DNS name calls,", _DIG)
     if not _program(host.paths, "curl"):
         yield _package(host, "curl, which the AWS resource agents call,", Package.called("curl"))

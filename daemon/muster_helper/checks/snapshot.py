@@ -7,12 +7,13 @@ from dataclasses import dataclass
 from functools import cached_property
 from xml.etree import ElementTree
 
+from muster_common.cib import corosync_conf
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.files import COROSYNC_CONF_BROKEN
 from muster_common.model.cluster import NO_DEVICE, DeviceVote
 from muster_common.model.helper_protocol import Identity
 from muster_common.model.node_facts import CorosyncConfig
-from muster_helper.cluster import cib, corosync_conf, crm_mon, pcs_tokens
+from muster_helper.cluster import cib, crm_mon, pcs_tokens
 from muster_helper.system import systemd
 from muster_helper.system.node import Host
 

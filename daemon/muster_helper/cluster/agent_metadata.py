@@ -17,8 +17,9 @@ from pydantic import ValidationError
 from muster_common import atomic_files
 from muster_common.errors import HelperError
 from muster_common.messages.host import AGENT_METADATA_INVALID, AGENT_METADATA_MISSING
-from muster_common.pacemaker_config.agent_checks import UNIT, Metadata
 from muster_common.shapes import adapter
+from muster_common.tables.facts import Metadata
+from muster_common.tables.resources.agent_checks import UNIT
 from muster_helper.system.node import Host
 from muster_helper.system.paths import Paths
 from muster_helper.system.subprocesses import Ran, must

@@ -9,17 +9,18 @@ from copy import deepcopy
 from dataclasses import dataclass, replace
 from xml.etree.ElementTree import Element, SubElement
 
-from muster_common import spec_keys
+from muster_common.cib import reader
+from muster_common.cib.states import STATES
 from muster_common.model.config_diff import Difference, PlannedCommand
-from muster_common.pacemaker_config import resources
-from muster_common.pacemaker_config.fence_agents import EC2_AGENTS
-from muster_common.pacemaker_config.pcs_arguments import fence_device
 from muster_common.redaction import shown
 from muster_common.spec import editions
 from muster_common.spec.schema import Address, AddressAgent, Spec
-from muster_helper.cluster import cib
+from muster_common.tables import resource_ids
+from muster_common.tables.addresses import base
+from muster_common.tables.fencing.fence_agents import EC2_AGENTS
+from muster_common.tables.resource_ids import fence_device
 
-_ADDRESS_AGENTS = frozenset({"awsaddress", "IPaddr2", *resources.AWS_AGENTS})
+_ADDRESS_AGENTS = frozenset({"awsaddress", "IPaddr2", *base.AWS_AGENTS})
 _STOP_ORPHANS = "stop-orphan-resources"
 _REFERENCES = "configuration/constraints", "configuration/tags", "configuration/acls"
 
@@ -108,7 +109,7 @@ def _addresses(live: Element, wanted: Element, spec: Spec) -> Iterator[_Replacem
 
 def _primitives(root: Element, address: Address) -> tuple[Element, ...]:
     """Return an address's resources in its group, whichever agents they have."""
-    names = resources.address_resources(replace(address, agent=AddressAgent.DISTRIBUTION))
+    names = resource_ids.address_resources(replace(address, agent=AddressAgent.DISTRIBUTION))
     group = element(root, address.group)
     members = group.iterfind("primitive") if group is not None else ()
     return tuple(each for each in members if each.get("id") in names)
@@ -116,7 +117,7 @@ def _primitives(root: Element, address: Address) -> tuple[Element, ...]:
 
 def _referenced(root: Element, names: Collection[str]) -> bool:
     """Return True if a constraint, tag or ACL names one of these: a person must decide then."""
-    own = {f"{name}{resources.START_BAN}" for name in names}
+    own = {f"{name}{resource_ids.START_BAN}" for name in names}
     parts = (each for path in _REFERENCES for each in root.iterfind(f"{path}//*"))
     others = (each for each in parts if each.get("id") not in own)
     return any(value in names for each in others for value in each.attrib.values())
@@ -124,7 +125,7 @@ def _referenced(root: Element, names: Collection[str]) -> bool:
 
 def _remove_bans(root: Element, replacement: _Replacement) -> Iterator[PlannedCommand]:
     """Remove muster's own constraints for the old agents, and yield the commands that do."""
-    own = {f"{each.get('id')}{resources.START_BAN}" for each in replacement.old}
+    own = {f"{each.get('id')}{resource_ids.START_BAN}" for each in replacement.old}
     for constraints in root.iterfind("configuration/constraints"):
         for each in [one for one in constraints if one.get("id") in own]:
             constraints.remove(each)
@@ -139,8 +140,8 @@ def _put(root: Element, replacement: _Replacement) -> None:
     states = {
         name: value
         for each in replacement.old
-        for name, value in cib.pairs(each, "meta_attributes").items()
-        if name in spec_keys.STATES
+        for name, value in reader.pairs(each, "meta_attributes").items()
+        if name in STATES
     }
     for each in replacement.old:
         parent.remove(each)
@@ -152,7 +153,7 @@ def _with_states(primitive: Element, states: dict[str, str]) -> Element:
     if states:
         meta, name = copied.find("meta_attributes"), f"{copied.get('id')}-meta_attributes"
         meta = SubElement(copied, "meta_attributes", id=name) if meta is None else meta
-        for key in states.keys() - cib.pairs(copied, "meta_attributes").keys():
+        for key in states.keys() - reader.pairs(copied, "meta_attributes").keys():
             SubElement(meta, "nvpair", id=f"{name}-{key}", name=key, value=states[key])
     return copied
 
@@ -167,7 +168,7 @@ def _without_stopping(
     if not orphans:
         yield from commands
         return
-    before, option = cib.properties(live).get(_STOP_ORPHANS), ("--name", _STOP_ORPHANS)
+    before, option = reader.properties(live).get(_STOP_ORPHANS), ("--name", _STOP_ORPHANS)
     why = f"{', '.join(orphans)} must not release the address in EC2"
     yield PlannedCommand((*option, "--update", "false"), why, program="crm_attribute")
     yield from commands
@@ -194,5 +195,5 @@ def _options(primitive: Element) -> set[str]:
     return {
         f"{name}={shown(name, value)}"
         for path in ("instance_attributes", "meta_attributes")
-        for name, value in cib.pairs(primitive, path).items()
+        for name, value in reader.pairs(primitive, path).items()
     }

@@ -9,21 +9,17 @@ from collections.abc import Iterator
 from enum import StrEnum
 from xml.etree import ElementTree
 
+from muster_common.cib.reader import pairs, properties
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.files import CIB_INVALID
 from muster_common.messages.cluster.running import CIB_NOT_SHOWN, COMMAND_FAILED
 from muster_common.model.cluster import LEAVES
 from muster_common.model.reboot_mark import REBOOTS, RebootMark
 from muster_common.model.spec_offer import MISSED, OFFER, SpecOffer
-from muster_common.pacemaker_config import drift
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
 SEED_OPTIONS = {"stonith-enabled": "true", "dc-deadtime": "2s"}
-_DEFAULTS = {  # by the kind of their places
-    drift.DEFAULT: "configuration/rsc_defaults/meta_attributes",
-    drift.OPERATION_DEFAULT: "configuration/op_defaults/meta_attributes",
-}
 _REMOTE = "[@class='ocf'][@provider='pacemaker'][@type='remote']"
 _ID = "cib-bootstrap-options"  # the set that Pacemaker and pcs write to
 
@@ -91,11 +87,6 @@ def device_option(root: ElementTree.Element, device: str, name: str) -> str | No
 def has_resource(root: ElementTree.Element, name: str) -> bool:
     """Return True if there is a resource or a stonith device with this id."""
     return root.find(f"configuration/resources//primitive[@id='{name}']") is not None
-
-
-def node_names(root: ElementTree.Element) -> frozenset[str]:
-    """Return the names of the nodes that Pacemaker has seen."""
-    return frozenset(node.get("uname", "") for node in root.iterfind("configuration/nodes/node"))
 
 
 def remote_nodes(root: ElementTree.Element) -> dict[str, str]:
@@ -182,45 +173,6 @@ def unconfigured(root: ElementTree.Element) -> bool:
     return not any(
         len(root.findall(f"configuration/{part}/*")) for part in ("resources", "constraints")
     )
-
-
-def properties(root: ElementTree.Element) -> dict[str, str]:
-    """Return the cluster properties, without the state that SAP's agents keep beside them."""
-    path = "configuration/crm_config/cluster_property_set"
-    state = pairs(root, f"{path}[@id='SAPHanaSR']")
-    return {name: value for name, value in pairs(root, path).items() if name not in state}
-
-
-def defaults(root: ElementTree.Element, kind: str = drift.DEFAULT) -> dict[str, str]:
-    """Return the defaults of all resources, or of all operations."""
-    return pairs(root, _DEFAULTS[kind])
-
-
-def conditional_defaults(root: ElementTree.Element, kind: str) -> list[ElementTree.Element]:
-    """Return the sets of defaults that hold for some resources, or at some times."""
-    return [each for each in root.iterfind(_DEFAULTS[kind]) if each.find("rule") is not None]
-
-
-def changing_defaults(root: ElementTree.Element, kind: str = drift.DEFAULT) -> tuple[str, ...]:
-    """Return the pcs command that changes the defaults of all resources, or of all operations.
-
-    `update` alone changes the only set, even if that has a rule, and refuses where there are more.
-    """
-    sets, changing = root.findall(_DEFAULTS[kind]), drift.DEFAULTS[kind]
-    plain = [each.get("id", "") for each in sets if each.find("rule") is None]
-    if len(sets) == len(plain) <= 1:
-        return changing
-    how = ("update", plain[0]) if plain else ("create",)
-    return (*changing[:-1], "set", *how, "meta")
-
-
-def pairs(root: ElementTree.Element, path: str) -> dict[str, str]:
-    """Return the values of the sets at a path that always hold; Pacemaker takes the first one."""
-    found: dict[str, str] = {}
-    for held in root.iterfind(path):
-        for pair in held.iterfind("nvpair") if held.find("rule") is None else ():
-            found.setdefault(pair.get("name", ""), pair.get("value", ""))
-    return found
 
 
 def _is_seed(root: ElementTree.Element) -> bool:

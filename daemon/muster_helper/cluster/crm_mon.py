@@ -1,4 +1,4 @@
-"""Asks the running cluster for its state; `pacemaker_config.crm_mon` reads the answer."""
+"""Asks the running cluster for its state; `muster_common.cib.crm_mon` reads the answer."""
 
 from xml.etree import ElementTree
 

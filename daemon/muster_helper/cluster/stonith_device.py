@@ -4,15 +4,15 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import partial
 from xml.etree.ElementTree import Element
 
-from muster_common.cluster_settings import fence_devices
+from muster_common.cib import reader
 from muster_common.messages.cluster.running import COMMAND_FAILED, FENCE_FAILED, HOST_MAP_WRONG
 from muster_common.messages.message import Problem
 from muster_common.model.cluster import Member
-from muster_common.pacemaker_config import stonith
-from muster_common.pacemaker_config.fence_agents import stops_instances
-from muster_common.pacemaker_config.pcs_arguments import fence_device
-from muster_common.pacemaker_config.stonith import Setting
 from muster_common.spec.schema import Spec
+from muster_common.tables.fencing import devices, stonith
+from muster_common.tables.fencing.fence_agents import stops_instances
+from muster_common.tables.fencing.stonith import Setting
+from muster_common.tables.resource_ids import fence_device
 from muster_helper.cluster import agent_metadata, cib
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
@@ -37,7 +37,7 @@ def fence(host: Host, name: str) -> None:
 
 def host_map(root: Element, device: str) -> dict[str, str]:
     """Return node name -> instance id, as the stonith device maps them."""
-    return stonith.host_map(cib.device_option(root, device, stonith.MAP) or "") or {}
+    return reader.host_map(cib.device_option(root, device, stonith.MAP) or "") or {}
 
 
 def remote_nodes(live: Element, spec: Spec) -> tuple[Member, ...]:
@@ -93,10 +93,10 @@ def follow_size(
         if _update_device(host, live, device, options):
             yield f"stonith device {device}: {_words(options)}{why}"
     for command, there, rules in (
-        (("property", "set"), cib.properties(live), partial(stonith.cluster_options, spec)),
+        (("property", "set"), reader.properties(live), partial(stonith.cluster_options, spec)),
         (
-            cib.changing_defaults(live),
-            cib.defaults(live),
+            reader.changing_defaults(live),
+            reader.defaults(live),
             partial(stonith.resource_defaults, spec),
         ),
     ):
@@ -110,7 +110,7 @@ def follow_size(
 def _devices(live: Element, spec: Spec) -> Iterator[tuple[str, Spec]]:
     """Yield the device of `[fencing]`, and the further ones that the cluster has."""
     own = fence_device(spec)
-    for device, alone in fence_devices.devices(spec):
+    for device, alone in devices.devices(spec):
         if device == own or cib.has_resource(live, device):  # another may not be applied yet
             yield device, alone
 
@@ -174,7 +174,7 @@ def map_faults(
     text = cib.device_option(live, fence_device(spec), stonith.MAP)
     if text is None or not stops_instances(spec):
         return ()
-    told = stonith.host_map(text)
+    told = reader.host_map(text)
     if told is not None:
         told = {name: instance_id for name, instance_id in told.items() if name in listed}
     faults = "; ".join(stonith.wrong_map(told, [m for m in members if m.name in listed]))

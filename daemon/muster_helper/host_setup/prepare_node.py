@@ -13,7 +13,7 @@ from muster_common.messages.cluster.files import STUB_CONFIGURED
 from muster_common.messages.host import SERVICE_MASKED
 from muster_common.model.helper_protocol import Done, PrepareParams
 from muster_common.model.node_facts import CorosyncConfig
-from muster_common.pacemaker_config.fence_agents import needs_deadline
+from muster_common.tables.fencing.fence_agents import needs_deadline
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.host_setup import aws_cli_profile, firewalld

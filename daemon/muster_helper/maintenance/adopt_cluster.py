@@ -7,20 +7,22 @@ spec says it already.
 
 from collections.abc import Iterator
 
+from muster_common.cib import crm_mon
 from muster_common.errors import HelperError, NoClusterError
 from muster_common.messages.cluster import adoption as messages
 from muster_common.messages.cluster.running import COMMAND_FAILED
 from muster_common.model.cluster import ResourceState
 from muster_common.model.helper_protocol import ConfigureParams, Done, PrepareParams, members_of
-from muster_common.pacemaker_config import crm_mon
-from muster_common.pacemaker_config.fence_agents import EC2_AGENTS, stops_instances
-from muster_common.pacemaker_config.pcs_arguments import fence_device
+from muster_common.plan import build
 from muster_common.spec.schema import Spec, Tags
+from muster_common.tables import nodes
+from muster_common.tables.fencing.fence_agents import EC2_AGENTS, stops_instances
+from muster_common.tables.resource_ids import fence_device
 from muster_helper.bootstrap import node_attributes
-from muster_helper.bootstrap.build_cib import planned, wanted
+from muster_helper.bootstrap.build_cib import facts_for, wanted
 from muster_helper.checks.guards import refuse, unless_ours, unless_running
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import cib_values, stonith_device
+from muster_helper.cluster import stonith_device
 from muster_helper.host_setup.prepare_node import prepare
 from muster_helper.maintenance.export_cluster import obstacles, read
 from muster_helper.system.node import Host
@@ -45,7 +47,7 @@ def adopt(host: Host, params: ConfigureParams) -> Done:
     if against or {*live.members} != {*members_of(params.identity)}:
         refuse(messages.refusal(against))
     changed = [*prepare(host, PrepareParams()).changed, *_fencing(found, params, spec)]
-    have = cib_values.of_nodes(found.cib)
+    have = nodes.live_values(found.cib)
     values = node_attributes.wanted(host, spec, members_of(params.identity))
     lacking = {place: value for place, value in values.items() if have.get(place) != value}
     return Done((*changed, *node_attributes.assign(host, lacking)))
@@ -62,8 +64,8 @@ def _unless_named(host: Host) -> None:
 def _fencing(found: Snapshot, params: ConfigureParams, spec: Spec) -> Iterator[str]:
     host, device = found.host, fence_device(spec)
     if found.cib.find(f".//primitive[@id='{device}']") is None:
-        commands = planned(host, params, spec)
-        [made] = (each.argv for each in commands if each.argv[:2] == ("stonith", "create"))
+        commands = build.commands(*facts_for(host, params, spec))
+        [made] = (each.argv for each in commands if each.owner == ("stonith", device))
         _pcs(host, *made)
         yield f"{device} fences the members"
     host.reach("adopt:middle")

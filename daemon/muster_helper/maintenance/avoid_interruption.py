@@ -8,10 +8,10 @@ its own spec must allow it. The conductor then moves the resources away as for a
 import time
 
 from muster_common import interruption
+from muster_common.cib import crm_mon
 from muster_common.messages.aws import EVENT_UNKNOWN
 from muster_common.model.helper_protocol import AvoidParams, Done
 from muster_common.model.reboot_mark import RebootMark
-from muster_common.pacemaker_config import crm_mon
 from muster_common.spec.schema import ScheduledEventsMode
 from muster_helper.checks.guards import own_spec, refuse
 from muster_helper.checks.snapshot import Snapshot

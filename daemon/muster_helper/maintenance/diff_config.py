@@ -1,28 +1,25 @@
 """`compare`: where the running cluster differs from the root-owned spec. It changes nothing."""
 
-from collections.abc import Iterator, Sequence, Set
+from collections.abc import Iterator, Set
+from dataclasses import replace
 from xml.etree.ElementTree import Element
 
-from muster_common.cluster_settings import corosync
-from muster_common.model.config_diff import Comparison, PcsCommand, Place
-from muster_common.model.helper_protocol import CompareParams, members_of
-from muster_common.pacemaker_config import drift, resources
+from muster_common.model.config_diff import Comparison, Scope, Values
+from muster_common.model.helper_protocol import CompareParams
+from muster_common.plan import build, diff, read
 from muster_common.spec import editions
 from muster_common.spec.schema import Spec
 from muster_helper.bootstrap import node_attributes
-from muster_helper.bootstrap.build_cib import built, made_of, planned, wanted
+from muster_helper.bootstrap.build_cib import built, facts_for, made_of, wanted
 from muster_helper.checks import members
 from muster_helper.checks.guards import unless_of_cluster, unless_running
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import agent_swap, cib, cib_values, stonith_device
+from muster_helper.cluster import agent_swap, cib, stonith_device
 from muster_helper.system.node import Host
-
-# What Pacemaker assumes where nothing is set (pacemaker-schedulerd(7)); muster always sets it.
-_ASSUMED = {Place("property", name="stonith-enabled"): "true"}
 
 
 def compare(host: Host, params: CompareParams) -> Comparison:
-    """Build what the spec wants offline, and compare the cluster with it."""
+    """Build the spec offline, and compare the cluster with the result."""
     return compared(Snapshot(host, params.configure.identity), params)[0]
 
 
@@ -31,46 +28,38 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     host, inputs = found.host, params.configure
     unless_of_cluster(found, inputs.identity)
     unless_running(found)
-    spec = wanted(host, inputs)
-    members.known(found, spec, inputs.identity)
-    remotes = stonith_device.remote_targets(found.cib, spec)
-    commands = planned(host, inputs, spec, remotes)
-    _, file = built(host, inputs, commands)
-    commands += corosync.device(spec)
+    given = wanted(host, inputs)
+    members.known(found, given, inputs.identity)
+    remotes = stonith_device.remote_targets(found.cib, given)
+    spec, facts = facts_for(host, inputs, given)
+    named = host.settings(inputs.tags).origins.keys()
+    facts = replace(facts, remotes=remotes, named=named)
+    commands = build.commands(spec, facts, Scope.RUNNING)
+    _, file = built(host, inputs, [each for each in commands if each.scope is Scope.CIB])
     host.reach("compare:middle")
     whole = cib.parse(file.read_text(encoding="utf-8"))
     swap = agent_swap.planned(found.cib, whole, spec, params.changed)
-    of_corosync = cib_values.of_corosync(found.conf)
-    named = host.settings(inputs.tags).origins.keys()
-    beside = corosync.wanted_of_formed(spec, of_corosync, named)
-    live = _ASSUMED | cib_values.values(swap.after) | of_corosync
-    nodes = node_attributes.wanted(host, spec, members_of(inputs.identity))
-    # Agents and people give nodes attributes too: those that the spec does not name are theirs.
-    seen = cib.node_names(found.cib)
-    beside |= {place: value for place, value in nodes.items() if place.owner in seen}
-    live |= {p: value for p, value in cib_values.of_nodes(found.cib).items() if p in nodes}
-    defaults = {kind: cib.changing_defaults(found.cib, kind) for kind in drift.DEFAULTS}
-    ours = cib_values.values(whole) | beside
-    former = _other_editions(spec, named) if editions.KEY in params.changed else ()
-    others = [_values(host, planned(host, inputs, each, remotes)) | beside for each in former]
-    rest = drift.compare(ours, live, commands, params.changed, _floating(spec), defaults, others)
+    facts = replace(facts, placements=node_attributes.placements(host, facts.members))
+    ours, theirs = read.observed(spec, facts, found.cib, found.conf)
+
+    def values_of(other: Spec) -> Values:
+        other, its_facts = facts_for(host, inputs, other)
+        made = made_of(
+            host, cib.seed(host), build.commands(other, replace(its_facts, remotes=remotes))
+        )
+        return {**ours, **read.values(cib.parse(made.decode()))}
+
+    others = _other_editions(given, named) if editions.KEY in params.changed else ()
+    change = diff.Change(params.changed, [values_of(each) for each in others])
+    wanted_values, live = {**ours, **read.values(whole)}, {**theirs, **read.values(swap.after)}
+    rest = diff.compare(spec, wanted_values, live, commands, change, found.cib)
     everything = (*swap.commands, *rest.commands)
     unfollowed = tuple(sorted({*swap.keys, *rest.unfollowed}))
     differences = (*swap.differences, *rest.differences)
-    return Comparison(drift.digest(everything), everything, differences, unfollowed), swap.after
+    return Comparison(diff.digest(everything), everything, differences, unfollowed), swap.after
 
 
 def _other_editions(spec: Spec, named: Set[str]) -> Iterator[Spec]:
     for edition in range(editions.FIRST, editions.NEWEST + 1):
         if edition != spec.edition:
             yield editions.resolved(spec, named, edition)
-
-
-def _values(host: Host, commands: Sequence[PcsCommand]) -> dict[Place, str]:
-    return cib_values.values(cib.parse(made_of(host, cib.seed(host), commands).decode()))
-
-
-def _floating(spec: Spec) -> frozenset[str]:
-    """Return the ids of the resources that belong to floating addresses."""
-    others = {resource.id for resource in spec.resource}
-    return frozenset(resources.wanted_ids(spec)[1:]) - others

@@ -8,21 +8,24 @@ from dataclasses import replace
 from functools import cache, partial
 
 from muster_common import redaction
+from muster_common.cib import reader
 from muster_common.errors import HelperError
 from muster_common.messages.cluster import adoption as messages
 from muster_common.messages.message import Problem
 from muster_common.model.cluster import Member
 from muster_common.model.cluster_export import ClusterExport
 from muster_common.model.helper_protocol import ExportParams
+from muster_common.plan.export import exported
+from muster_common.plan.validate import validate
 from muster_common.spec.loader import tables_of
 from muster_common.spec.schema import Spec
-from muster_helper.bootstrap.build_cib import refusals
+from muster_common.tables.cluster import SIZES
+from muster_common.tables.facts import Facts
+from muster_common.tables.live import Live
 from muster_helper.checks import preconditions
 from muster_helper.checks.guards import unless_running
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import agent_metadata, cib
-from muster_helper.export import operations
-from muster_helper.export.spec_of_cluster import SIZES, Live, exported
+from muster_helper.cluster import agent_metadata, agent_operations
 from muster_helper.system.node import Host
 
 
@@ -43,10 +46,10 @@ def with_secrets(host: Host, *, adoption: bool) -> ClusterExport:
     unless_running(found)
     live = read(found)
     host.reach("export:middle")
-    spec, unsaid = exported(live)
+    spec, unsupported = exported(live)
     return ClusterExport(
         tables_of(spec),
-        unsaid,
+        unsupported,
         live.conf.get("totem", "cluster_uuid"),
         live.members,
         tuple(obstacles(found, live, spec)) if adoption else (),
@@ -62,7 +65,7 @@ def read(found: Snapshot) -> Live:
         found.nodes,
         host.region(),
         lambda agent: agent_metadata.fence_agent(host, agent).parameters,
-        cache(partial(operations.recommended, host)),
+        cache(partial(agent_operations.recommended, host)),
     )
 
 
@@ -76,9 +79,15 @@ def obstacles(found: Snapshot, live: Live, spec: Spec) -> Iterator[Problem]:
     away = preconditions.missing(found)
     if away:
         yield messages.NODES_NOT_ONLINE(nodes=away, first=away.partition(",")[0])
-    if cib.properties(live.root).get("stonith-enabled", "true") in {"false", "off", "no", "n", "0"}:
+    if reader.properties(live.root).get("stonith-enabled", "true") in {
+        "false",
+        "off",
+        "no",
+        "n",
+        "0",
+    }:
         yield messages.FENCING_DISABLED()
-    yield from refusals(spec, found.host.subnet())
+    yield from validate(spec, Facts(subnet=found.host.subnet()))
     unknown = [member for member in members if not member.instance_id]
     if unknown:
         pairs = ";".join(f"{member.name}:{member.instance_id or 'i-ID'}" for member in members)

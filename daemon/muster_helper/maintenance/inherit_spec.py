@@ -10,6 +10,7 @@ from base64 import b64decode, b64encode
 from dataclasses import dataclass, replace
 
 from muster_common import atomic_files
+from muster_common.cib.crm_mon import quorate
 from muster_common.errors import HelperError
 from muster_common.messages.cluster import spreading as messages
 from muster_common.messages.cluster.running import NOT_DC
@@ -21,7 +22,6 @@ from muster_common.model.helper_protocol import (
     ShareSpecParams,
 )
 from muster_common.model.spec_offer import challenge
-from muster_common.pacemaker_config.crm_mon import quorate
 from muster_common.shapes import adapter
 from muster_common.spec import loader
 from muster_common.spec.inherited import Inherited

@@ -15,9 +15,9 @@ from muster_common.errors import HelperError
 from muster_common.messages.host import PROXY_HIDES_METADATA
 from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import ProbeParams, ProbeResult, members_of
-from muster_common.pacemaker_config import stonith
-from muster_common.pacemaker_config.fence_agents import stops_instances
 from muster_common.spec.schema import Spec
+from muster_common.tables.fencing import stonith
+from muster_common.tables.fencing.fence_agents import stops_instances
 from muster_helper.checks.guards import if_found, own_spec, refuse, unless_ours
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import pacemaker_environment, stonith_device
@@ -40,7 +40,7 @@ def probe(host: Host, params: ProbeParams) -> ProbeResult:
     unless_ours(found, params.identity)
     spec = own_spec(host, params.identity, params.tags)
     everybody = members_of(params.identity)
-    if_found(stonith.refusals(spec, everybody))
+    if_found(stonith.validate(spec, everybody))
     wrong = map_faults(found.cib, found.nodes, spec, everybody) if found.running else ()
     if wrong:
         return ProbeResult({}, wrong)  # these may be other instances

@@ -10,6 +10,7 @@ import os
 from pathlib import Path
 
 from muster_common import root_paths
+from muster_common.cib.crm_mon import on_standby, read
 from muster_common.errors import HelperError
 from muster_common.messages.aws import EVENT_NOT_OVER
 from muster_common.messages.cluster.running import (
@@ -22,7 +23,6 @@ from muster_common.messages.cluster.running import (
 from muster_common.model import pinned
 from muster_common.model.helper_protocol import Done, RebootParams
 from muster_common.model.reboot_mark import REBOOTS, Stage
-from muster_common.pacemaker_config.crm_mon import on_standby, read
 from muster_helper.checks import preconditions
 from muster_helper.checks.guards import refuse, unless_ours, unless_running
 from muster_helper.checks.snapshot import Snapshot

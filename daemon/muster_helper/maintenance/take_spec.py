@@ -6,6 +6,7 @@ which only root writes: `muster_common.model.spec_offer`.
 
 from collections.abc import Iterator
 
+from muster_common.cib.crm_mon import attributes, node_states
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.running import COMMAND_FAILED
 from muster_common.messages.cluster.spreading import (
@@ -16,7 +17,6 @@ from muster_common.messages.cluster.spreading import (
 from muster_common.model.cluster import NodeCondition
 from muster_common.model.helper_protocol import Done, TakeSpecParams
 from muster_common.model.spec_offer import ANY, HELD, MISSED, SpecOffer, digest
-from muster_common.pacemaker_config.crm_mon import attributes, node_states
 from muster_common.spec.schema import Tags
 from muster_helper.checks.guards import refuse, unless_ours
 from muster_helper.checks.node_state import NodeState, state_of

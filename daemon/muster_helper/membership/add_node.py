@@ -8,6 +8,8 @@ an admission is cut off, the device's map has a name that corosync.conf lacks, a
 
 from collections.abc import Collection, Iterator, Mapping
 
+from muster_common.cib import corosync_conf
+from muster_common.cib.crm_mon import node_states
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.membership import (
     LINK_ADDRESS_MISSING,
@@ -20,18 +22,12 @@ from muster_common.messages.host import COMMAND_TOO_SLOW
 from muster_common.model.cluster import Member, NodeCondition
 from muster_common.model.helper_protocol import AdmitParams, Done, WireMember
 from muster_common.model.steps import Verb
-from muster_common.pacemaker_config.crm_mon import node_states
 from muster_common.spec.schema import Spec
 from muster_helper.checks import members, preconditions
 from muster_helper.checks.guards import refuse, unless_named_alike
 from muster_helper.checks.members import Members
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import (
-    corosync_conf,
-    pcs_cluster,
-    pcs_tokens,
-    stonith_device,
-)
+from muster_helper.cluster import pcs_cluster, pcs_tokens, stonith_device
 from muster_helper.membership import join_token, purge_stale_nodes
 from muster_helper.system.node import Host
 

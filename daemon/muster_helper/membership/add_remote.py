@@ -7,14 +7,14 @@ its first moment.
 
 from collections.abc import Iterator
 
-from muster_common.cluster_settings.remote_nodes import adding, can_be, members_before
+from muster_common.cib.crm_mon import remote_states
 from muster_common.errors import HelperError
 from muster_common.messages.cluster import remote_nodes as messages
 from muster_common.model.cluster import Member, NodeCondition
 from muster_common.model.helper_protocol import AddRemoteParams, Done
 from muster_common.model.steps import Verb
-from muster_common.pacemaker_config.crm_mon import remote_states
 from muster_common.spec.schema import Spec
+from muster_common.tables.remote import adding, can_be, members_before
 from muster_helper.checks import members, preconditions
 from muster_helper.checks.guards import refuse, unless_named_alike
 from muster_helper.checks.snapshot import Snapshot

@@ -9,6 +9,7 @@ from base64 import b64encode
 from collections.abc import Iterator
 
 from muster_common import atomic_files
+from muster_common.cib import reader
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.files import CLUSTER_DIFFERS, NODE_IS_REMOTE
 from muster_common.messages.cluster.membership import JOIN_NOT_UNDONE
@@ -132,7 +133,7 @@ def unless_part(found: Snapshot, identity: Identity) -> None:
     if not serves(found, identity):
         unless_ours(found, identity)
         unless_running(found)
-    elif (name := cib.properties(found.cib).get("cluster-name", identity.name)) != identity.name:
+    elif (name := reader.properties(found.cib).get("cluster-name", identity.name)) != identity.name:
         refuse(CLUSTER_DIFFERS(cluster=identity.name, uuid=identity.uuid[:8], found=name))
 
 

@@ -1,5 +1,6 @@
 """A node that is to be removed, and may still run: whether EC2 has ended it, and its fence."""
 
+from muster_common.cib.crm_mon import being_fenced
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.membership import (
     FENCE_NOT_CONFIRMED,
@@ -10,7 +11,6 @@ from muster_common.messages.cluster.membership import (
     STILL_ONLINE,
 )
 from muster_common.model.cluster import Member, NodeCondition
-from muster_common.pacemaker_config.crm_mon import being_fenced
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.system import terminated

@@ -8,6 +8,7 @@ there that corosync.conf lacks shows a removal that was cut off.
 
 from collections.abc import Iterator, Mapping
 
+from muster_common.cib.crm_mon import node_states
 from muster_common.messages.cluster.membership import (
     NOT_ASKED_TO_LEAVE,
     QUORUM_AT_RISK,
@@ -16,7 +17,6 @@ from muster_common.messages.cluster.membership import (
 from muster_common.model.cluster import LEAVES, DeviceVote, Member, NodeCondition
 from muster_common.model.helper_protocol import Done, ExpelParams
 from muster_common.model.steps import Verb
-from muster_common.pacemaker_config.crm_mon import node_states
 from muster_common.spec.schema import Spec
 from muster_helper.checks import members, preconditions
 from muster_helper.checks.guards import refuse

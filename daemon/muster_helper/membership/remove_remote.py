@@ -6,13 +6,13 @@ device's map forgets it last: a name there that nothing else has shows a removal
 
 from collections.abc import Iterator
 
+from muster_common.cib.crm_mon import remote_states
 from muster_common.messages.cluster.membership import NOT_ASKED_TO_LEAVE
 from muster_common.model.cluster import LEAVES, Member, NodeCondition
 from muster_common.model.helper_protocol import Done, ExpelParams
 from muster_common.model.steps import Verb
-from muster_common.pacemaker_config.crm_mon import remote_states
-from muster_common.pacemaker_config.pcs_arguments import fence_device
 from muster_common.spec.schema import Spec
+from muster_common.tables.resource_ids import fence_device
 from muster_helper.checks import members, preconditions
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.members import Members

@@ -11,12 +11,12 @@ from muster_common import atomic_files
 from muster_common.model.cluster import Member, NodeCondition
 from muster_common.model.helper_protocol import RepairParams
 from muster_common.model.repair import RETIRING, RepairResult
-from muster_common.pacemaker_config import fence_agents
 from muster_common.repair.facts import Facts
 from muster_common.repair.look import look
 from muster_common.repair.memory import Memory
 from muster_common.repair.rules import Action, Decision
 from muster_common.shapes import adapter
+from muster_common.tables.fencing import fence_agents
 from muster_helper.checks.guards import own_spec, unless_of_cluster
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import pcs_cluster, pcs_tokens, votequorum

@@ -6,18 +6,18 @@ from collections.abc import Mapping
 from dataclasses import replace
 from xml.etree.ElementTree import Element
 
+from muster_common.cib import corosync_conf, crm_mon
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.running import STATE_NOT_SHOWN
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import RepairParams
 from muster_common.model.repair import RETIRING
-from muster_common.pacemaker_config import crm_mon
-from muster_common.pacemaker_config.pcs_arguments import fence_device
 from muster_common.repair.facts import Facts, Machine
 from muster_common.spec.schema import INSTANCE_ID, DiscoverySource, Spec
+from muster_common.tables.resource_ids import fence_device
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import cib, corosync_conf, stonith_device, votequorum
+from muster_helper.cluster import cib, stonith_device, votequorum
 from muster_helper.membership import join_token
 from muster_helper.system import systemd, terminated
 from muster_helper.system.node import Host

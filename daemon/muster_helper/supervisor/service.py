@@ -15,6 +15,7 @@ from pathlib import Path
 from xml.etree.ElementTree import Element
 
 from muster_common import atomic_files
+from muster_common.cib import corosync_conf
 from muster_common.errors import HelperError
 from muster_common.model.supervision import (
     REPORT_FILE,
@@ -25,7 +26,6 @@ from muster_common.model.supervision import (
     Repair,
     Supervision,
 )
-from muster_helper.cluster import corosync_conf
 from muster_helper.rejoin_delay import given_up_after
 from muster_helper.supervisor import expiry, liveness, readers, rules
 from muster_helper.supervisor.announcer import Announcer

@@ -13,8 +13,8 @@ from muster_common.model.helper_protocol import (
     WireMember,
 )
 from muster_common.model.steps import Verb
-from muster_common.pacemaker_config.fence_agents import stops_instances
 from muster_common.spec.schema import Tags
+from muster_common.tables.fencing.fence_agents import stops_instances
 from musterd.actions.tools import Tools
 from musterd.events.requests import ClusterAdopted
 from musterd.state.node_state import NodeState
@@ -25,7 +25,7 @@ async def export(tools: Tools, *, adoption: bool) -> Export:
     found = await tools.ports.helper.export(ExportParams(adoption))
     return Export(
         found.spec,
-        tuple(ExportUnsaid(each.what, each.command) for each in found.unsaid),
+        tuple(ExportUnsaid(each.what, each.command) for each in found.unsupported),
         tuple(ExportObstacle(each.sentence, each.fix, each.code) for each in found.obstacles),
         hidden=tuple(redaction.hidden_keys(found.spec)),
     )

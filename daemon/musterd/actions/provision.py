@@ -8,8 +8,9 @@ from muster_common.messages.cluster.running import EC2_RESOURCE_AMBIGUOUS
 from muster_common.messages.phases import ELASTIC_IP_ALLOCATED, VOLUME_ATTACHED
 from muster_common.model.cloud import Node, Volume
 from muster_common.model.cluster import Membership
-from muster_common.pacemaker_config import floating_ip_checks, shared_disks
 from muster_common.spec.schema import Address, Spec
+from muster_common.tables import shared_disks
+from muster_common.tables.addresses import floating_ip_checks
 from musterd.actions.action_spec import ActionSpec, Progress
 from musterd.actions.tools import Tools
 from musterd.events.cloud import DisksRead, ElasticIpsFound

@@ -3,12 +3,13 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
+from muster_common.cib import crm_mon
 from muster_common.messages.cluster import health
 from muster_common.messages.cluster import running as messages
 from muster_common.messages.message import Problem
 from muster_common.model.cluster import ClusterState, PastFence
 from muster_common.model.supervision import Fault, Remedy
-from muster_common.pacemaker_config import crm_mon, resources
+from muster_common.tables import resource_ids
 from musterd.events import outages
 from musterd.events.repairs import Repaired
 from musterd.state import queries
@@ -111,7 +112,7 @@ def _moved(
     down = f"{after.now - earlier.down_since:.1f}" if earlier.down_since is not None else ""
     moved = messages.ADDRESS_FAILED_OVER if deserted else messages.ADDRESS_MOVED
     problem = moved(address=address, source=source, target=target)
-    resource = resources.address_ids(queries.spec_of(after)).get(address, "")
+    resource = resource_ids.address_ids(queries.spec_of(after)).get(address, "")
     states = [state.cluster for state in (before, after) if state.cluster is not None]
     cause = next((why for state in states if (why := _cause(state, resource, source))), "")
     fields = {"address": address, "from": source, "to": target, "seconds": down, "cause": cause}

@@ -9,7 +9,7 @@ from dataclasses import replace
 from muster_common import corosync_timeouts
 from muster_common.model.cluster import ClusterResource, ClusterState, ResourceState
 from muster_common.model.supervision import Departure
-from muster_common.pacemaker_config import resources
+from muster_common.tables import resource_ids
 from musterd.state import queries
 from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState, Outage
@@ -77,7 +77,7 @@ def _detection(state: NodeState) -> float:
 
 def _group(state: NodeState, address: str) -> list[ClusterResource]:
     """Return an address's resource and the others of its group that are to run, in their order."""
-    own = resources.address_ids(queries.spec_of(state)).get(address)
+    own = resource_ids.address_ids(queries.spec_of(state)).get(address)
     shown = state.cluster.resources if state.cluster is not None else ()
     group = next((one.group for one in shown if one.id == own), "")
     found = []

@@ -3,8 +3,9 @@
 from muster_common.messages import phases
 from muster_common.messages.message import Problems
 from muster_common.model.steps import NextStep
-from muster_common.pacemaker_config import constraints, resources
 from muster_common.spec.schema import Proof
+from muster_common.tables import resource_ids
+from muster_common.tables.constraints import relations
 from musterd.lifecycle import bootstrap, next_step
 from musterd.lifecycle.readiness import formed_elsewhere
 from musterd.state import fencing_proofs, provisioned, queries
@@ -50,9 +51,9 @@ def unready(state: NodeState) -> Problems:
 def _unreached(state: NodeState) -> Problems:
     hellos = [hello for peer in state.hellos if (hello := state.recent(peer)) is not None]
     spec = queries.spec_of(state)
-    idle = bootstrap.resting(state.cluster, constraints.needs(spec)) if state.cluster else set()
+    idle = bootstrap.resting(state.cluster, relations.needs(spec)) if state.cluster else set()
     for address in spec.floating_ips:
-        if idle & set(resources.address_resources(address)):
+        if idle & set(resource_ids.address_resources(address)):
             continue
         text, reached = str(address.private_ip), provisioned.floating_ip(state, address).reached
         if not (reached or any(text in hello.reaches for hello in hellos)):

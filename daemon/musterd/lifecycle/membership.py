@@ -9,7 +9,6 @@ every verb looks first.
 from collections.abc import Collection, Iterator, Set
 from dataclasses import dataclass, replace
 
-from muster_common.cluster_settings.remote_nodes import LARGEST, can_be
 from muster_common.messages import phases
 from muster_common.messages.cluster import membership as messages
 from muster_common.messages.cluster import remote_nodes as of_remotes
@@ -27,6 +26,7 @@ from muster_common.model.cluster import (
 from muster_common.model.node_facts import CorosyncConfig, NodeFacts
 from muster_common.model.steps import NextStep, Step, Verb
 from muster_common.spec.schema import may_join_as
+from muster_common.tables.remote import LARGEST, can_be
 from musterd.lifecycle.bootstrap import own_rest
 
 OUTDATED_PATIENCE = 45.0  # seconds in which members by themselves come to list the same ones

@@ -1,6 +1,5 @@
 """The inputs of `membership`, read from the state of this node; nothing is decided here."""
 
-from muster_common.cluster_settings.remote_nodes import members_before
 from muster_common.errors import MusterError, PeerError
 from muster_common.messages.cluster import membership as messages
 from muster_common.messages.message import Problems
@@ -8,10 +7,11 @@ from muster_common.messages.phases import MEMBERS_AWAITED, SURVEY_AWAITED
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import Member, Membership, Phase
 from muster_common.model.steps import NextStep
-from muster_common.pacemaker_config import floating_ip_checks
 from muster_common.spec import editions
 from muster_common.spec.digest import differing
 from muster_common.spec.schema import DiscoverySource, Proof, ReplaceMode
+from muster_common.tables.addresses import floating_ip_checks
+from muster_common.tables.remote import members_before
 from musterd.interfaces.peer_protocol import Hello
 from musterd.lifecycle import inheritance, membership
 from musterd.lifecycle.membership import Newcomer, Register, Remotes

@@ -4,7 +4,8 @@ from muster_common.messages.cluster.quorum import PCS_AWAITED
 from muster_common.messages.message import Problems
 from muster_common.messages.phases import SPEC_NOT_FOUNDED
 from muster_common.model.steps import NextStep
-from muster_common.pacemaker_config import constraints, resources
+from muster_common.tables import resource_ids
+from muster_common.tables.constraints import relations
 from musterd.election.machine import leads
 from musterd.lifecycle import bootstrap, membership_inputs
 from musterd.state import cluster_peers, provisioned
@@ -21,7 +22,7 @@ def conductor(state: NodeState) -> bool:
 
 def configured(state: NodeState) -> bool:
     """Return True if the running cluster holds what the spec asks for."""
-    return bootstrap.configured(state.cluster, resources.wanted_ids(spec_of(state)))
+    return bootstrap.configured(state.cluster, resource_ids.wanted_ids(spec_of(state)))
 
 
 def _without_pcs(state: NodeState) -> Problems:
@@ -62,7 +63,7 @@ def of(state: NodeState) -> NextStep:
             peers=member_facts(state),
             cluster=state.cluster,
             conductor=conductor(state),
-            wanted=resources.wanted_ids(spec_of(state)),
+            wanted=resource_ids.wanted_ids(spec_of(state)),
             stragglers_late=quorate_since is not None
             and passed(quorate_since, bootstrap.STRAGGLER_PATIENCE),
             need_proof=membership_inputs.need_proof(state),
@@ -70,6 +71,6 @@ def of(state: NodeState) -> NextStep:
             gone=state.candidates.gone,
             unmade=provisioned.unmade(state),
             unseen=provisioned.unseen(state) or _without_pcs(state),
-            needs=constraints.needs(spec_of(state)),
+            needs=relations.needs(spec_of(state)),
         )
     )

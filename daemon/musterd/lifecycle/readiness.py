@@ -6,7 +6,6 @@ from dataclasses import replace
 from ipaddress import IPv4Network
 
 from muster_api.constants import SPEC_FILE
-from muster_common.cluster_settings import every_table
 from muster_common.messages import phases
 from muster_common.messages.cluster.membership import (
     HOST_NAME_UNUSABLE,
@@ -19,15 +18,12 @@ from muster_common.messages.message import Problem, Problems
 from muster_common.model.cloud import Instance, Node
 from muster_common.model.cluster import Member, Phase, Read
 from muster_common.model.steps import NextStep
-from muster_common.pacemaker_config import (
-    constraints,
-    floating_ip_checks,
-    resources,
-    shared_disks,
-)
+from muster_common.plan.validate import validate
 from muster_common.spec import editions
 from muster_common.spec.digest import differing
 from muster_common.spec.schema import ALLOCATE, DiscoverySource, Spec, may_join_as
+from muster_common.tables.addresses import floating_ip_checks
+from muster_common.tables.facts import Facts
 from musterd.election.messages import Message, View, VoteReply
 from musterd.interfaces.peer_protocol import Hello
 from musterd.lifecycle import bootstrap, discovery, membership
@@ -119,13 +115,10 @@ def peer_reads(state: NodeState) -> dict[str, Read]:
 def conflict(spec: Spec, node: Node) -> Problems:
     """Return why the spec cannot be carried out on the node's network; empty when it can."""
     blocks = tuple(IPv4Network(block) for block in node.vpc_cidrs.split())
-    found = (
-        *every_table.refusals(spec),
-        *resources.refusals(spec, IPv4Network(node.subnet_cidr), blocks),
-    )
+    facts = Facts(subnet=IPv4Network(node.subnet_cidr), vpc=blocks)
     return tuple(
         replace(problem, fix=f"{problem.fix}. Correct {SPEC_FILE}, then type `muster join`")
-        for problem in (*found, *constraints.refusals(spec), *shared_disks.refusals(spec))
+        for problem in validate(spec, facts)
     )
 
 

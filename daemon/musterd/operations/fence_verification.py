@@ -15,7 +15,7 @@ from muster_common.messages.cluster.membership import MEMBER_UNKNOWN
 from muster_common.messages.message import Problems, sentence
 from muster_common.messages.phases import MEMBERS_AWAITED
 from muster_common.model.cluster import ClusterState, Member, Phase
-from muster_common.pacemaker_config import resources
+from muster_common.tables import resource_ids
 from musterd.lifecycle import bootstrap, completion, next_step
 from musterd.state import cluster_peers, fencing_proofs, queries
 from musterd.state.evolve import evolve
@@ -35,7 +35,7 @@ def target(state: NodeState) -> str:
     if not unfenced or disturbance(state):
         return ""
     # Those without a floating address first: then it moves to a member that was seen to return.
-    addresses = resources.address_ids(queries.spec_of(state))
+    addresses = resource_ids.address_ids(queries.spec_of(state))
     holders = {queries.floating_node(state, address) for address in addresses}
     names = {member.instance_id: member.name for member in _nodes(state)}
     return min(unfenced, key=lambda member: names.get(member, "") in holders)
@@ -84,7 +84,7 @@ def disturbance(state: NodeState) -> Problems:
     if lost:
         return (MEMBERS_AWAITED(members=", ".join(lost)),)
     if state.formed:
-        waiting = bootstrap.settled(state.cluster, resources.wanted_ids(queries.spec_of(state)))
+        waiting = bootstrap.settled(state.cluster, resource_ids.wanted_ids(queries.spec_of(state)))
     else:
         waiting = completion.unready(state)
     if waiting:

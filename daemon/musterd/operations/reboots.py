@@ -15,8 +15,8 @@ from muster_common.model import pinned
 from muster_common.model.cluster import ClusterState, Phase
 from muster_common.model.reboot_mark import Stage
 from muster_common.model.steps import NextStep, Step, Verb
-from muster_common.pacemaker_config import resources
 from muster_common.spec.schema import ScheduledEventsMode
+from muster_common.tables import resource_ids
 from musterd.lifecycle import bootstrap, next_step
 from musterd.operations import maintenance
 from musterd.state import cluster_peers, queries
@@ -103,12 +103,12 @@ def _next(state: NodeState, cluster: ClusterState) -> NextStep:
     asked = [name for name in asked if name in cluster.standby] or asked
     if waiting := {*under_way, *_away(state, cluster, asked[0]), *joining}:
         return NextStep(waiting_for=(messages.REBOOTS_AWAITED(nodes=", ".join(sorted(waiting))),))
-    wanted = resources.wanted_ids(queries.spec_of(state))
+    wanted = resource_ids.wanted_ids(queries.spec_of(state))
     if unsettled := bootstrap.settled(cluster, wanted):
         return NextStep(waiting_for=unsettled)
     holders = {
         queries.floating_node(state, address)
-        for address in resources.address_ids(queries.spec_of(state))
+        for address in resource_ids.address_ids(queries.spec_of(state))
     }
     node = min(
         asked,

@@ -18,7 +18,7 @@ from muster_common.model.cluster import (
     Member,
     ResourceState,
 )
-from muster_common.pacemaker_config.fence_agents import stops_instances
+from muster_common.tables.fencing.fence_agents import stops_instances
 from musterd.state import cluster_peers
 from musterd.state.evolve import evolve
 from musterd.state.node_state import Fence, NodeState

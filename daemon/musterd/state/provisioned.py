@@ -11,8 +11,8 @@ from muster_common.messages.dns_names import RECORD_AWAITED
 from muster_common.messages.message import Problems
 from muster_common.model.cloud import Node
 from muster_common.model.cluster import Member
-from muster_common.pacemaker_config import shared_disks
 from muster_common.spec.schema import ALLOCATE, Address, Spec
+from muster_common.tables import shared_disks
 from musterd.state.node_state import FloatingIp, NodeState, Topic
 
 _READERS = 3  # founders that read what EC2 tells all alike

@@ -6,8 +6,9 @@ from muster_common.messages.message import Problems
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import NO_DEVICE, ClusterState, DeviceVote, ResourceState
 from muster_common.model.node_facts import NodeFacts
-from muster_common.pacemaker_config import floating_ip_checks, resources
 from muster_common.spec.schema import Spec
+from muster_common.tables import resource_ids
+from muster_common.tables.addresses import floating_ip_checks
 from musterd.state.node_state import NodeState, Topic, once
 
 GREETED_NEXT = 16  # instances greeted beside members and founders: as many as a cluster can have
@@ -81,14 +82,14 @@ def greeted(state: NodeState) -> tuple[str, ...]:
 
 def floating_node(state: NodeState, address: str) -> str:
     """Return the node on which Pacemaker says the address is started, "" for none."""
-    wanted = resources.address_ids(spec_of(state)).get(address, "")
+    wanted = resource_ids.address_ids(spec_of(state)).get(address, "")
     found = [r.node for r in (state.cluster.resources if state.cluster else ()) if r.id == wanted]
     return found[0] if found else ""
 
 
 def started_on(state: NodeState, address: str) -> str:
     """Return the node that has an address or a name from Pacemaker, "" while it starts or stops."""
-    wanted = resources.address_ids(spec_of(state)).get(address, "")
+    wanted = resource_ids.address_ids(spec_of(state)).get(address, "")
     shown = state.cluster.resources if state.cluster is not None else ()
     return next((r.node for r in shown if r.id == wanted and r.state is ResourceState.STARTED), "")
 

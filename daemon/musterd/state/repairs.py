@@ -5,7 +5,7 @@ Root decides. musterd only asks after each change that can matter, and holds bac
 
 from muster_common.messages.message import Problems
 from muster_common.model.cluster import Phase
-from muster_common.pacemaker_config import fence_agents
+from muster_common.tables.fencing import fence_agents
 from musterd.state import cluster_peers, fences
 from musterd.state.node_state import NodeState, once
 

@@ -24,7 +24,8 @@ from muster_common.messages.message import Problem, Severity
 from muster_common.messages.peers import PORT_NOT_SERVED
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import ClusterState, Member, NodeCondition, Phase, ResourceState
-from muster_common.pacemaker_config import constraints, resources
+from muster_common.tables import resource_ids
+from muster_common.tables.constraints import relations
 from musterd.lifecycle import bootstrap
 from musterd.preflight.observations import TCP_PORTS
 from musterd.state import cluster_peers, fences, fencing_proofs, queries, repairs
@@ -212,13 +213,13 @@ def _resources(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
         yield phases.FENCING_OFF()
     if cluster.maintained:
         yield phases.MAINTENANCE_MODE()
-    device, *others = resources.wanted_ids(state.settings.spec)
+    device, *others = resource_ids.wanted_ids(state.settings.spec)
     known = {resource.id for resource in cluster.resources}
     if device not in known:
         yield phases.FENCING_DEVICE_MISSING(device=device)
     for missing in (each for each in others if each not in known):
         yield phases.RESOURCE_MISSING(resource=missing)
-    down = bootstrap.not_running(cluster, constraints.needs(state.settings.spec))
+    down = bootstrap.not_running(cluster, relations.needs(state.settings.spec))
     for name, states in down.items():
         shown = ", ".join(dict.fromkeys(states))
         yield phases.RESOURCE_NOT_RUNNING(resource=name, state=shown)
@@ -234,7 +235,7 @@ def _misplaced(state: NodeState, running: Set[str]) -> Iterator[Problem]:
 
     After a move, EC2 and the other nodes are asked one after another.
     """
-    ids = resources.address_ids(queries.spec_of(state))
+    ids = resource_ids.address_ids(queries.spec_of(state))
     for address in addresses(state):
         text, own = address.private_ip, ids[address.private_ip]
         if not address.agrees and own in running:

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from muster_common.messages.cluster import health
 from muster_common.messages.message import Problem
 from muster_common.model.cluster import ClusterState, ResourceState
-from muster_common.pacemaker_config import resources
+from muster_common.tables import resource_ids
 from musterd.state import queries
 from musterd.state.node_state import FloatingIp, NodeState
 
@@ -30,7 +30,7 @@ def findings(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
 
 def _unmanaged(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
     """Yield the unmanaged resources that have failed, or are stopped in an address's group."""
-    ids = set(resources.address_ids(queries.spec_of(state)).values())
+    ids = set(resource_ids.address_ids(queries.spec_of(state)).values())
     groups = {one.group for one in cluster.resources if one.id in ids and one.group}
     for one in cluster.resources:
         needed = one.id in ids or one.group in groups

@@ -25,17 +25,18 @@ from generated_specs import (
     exported_from,
     made,
     members,
+    problems,
     specs,
 )
 from muster_common.model.config_diff import Difference, PcsCommand, Place, PlannedCommand
-from muster_common.pacemaker_config import constraints
-from muster_common.pacemaker_config.pcs_arguments import INTERVAL
+from muster_common.plan import read
 from muster_common.spec.digest import differing
 from muster_common.spec.loader import tables_of
 from muster_common.spec.schema import Spec
-from muster_helper.bootstrap.build_cib import ONLY_WARNS, refusals
-from muster_helper.cluster import cib, cib_values
-from muster_helper.export import operations
+from muster_common.tables import live
+from muster_common.tables.constraints import relations
+from muster_helper.bootstrap.build_cib import ONLY_WARNS
+from muster_helper.cluster import agent_operations, cib
 from muster_helper.system.node import Host
 from muster_lab.client import CHECKOUT, Lab
 from observe import own_lab
@@ -84,13 +85,13 @@ class Pcs:
         assert status == 0 or ONLY_WARNS.search(words), words
         return cib.parse(answer["cib"])
 
-    def recommended(self, agent: str) -> operations.Recommended:
+    def recommended(self, agent: str) -> live.Recommended:
         """Return what an agent recommends for its operations, as the helper finds it."""
 
         def run(words: list[str], timeout: float) -> SimpleNamespace:
             return SimpleNamespace(out=self.lab.run(self.node, *words, timeout=timeout).stdout)
 
-        return operations.recommended(cast(Host, SimpleNamespace(run=run)), agent)
+        return agent_operations.recommended(cast(Host, SimpleNamespace(run=run)), agent)
 
 
 @pytest.fixture(scope="module")
@@ -114,10 +115,10 @@ def said_by(table: Mapping[str, object], prefix: str = "") -> Iterator[tuple[str
 @few
 @given(specs())
 def test_a_cluster_says_the_spec_that_it_was_made_of(pcs: Pcs, spec: Spec) -> None:
-    assume(not refusals(spec, SUBNET))
+    assume(not problems(spec, SUBNET))
     root = pcs.founded(spec)
     found = exported_from(root, spec, cache(pcs.recommended))
-    assert in_order(found) == in_order(constraints.shortened(spec))
+    assert in_order(found) == in_order(relations.shortened(spec))
     assert compared(found, root, pcs.founded(found)).differences == ()
     assert without_operations(root) == without_operations(made(spec))
 
@@ -136,8 +137,8 @@ def without_operations(root: Element) -> dict[Place, str]:
     """Return the values of a CIB that come of commands alone, not from agents or the seed."""
     return {
         place: value
-        for place, value in cib_values.values(root).items()
-        if not place.part.startswith("op ") and place.name not in cib.SEED_OPTIONS
+        for place, value in read.values(root).items()
+        if place.operation is None and place.name not in cib.SEED_OPTIONS
     }
 
 
@@ -149,8 +150,8 @@ def test_a_plan_changes_what_the_spec_changed_and_nothing_else(
     # pcs then wants to know which of the sets is meant.
     assume(not (before.resource_defaults_set and by_hand.startswith("resource defaults")))
     after = replace(after, cluster=before.cluster)
-    assume(not refusals(before, SUBNET) and not refusals(after, SUBNET))
-    root = pcs.changed(pcs.founded(before), [PcsCommand(tuple(by_hand.split()), "by hand")])
+    assume(not problems(before, SUBNET) and not problems(after, SUBNET))
+    root = pcs.changed(pcs.founded(before), [PlannedCommand(tuple(by_hand.split()), "by hand")])
     # Pacemaker 3 refuses a constraint on a member of a cloned group, and a plan deletes none.
     cloned = {group.id for group in after.group if group.clone}
     constrained = {
@@ -175,5 +176,6 @@ def at_heart(difference: Difference) -> tuple[object, ...]:
     the advice for the first one needs another command.
     """
     place = difference.place
-    named = place and replace(place, part=place.part.partition(INTERVAL)[0])
-    return named, difference.live, difference.wanted, difference.drift
+    if place and place.operation:
+        place = replace(place, operation=replace(place.operation, interval=None))
+    return place, difference.live, difference.wanted, difference.drift

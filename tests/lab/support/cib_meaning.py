@@ -5,7 +5,7 @@ from collections.abc import Collection, Mapping
 from xml.etree.ElementTree import Element, SubElement
 
 from muster_common.model.config_diff import Place
-from muster_helper.cluster import cib_values
+from muster_common.plan import read
 
 # What Pacemaker assumes of a clone that does not say it.
 _ASSUMED = {"clone-node-max": "1", "promoted-max": "1", "promoted-node-max": "1"}
@@ -23,8 +23,8 @@ def meaning(root: Element, addresses: Collection[str]) -> set[str]:
     """
     _without_groups(root)
     return {
-        value if place.kind == "constraint" else f"{_words(place)}={value}"
-        for place, value in cib_values.values(root).items()
+        value if place.kind == "constraint" else f"{_words(place)}={place.text(value)}"
+        for place, value in read.values(root).items()
         if place.kind != "stonith"
         and place.part != "group"
         and place.owner not in addresses
@@ -33,7 +33,7 @@ def meaning(root: Element, addresses: Collection[str]) -> set[str]:
 
 
 def _words(place: Place) -> str:
-    return " ".join(filter(None, (place.owner or place.kind, place.part, place.name)))
+    return str(place).removeprefix(f"{place.kind} " if place.owner else "")
 
 
 def _without_groups(root: Element) -> None:

@@ -14,9 +14,9 @@ import pytest
 import debian_packages
 import played_agents
 from cib_meaning import meaning
-from muster_common.pacemaker_config.resources import address_resources
 from muster_common.spec.loader import load
 from muster_common.spec.schema import Spec, Tags
+from muster_common.tables.resource_ids import address_resources
 from muster_helper.cluster import cib
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.views import Node

@@ -7,14 +7,14 @@ any parameter of their example, and recommend what the real ones do.
 import shlex
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
-from ipaddress import IPv4Network
 
 import pytest
 
-from muster_common.pacemaker_config import constraints, resources
+from generated_specs import commands
+from muster_common.plan import read
 from muster_common.spec.loader import load
 from muster_common.spec.schema import Spec, Tags
-from muster_helper.cluster import cib, cib_values
+from muster_helper.cluster import cib
 from muster_lab.client import CHECKOUT, Lab
 from observe import own_lab, said
 
@@ -149,14 +149,14 @@ def node() -> Iterator[tuple[Lab, str]]:
         yield lab, only.instance_id
 
 
-def meaning(lab: Lab, node: str, commands: list[str], names: Mapping[str, str]) -> set[object]:
+def meaning(lab: Lab, node: str, typed: list[str], names: Mapping[str, str]) -> set[object]:
     """What pcs makes of these commands: resources and constraints by the example's names."""
-    lines = "\n".join(f"pcs -f /root/cib.xml {each} >&2" for each in commands)
+    lines = "\n".join(f"pcs -f /root/cib.xml {each} >&2" for each in typed)
     script = f"cibadmin --empty > /root/cib.xml\n{lines}\ncat /root/cib.xml"
     text = said(lab, node, "sh", "-euc", script)
     for name, ours in names.items():
         text = text.replace(f'"{name}"', f'"{ours}"')
-    places = cib_values.values(cib.parse(text)).items()
+    places = read.values(cib.parse(text)).items()
     return {
         value if place.kind == "constraint" else (place, value)
         for place, value in places
@@ -168,8 +168,7 @@ def meaning(lab: Lab, node: str, commands: list[str], names: Mapping[str, str]) 
 def test_an_example_is_what_its_guide_makes(node: tuple[Lab, str], name: str) -> None:
     guide, spec = GUIDES[name], example(name)
     theirs = guide.commands.strip().replace("\n ", " ").splitlines()
-    planned = (*resources.pcs_commands(spec, "eu-west-1", IPv4Network("10.0.0.0/24"), {}),
-               *constraints.pcs_commands(spec))  # fmt: skip
+    planned = commands(spec, "address", "resource", "group", "constraint")
     # The address itself is of another kind on EC2; one that leads a group is left out here.
     alone = {each.group for each in spec.address} - {each.group for each in spec.resource}
     ours = [f"resource create {group} ocf:heartbeat:Dummy" for group in alone]

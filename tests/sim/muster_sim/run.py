@@ -4,7 +4,7 @@ import asyncio
 import random
 from dataclasses import dataclass
 
-from muster_common.cluster_settings.remote_nodes import LARGEST
+from muster_common.tables.remote import LARGEST
 from muster_sim.cells import Recall, persisted
 from muster_sim.members import all_list_all, call_back
 from muster_sim.scenarios import Story, day_two, story

@@ -111,7 +111,7 @@ def test_what_was_made_by_hand_is_exported_without_its_secret(node: Guided) -> N
     found = export(host(node), ExportParams(adoption=True))
     assert [member.instance_id for member in found.members] == [m.instance_id for m in MEMBERS]
     assert [member.address for member in found.members] == [str(m.address) for m in MEMBERS]
-    assert (found.uuid, found.obstacles, found.unsaid) == ("0f" * 16, (), ())
+    assert (found.uuid, found.obstacles, found.unsupported) == ("0f" * 16, (), ())
     assert [each["id"] for each in found.spec["resource"]] == ["vip"]
     assert "hush" not in str(found)
 

@@ -6,6 +6,7 @@ import pytest
 from tests.unit.muster_helper.maintenance.test_apply_plan import params, run_cluster
 
 from fake_member import DEVICE, FakeMember
+from muster_common.cib import reader
 from muster_common.spec import editions
 from muster_helper.cluster import agent_swap, cib
 from muster_helper.maintenance.diff_config import compare
@@ -95,4 +96,4 @@ def test_the_new_agent_keeps_the_position_and_a_disabled_state(old):
     )
     members = agent_swap.element(swap.after, GROUP).findall("primitive")
     assert [each.get("type") for each in members] == ["awsaddress", "Dummy"]
-    assert cib.pairs(members[0], "meta_attributes")["target-role"] == "Stopped"
+    assert reader.pairs(members[0], "meta_attributes")["target-role"] == "Stopped"

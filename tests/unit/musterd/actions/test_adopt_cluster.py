@@ -12,7 +12,7 @@ from tests.unit.musterd.engine.test_durable_record import member
 from muster_common.errors import CloudError, CloudErrorKind, MusterError
 from muster_common.messages.cluster.adoption import ADOPTION_REFUSED, UUID_MISSING
 from muster_common.messages.message import Problem, Problems
-from muster_common.model.cluster_export import ClusterExport, Unsaid
+from muster_common.model.cluster_export import ClusterExport, Unsupported
 from muster_common.model.helper_protocol import ConfigureParams, Done, Params
 from muster_common.model.steps import Verb
 from muster_common.spec.loader import Settings
@@ -35,7 +35,7 @@ class Node:
         self.denied = False
 
     async def export(self, _params: Params) -> ClusterExport:
-        unsaid = (Unsaid("tag t", "pcs tag create t a"),)
+        unsaid = (Unsupported("tag t", "pcs tag create t a"),)
         return ClusterExport({"a": 1}, unsaid, UUID, self.members, self.against)
 
     async def change(self, verb: Verb, params: Params, _progress: object) -> Done:

@@ -15,8 +15,8 @@ from muster_common.messages.peers import PEER_REFUSED
 from muster_common.model.cluster import Candidates, FoundingDecision, Member, Membership, Phase
 from muster_common.model.helper_protocol import WireMember
 from muster_common.model.node_facts import CorosyncConfig
-from muster_common.pacemaker_config.resources import wanted_ids
 from muster_common.spec.schema import Address
+from muster_common.tables.resource_ids import wanted_ids
 from musterd.election.messages import Accepted, Durable, Role
 from musterd.events.work import survey_begun, troubled
 from musterd.lifecycle import readiness

@@ -1,0 +1,49 @@
+"""Canonical text of CIB values and elements: equal meaning gives equal text."""
+
+from xml.etree.ElementTree import Element
+
+from muster_common.model.cluster import FORMER_ROLES
+from muster_common.model.config_diff import Place
+from muster_common.redaction import shown
+
+_MAPS = frozenset({"pcmk_host_map", "pcmk_host_list"})
+
+
+def normal(place: Place, value: str) -> str:
+    """Return a value for comparison; the order of a host map's entries is irrelevant."""
+    if place.name in _MAPS:
+        return ";".join(sorted(value.replace(";", " ").split()))
+    return value
+
+
+# What Pacemaker assumes where a constraint does not say it (Pacemaker Explained, "Constraints").
+_ASSUMED = {
+    **dict.fromkeys(("rsc-role", "with-rsc-role", "role"), "Started"),
+    **dict.fromkeys(("first-action", "then-action"), "start"),
+    **dict.fromkeys(("symmetrical", "require-all", "sequential"), "true"),
+    "kind": "Mandatory",
+    "resource-discovery": "always",
+    "boolean-op": "and",
+}
+_UNORDERED = frozenset({"alert", "recipient", "instance_attributes", "meta_attributes"})
+
+
+def describe(element: Element, within: str = "") -> str:
+    """Return an element as text, without generated ids and without default values.
+
+    Only a location constraint's own rule has a score that counts. pcs 0.12 leaves out the others.
+    """
+    ignored = {"id"} if element.tag != "rule" or within == "rsc_location" else {"id", "score"}
+    given = sorted(element.items())
+    if element.tag == "nvpair":  # somebody may have written a password there
+        given = [("value", shown(element.get("name", ""), element.get("value", "")))]
+        given.insert(0, ("name", element.get("name", "")))
+    # pcs 0.10 writes the former names.
+    given = [(k, FORMER_ROLES.get(v, v) if k.endswith("role") else v) for k, v in given]
+    words = [f"{k}={v}" for k, v in given if k not in ignored and _ASSUMED.get(k) != v]
+    if element.tag == "resource_ref":
+        return element.get("id", "")
+    inside = [describe(child, element.tag) for child in element]
+    if element.tag in _UNORDERED:
+        inside.sort()
+    return " ".join([element.tag, *words, *(f"({each})" for each in inside)])

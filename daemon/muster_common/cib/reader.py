@@ -1,0 +1,92 @@
+"""Reads name/value sets, cluster properties and defaults from a parsed CIB."""
+
+import re
+from collections.abc import Mapping
+from xml.etree.ElementTree import Element
+
+from muster_common.spec import editions
+
+Argv = tuple[str, ...]
+DEFAULT, OPERATION_DEFAULT = "default", "operation default"  # kinds of places
+DEFAULTS: Mapping[str, Argv] = {  # the pcs command group for each kind
+    DEFAULT: ("resource", "defaults"),
+    OPERATION_DEFAULT: ("resource", "op", "defaults"),
+}
+_DEFAULTS = {
+    DEFAULT: "configuration/rsc_defaults/meta_attributes",
+    OPERATION_DEFAULT: "configuration/op_defaults/meta_attributes",
+}
+_MARK = f"configuration/rsc_defaults/meta_attributes/nvpair[@name='{editions.MARK}']"
+
+
+def pairs(root: Element, path: str) -> dict[str, str]:
+    """Return the values of the sets at a path that have no rule; the first occurrence wins."""
+    found: dict[str, str] = {}
+    for held in root.iterfind(path):
+        for pair in held.iterfind("nvpair") if held.find("rule") is None else ():
+            found.setdefault(pair.get("name", ""), pair.get("value", ""))
+    return found
+
+
+def properties(root: Element) -> dict[str, str]:
+    """Return the cluster properties, without the state that SAP's agents keep beside them."""
+    path = "configuration/crm_config/cluster_property_set"
+    state = pairs(root, f"{path}[@id='SAPHanaSR']")
+    return {name: value for name, value in pairs(root, path).items() if name not in state}
+
+
+def defaults(root: Element, kind: str = DEFAULT) -> dict[str, str]:
+    """Return the defaults of all resources, or of all operations."""
+    return pairs(root, _DEFAULTS[kind])
+
+
+def conditional_defaults(root: Element, kind: str) -> list[Element]:
+    """Return the sets of defaults that have a rule."""
+    return [each for each in root.iterfind(_DEFAULTS[kind]) if each.find("rule") is not None]
+
+
+def node_names(root: Element) -> frozenset[str]:
+    """Return the names of the nodes that Pacemaker has seen."""
+    return frozenset(node.get("uname", "") for node in root.iterfind("configuration/nodes/node"))
+
+
+def edition(root: Element) -> int:
+    """Return a configured cluster's edition: the first one unless it is marked."""
+    mark = root.find(_MARK)
+    return editions.known(mark.get("value", "") if mark is not None else "")
+
+
+def changing_defaults(root: Element, kind: str = DEFAULT) -> Argv:
+    """Return the pcs command that changes the defaults of all resources, or of all operations.
+
+    `update` alone changes the only set, even if that has a rule, and fails if there are several.
+    """
+    sets = root.findall(_DEFAULTS[kind])
+    unconditional = [each.get("id", "") for each in sets if each.find("rule") is None]
+    if len(sets) == len(unconditional) <= 1:
+        return (*DEFAULTS[kind], "update")
+    how = ("update", unconditional[0]) if unconditional else ("create",)
+    return (*DEFAULTS[kind], "set", *how, "meta")
+
+
+def plain(text: str) -> str | int | bool:
+    """Return a CIB value as the TOML type that people would write; pcs gets the same text."""
+    if text in {"true", "false"}:
+        return text == "true"
+    return int(text) if re.fullmatch(r"0|-?[1-9]\d{0,17}", text) else text
+
+
+def plain_pairs(element: Element, path: str) -> dict[str, str | int | bool]:
+    """Return `pairs` with TOML types."""
+    return {name: plain(value) for name, value in pairs(element, path).items()}
+
+
+def host_map(text: str) -> dict[str, str] | None:
+    """Parse a `pcmk_host_map` (pacemaker-fenced(7)); None if it is invalid or repeats a node."""
+    found: dict[str, str] = {}
+    for pair in re.split(r"[;\s]+", text.strip(" ;")):
+        name, separator, port = pair.partition(":")
+        if not (name and separator and port) or name in found:
+            return None
+        found[name] = port
+    return found

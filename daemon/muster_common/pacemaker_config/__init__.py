@@ -1,1 +1,0 @@
-"""From the spec to Pacemaker's configuration: pcs commands, checks, drift."""

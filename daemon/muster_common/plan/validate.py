@@ -1,0 +1,27 @@
+"""Validates a spec. Pure: it works offline, and checks more the more facts it is given."""
+
+from collections.abc import Iterator
+
+from muster_common.messages import spec as messages
+from muster_common.messages.message import Problem
+from muster_common.spec.schema import Spec
+from muster_common.tables.checks import at
+from muster_common.tables.facts import NO_FACTS, Facts
+from muster_common.tables.registry import TABLES
+
+
+def validate(spec: Spec, facts: Facts = NO_FACTS) -> tuple[Problem, ...]:
+    """Return every problem of a spec, each with its dotted spec key in `params["key"]`."""
+    found = (problem for each in TABLES for problem in each.validate(spec, facts))
+    return (*found, *_duplicate_ids(spec))
+
+
+def _duplicate_ids(spec: Spec) -> Iterator[Problem]:
+    """Yield a problem for each id that is used twice: the whole CIB has one namespace."""
+    keys: dict[str, list[str]] = {}
+    for each in TABLES:
+        for key, name in each.ids(spec):
+            keys.setdefault(name, []).append(key)
+    for name, used in keys.items():
+        if len(used) > 1:
+            yield from at(used[-1], messages.CIB_ID_TWICE(name=name, count=len(used)))

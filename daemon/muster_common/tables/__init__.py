@@ -1,0 +1,1 @@
+"""One module or package for each table of the spec. See `table` and `registry`."""

@@ -1,0 +1,1 @@
+"""`[[address]]`: floating IP addresses and DNS names."""

@@ -1,0 +1,140 @@
+"""`[[address]]` with a floating IP address.
+
+An address comes first in its group, in the order that Red Hat documents: awsvip assigns it to the
+instance's interface, IPaddr2 to the kernel, and awseip associates an Elastic IP with it. An overlay
+address, from outside the VPC, needs only aws-vpc-move-ip, which changes the routes and assigns it
+to the kernel. With `agent = "muster"` one resource does all of that.
+"""
+
+from collections.abc import Iterator
+
+from muster_common.cib import resources
+from muster_common.cib.pcs import pairs
+from muster_common.messages.message import Problem
+from muster_common.model.config_diff import PcsCommand
+from muster_common.spec.schema import Address, AddressAgent, AddressKind, Scalar, Spec
+from muster_common.tables.addresses.base import AWS_AGENTS, AddressTable, creating, role_options
+from muster_common.tables.addresses.export import addresses_in
+from muster_common.tables.addresses.floating_ip_checks import validate_overlay, validate_secondary
+from muster_common.tables.checks import at
+from muster_common.tables.facts import Facts
+from muster_common.tables.live import Exported, Live
+from muster_common.tables.resource_ids import address_resources
+
+# Both call the AWS command line several times, each a second or more, and pause after a change;
+# their own 30 s do not last when the API is slow. Their 20 s monitor costs API quota on each node.
+_AWS_OPERATIONS = (
+    *("op", "start", "timeout=180s", "stop", "timeout=180s"),
+    *("monitor", "interval=60s", "timeout=60s"),
+)
+# Seconds the agents pause after a change, by default 3: part of every start and every fail-over.
+_SHORT_PAUSE: dict[str, Scalar] = {"api_delay": 1}
+# A monitor of our own agent costs 20 ms of a processor and no API quota; so it may come often.
+_MUSTER_OPERATIONS = (
+    *("op", "start", "timeout=180s", "stop", "timeout=60s"),
+    *("monitor", "interval=10s", "timeout=30s"),
+)
+# Edition 2. No timeout exceeds the failure timeout. The distribution's agents fail in every action
+# when the API or instance metadata does, so only their start counts (ADR 26).
+_MUSTER_OPERATIONS_2 = (
+    *("op", "start", "timeout=120s", "stop", "timeout=60s"),
+    *("monitor", "interval=10s", "timeout=30s"),
+)
+_AWS_OPERATIONS_2 = (
+    *("op", "start", "timeout=90s", "stop", "timeout=60s", "on-fail=ignore"),
+    *("monitor", "interval=60s", "timeout=60s", "on-fail=ignore"),
+    *("monitor", "interval=0s", "timeout=30s", "on-fail=ignore"),  # the probe
+)
+# It has a deadline, and reports an address that is really gone.
+_GUARDED: dict[str, Scalar] = {"awscli": "/usr/libexec/muster/muster-aws"}
+_KERNEL_OPERATIONS = ("op", "monitor", "interval=60s", "timeout=30s")
+
+
+class FloatingIps(AddressTable):
+    """Secondary, Elastic and overlay IP addresses."""
+
+    entry = Address
+
+    def validate(self, spec: Spec, facts: Facts) -> Iterator[Problem]:
+        blocks = (*facts.vpc, *filter(None, (facts.subnet,)))
+        for index, each in enumerate(spec.address):
+            if isinstance(each, Address) and each.kind is AddressKind.OVERLAY:
+                yield from at(f"address.{index}", *validate_overlay(each, blocks))
+            elif isinstance(each, Address):
+                yield from at(f"address.{index}", *validate_secondary(each, facts.subnet))
+
+    def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
+        for each in spec.floating_ips:
+            if each.agent is AddressAgent.MUSTER:
+                yield _with_own_agent(each, facts, spec.edition)
+            elif each.kind is AddressKind.OVERLAY:
+                yield _overlay(each, facts, spec.edition)
+            else:
+                yield from _secondary(each, facts, spec.edition)
+
+    def export(self, live: Live) -> Exported:
+        """Return the DNS names too, which keeps the addresses of a group together."""
+        groups = (each for each, _ in resources.top_level(live.root) if each.tag == "group")
+        return Exported({"address": [one for each in groups for one in addresses_in(each)[0]]})
+
+
+def _with_own_agent(address: Address, facts: Facts, edition: int) -> PcsCommand:
+    private = str(address.private_ip)
+    options: dict[str, Scalar] = {"ip": private}
+    if address.elastic_ip is not None:
+        elastic, allocation = facts.elastics[address.private_ip]
+        options |= {"elastic_ip": elastic, "allocation_id": allocation}
+    if address.route_tables:
+        options["route_tables"] = ",".join(address.route_tables)
+    [name] = address_resources(address)
+    words = (*pairs(options), *(_MUSTER_OPERATIONS_2 if edition >= 2 else _MUSTER_OPERATIONS))
+    why = f"{private} moves to the node that runs {address.group}"
+    return creating(name, "ocf:muster:awsaddress", words, address.group, why)
+
+
+def _overlay(address: Address, facts: Facts, edition: int) -> PcsCommand:
+    agent, (name,) = "aws-vpc-move-ip", address_resources(address)
+    options: dict[str, Scalar] = {
+        "ip": str(address.private_ip),
+        "routing_table": ",".join(address.route_tables),
+        "interface": facts.interface,
+    }
+    if address.route_table_role is not None:
+        # The route tables of a shared VPC name interfaces, not instances of other accounts.
+        options |= {
+            "routing_table_role": address.route_table_role,
+            "lookup_type": "NetworkInterfaceId",
+        }
+    options |= role_options(agent, facts)
+    if edition >= 2:
+        options |= _GUARDED | {"monapi": True}  # or its monitor would not call the command
+    words = (*pairs(options), *(_AWS_OPERATIONS_2 if edition >= 2 else _AWS_OPERATIONS))
+    why = f"the routes to {address.private_ip} lead to the node that runs {address.group}"
+    return creating(name, f"ocf:heartbeat:{agent}", words, address.group, why)
+
+
+def _secondary(address: Address, facts: Facts, edition: int) -> Iterator[PcsCommand]:
+    private, ids = str(address.private_ip), address_resources(address)
+    if facts.subnet is None:
+        raise ValueError("IPaddr2 needs the subnet's prefix length")
+
+    def create(name: str, agent: str, options: dict[str, Scalar], why: str) -> PcsCommand:
+        operations: tuple[str, ...] = _KERNEL_OPERATIONS
+        if agent in AWS_AGENTS:
+            options |= role_options(agent, facts) | (_GUARDED if edition >= 2 else {})
+            operations = _AWS_OPERATIONS_2 if edition >= 2 else _AWS_OPERATIONS
+        words = (*pairs(options), *operations)
+        return creating(name, f"ocf:heartbeat:{agent}", words, address.group, why)
+
+    # With an Elastic IP awsvip keeps its pause, in which IMDS learns the private address that
+    # awseip then looks up there.
+    pause = _SHORT_PAUSE if address.elastic_ip is None else {}
+    why = f"{private} moves to the interface of the node that runs {address.group}"
+    yield create(ids[0], "awsvip", {"secondary_private_ip": private, **pause}, why)
+    why = f"the node's kernel answers on {private}"
+    yield create(ids[1], "IPaddr2", {"ip": private, "cidr_netmask": facts.subnet.prefixlen}, why)
+    if address.elastic_ip is not None:
+        elastic, allocation = facts.elastics[address.private_ip]
+        options: dict[str, Scalar] = {"elastic_ip": elastic, "allocation_id": allocation}
+        options |= {"private_ip_address": private, **_SHORT_PAUSE}
+        yield create(ids[2], "awseip", options, f"{elastic} leads from outside to {private}")

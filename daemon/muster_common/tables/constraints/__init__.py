@@ -1,0 +1,1 @@
+"""`[[constraint]]`: where resources run, with which others, and in which order."""

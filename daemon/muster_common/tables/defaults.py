@@ -1,0 +1,100 @@
+"""`[resource-defaults]` and `[resource-op-defaults]`: defaults that apply without a rule."""
+
+import re
+from collections.abc import Collection, Iterable, Iterator
+from dataclasses import replace
+from xml.etree.ElementTree import Element
+
+from muster_common.cib import reader
+from muster_common.cib.pcs import assignments
+from muster_common.cib.reader import DEFAULT, DEFAULTS, OPERATION_DEFAULT
+from muster_common.cib.states import STATES
+from muster_common.messages import spec as messages
+from muster_common.messages.message import Problem
+from muster_common.model.config_diff import Owner, PcsCommand, Place
+from muster_common.redaction import is_secret
+from muster_common.spec import editions
+from muster_common.spec.schema import Spec
+from muster_common.tables.checks import at, validate_options
+from muster_common.tables.facts import Facts
+from muster_common.tables.fencing import stonith
+from muster_common.tables.fencing.stonith import Setting
+from muster_common.tables.live import Exported, Live
+from muster_common.tables.resources import failure_handling
+from muster_common.tables.resources.failure_handling import FAILURE_TIMEOUT
+from muster_common.tables.sides import Sides
+from muster_common.tables.table import Table
+
+_EXPIRY = Place(DEFAULT, name=FAILURE_TIMEOUT)
+
+
+class _Defaults(Table):
+    """One unconditional set of defaults."""
+
+    has_defaults = True
+
+    def _settings(self, spec: Spec, size: int) -> tuple[Setting, ...]:
+        raise NotImplementedError
+
+    def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
+        if settings := self._settings(spec, len(facts.members)):
+            argv = (*DEFAULTS[self.kinds[0]], "update", *stonith.words(settings))
+            yield PcsCommand(argv, stonith.reasons(settings), Owner(self.kinds[0]))
+
+    def read(self, cib: Element) -> Iterator[tuple[Place, str]]:
+        for name, value in reader.defaults(cib, self.kinds[0]).items():
+            yield Place(self.kinds[0], name=name), value
+
+    def sources(self, place: Place, sides: Sides) -> Iterable[str]:
+        return ("fencing.agent", f"fencing.options.{place.name}", f"{self.keys[0]}.{place.name}")
+
+    def section(self, place: Place, sides: Sides) -> str:
+        return "" if is_secret(place.name) or place.name in STATES else f"[{self.keys[0]}]"
+
+    def update(self, owner: Owner, places: Collection[Place], sides: Sides) -> Iterator[PcsCommand]:
+        command = reader.changing_defaults(sides.cib, owner.kind)
+        yield PcsCommand((*command, *assignments(places, sides.of(owner)[0])), "", owner)
+
+
+class ResourceDefaults(_Defaults):
+    """The default meta attributes of all resources."""
+
+    keys = ("resource-defaults",)
+    kinds = (DEFAULT,)
+
+    def _settings(self, spec: Spec, size: int) -> tuple[Setting, ...]:
+        return stonith.resource_defaults(spec, size)
+
+    def validate(self, spec: Spec, facts: Facts) -> Iterator[Problem]:
+        yield from validate_options("[resource-defaults]", self.keys[0], spec.resource_defaults)
+        for name in spec.resource_defaults:
+            if name in STATES:  # with these, no resource would start or be monitored
+                yield from at(f"{self.keys[0]}.{name}", messages.DEFAULT_NOT_SETTABLE(name=name))
+
+    def sources(self, place: Place, sides: Sides) -> Iterable[str]:
+        if place == _EXPIRY and sides.spec.edition != editions.FIRST:
+            values = (side.get(place, "") for side in sides.of(Owner(DEFAULT)))
+            if all(re.fullmatch(r"[0-9]+s", each) for each in values):  # as muster calculates it
+                return failure_handling.INPUTS
+        return super().sources(place, sides)
+
+    def refine(self, spec: Spec, live: Live) -> Spec:
+        usual = self._settings(spec, spec.cluster.size)
+        return replace(spec, resource_defaults=stonith.overrides(reader.defaults(live.root), usual))
+
+
+class OperationDefaults(_Defaults):
+    """The default options of all operations."""
+
+    keys = ("resource-op-defaults",)
+    kinds = (OPERATION_DEFAULT,)
+
+    def _settings(self, spec: Spec, size: int) -> tuple[Setting, ...]:
+        return stonith.operation_defaults(spec)
+
+    def validate(self, spec: Spec, facts: Facts) -> Iterator[Problem]:
+        return validate_options("[resource-op-defaults]", self.keys[0], spec.resource_op_defaults)
+
+    def export(self, live: Live) -> Exported:
+        found = reader.defaults(live.root, OPERATION_DEFAULT)
+        return Exported({self.keys[0]: stonith.overrides(found, ())})

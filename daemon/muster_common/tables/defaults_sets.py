@@ -1,0 +1,114 @@
+"""`[[resource-defaults-set]]` and `[[resource-op-defaults-set]]`: defaults with a rule."""
+
+import re
+from collections.abc import Iterator
+from xml.etree.ElementTree import Element
+
+from muster_common.cib import reader
+from muster_common.cib.pcs import pairs
+from muster_common.cib.reader import DEFAULT, DEFAULTS, OPERATION_DEFAULT, plain
+from muster_common.cib.rules import rule_text, rule_words
+from muster_common.errors import SettingsError
+from muster_common.messages.cluster import settings as messages
+from muster_common.messages.message import Problem
+from muster_common.model.config_diff import PcsCommand
+from muster_common.spec import loader
+from muster_common.spec.schema import DefaultsSet, Spec
+from muster_common.tables import unsupported
+from muster_common.tables.checks import at, ids_of, validate_each, validate_options
+from muster_common.tables.facts import NO_FACTS, Facts
+from muster_common.tables.live import Exported, Live, Toml
+from muster_common.tables.table import WholeTable
+
+_ABOUT = r"(?:resource [a-z-]*:[\w.-]*:[\w@.-]*|op [\w-]+(?: interval=\w+)?)"
+_WHEN = r"(?:date (?:[gl]t \S+|in_range .+)|date-spec(?: [a-z]+=[\d-]+)+)"
+# Each comparison of a rule; what joins them is left to pcs, which checks it once more.
+_RULE = re.compile(rf"(?:\( ?)*(?:{_ABOUT}|{_WHEN})(?: ?\))*(?: (?:and|or) |$)")
+
+
+class _DefaultsSets(WholeTable):
+    """The conditional sets of one kind of defaults."""
+
+    defaults = ""  # the kind of the unconditional defaults
+
+    def _entries(self, spec: Spec) -> tuple[DefaultsSet, ...]:
+        found: tuple[DefaultsSet, ...] = getattr(spec, self.keys[0].replace("-", "_"))
+        return found
+
+    def elements(self, cib: Element) -> list[Element]:
+        return reader.conditional_defaults(cib, self.defaults)
+
+    def ids(self, spec: Spec) -> Iterator[tuple[str, str]]:
+        return ids_of(self.keys[0], self._entries(spec))
+
+    def validate(self, spec: Spec, facts: Facts) -> Iterator[Problem]:
+        return validate_each(self.keys[0], self._entries(spec), self._validate)
+
+    def _validate(self, entry: DefaultsSet) -> Iterator[Problem]:
+        where = f"[[{self.keys[0]}]] {entry.id}"
+        yield from validate_options(f"{where} meta", "meta", entry.meta)
+        words = rule_words(entry.rule)
+        rest = " ".join(words)
+        while rest and (found := _RULE.match(rest)):
+            rest = rest[found.end() :]
+        if rest or not words or ("op" in words and self.defaults == DEFAULT):
+            yield from at("rule", messages.DEFAULTS_RULE_INVALID(where=where, rule=entry.rule))
+
+    def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
+        for each in self._entries(spec):
+            argv = (
+                *(*DEFAULTS[self.defaults], "set", "create", f"id={each.id}"),
+                *((f"score={each.score}",) if each.score else ()),
+                *("meta", *pairs(each.meta), "rule", *rule_words(each.rule)),
+            )
+            why = f"[[{self.keys[0]}]] {each.id} of the spec"
+            yield PcsCommand(argv, why, self.owner(each.id))
+
+    def export(self, live: Live) -> Exported:
+        entries, left = [], []
+        for entry in map(_exported, self.elements(live.root)):
+            if self._is_valid(entry):
+                entries.append(entry)
+                continue
+            meta = (f"{key}={value}" for key, value in entry["meta"].items())
+            words = ("set", "create", "meta", *meta, "rule", *entry["rule"].split())
+            what = f"{self.defaults} {entry['id']}"
+            left.append(unsupported.command(what, *DEFAULTS[self.defaults], *words))
+        return Exported({self.keys[0]: entries}, tuple(left))
+
+    def _is_valid(self, entry: Toml) -> bool:
+        try:
+            spec = loader.of_tables({"cluster": {"name": "any", "size": 3}, self.keys[0]: [entry]})
+        except SettingsError:
+            return False
+        return not any(self.validate(spec, NO_FACTS))
+
+
+class ResourceDefaultsSets(_DefaultsSets):
+    """Conditional meta attributes of resources."""
+
+    keys = ("resource-defaults-set",)
+    kinds = ("resource defaults set",)
+    defaults = DEFAULT
+
+
+class OperationDefaultsSets(_DefaultsSets):
+    """Conditional options of operations."""
+
+    keys = ("resource-op-defaults-set",)
+    kinds = ("resource op defaults set",)
+    defaults = OPERATION_DEFAULT
+
+
+def _exported(held: Element) -> Toml:
+    rule, score = held.find("rule"), held.get("score", "0")
+    return {
+        "id": held.get("id", ""),
+        "rule": (rule_text(rule) if rule is not None else None) or "",
+        "meta": {
+            each.get("name", ""): plain(each.get("value", ""))
+            for each in held
+            if each.tag == "nvpair"
+        },
+        **({"score": int(score) if score.isdecimal() else score} if score != "0" else {}),
+    }

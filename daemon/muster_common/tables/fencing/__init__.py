@@ -1,0 +1,1 @@
+"""`[fencing]`, `[[stonith]]` and `[[fencing.level]]`."""

@@ -1,0 +1,154 @@
+"""`[[node]]`: node attributes and utilization, selected by node name, zone and tag."""
+
+from collections.abc import Collection, Iterator, Mapping
+from xml.etree.ElementTree import Element
+
+from muster_common.cib import reader
+from muster_common.cib.corosync_conf import Section
+from muster_common.cib.pcs import assignments, by_part, scalar
+from muster_common.cib.reader import plain
+from muster_common.messages import spec as messages
+from muster_common.messages.message import Problem
+from muster_common.model.cluster import LEAVES
+from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Values
+from muster_common.model.reboot_mark import REBOOTS
+from muster_common.model.spec_offer import MISSED, OFFER
+from muster_common.redaction import is_secret
+from muster_common.spec.schema import NodeSettings, Scalar, Spec
+from muster_common.tables.checks import at, validate_each, validate_options
+from muster_common.tables.facts import Facts
+from muster_common.tables.live import Exported, Live, Toml
+from muster_common.tables.sides import Sides
+from muster_common.tables.table import Table
+
+ZONE = "zone"  # the attribute that every node has
+_STATES = frozenset({"maintenance", "standby"})
+_OWN = "muster-"  # begins the attributes that muster gives nodes itself
+_NOT_EXPORTED = frozenset({ZONE, *_STATES, LEAVES, REBOOTS, OFFER, MISSED})
+_PARTS = {"instance_attributes": Part.ATTRIBUTE, "utilization": Part.UTILIZATION}
+
+
+class Nodes(Table):
+    """Node attributes. Pacemaker accepts them only for nodes it has seen, so `create` has none."""
+
+    keys = ("node",)
+    kinds = ("node",)
+
+    def validate(self, spec: Spec, facts: Facts) -> Iterator[Problem]:
+        return validate_each("node", spec.node, _validate)
+
+    def observe(
+        self, spec: Spec, facts: Facts, cib: Element, conf: Section
+    ) -> tuple[Values, Values]:
+        """Agents and administrators set attributes too: only those in the spec are compared."""
+        seen, ours = reader.node_names(cib), dict[Place, str]()
+        for name, placement in facts.placements.items():
+            ours |= wanted(spec, name, placement.zone, placement.tags) if name in seen else {}
+        return ours, {place: value for place, value in live_values(cib).items() if place in ours}
+
+    def section(self, place: Place, sides: Sides) -> str:
+        return "" if place.name == ZONE or is_secret(place.name) else "[[node]]"
+
+    def update(self, owner: Owner, places: Collection[Place], sides: Sides) -> Iterator[PcsCommand]:
+        for part, held in by_part(places):
+            argv = ("node", part.value, owner.id, *assignments(held, sides.of(owner)[0]))
+            yield PcsCommand(argv, "", owner)
+
+    def export(self, live: Live) -> Exported:
+        return Exported({"node": _exported(live_values(live.root))})
+
+
+def wanted(spec: Spec, name: str, zone: str, tags: Mapping[str, str]) -> dict[Place, str]:
+    """Return the attributes and the utilization of one node; later entries override earlier ones.
+
+    Args:
+        spec: a valid spec.
+        name: of the node.
+        zone: its availability zone, "" if unknown.
+        tags: of its instance.
+    """
+    found = {Place("node", name, Part.ATTRIBUTE, ZONE): zone} if zone else {}
+    for each in spec.node:
+        if _selects(each, name, zone, tags):
+            parts: dict[Part, Mapping[str, Scalar]] = {
+                Part.ATTRIBUTE: each.attributes,
+                Part.UTILIZATION: each.utilization,
+            }
+            for part, given in parts.items():
+                found |= {Place("node", name, part, key): scalar(v) for key, v in given.items()}
+    return found
+
+
+def begins_on_standby(spec: Spec, name: str, zone: str, tags: Mapping[str, str]) -> bool:
+    """Return True if a node starts in standby, until `pcs node unstandby` is run."""
+    return any(each.standby and _selects(each, name, zone, tags) for each in spec.node)
+
+
+def _selects(each: NodeSettings, name: str, zone: str, tags: Mapping[str, str]) -> bool:
+    key, _, value = (each.tag or "").partition("=")
+    return (
+        each.name in {None, name}
+        and each.zone in {None, zone}
+        and (each.tag is None or tags.get(key) == value)
+    )
+
+
+def live_values(root: Element) -> dict[Place, str]:
+    """Return the permanent attributes and the utilization of every node in a CIB."""
+    return {
+        Place("node", node.get("uname", ""), part, name): value
+        for node in root.iterfind("configuration/nodes/node")
+        for path, part in _PARTS.items()
+        for name, value in reader.pairs(node, path).items()
+    }
+
+
+def _validate(entry: NodeSettings) -> Iterator[Problem]:
+    yield from validate_options("[[node]] attributes", "attributes", entry.attributes)
+    yield from validate_options("[[node]] utilization", "utilization", entry.utilization)
+    if entry.standby and (entry.name, entry.zone, entry.tag) == (None, None, None):
+        yield from at("standby", messages.NODES_ALL_ON_STANDBY())
+    if not (entry.attributes or entry.utilization or entry.standby):
+        yield messages.NODE_WITHOUT_VALUES(keys="name, zone or tag")
+    for name in entry.attributes:
+        if name == ZONE:
+            why, fix = "muster sets it to the availability zone", "remove it, or rename it"
+        elif name in _STATES:
+            why = "it is a temporary state"
+            fix = f"remove it, and run `pcs node {name} NODE` once the cluster has formed"
+        elif name.startswith(_OWN):
+            why, fix = "the prefix is reserved for muster", "rename it"
+        else:
+            continue
+        problem = messages.NODE_ATTRIBUTE_NOT_SETTABLE(name=name, why=why, fix=fix)
+        yield from at(f"attributes.{name}", problem)
+
+
+def _exported(values: Mapping[Place, str]) -> list[Toml]:
+    """Return one entry for the values that all nodes share, and one for each node that has more.
+
+    Args:
+        values: from `live_values`.
+    """
+    found: dict[str, dict[tuple[str, str], str | int | bool]] = {}
+    for place, value in values.items():
+        held = found.setdefault(place.owner, {})
+        if place.name not in _NOT_EXPORTED:
+            part = "attributes" if place.part == Part.ATTRIBUTE else place.part.value
+            held[part, place.name] = plain(value)
+    common = {
+        key: value
+        for key, value in next(iter(found.values()), {}).items()
+        if all(held.get(key) == value for held in found.values())
+    }
+    tables = [_node({}, common)] if common else []
+    for name, held in found.items():
+        own = {key: value for key, value in held.items() if key not in common}
+        tables += [_node({"name": name}, own)] if own else []
+    return tables
+
+
+def _node(table: Toml, values: Mapping[tuple[str, str], str | int | bool]) -> Toml:
+    for (part, name), value in values.items():
+        table.setdefault(part, {})[name] = value
+    return table

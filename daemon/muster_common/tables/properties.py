@@ -1,0 +1,203 @@
+"""`[property]`: Pacemaker's cluster options, together with those that muster sets by default.
+
+pcs rejects an unknown property or an invalid value only while it builds the CIB, after the founders
+are elected. So they are validated here first.
+"""
+
+import re
+from collections.abc import Collection, Iterator
+from dataclasses import replace
+from xml.etree.ElementTree import Element
+
+from muster_common.cib import reader
+from muster_common.cib.corosync_conf import Section
+from muster_common.cib.pcs import assignments, pattern_of, scalar
+from muster_common.cib.reader import plain
+from muster_common.cib.states import STATES
+from muster_common.messages import spec as messages
+from muster_common.messages.message import Problem
+from muster_common.model.config_diff import Owner, PcsCommand, Place, Values
+from muster_common.redaction import is_secret, shown
+from muster_common.spec.schema import Cluster, Location, Scalar, Spec
+from muster_common.tables import resource_ids, unsupported
+from muster_common.tables.checks import at
+from muster_common.tables.facts import NO_FACTS, Facts
+from muster_common.tables.fencing import stonith
+from muster_common.tables.fencing.stonith import CLUSTER_OPTIONS, UNSETTABLE
+from muster_common.tables.live import Exported, Live, Toml
+from muster_common.tables.sides import Configuration, Sides
+from muster_common.tables.table import Table
+
+_NUMBER = "a whole number"
+_SCORE = "a whole number, INFINITY or -INFINITY"
+_TIME = "a time, such as 30s, 5min or 2h"
+_PERCENTAGE = "a percentage, such as 80%"
+_BOOLEAN = "true or false"
+_PATTERNS = {  # as pcs 0.11 and 0.12 check them
+    _NUMBER: r"-?\d+",
+    _SCORE: r"[+-]?(\d+|INFINITY)",
+    _TIME: r"\d+\s*(s|sec|m|min|h|hr)?",
+    _PERCENTAGE: r"\d+%",
+    _BOOLEAN: r"true|on|yes|y|1|false|off|no|n|0",
+}
+_CHOICES = {
+    "no-quorum-policy": ("stop", "freeze", "ignore", "demote", "suicide"),
+    "node-health-strategy": ("none", "migrate-on-red", "only-green", "progressive", "custom"),
+    "placement-strategy": ("default", "utilization", "minimal", "balanced"),
+}
+# The cluster options of Pacemaker 2.1 and 3.0: pacemaker-controld(7), pacemaker-schedulerd(7).
+_KINDS = {
+    _NUMBER: "cluster-ipc-limit node-action-limit pe-error-series-max pe-input-series-max"
+    " pe-warn-series-max",
+    _SCORE: "batch-limit migration-limit node-health-base node-health-green node-health-red"
+    " node-health-yellow",
+    _TIME: "cluster-delay cluster-recheck-interval dc-deadtime election-timeout"
+    " join-finalization-timeout join-integration-timeout node-pending-timeout shutdown-escalation"
+    " shutdown-lock-limit transition-delay",
+    _PERCENTAGE: "load-threshold",
+    _BOOLEAN: "enable-acl enable-startup-probes shutdown-lock start-failure-is-fatal"
+    " stop-orphan-actions stop-orphan-resources symmetric-cluster",
+}
+_KIND = {name: kind for kind, names in _KINDS.items() for name in names.split()}
+_OPT_IN = "symmetric-cluster"
+_NO = frozenset({"false", "off", "no", "n", "0"})
+_OF_PACEMAKER = frozenset(
+    {"cluster-infrastructure", "cluster-name", "dc-version", "have-watchdog", "last-lrm-refresh"}
+)
+_OWNER = Owner("property")
+
+
+class Properties(Table):
+    """All cluster options, including those that `[fencing.options]` sets."""
+
+    keys = ("property",)
+    kinds = ("property",)
+    has_defaults = True
+
+    def validate(self, spec: Spec, facts: Facts) -> Iterator[Problem]:
+        for name, value in spec.property.items():
+            yield from at(f"property.{name}", *_validate(spec, name, scalar(value)))
+        if scalar(spec.property.get(_OPT_IN, "")).lower() in _NO and (nowhere := _nowhere(spec)):
+            problem = messages.PROPERTY_NOT_SETTABLE(
+                name=f"{_OPT_IN} to false",
+                why=f"then these could run on no node: {', '.join(nowhere)}",
+                fix='add a [[constraint]] with type = "location" for each of them (resource ='
+                f' "regexp%^fence-" matches the fence devices), or remove {_OPT_IN}',
+            )
+            yield from at(f"property.{_OPT_IN}", problem)
+
+    def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
+        settings = stonith.cluster_options(spec, len(facts.members))
+        argv = ("property", "set", *stonith.words(settings))
+        yield PcsCommand(argv, stonith.reasons(settings), _OWNER)
+
+    def read(self, cib: Element) -> Iterator[tuple[Place, str]]:
+        for name, value in reader.properties(cib).items():
+            yield Place("property", name=name), value
+
+    def observe(
+        self, spec: Spec, facts: Facts, cib: Element, conf: Section
+    ) -> tuple[Values, Values]:
+        """The seed CIB sets stonith-enabled; without it Pacemaker assumes the same value."""
+        return {}, {Place("property", name="stonith-enabled"): "true"}
+
+    def align(
+        self, wanted: Configuration, live: Configuration
+    ) -> tuple[Configuration, Configuration]:
+        ours, theirs = wanted.get(_OWNER, {}), live.get(_OWNER, {})
+        kept = {p: value for p, value in theirs.items() if p in ours or p.name not in _OF_PACEMAKER}
+        return wanted, {**live, _OWNER: kept}
+
+    def sources(self, place: Place, sides: Sides) -> tuple[str, ...]:
+        return ("fencing.agent", f"fencing.options.{place.name}", f"property.{place.name}")
+
+    def section(self, place: Place, sides: Sides) -> str:
+        if is_secret(place.name) or place.name in {*UNSETTABLE, *STATES}:
+            return ""
+        return "[fencing.options]" if place.name in CLUSTER_OPTIONS else "[property]"
+
+    def update(self, owner: Owner, places: Collection[Place], sides: Sides) -> Iterator[PcsCommand]:
+        yield PcsCommand(("property", "set", *assignments(places, sides.of(owner)[0])), "", owner)
+
+    def export(self, live: Live) -> Exported:
+        left = (
+            unsupported.command(
+                f"property {name}", "property", "set", f"{name}={shown(name, value)}"
+            )
+            for name, value in _configured(live.root).items()
+            if name not in CLUSTER_OPTIONS and not self._is_settable(name, plain(value))
+        )
+        return Exported({}, tuple(left))
+
+    def refine(self, spec: Spec, live: Live) -> Spec:
+        found = overridden_properties(spec, live.root)
+        own = {name: value for name, value in found.items() if self._is_settable(name, value)}
+        return replace(spec, property=own)
+
+    def _is_settable(self, name: str, value: Scalar) -> bool:
+        return not any(self.validate(Spec(Cluster("any", 3), property={name: value}), NO_FACTS))
+
+
+def overridden_properties(spec: Spec, root: Element) -> Toml:
+    """Return the cluster options of a CIB that differ from those that the spec produces."""
+    return stonith.overrides(_configured(root), stonith.cluster_options(spec, spec.cluster.size))
+
+
+def _configured(root: Element) -> dict[str, str]:
+    ignored = UNSETTABLE | _OF_PACEMAKER
+    return {name: value for name, value in reader.properties(root).items() if name not in ignored}
+
+
+def _nowhere(spec: Spec) -> tuple[str, ...]:
+    """Return the resources that no location constraint allows to run in an opt-in cluster."""
+    allowed = [
+        each.resource
+        for each in spec.constraint
+        if isinstance(each, Location) and not scalar(each.score).startswith("-")
+    ]
+    patterns = [pattern for each in allowed if (pattern := pattern_of(each)) is not None]
+
+    def may_run(name: str) -> bool:
+        return name in allowed or any(each.search(name) for each in patterns)
+
+    wanted = (*resource_ids.wanted_ids(spec), *(device.id for device in spec.stonith))
+    together = resource_ids.members_of(spec).items()
+    around = {name: {group, *held} for group, held in together for name in held}
+    return tuple(n for n in wanted if not any(map(may_run, {n, *around.get(n, ())})))
+
+
+def _validate(spec: Spec, name: str, value: str) -> Iterator[Problem]:
+    if (unsettable := _unsettable(name)) is not None:
+        yield unsettable
+        return
+    if name not in {*_KIND, *_CHOICES}:
+        yield messages.PROPERTY_UNKNOWN(name=repr(name))
+        return
+    if value == "":  # takes muster's own value away
+        return
+    choices = _CHOICES.get(name, ())
+    if name == "no-quorum-policy" and any(resource.mounts_gfs2 for resource in spec.resource):
+        choices = ("freeze",)  # without quorum nothing on GFS2 can be stopped
+    allowed = _KIND.get(name) or " or ".join(choices)
+    fits = value in choices if choices else re.fullmatch(_PATTERNS[allowed], value)
+    if not fits:
+        yield messages.PROPERTY_VALUE_INVALID(name=name, value=repr(value), allowed=allowed)
+
+
+def _unsettable(name: str) -> Problem | None:
+    """Return why `[property]` cannot set a cluster option, or None if it can."""
+    fix = f"remove {name} from [property]"
+    if name in CLUSTER_OPTIONS:
+        why, fix = "it is a fencing option", f"move {name} to [fencing.options]"
+    elif name in _OF_PACEMAKER:
+        why = "Pacemaker sets it"
+    elif name in {"stonith-enabled", "startup-fencing"}:
+        why = "without fencing two nodes can write to one disk, so muster keeps it enabled"
+    elif name == "stonith-watchdog-timeout":
+        why = "it is for SBD, and EC2 has no watchdog"
+    elif name in UNSETTABLE:
+        why = "it is a temporary state, in which no cluster can form"
+        fix = f"remove it, and run `pcs property set {name}=true` once the cluster has formed"
+    else:
+        return None
+    return messages.PROPERTY_NOT_SETTABLE(name=name, why=why, fix=fix)

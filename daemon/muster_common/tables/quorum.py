@@ -1,0 +1,109 @@
+"""`[quorum]`: votequorum options and the quorum device.
+
+The options are written and compared by `corosync`, with the rest of corosync.conf.
+"""
+
+from collections.abc import Iterator
+from xml.etree.ElementTree import Element
+
+from muster_common.cib import corosync_conf
+from muster_common.cib.corosync_conf import Section
+from muster_common.messages.cluster import settings as messages
+from muster_common.messages.message import Problem
+from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Scope, Values
+from muster_common.spec.schema import Options, Spec
+from muster_common.tables import unsupported
+from muster_common.tables.checks import at
+from muster_common.tables.facts import Facts
+from muster_common.tables.fencing import stonith
+from muster_common.tables.live import Exported, Live, Toml
+from muster_common.tables.sides import Sides
+from muster_common.tables.table import WholeTable
+
+ALGORITHMS = frozenset({"ffsplit", "lms"})  # of a quorum device
+OPTIONS = ("auto_tie_breaker", "last_man_standing", "last_man_standing_window", "wait_for_all")
+DEVICE = Owner("quorum device", "model net")  # no CIB id contains a space
+_NEVER_WAITS = ("wait_for_all", False)  # another option's false is Corosync's default
+
+
+class QuorumTable(WholeTable):
+    """The quorum options, and the quorum device as its only entry."""
+
+    keys = ("quorum",)
+    kinds = (DEVICE.kind,)
+
+    def validate(self, spec: Spec, facts: Facts) -> Iterator[Problem]:
+        own = spec.quorum
+        if own.device is not None:
+            for name in sorted(quorum_options(spec).keys() - {"wait_for_all"}):
+                yield from at(f"quorum.{name}", messages.QUORUM_WITH_DEVICE(name=name))
+        if own.wait_for_all is False and stonith.is_pair(spec, spec.cluster.size):
+            yield from at("quorum.wait_for_all", messages.QUORUM_NEVER_WAITS())
+        if own.last_man_standing_window is not None and not own.last_man_standing:
+            yield from at("quorum.last_man_standing_window", messages.QUORUM_WINDOW_UNUSED())
+
+    def create(self, spec: Spec, facts: Facts) -> tuple[PcsCommand, ...]:
+        return device_commands(spec)
+
+    def read(self, cib: Element) -> Iterator[tuple[Place, str]]:
+        return iter(())  # the device is in corosync.conf
+
+    def observe(
+        self, spec: Spec, facts: Facts, cib: Element, conf: Section
+    ) -> tuple[Values, Values]:
+        own = spec.quorum.device
+        wanted = device_place(own.host, own.algorithm) if own is not None else {}
+        return wanted, device_place(*corosync_conf.device(conf))
+
+    def sources(self, place: Place, sides: Sides) -> tuple[str, ...]:
+        return ("quorum.device",)
+
+    def heading(self) -> str:
+        return "device of [quorum]"
+
+    def delete(self, owner: Owner) -> tuple[str, ...]:
+        return ("quorum", "device", "delete")
+
+    def export(self, live: Live) -> Exported:
+        found: Toml = {}
+        left = []
+        for section in live.conf.all("quorum"):
+            for name, value in section.values.items():
+                if name in OPTIONS:
+                    found[name] = int(value) if name.endswith("_window") else value == "1"
+                elif name not in {"provider", "two_node"}:  # pcs writes these itself
+                    words = ("quorum", "update", f"{name}={value}")
+                    left.append(unsupported.command("corosync quorum", *words))
+        host, algorithm = corosync_conf.device(live.conf)
+        if algorithm in ALGORITHMS:
+            found["device"] = {"host": host, "algorithm": algorithm}
+        elif host:
+            left.append(unsupported.command("corosync quorum device", *_adding(host, algorithm)))
+        return Exported({"quorum": found}, tuple(left))
+
+
+def quorum_options(spec: Spec) -> Options:
+    """Return the options of `pcs quorum update` that the spec sets."""
+    given = ((name, getattr(spec.quorum, name)) for name in OPTIONS)
+    return {name: int(value) for name, value in given if value or (name, value) == _NEVER_WAITS}
+
+
+def device_commands(spec: Spec) -> tuple[PcsCommand, ...]:
+    """Return the command that adds the quorum device, if there is one, to a running cluster.
+
+    pcs issues each node a certificate for it, so pcs must be authenticated to the device's host.
+    """
+    own = spec.quorum.device
+    if own is None:
+        return ()
+    argv = _adding(own.host, own.algorithm)
+    return (PcsCommand(argv, "[quorum] device of the spec", DEVICE, scope=Scope.RUNNING),)
+
+
+def device_place(host: str, algorithm: str) -> dict[Place, str]:
+    """Return the value by which quorum devices are compared."""
+    return {Place(*DEVICE, Part.WHOLE): f"host={host} algorithm={algorithm}"} if host else {}
+
+
+def _adding(host: str, algorithm: str) -> tuple[str, ...]:
+    return ("quorum", "device", "add", "model", "net", f"host={host}", f"algorithm={algorithm}")

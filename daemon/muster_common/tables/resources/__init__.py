@@ -1,0 +1,1 @@
+"""`[[resource]]` and `[[group]]`: primitives, groups and clones."""

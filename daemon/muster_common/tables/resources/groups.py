@@ -1,0 +1,178 @@
+"""`[[group]]`, and the `clone` key of resources and groups."""
+
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from xml.etree.ElementTree import Element
+
+from muster_common.cib import resources
+from muster_common.cib.pcs import assignments, pairs
+from muster_common.messages import spec as messages
+from muster_common.messages.cluster.files import DRIFT_CLONE_RENAMED, DRIFT_CLONED
+from muster_common.messages.message import Problem
+from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Stage
+from muster_common.redaction import is_secret
+from muster_common.spec.schema import Group, Resource, Spec
+from muster_common.tables import resource_ids
+from muster_common.tables.checks import at, validate_each, validate_options
+from muster_common.tables.facts import Facts
+from muster_common.tables.live import Exported, Live, optional
+from muster_common.tables.resource_ids import clone_id
+from muster_common.tables.resources import failure_handling
+from muster_common.tables.resources.base import exported_clone, exported_meta, validate_clone
+from muster_common.tables.sides import Configuration, Sides
+from muster_common.tables.table import Table
+
+
+class Groups(Table):
+    """Groups and clones. pcs creates a group with its first member."""
+
+    keys = ("group",)
+    kinds = ("resource",)
+
+    def ids(self, spec: Spec) -> Iterator[tuple[str, str]]:
+        groups = {each.group: f"address.{i}.group" for i, each in enumerate(spec.address)}
+        groups |= {r.group: f"resource.{i}.group" for i, r in enumerate(spec.resource) if r.group}
+        yield from ((key, name) for name, key in groups.items())
+        entries: dict[str, Sequence[Resource | Group]] = {
+            "resource": spec.resource,
+            "group": spec.group,
+        }
+        for key, listed in entries.items():
+            for index, each in enumerate(listed):
+                if each.clone is not False:
+                    yield f"{key}.{index}.clone", clone_id(each)
+
+    def validate(self, spec: Spec, facts: Facts) -> Iterator[Problem]:
+        addresses: dict[str, object] = {name.group: name.name for name in spec.dns_names}
+        addresses |= {address.group: address.private_ip for address in spec.floating_ips}
+        used, counts = resource_ids.groups(spec), Counter(group.id for group in spec.group)
+
+        def check(group: Group) -> Iterator[Problem]:
+            where, count = f"[[group]] {group.id}", counts.pop(group.id, 0)
+            if count > 1:
+                yield from at("id", messages.GROUP_TWICE(group=group.id, count=count))
+            if count and group.id not in used:
+                yield from at("id", messages.GROUP_EMPTY(group=group.id))
+            yield from validate_options(f"{where} meta", "meta", group.meta)
+            if group.clone is not False and group.id in addresses:
+                address = addresses[group.id]
+                problem = messages.GROUP_WITH_ADDRESS_CLONED(group=group.id, address=address)
+                yield from at("clone", problem)
+            yield from validate_clone(where, group)
+
+        return validate_each("group", spec.group, check)
+
+    def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
+        for group in spec.group:
+            if group.meta:
+                yield _meta(group.id, pairs(group.meta), f"[[group]] {group.id}")
+        for each in resource_ids.cloned_entries(spec):
+            name, options = clone_id(each), each.clone if isinstance(each.clone, dict) else {}
+            argv = ("resource", "clone", each.id, *((name,) if "id" in options else ()))
+            why = f"{each.id} runs on every node, as the spec says"
+            yield PcsCommand(argv, why, Owner("resource", name), Stage.CLONE, (each.id,))
+            # Releases of pcs differ in how `clone` itself takes meta attributes.
+            if meta := {key: value for key, value in options.items() if key != "id"}:
+                yield _meta(name, pairs(meta), why)
+
+    def read(self, cib: Element) -> Iterator[tuple[Place, str]]:
+        for each, _ in resources.walk(cib):
+            if each.tag == "clone":
+                inside = "".join(member.get("id", "") for member in resources.members(each))
+                yield Place("resource", each.get("id", ""), Part.CLONED), inside
+            if each.tag in {"clone", "group"}:
+                yield from resources.attributes(each)
+
+    def sources(self, place: Place, sides: Sides) -> Iterable[str]:
+        derived = failure_handling.is_derived(place, sides.spec)
+        return failure_handling.INPUTS if derived else ("group", "resource")
+
+    def section(self, place: Place, sides: Sides) -> str:
+        if is_secret(place.name):
+            return ""
+        inside = sides.value(Place(place.kind, place.owner, Part.CLONED))
+        if not inside:
+            return f"[[group]] {place.owner}"
+        is_primitive = sides.form(Owner(place.kind, inside)) == Part.AGENT
+        return f"[[{'resource' if is_primitive else 'group'}]] {inside} clone"
+
+    def update(self, owner: Owner, places: Collection[Place], sides: Sides) -> Iterator[PcsCommand]:
+        yield _meta(owner.id, assignments(places, sides.of(owner)[0]), "")
+
+    def conflict(self, owner: Owner, sides: Sides, command: str) -> Problem | None:
+        inside = sides.value(Place(*owner, Part.CLONED))
+        if inside not in sides.derived(_cloned)[1]:
+            return None
+        return DRIFT_CLONE_RENAMED(clone=owner.id, resource=inside, command=command)
+
+    def surplus(self, owner: Owner, sides: Sides) -> Problem | None:
+        inside = sides.value(Place(*owner, Part.CLONED))
+        known = Owner("resource", inside) in sides.wanted
+        if inside in sides.derived(_cloned)[0] or not known:
+            return None  # reported with the clone's other id, or with the resource
+        return DRIFT_CLONED(resource=inside)
+
+    def postponed(self, commands: Sequence[PcsCommand], sides: Sides) -> Iterator[PcsCommand]:
+        if not commands:
+            return
+        unmade = _unmade(sides, {each.owner for each in commands})
+        unconstrainable = unmade | _still_cloned(sides)
+        for each in commands:
+            blocked = unconstrainable if each.owner.kind == "constraint" else unmade
+            if not blocked.isdisjoint((each.owner.id, *each.refers)):
+                yield each
+
+    def export(self, live: Live) -> Exported:
+        found = [
+            {"id": each.get("id", ""), **options}
+            for each, clone in resources.top_level(live.root)
+            if each.tag == "group"
+            if (options := optional("meta", exported_meta(each)) | exported_clone(clone, each))
+        ]
+        return Exported({"group": found})
+
+
+def _meta(name: str, words: Iterable[str], why: str) -> PcsCommand:
+    return PcsCommand(("resource", "meta", name, *words), why, Owner("resource", name), Stage.META)
+
+
+def _values(side: Configuration, part: Part) -> dict[Owner, str]:
+    """Return the value of each owner that has this part."""
+    found = ((owner, values.get(Place(*owner, part))) for owner, values in side.items())
+    return {owner: value for owner, value in found if value is not None}
+
+
+def _cloned(sides: Sides) -> tuple[set[str], set[str]]:
+    """Return the ids of the resources that the spec clones, and of those that the cluster does."""
+    return {*_values(sides.wanted, Part.CLONED).values()}, {
+        *_values(sides.live, Part.CLONED).values()
+    }
+
+
+def _unmade(sides: Sides, planned: Collection[Owner]) -> set[str]:
+    """Return the groups and clones that cannot exist until an administrator deletes something.
+
+    pcs cannot rename a clone or move a group's last member to another group, and a resource must
+    leave its group before it is cloned. A group does not exist before its first member.
+    """
+    wanted, live = (_values(side, Part.GROUP) for side in (sides.wanted, sides.live))
+    created = (group for one, group in wanted.items() if one not in sides.live and one in planned)
+    missing = {*wanted.values()} - {*live.values(), *created}
+    waiting = missing | {owner.id for owner in live if owner not in wanted}
+    ours, theirs = (_values(side, Part.CLONED) for side in (sides.wanted, sides.live))
+    cloned = sides.derived(_cloned)[1]
+    return missing | {
+        owner.id
+        for owner, inside in ours.items()
+        if inside in waiting or (theirs.get(owner) != inside and inside in cloned)
+    }
+
+
+def _still_cloned(sides: Sides) -> set[str]:
+    """Return the resources that an administrator must unclone, with the members of such groups.
+
+    pcs rejects a new constraint on them: "web is a clone resource, you should use the clone id".
+    """
+    wanted, live = sides.derived(_cloned)
+    cloned, groups = live - wanted, _values(sides.live, Part.GROUP)
+    return cloned | {owner.id for owner, group in groups.items() if group in cloned}

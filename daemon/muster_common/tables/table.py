@@ -1,0 +1,147 @@
+"""The interface between a table of the spec and the loops in `muster_common.plan`."""
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from xml.etree.ElementTree import Element
+
+from muster_common.cib.canonical import describe
+from muster_common.cib.corosync_conf import Section
+from muster_common.messages.cluster import files as messages
+from muster_common.messages.message import Problem
+from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Values
+from muster_common.spec.schema import Spec
+from muster_common.tables.facts import Facts
+from muster_common.tables.live import Exported, Live
+from muster_common.tables.sides import Configuration, Sides
+
+
+class Table:
+    """Everything muster does with one table. Each method has a default that does nothing.
+
+    Attributes:
+        keys: the spec keys that it owns.
+        kinds: the kinds of places that it compares.
+        has_defaults: whether muster sets values that the spec removes with an empty string.
+    """
+
+    keys: tuple[str, ...] = ()
+    kinds: tuple[str, ...] = ()
+    has_defaults = False
+
+    # --- validate and build ---
+
+    def ids(self, spec: Spec) -> Iterable[tuple[str, str]]:
+        """Return the spec key and the id of each element that it adds to the CIB."""
+        return ()
+
+    def validate(self, spec: Spec, facts: Facts) -> Iterable[Problem]:
+        """Return all problems, each with its spec key (`checks.at`). Ids are checked centrally."""
+        return ()
+
+    def create(self, spec: Spec, facts: Facts) -> Iterable[PcsCommand]:
+        """Return the commands that configure a valid spec."""
+        return ()
+
+    # --- diff ---
+
+    def read(self, cib: Element) -> Iterable[tuple[Place, str]]:
+        """Return its values in a CIB, either the live one or the one that `create` produced."""
+        return ()
+
+    def observe(
+        self, spec: Spec, facts: Facts, cib: Element, conf: Section
+    ) -> tuple[Values, Values]:
+        """Return the wanted and the live values that an offline CIB cannot hold."""
+        return {}, {}
+
+    def align(
+        self, wanted: Configuration, live: Configuration
+    ) -> tuple[Configuration, Configuration]:
+        """Return both sides without differences that have no meaning, such as generated ids."""
+        return wanted, live
+
+    def owns(self, owner: Owner, sides: Sides) -> bool:
+        """Return True if it compares this owner; the first such table in the registry does."""
+        return owner.kind in self.kinds
+
+    def sources(self, place: Place, sides: Sides) -> Iterable[str]:
+        """Return the spec keys that determine the value at a place."""
+        return self.keys
+
+    def section(self, place: Place, sides: Sides) -> str:
+        """Return the section of the spec that can hold a value, or "" if none can."""
+        return ""
+
+    def update(self, owner: Owner, places: Collection[Place], sides: Sides) -> Iterable[PcsCommand]:
+        """Return the commands that give an existing owner the wanted values at these places."""
+        return ()
+
+    def recreate(self, owner: Owner, sides: Sides) -> Sequence[PcsCommand]:
+        """Return the commands that an administrator types to restore a deleted owner."""
+        return sides.commands.get(owner, ())[:1]
+
+    def delete(self, owner: Owner) -> tuple[str, ...]:
+        """Return the pcs arguments that delete an owner. A plan shows them, and never runs them."""
+        return (*owner.kind.split(), "delete", owner.id)
+
+    def missing(self, owner: Owner, sides: Sides, command: str) -> Problem | None:
+        """Return the drift for an owner that the cluster lacks, if the usual advice is wrong."""
+        return None
+
+    def conflict(self, owner: Owner, sides: Sides, command: str) -> Problem | None:
+        """Return what an administrator must do before `command` can create a missing owner."""
+        return None
+
+    def surplus(self, owner: Owner, sides: Sides) -> Problem | None:
+        """Return the drift for an owner that only the cluster has; None if reported elsewhere."""
+        return messages.DRIFT_ADDED(kind=owner.kind, id=owner.id)
+
+    def postponed(self, commands: Sequence[PcsCommand], sides: Sides) -> Iterable[PcsCommand]:
+        """Return the planned commands that fail until an administrator has deleted something."""
+        return ()
+
+    # --- export ---
+
+    def export(self, live: Live) -> Exported:
+        """Return its part of the spec, as far as that does not depend on other tables."""
+        return Exported()
+
+    def refine(self, spec: Spec, live: Live) -> Spec:
+        """Finish the export once all tables are known: omit the values that muster derives."""
+        return spec
+
+
+class WholeTable(Table):
+    """A table whose entries are compared as a whole, and created again instead of updated.
+
+    Its one kind is the pcs command group that deletes an entry.
+
+    Attributes:
+        path: of its elements below the CIB's `configuration`.
+    """
+
+    path = ""
+
+    def elements(self, cib: Element) -> list[Element]:
+        """Return its elements in a CIB."""
+        return cib.findall(f"configuration/{self.path}")
+
+    def owner(self, name: str) -> Owner:
+        """Return the owner for an entry's id."""
+        return Owner(self.kinds[0], name)
+
+    def read(self, cib: Element) -> Iterator[tuple[Place, str]]:
+        for each in self.elements(cib):
+            yield Place(self.kinds[0], each.get("id", ""), Part.WHOLE), describe(each)
+
+    def recreate(self, owner: Owner, sides: Sides) -> Sequence[PcsCommand]:
+        return sides.commands.get(owner, ())
+
+    def heading(self) -> str:
+        """Return how messages name an entry."""
+        return f"a [[{self.keys[0]}]]"
+
+    def surplus(self, owner: Owner, sides: Sides) -> Problem:
+        delete = " ".join(("pcs", *self.delete(owner)))
+        return messages.DRIFT_PART_ADDED(
+            kind=owner.kind, id=owner.id, delete=delete, table=self.heading()
+        )

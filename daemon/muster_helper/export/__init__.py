@@ -1,1 +1,0 @@
-"""From the running cluster to the spec: the other direction of `pacemaker_config`."""

@@ -1,0 +1,53 @@
+"""A cluster is made of a spec, and the spec is read off the cluster again."""
+
+from dataclasses import replace
+
+from hypothesis import assume, given, settings
+from hypothesis import strategies as st
+
+from generated_specs import (
+    BY_HAND,
+    SUBNET,
+    canonical,
+    compared,
+    exported_from,
+    made,
+    problems,
+    specs,
+)
+from muster_common.model.config_diff import Place
+from muster_common.plan import read
+from muster_common.spec.schema import Spec
+from muster_common.tables.constraints import relations
+from played_pcs import configure
+
+
+@settings(max_examples=300, deadline=None)
+@given(specs(), st.sampled_from((1, 2)))
+def test_the_spec_of_a_cluster_is_the_one_that_it_was_made_of(spec: Spec, edition: int) -> None:
+    spec = replace(spec, cluster=replace(spec.cluster, edition=edition))
+    assume(not problems(spec, SUBNET))
+    root = made(spec)
+    found = exported_from(root, spec)
+    assert canonical(found) == canonical(relations.shortened(spec))
+    assert compared(found, root, made(found)).differences == ()
+
+
+@settings(max_examples=100, deadline=None)
+@given(specs(), st.sampled_from(BY_HAND))
+def test_what_somebody_changed_stays_when_another_change_is_applied(
+    spec: Spec, by_hand: str
+) -> None:
+    assume(not problems(spec, SUBNET))
+    root = made(spec)
+    configure(root, by_hand.split())
+    after = replace(spec, resource_op_defaults={"timeout": "99s"})
+    planned = compared(after, root, made(after), "resource-op-defaults.timeout")
+    for command in planned.commands:
+        configure(root, command.argv)
+    left = compared(after, root, made(after))
+    assert left.commands == ()
+    assert [each.drift for each in left.differences] == [True]
+    wanted = read.values(made(after))
+    assert read.values(root).items() - wanted.items()
+    assert Place("operation default", name="timeout") in read.values(root)
