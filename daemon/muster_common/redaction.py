@@ -201,7 +201,8 @@ def _tag(tag: str) -> str:
 def command_line(argv: Iterable[str]) -> str:
     """Return a command line as it may be shown, quoted for a shell.
 
-    What is hidden is not quoted: a shell refuses its parentheses, and sets no password to that.
+    `(hidden)` is never quoted, even within a value: the shell rejects its parentheses, so the
+    command cannot run and store it in place of the secret.
     """
     words = []
     for before, word in pairwise(("", *argv)):
@@ -209,8 +210,8 @@ def command_line(argv: Iterable[str]) -> str:
         if not sign or not re.fullmatch(r"[\w.-]+", name):
             name, sign, value = "", "", word
         told = shown(name or _option_name(before), value)
-        hidden = told == HIDDEN != value
-        words.append(f"{name}{sign}{told}" if hidden else shlex.quote(f"{name}{sign}{told}"))
+        pieces = f"{name}{sign}{told}".split(HIDDEN) if told != value else [word]
+        words.append(HIDDEN.join(each and shlex.quote(each) for each in pieces) or "''")
     return " ".join(words)
 
 

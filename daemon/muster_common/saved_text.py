@@ -49,6 +49,16 @@ def decode(content: bytes) -> str:
     return text.replace("\r\n", "\n").replace("\r", "\n")
 
 
+def redecoded(text: str) -> str:
+    """Return `decode` of a file that was read as UTF-8 with `surrogateescape`."""
+    return decode(text.encode("utf-8", "surrogateescape"))
+
+
+def unwrapped(text: str) -> str:
+    """Return a pasted token without the fence, quotes and spaces around it."""
+    return plain(without_fence(text)).strip().strip(f"\"'`{DOUBLE_QUOTES}{SINGLE_QUOTES}")
+
+
 def without_fence(text: str) -> str:
     """Return the text without a Markdown code fence around it; lines keep their numbers."""
     fences = [

@@ -2,15 +2,16 @@
 
 import json
 import re
-import tarfile
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 
+from muster.backup import unpacking
 from muster.client import plain_files
 from muster.cluster import programs
 from muster.errors import ClientError
 from muster_api.constants import SPEC_FILE
+from muster_common import saved_text
 
 CIB, SPEC, USER_DATA = "cib.xml", "muster.toml", "user-data.toml"
 COROSYNC = "corosync.conf"
@@ -23,7 +24,6 @@ FILES: Mapping[str, str] = {
 }
 INHERITED = "/etc/muster/inherited.json"  # the members' user data, on a node that had other
 CIB_ON_DISK = "/var/lib/pacemaker/cib/cib.xml"
-LARGEST = 16 * 1024 * 1024  # bytes of one file
 
 
 def collect() -> dict[str, str]:
@@ -37,7 +37,7 @@ def collect() -> dict[str, str]:
     found = {}
     for name, path in FILES.items():
         try:
-            found[name] = plain_files.read(path)
+            found[name] = saved_text.redecoded(plain_files.read(path))
         except OSError:
             continue  # not every node has each
     with suppress(OSError, ValueError, KeyError):
@@ -62,22 +62,12 @@ def read(archive: Path) -> dict[str, str]:
     """Return the texts of a backup by their names, Pacemaker's configuration among them.
 
     Raises:
-        ClientError: it is no backup.
+        ClientError: it is not a backup, is damaged, or exceeds a limit.
     """
-    found = {}
-    try:
-        with tarfile.open(archive) as opened:
-            for entry in opened:
-                plain = entry.isfile() and entry.size <= LARGEST  # a backup has no links
-                file = opened.extractfile(entry) if plain else None
-                if file is not None:
-                    found[Path(entry.name).name] = file.read().decode("utf-8", "replace")
-    except (OSError, EOFError, tarfile.TarError) as error:
-        why = str(error)
-    else:
-        why = f"it has no {CIB}"
+    found = unpacking.files(archive)
     if CIB not in found:
-        raise ClientError(f"{archive} is no backup", why=why, fix="muster backup makes one")
+        raise unpacking.not_a_backup(archive, f"it has no {CIB}")
+    unpacking.check_xml(archive, found[CIB])
     return found
 
 

@@ -4,6 +4,7 @@ import argparse
 
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
+from muster.cli.options import seconds
 from muster.client import cluster_change
 from muster.cluster import crm_mon, names
 from muster.cluster.trusted import NOTHING, Trusted
@@ -18,10 +19,10 @@ def add_timeout(parser: argparse.ArgumentParser) -> None:
     """Declare --timeout."""
     parser.add_argument(
         "--timeout",
-        type=float,
+        type=lambda words: seconds(words, zero=True),
         default=TIMEOUT,
         metavar="S",
-        help="seconds to wait (default: 900); the work itself continues",
+        help="seconds, or such as 10m (default: 900); the work itself continues",
     )
 
 

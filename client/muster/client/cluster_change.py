@@ -8,7 +8,6 @@ removes and reboots only marked nodes. No argument comes from musterd: see `must
 import os
 import pwd
 import re
-import shlex
 import subprocess
 from collections.abc import Callable
 from contextlib import suppress
@@ -16,7 +15,7 @@ from contextlib import suppress
 from muster.cluster.trusted import NOTHING, Command, Trusted
 from muster.errors import ClientError
 from muster_api.constants import Work
-from muster_common.redaction import redact
+from muster_common.redaction import command_line, redact
 
 ACKNOWLEDGED = "muster-acknowledged"  # muster_common.model.cluster.ACKNOWLEDGED
 LEAVES = "muster-leaves"  # node attributes; muster_common.model.cluster.LEAVES
@@ -42,7 +41,7 @@ def run(words: Command, show: Show = lambda _line: None) -> None:
     Raises:
         ClientError: it failed, or did not end in time.
     """
-    line = redact(shlex.join(words))  # a pushed spec is among the words
+    line = command_line(words)  # a pushed spec is among the words
     show(f"+ {line}")
     try:
         subprocess.run(  # noqa: S603 (no shell; a `Command` has only trusted words)

@@ -5,11 +5,11 @@ import json
 import os
 import stat
 import tempfile
-import tomllib
 from pathlib import Path
 
 from muster.cluster.trusted import Trusted
 from muster.errors import ClientError, SpecConflictError
+from muster_common import toml_text
 
 GROUP = "musterd"  # the daemon reads the file through its group
 MODE = 0o640  # it may hold an inline token
@@ -40,9 +40,8 @@ def contradictions(existing: Table, asked: Table) -> list[str]:
         asked: the result of `wanted`. A key that the file lacks is a contradiction too.
     """
     found = []
-    cluster, ours = existing.get("cluster"), asked.get("cluster")
+    theirs, ours = toml_text.section(existing, "cluster"), asked.get("cluster")
     if isinstance(ours, dict):
-        theirs = cluster if isinstance(cluster, dict) else {}
         for key, value in ours.items():
             if theirs.get(key) != value:
                 present = json.dumps(theirs[key]) if key in theirs else "not set"
@@ -83,11 +82,11 @@ def ensure(path: Path, asked: Table) -> bool:
         ClientError: the file cannot be read or written.
     """
     try:
-        existing = tomllib.loads(path.read_text(encoding="utf-8"))
+        existing = toml_text.loads(path.read_bytes())
     except FileNotFoundError:
         _write(path, content(asked))
         return True
-    except (tomllib.TOMLDecodeError, UnicodeDecodeError, RecursionError) as broken:
+    except toml_text.TomlError as broken:
         raise SpecConflictError(
             f"{path} is not valid TOML",
             why=str(broken),

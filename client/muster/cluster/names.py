@@ -2,6 +2,7 @@
 
 import os
 import re
+from contextlib import suppress
 from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
 
@@ -10,6 +11,7 @@ from muster.cluster.programs import output
 from muster.cluster.trusted import Trusted
 from muster.errors import ClientError
 
+HOSTS = "/etc/hosts"  # root writes the address of every node into it
 _REMOTES = "resources//primitive[@class='ocf'][@provider='pacemaker'][@type='remote']"
 _MAPS = "resources//primitive[@class='stonith']/instance_attributes/nvpair[@name='pcmk_host_map']"
 _RESOURCES = frozenset({"primitive", "group", "clone", "master", "bundle"})
@@ -17,15 +19,17 @@ _INSTANCE_ID = re.compile(r"i-[0-9a-f]+")
 
 
 def node(typed: Trusted) -> Trusted:
-    """Return the member or remote node with this name or instance id; "" is this node.
+    """Return the member or remote node with this name, FQDN, address or instance id.
+
+    "" is this node.
 
     Raises:
         ClientError: the cluster has no such node, or does not show its configuration.
     """
-    wanted, cib = typed or os.uname().nodename, _configuration()
+    wanted, cib = typed.strip() or os.uname().nodename, _configuration()
     known = {each.get("uname", "") for each in cib.iterfind("nodes/node")}
     known |= {each.get("id", "") for each in cib.iterfind(_REMOTES)}
-    found = {wanted} & known or _mapped(cib, wanted) & known
+    found = {wanted} & known or _mapped(cib, wanted) & known or _aliased(cib, wanted, known)
     if not found and _INSTANCE_ID.fullmatch(wanted):  # only agents for EC2 map instance ids
         found = known.intersection(root_helper.nodes_of(Trusted(wanted)))
     if len(found) != 1:
@@ -76,6 +80,27 @@ def is_promoted(name: Trusted) -> bool:
         each.get("id", "").partition(":")[0] == name and each.get("role") in {"Promoted", "Master"}
         for each in crm_mon.shown().iterfind("resources//resource")
     )
+
+
+def _aliased(cib: Element, typed: str, known: set[str]) -> set[str]:
+    """Return the nodes with this address, or this name in another case, with or without domain."""
+    typed = typed.lower().removesuffix(".")
+    if not re.fullmatch(r"[0-9.]+", typed):
+        short = typed.partition(".")[0]
+        return {
+            name
+            for name in known
+            if name.lower() in {typed, short} or name.lower().partition(".")[0] == typed
+        }
+    found = {
+        each.get("id", "")
+        for each in cib.iterfind(_REMOTES)
+        if each.find(f"instance_attributes/nvpair[@name='server'][@value='{typed}']") is not None
+    }
+    with suppress(OSError), open(HOSTS, encoding="utf-8", errors="replace") as hosts:
+        lines = (line.partition("#")[0].split() for line in hosts)
+        found |= {name for words in lines if words[:1] == [typed] for name in words[1:]}
+    return found & known
 
 
 def _mapped(cib: Element, instance_id: str) -> set[str]:

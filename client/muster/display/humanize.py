@@ -5,8 +5,7 @@ from datetime import UTC, datetime
 JUST_NOW = 2.0  # seconds
 UNITS = ((86_400, "day"), (3_600, "hour"), (60, "minute"), (1, "second"))
 DAY = 86_400.0  # seconds
-AGES = {"s": 1, "min": 60, "m": 60, "h": 3_600, "d": 86_400, "w": 604_800}
-LETTERS = "abcdefghijklmnopqrstuvwxyz"
+_LONGEST_AGE = 100 * 365 * DAY
 SHORT = {"second": "s", "minute": "min", "hour": "h"}
 
 
@@ -50,20 +49,33 @@ def ago(stamp: str, now: float, *, short: bool = False) -> str:
 
 
 def moment(words: str, now: float) -> float | None:
-    """Return the time that somebody has typed, in seconds since 1970; None if it is none.
+    """Parse a typed time to seconds since 1970; None if it is invalid or ambiguous.
 
     Args:
-        words: an age (30min, 12h, 2d), today, yesterday, or an ISO 8601 time; UTC unless it says.
+        words: an age (30min, 1h30m, 2 days ago), a time of day, today, yesterday, @SECONDS, or an
+            ISO 8601 time. UTC unless it has an offset.
         now: seconds since 1970.
     """
-    count, unit = words.rstrip(LETTERS), words.lstrip("0123456789")
-    if unit in AGES and count.isascii() and count.isdecimal() and len(count) < 6:
-        return now - int(count) * AGES[unit]
-    midnight = now - now % DAY
-    if words in {"today", "yesterday"}:
-        return midnight if words == "today" else midnight - DAY
+    import re  # late: `muster status` needs neither
+
+    from muster_common import durations
+
+    words = " ".join(words.lower().split())
+    age = words.removeprefix("-").removesuffix(" ago")
+    if re.search("[a-z]", age) and (length := durations.milliseconds(age)) is not None:
+        return now - length / 1000 if length < 1000 * _LONGEST_AGE else None
+    if words == "now" or re.fullmatch(r"@[0-9]{1,11}", words):
+        return now if words == "now" else float(words[1:])
+    words = re.sub(r"^(?:mon|tue|wed|thu|fri|sat|sun) | ?(?:utc|gmt|z)$| (?=[+-])", "", words)
+    clock = re.fullmatch(r"(today|yesterday)? ?([0-9]{1,2}:[0-9]{2}(?::[0-9]{2})?)?", words)
+    if clock and words:
+        day = datetime.fromtimestamp(now - DAY * (clock[1] == "yesterday"), UTC).date()
+        hour, _, rest = (clock[2] or "0:00").partition(":")
+        words = f"{day}T{hour:0>2}:{rest}"
     try:
-        typed = datetime.fromisoformat(words)
+        typed = datetime.fromisoformat(words.upper())
+        found = (typed if typed.tzinfo is not None else typed.replace(tzinfo=UTC)).timestamp()
     except ValueError:
         return None
-    return (typed if typed.tzinfo is not None else typed.replace(tzinfo=UTC)).timestamp()
+    # A time of day that is still to come means yesterday's.
+    return found - DAY if clock and not clock[1] and found > now else found

@@ -2,7 +2,6 @@
 
 import re
 import subprocess
-import tomllib
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -13,8 +12,9 @@ from muster.cluster import names
 from muster.errors import ClientError
 from muster.rotation import tokens
 from muster.rotation.tokens import Tokens
-from muster_api.json_fields import Document, part, text
-from muster_common import root_paths
+from muster_api.json_fields import Document, text
+from muster_common import root_paths, saved_text, toml_text
+from muster_common.toml_text import section
 
 COROSYNC_KEY = Path("/etc/corosync/authkey")
 COROSYNC_CONF = Path("/etc/corosync/corosync.conf")
@@ -52,8 +52,8 @@ def of_node(spec: Path) -> Store:
     inherited = plain_files.document(str(spec.with_name(INHERITED)))
     if inherited is not None and text(inherited, "cluster") == _cluster(sources):
         sources[0] = _tables(spec.with_name(INHERITED), str(inherited.get("user_data", "")))
-    secret = {key: value for each in sources for key, value in part(each, "secret").items()}
-    source = text(secret, "source")
+    secret = {key: value for each in sources for key, value in section(each, "secret").items()}
+    source = toml_text.folded(text(secret, "source"))
     if source == "file":
         path = Path(text(secret, "path") or DEFAULT_PATH)
         _unless_roots(path)
@@ -86,7 +86,7 @@ def of_node(spec: Path) -> Store:
 
 def _tables(path: Path, content: str | None = None) -> Document:
     try:
-        return tomllib.loads(path.read_text(encoding="utf-8") if content is None else content)
+        return toml_text.loads(path.read_bytes() if content is None else content.encode())
     except FileNotFoundError:
         return {}
     except (OSError, ValueError) as error:
@@ -95,7 +95,7 @@ def _tables(path: Path, content: str | None = None) -> Document:
 
 def _cluster(sources: list[Document]) -> str:
     """Return the cluster's name; with tags alone only Corosync and Pacemaker have it."""
-    named = [name for each in sources if (name := text(part(each, "cluster"), "name"))]
+    named = [name for each in sources if (name := text(section(each, "cluster"), "name"))]
     if COROSYNC_CONF.exists():
         named += re.findall(r"(?m)^\s*cluster_name:\s*(\S+)", _read(COROSYNC_CONF))
     return named[-1] if named else names.cluster()
@@ -117,7 +117,7 @@ def _unless_roots(path: Path) -> None:
 
 def _read(path: Path) -> str:
     try:
-        return plain_files.read(str(path))
+        return saved_text.redecoded(plain_files.read(str(path)))
     except OSError as error:
         raise ClientError(
             f"cannot read {path}", why=error.strerror or str(error), fix="muster config"

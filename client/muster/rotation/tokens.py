@@ -12,6 +12,7 @@ from hashlib import sha256
 
 from muster.errors import ClientError
 from muster_api.json_fields import decode
+from muster_common import saved_text
 
 _SALT = b"musterd/v1"
 _NAME_BYTES = 6
@@ -44,7 +45,7 @@ def parse(text: str) -> Tokens:
     Raises:
         ClientError: it is neither. The error never repeats the text.
     """
-    text = text.strip()
+    text = saved_text.unwrapped(text)
     document = decode(text) if text.startswith("{") else {"issue": text, "trust": [text]}
     issue, trust = (document or {}).get("issue"), (document or {}).get("trust")
     if isinstance(issue, str) and isinstance(trust, list) and issue in trust:

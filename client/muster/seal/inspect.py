@@ -1,7 +1,6 @@
 """Finds traces in an image. Changes nothing."""
 
 import re
-import tomllib
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import PurePosixPath
@@ -27,6 +26,7 @@ from muster.seal.traces import (
 )
 from muster.seal.tree import Tree
 from muster_api.json_fields import decode, part, rows, text
+from muster_common import toml_text
 
 MARKER = "# muster: members of cluster "  # the line above those that muster-helper adds
 
@@ -174,13 +174,12 @@ def _profile(tree: Tree) -> Iterator[Find]:
 def _tokens(tree: Tree) -> Iterator[Find]:
     """Yield the tokens that the spec contains or refers to."""
     try:
-        secret = tomllib.loads(tree.text(SPEC)).get("secret", {})
-    except (tomllib.TOMLDecodeError, RecursionError):
+        tables = toml_text.loads(tree.text(SPEC).encode("utf-8", "surrogateescape"))
+    except toml_text.TomlError:
         what = "not valid TOML; it may contain a token or the path of one"
         yield Find(SPEC, what, f"sudoedit {SPEC}", Removal.BY_HAND)
         return
-    if not isinstance(secret, dict):
-        return
+    secret = toml_text.section(tables, "secret")
     if secret.get("token"):
         what = "a cluster token, readable by anyone who can launch or copy the image"
         yield Find(SPEC, what, f"sudoedit {SPEC}", Removal.BY_HAND)

@@ -6,7 +6,6 @@ Root offers the file there, and root on every member takes it from there. The fo
 
 import hashlib
 import time
-import tomllib
 import zlib
 from base64 import b64encode
 from typing import TYPE_CHECKING
@@ -16,6 +15,7 @@ from muster.cluster import crm_mon
 from muster.cluster.programs import output
 from muster.cluster.trusted import Command
 from muster.errors import ClientError, SpecConflictError, TimedOutError
+from muster_common import toml_text
 
 if TYPE_CHECKING:
     from xml.etree.ElementTree import Element
@@ -101,13 +101,12 @@ def _remotes(new: str) -> tuple[set[str], set[str]]:
 def _unless_secret(content: bytes) -> None:
     """Refuse a file with the cluster's token: group haclient reads Pacemaker's configuration."""
     try:
-        tables = tomllib.loads(content.decode())
-    except (tomllib.TOMLDecodeError, UnicodeDecodeError) as broken:
+        tables = toml_text.loads(content)
+    except toml_text.TomlError as broken:
         raise SpecConflictError(
             "muster.toml is not valid TOML", why=str(broken), fix="correct it"
         ) from None
-    secret = tables.get("secret")
-    if isinstance(secret, dict) and "token" in secret:
+    if "token" in toml_text.section(tables, "secret"):
         raise ClientError(
             "muster.toml has the cluster's token in it",
             why="it would stand in Pacemaker's configuration, which group haclient can read",

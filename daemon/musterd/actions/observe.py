@@ -1,6 +1,6 @@
 """Actions that read this node's identity, spec and token, and find and greet the other nodes."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from math import inf
 
@@ -14,10 +14,12 @@ from muster_common.errors import (
 )
 from muster_common.messages import phases
 from muster_common.messages.peers import PEER_ADDRESS_DIFFERS
+from muster_common.messages.spec import NO_CLUSTER_NAME
 from muster_common.model.cloud import Instance, InstanceState, Node
 from muster_common.model.helper_protocol import SurveyParams
-from muster_common.spec.loader import DEFAULT, tags_of
+from muster_common.spec.loader import DEFAULT
 from muster_common.spec.schema import DiscoverySource, ScheduledEventsMode, Tags
+from muster_common.spec.tags import CLUSTER_TAG, SIZE_TAG, misspelled, tags_of
 from musterd.actions.action_spec import ActionSpec, Needs, Progress
 from musterd.actions.run_preflight import limits_of
 from musterd.actions.tools import Tools
@@ -90,13 +92,17 @@ async def _read_spec(tools: Tools, _state: NodeState, _target: str, _: Progress)
     """Read the sources; tags that cannot be read matter only if nothing else says the same."""
     off: MetadataError | None = None
     tags = Tags()
+    given: Mapping[str, str] = {}
     try:
-        tags = tags_of(await tools.ports.metadata.tags())
+        given = await tools.ports.metadata.tags()
+        tags = tags_of(given)
     except MetadataError as error:
         off = error
     try:
         settings = tools.ports.load(tags)
     except NoClusterError as nameless:
+        if nameless.code == NO_CLUSTER_NAME.code and (named := misspelled(given, CLUSTER_TAG)):
+            raise NoClusterError(named[0]) from None
         if off is None:
             raise
         problem = replace(nameless.problem, why=off.sentence, fix=off.problem.fix)
@@ -104,6 +110,8 @@ async def _read_spec(tools: Tools, _state: NodeState, _target: str, _: Progress)
     unsaid = settings.origins["cluster.size"] == DEFAULT
     if off is not None and unsaid and not isinstance(off, TagsOffError):
         raise off  # a silent service is no answer: the tag may say another size
+    if unsaid and (named := misspelled(given, SIZE_TAG)):
+        settings = replace(settings, misread=(*settings.misread, *named))
     return SpecRead(tags, settings, tools.addresses_here(settings.spec))
 
 

@@ -16,6 +16,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from hashlib import sha256
 
+from muster_common import saved_text
 from muster_common.errors import PeerError, SecretError
 from muster_common.messages.aws import TOKEN_MALFORMED, TOKENS_MALFORMED
 from muster_common.messages.peers import CALLER_CERTIFICATE_WRONG
@@ -84,7 +85,7 @@ def parse_secret(text: str) -> Tokens:
     Raises:
         SecretError: it is neither. The error never repeats the text.
     """
-    text = text.strip()
+    text = saved_text.unwrapped(text)
     if not text.startswith("{"):
         token = parse_token(text)
         return Tokens(token, (token,))

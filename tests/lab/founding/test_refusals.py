@@ -72,7 +72,7 @@ def _complains(lab: Lab, node: str, phase: str, *words: str) -> Document:
 
 def test_user_data_that_cannot_be_read_is_not_taken_for_none(nodes: Nodes) -> None:
     lab, node = nodes.lab, nodes.garbled
-    _complains(lab, node, "failed", "user data cannot be used: ", "YAML at line", "correct its")
+    _complains(lab, node, "failed", "user data cannot be used: ", "YAML at line", "change its")
     assert said(lab, node, "systemctl", "is-failed", "muster-user-data").strip() == "failed"
 
 

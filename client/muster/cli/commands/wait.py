@@ -3,6 +3,7 @@
 import argparse
 
 from muster.cli.context import Context
+from muster.cli.options import seconds as seconds
 from muster.cli.progress import Progress
 from muster.client.goals import GOALS, wait_for
 from muster_api.constants import Exit
@@ -29,20 +30,12 @@ def configure(parser: argparse.ArgumentParser) -> None:
         ),
     )
     parser.add_argument(
-        "--timeout", type=seconds, metavar="S", help="seconds to wait (default: no limit)"
+        "--timeout", type=seconds, metavar="S", help="seconds, or such as 10m (default: no limit)"
     )
     parser.add_argument(
         "--progress", action="store_true", help="show progress (default on a terminal)"
     )
     parser.add_argument("--quiet", action="store_true", help="do not show progress")
-
-
-def seconds(words: str) -> float:
-    """Return a time limit; raises ValueError, which argparse reports."""
-    value = float(words)
-    if not 0 < value < 10 * 365 * 86_400:
-        raise ValueError
-    return value
 
 
 def run(options: argparse.Namespace, context: Context) -> int:

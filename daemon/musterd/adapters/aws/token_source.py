@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 from botocore.exceptions import ClientError
 from typing_extensions import override
 
+from muster_common import saved_text
 from muster_common.errors import CloudError, SecretError
 from muster_common.messages import aws as messages
 from muster_common.spec.schema import Secret, SecretSource
@@ -213,11 +214,10 @@ def read_token_file(path: Path, *, group: str = GROUP) -> str:
         content = os.read(descriptor, _LARGEST + 1)
     finally:
         os.close(descriptor)
-    try:
-        return content[:_LARGEST].decode("ascii")
-    except UnicodeDecodeError:
-        # Without the cause: it carries the content.
-        raise SecretError(messages.TOKEN_FILE_NOT_ASCII(path=path)) from None
+    text = saved_text.decode(content[:_LARGEST])
+    if not saved_text.unwrapped(text).isascii():
+        raise SecretError(messages.TOKEN_FILE_NOT_ASCII(path=path))
+    return text
 
 
 def _unsafe(status: os.stat_result, group: str) -> str:

@@ -6,7 +6,8 @@ import re
 import pytest
 
 from muster_common.durations import milliseconds
-from muster_common.spec import loader, tags
+from muster_common.model.cluster import Member
+from muster_common.spec import loader, node_names, tags
 from muster_common.spec.schema import Tags
 from muster_user_data.inspection import inspect
 
@@ -246,3 +247,13 @@ def test_durations(text, seconds):
 def test_a_key_in_two_spellings_is_a_duplicate():
     [found] = findings("[corosync]\ntoken_ms = 5000\ntoken-ms = 6000\n")
     assert (found.problem.code, found.key) == ("spec-key-duplicate", "corosync.token_ms")
+
+
+@pytest.mark.parametrize("name", ["Node-1", "node-1.ec2.internal", "10.0.0.11", "i-00000001"])
+def test_a_node_by_another_name(name):
+    members = [Member("i-00000001", "node-1", "10.0.0.11"), Member("i-00000002", "b", "10.0.0.12")]
+    new = settings(f'{LOCATION}node = "{name}"\n')
+    assert node_names.resolved(new.spec, members).constraint[0].node == "node-1"
+    assert node_names.unknown(new.spec, members) == ()
+    [problem] = node_names.unknown(new.in_edition(1).spec, members)
+    assert problem.why == "its nodes are b, node-1"

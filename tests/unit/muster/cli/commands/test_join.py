@@ -89,7 +89,7 @@ def test_a_file_that_says_more_is_kept(accepting: Musterd, context: Context) -> 
         ('[cluster]\nname = "db"\nsize = 3\n', "cluster.name"),
         ('[cluster]\nname = "web"\n', "cluster.size"),
         ("cluster = 1\n", "cluster.name"),
-        ("[cluster\n", "Expected ']'"),
+        ("[cluster\n", "expected ']'"),
     ],
 )
 def test_another_spec_is_never_overwritten(

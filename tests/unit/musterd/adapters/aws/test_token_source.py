@@ -285,7 +285,7 @@ def make_folder(path: Path) -> None:
 
 
 def make_binary(path: Path) -> None:
-    path.write_bytes(b"\xff\xfe")
+    path.write_bytes(b"\xff\xfd")
 
 
 @pytest.mark.parametrize(
