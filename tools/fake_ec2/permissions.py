@@ -203,6 +203,10 @@ class Permissions:
         if action in _MADE:
             yield Resource(f"{self._arn(_MADE[action])}/*", {})
             return
+        if "RouteTableId" in params:  # a route's target is no resource of the call
+            table = self._estate.route_table
+            yield Resource(f"{self._arn('route-table')}/{params['RouteTableId']}", table.tags)
+            return
         instance_ids = [*params.get("InstanceIds", [])]
         if "InstanceId" in params:
             instance_ids.append(params["InstanceId"])
@@ -214,9 +218,6 @@ class Permissions:
             yield Resource(f"{self._arn('elastic-ip')}/{elastic.allocation_id}", elastic.tags)
             if action == "DisassociateAddress" and elastic.interface_id is not None:
                 yield self._interface(elastic.interface_id)
-        if "RouteTableId" in params:
-            table = self._estate.route_table
-            yield Resource(f"{self._arn('route-table')}/{params['RouteTableId']}", table.tags)
         if "VolumeId" in params:
             volume = self._estate.volumes.get(params["VolumeId"])
             tags = volume.tags if volume else {}

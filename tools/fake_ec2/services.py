@@ -6,6 +6,7 @@ first call that needs it, runs in a thread, one request at a time, which also ma
 """
 
 import asyncio
+import json
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 from urllib.parse import parse_qsl
@@ -20,15 +21,16 @@ from .errors import AwsError
 from .imds_tree import timestamp
 from .model import ACCOUNT
 from .permissions import Permissions
-from .systems_manager import SystemsManager
+from .policy import Policy
+from .systems_manager import RUN_COMMAND, SystemsManager
 
-MOTO_SERVICES = ("iam", "route53", "s3", "secretsmanager", "sts")
+MOTO_SERVICES = ("iam", "monitoring", "route53", "s3", "secretsmanager", "sns", "ssm", "sts")
 
 WsgiApplication = Callable[[dict[str, Any], Callable[..., Any]], Iterable[bytes]]
 
 
 class Services:
-    """STS, Systems Manager, Secrets Manager, Route 53, S3 and IAM.
+    """STS, Systems Manager, Secrets Manager, Route 53, CloudWatch, SNS, S3 and IAM.
 
     Args:
         permissions: who may read which secret and change which DNS name; S3 and IAM are open to
@@ -81,8 +83,13 @@ class Services:
             asked = dict(parse_qsl(body.decode()))
             self._permissions.check_metrics(caller, action, asked.get("Namespace", ""))
             return self._metrics.answer(action, asked)
-        if service == "ssm":
+        if service == "ssm" and action in RUN_COMMAND:
             return self._systems_manager.answer(action, body)
+        return await self._from_moto(service, action, request, body, caller)
+
+    async def _from_moto(
+        self, service: str, action: str, request: web.Request, body: bytes, caller: Caller | None
+    ) -> web.Response:
         if service not in MOTO_SERVICES:
             raise AwsError("UnknownEndpoint", f"The lab's region has no service '{service}'", 404)
         if service == "secretsmanager" and caller is not None:
@@ -97,7 +104,19 @@ class Services:
                 hosted_zones.check_new(backend, request.path, body)
             if service == "s3" and (elsewhere := await asyncio.to_thread(self._elsewhere, request)):
                 return _redirect(elsewhere, with_body=request.method != "HEAD")
-            return await asyncio.to_thread(self._moto, request, body)
+            response = await asyncio.to_thread(self._moto, request, body)
+            if response.status < 300 and service == "ssm":
+                self._systems_manager.follow(action, body)
+            if response.status < 300 and service == "iam":
+                self._enforce_roles()
+            return response
+
+    def _enforce_roles(self) -> None:
+        """Put each instance profile under the inline policies of its role."""
+        for profile in self._backend("iam").instance_profiles.values():
+            texts = [text for role in profile.roles for text in role.policies.values()]
+            statements = [each for text in texts for each in json.loads(text)["Statement"]]
+            self._permissions.set(profile.name, Policy({"Statement": statements}))
 
     def _elsewhere(self, request: web.Request) -> str:
         """The region of the bucket that a request names, if it was signed for another; else ""."""

@@ -23,6 +23,7 @@ from .ports import MachineError, Machines
 
 OUT_LIMIT, ERR_LIMIT = 24_000, 8_000  # characters
 DOCUMENT = "AWS-RunShellScript"
+RUN_COMMAND = ("SendCommand", "GetCommandInvocation", "DescribeInstanceInformation")
 
 
 @dataclass
@@ -77,8 +78,6 @@ class SystemsManager:
         match action:
             case "SendCommand":
                 found: dict[str, object] = {"Command": self._send(asked)}
-            case "CreateDocument":
-                found = {"DocumentDescription": self._create(asked["Name"], asked["Content"])}
             case "GetCommandInvocation":
                 invocation = self._invocations.get((asked["CommandId"], asked["InstanceId"]))
                 if invocation is None:
@@ -101,13 +100,13 @@ class SystemsManager:
             if one.state is State.RUNNING and (not wanted or one.instance_id in wanted)
         ]
 
-    def _create(self, name: str, content: str) -> dict[str, str]:
-        if name in self.documents:
-            raise AwsError(
-                "DocumentAlreadyExists", f"Document with same name {name} already exists"
-            )
-        self.documents[name] = content
-        return {"Name": name, "Status": "Active"}
+    def follow(self, action: str, body: bytes) -> None:
+        """Note a change of the account's documents, which moto has accepted."""
+        asked = json.loads(body)
+        if action in ("CreateDocument", "UpdateDocument"):
+            self.documents[asked["Name"]] = asked["Content"]
+        elif action == "DeleteDocument":
+            self.documents.pop(asked["Name"], None)
 
     def _script(self, name: str, given: Mapping[str, list[str]]) -> str:
         if name == DOCUMENT:
