@@ -15,6 +15,7 @@ from botocore.loaders import Loader
 from muster_packages.errors import PackagingError
 
 SERVICES = ("ec2", "iam", "s3", "ssm", "sts")
+ROLL = ("remote.py", "roll.py", "successor.py")  # roll-policy.json has their calls
 
 BUCKET = "arn:aws:s3:::BUCKET"
 UPLOADS = "arn:aws:s3:::BUCKET/muster-image/*"
@@ -63,6 +64,7 @@ def calls(folder: Path) -> set[str]:
     words = {
         node.value
         for path in sorted(folder.rglob("*.py"))
+        if path.name not in ROLL
         for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
         if isinstance(node, ast.Constant) and isinstance(node.value, str)
     }

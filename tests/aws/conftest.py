@@ -12,6 +12,7 @@ from tests.unit.muster.roll.played_cluster import Cluster
 
 from aws_contract import Call, heard
 from fake_ec2 import Region, Timing, testing
+from fake_ec2.estate import Launch
 from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.image import import_snapshot, launch, remote
@@ -126,8 +127,19 @@ async def muster(*words: object) -> None:
 
 async def _roll(region: Region, _folder: Path) -> None:
     tags = {"muster:cluster": "app", "muster:size": "2"}
-    for instance in await region.run_instances(2, tags=tags, profile="muster-node"):
-        await region.settled(instance.instance_id)
+    root = {"DeviceName": "/dev/xvda", "Ebs": {"Encrypted": True, "VolumeType": "gp3"}}
+    wanted = Launch(
+        "ami-00000000000000001",
+        maximum=2,
+        instance_type="t3.small",
+        tags=tuple(tags.items()),
+        profile="muster-node",
+        devices=(root,),
+    )
+    made, _ = region.estate.launch(wanted)
+    region.lifecycle.launch(made)
+    for instance in made:
+        (await region.settled(instance.instance_id)).interface.source_dest_check = False
     await muster("roll", "--cluster", "app", "--image", "ami-00000000000000003", "--canary")
 
 

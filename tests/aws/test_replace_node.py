@@ -62,3 +62,34 @@ async def test_nothing_is_launched_beside_a_cluster_in_trouble(
     with pytest.raises(AssertionError, match="not healthy"):
         await asyncio.to_thread(runbook.play, RUNBOOK, given)
     assert len(region.describe()) == 3
+
+
+async def test_the_new_node_keeps_encryption_tenancy_and_the_disabled_check(cluster, region):
+    key = "arn:aws:kms:eu-west-1:123456789012:key/1234abcd"
+    root = {"Encrypted": True, "KmsKeyId": key, "VolumeSize": 40}
+    await testing.Aws(region).ec2(
+        "run_instances",
+        LaunchTemplate={"LaunchTemplateId": TEMPLATE},
+        MinCount=1,
+        MaxCount=1,
+        Placement={"Tenancy": "dedicated"},
+        BlockDeviceMappings=[{"DeviceName": "/dev/xvda", "Ebs": root}],
+    )
+    old = await region.settled(region.describe()[-1].instance_id)
+    old.interface.source_dest_check = False
+    given = {"InstanceId": old.instance_id, "ImageId": IMAGE, "LaunchTemplateId": TEMPLATE}
+    values = await asyncio.to_thread(runbook.play, RUNBOOK, given)
+    new = region.estate.instance(values["launch.InstanceId"])
+    [volume] = [one for one in region.estate.volumes.values() if new.instance_id in one.attachments]
+    assert (volume.key, volume.size) == (key, 40)
+    assert (new.tenancy, new.interface.source_dest_check) == ("dedicated", False)
+    assert cluster.left == [old.instance_id]
+
+
+async def test_a_template_that_lacks_an_interface_launches_nothing(cluster, region):
+    old = region.describe()[0].instance_id
+    region.estate.attach_interface(old)
+    given = {"InstanceId": old, "ImageId": IMAGE, "LaunchTemplateId": TEMPLATE}
+    with pytest.raises(RuntimeError, match="fewer network interfaces"):
+        await asyncio.to_thread(runbook.play, RUNBOOK, given)
+    assert (len(region.describe()), cluster.left) == (3, [])

@@ -19,6 +19,7 @@ from fake_ec2.testing import ca_directory as ca_directory
 from fake_ec2.testing import machines as machines
 from fake_ec2.testing import region as region
 from fake_ec2.testing import timing as timing
+from muster_common.messages.spec import SOURCE_DEST_CHECK_ON
 
 PROGRAM = Path(__file__).resolve().parents[2] / "packaging/aws/scaling/scaling_group.py"
 OWN, FORGOTTEN = "i-0123456789abcdef0", "i-0123456789abcdef1"
@@ -39,6 +40,8 @@ names = {{key: "".join(part.title() for part in key[2:].split("-")) for key in g
 params = {{names[key]: value for key, value in given.items()}}
 for name in {{"InstanceIds", "AutoScalingGroupNames"}} & params.keys():
     params[name] = [params[name]]
+if "--no-source-dest-check" in words:
+    params["SourceDestCheck"] = {{"Value": False}}
 if "Filters" in params:
     params["Filters"] = json.loads(params["Filters"])
 answer = getattr(boto3.client(service), operation.replace("-", "_"))(**params)
@@ -53,6 +56,8 @@ class Node:
     folder: Path
     environment: dict[str, str]
     other: str  # the instance id of the other member
+    own: str = OWN
+    code: str = ""
 
     def waits(self, seconds: float) -> None:
         """Have the instances that it has seen stopped be so for that much longer."""
@@ -70,7 +75,8 @@ class Node:
         }
         status = {
             "phase": phase,
-            "self": {"instance_id": OWN, "conductor": conductor},
+            "code": self.code,
+            "self": {"instance_id": self.own, "conductor": conductor},
             "nodes": [other],
         }
         (self.folder / "muster.status").write_text(json.dumps(status))
@@ -102,6 +108,19 @@ async def test_the_group_waits_until_the_node_is_a_member(node: Node, region: Re
     assert await node.runs() == 0
     assert one.state == "InService"
     assert await node.runs() == 0
+
+
+async def test_a_new_node_accepts_an_overlay_address_only_if_musterd_waits_for_that(node, region):
+    [new] = await region.run_instances(1)
+    await region.settled(new.instance_id)
+    node.own = new.instance_id
+    region.auto_scaling.members[node.own] = GroupMember("web", "Pending:Wait", "muster-joined")
+    assert await node.runs("joining") == 0
+    assert new.interface.source_dest_check
+    node.code = SOURCE_DEST_CHECK_ON.code
+    assert await node.runs("joining") == 0
+    assert not new.interface.source_dest_check
+    assert region.estate.instance(node.other).interface.source_dest_check
 
 
 async def test_the_node_leaves_the_cluster_before_it_is_terminated(

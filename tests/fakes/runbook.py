@@ -30,8 +30,8 @@ def play(path: Path, parameters: Mapping[str, str]) -> dict[str, str]:
     for step in runbook["mainSteps"]:
         inputs = _filled(step["inputs"], values)
         match step["action"]:
-            case "aws:executeAwsApi":
-                answer = _call(inputs)
+            case "aws:executeAwsApi" | "aws:executeScript":
+                answer = _script(inputs) if "Script" in inputs else _call(inputs)
                 for output in step.get("outputs", []):
                     selected = _selected(answer, output["Selector"])
                     values[f"{step['name']}.{output['Name']}"] = selected
@@ -60,6 +60,12 @@ def _filled(value: Any, values: Mapping[str, str]) -> Any:
 def _call(inputs: dict[str, Any]) -> Any:
     service, operation = inputs.pop("Service"), inputs.pop("Api")
     return getattr(boto3.client(service), xform_name(operation))(**inputs)
+
+
+def _script(inputs: dict[str, Any]) -> Any:
+    names: dict[str, Any] = {}
+    exec(inputs["Script"], names)
+    return {"Payload": names[inputs["Handler"]](inputs["InputPayload"], None)}
 
 
 def _selected(answer: Any, selector: str) -> str:

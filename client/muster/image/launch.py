@@ -13,7 +13,7 @@ from muster_api.constants import Exit
 
 POLL = 2.0  # seconds
 RUNNING = 300.0  # seconds to wait until the instances run
-_GONE = {"shutting-down", "terminated"}
+GONE = {"shutting-down", "terminated"}
 _ATTEMPTS = 100  # with tokens of terminated instances, before a launch is given up
 USER_DATA_LIMIT = 16_384  # bytes (EC2 user guide)
 
@@ -51,7 +51,7 @@ def _listed(aws: Aws, cluster: str) -> list[Answer]:
 
 
 def _staying(listed: list[Answer]) -> list[Answer]:
-    return [one for one in listed if one["State"]["Name"] not in _GONE]
+    return [one for one in listed if one["State"]["Name"] not in GONE]
 
 
 def _user_data(options: argparse.Namespace) -> str | None:
@@ -128,6 +128,7 @@ def request(options: argparse.Namespace, user_data: str | None, count: int, size
         "MinCount": count,
         "MaxCount": count,
         "InstanceInitiatedShutdownBehavior": "stop",  # a fenced node is started again
+        "MaintenanceOptions": {"AutoRecovery": "disabled"},  # it would compete with fencing
         "MetadataOptions": {
             "HttpEndpoint": "enabled",
             "HttpTokens": "required",

@@ -1,14 +1,12 @@
-"""Replaces one instance after another: launch, join, leave, terminate.
+"""`muster image roll`: replaces one instance at a time: launch, join, leave, terminate.
 
-In a cluster with remote nodes the old one leaves first: the new one takes its place, and with it
-its role.
+With remote nodes the old instance leaves first, so that the new one gets its role.
 
-What is done already is read from EC2 and the cluster each time, so the same command continues after
-any interruption. A new instance has a tag with the id of the one that it replaces.
+Progress is read from EC2 and the cluster, so the same command resumes after any interruption. A new
+instance is tagged with the id of the one that it replaces.
 """
 
 import argparse
-import base64
 import shlex
 import time
 from collections.abc import Callable
@@ -19,6 +17,7 @@ from muster.errors import ClientError
 from muster.image import launch, members
 from muster.image.aws import Answer, Aws, tag
 from muster.image.remote import Nodes
+from muster.image.successor import REPLACES, Successor
 from muster_api.constants import Exit
 from muster_api.json_fields import Document
 
@@ -26,7 +25,6 @@ POLL = 5.0  # seconds between looks at the cluster
 PATIENCE = 900.0  # seconds for a node to join, or to leave
 GRACE = 60.0  # seconds for a cluster to be healthy before anything begins
 MOST = 16  # members of a cluster
-REPLACES = "replaces"  # the tag; muster.image.aws adds the prefix
 
 
 def run(
@@ -38,6 +36,10 @@ def run(
     aws = Aws(options.region, dry=options.dry_run, say=context.say)
     rolling = Rolling(aws, Nodes(aws, sleep), options.cluster, options.image, context.say, sleep)
     old = rolling.outdated()
+    begun = {tag(one, REPLACES) for one in launch.members(aws, options.cluster)}
+    for one in old:
+        if one["InstanceId"] not in begun:  # refuse now rather than halfway
+            Successor(aws, one).request(options.image)
     if options.dry_run:
         for one in old:
             context.say(f"would replace {_described(one)}")
@@ -121,6 +123,7 @@ class Rolling:
         instances = launch.members(self._aws, self._cluster)
         new = next((one for one in instances if tag(one, REPLACES) == old_id), None)
         others = [one for one in _running(instances) if one != old_id]
+        successor = Successor(self._aws, old)
         if new is None:
             asked = [*others, old_id]
             status = self._until("the cluster is healthy", asked, _is_well, patience=GRACE)
@@ -132,16 +135,35 @@ class Rolling:
                     fix=f"muster leave on a node, for {old_id}; terminate it, then this command"
                     " again",
                 )
+            params = successor.request(self._image)
             self._say(f"replacing {_described(old)}")
             if leaves_first:
                 self._remove(old_id, status, others)
-            new = self._launch(old)
+            new = self._launch(old_id, params)
+        successor.complete(new, self._sleep)
         new_id = str(new["InstanceId"])
-        joined = partial(members.has_joined, instance_id=new_id)
+        joined = partial(self._has_joined, new_id)
         status = self._until(f"{new_id} has joined", [*others, old_id], joined, _is_well)
         others = [one for one in others if one != new_id] + [new_id]
         self._remove(old_id, status, others)
         self._aws.change(f"terminate {old_id}", "ec2", "terminate_instances", InstanceIds=[old_id])
+
+    def _has_joined(self, new_id: str, status: Document) -> bool:
+        """Return True if the successor has joined. Raises ClientError if it never will."""
+        if members.has_joined(status, new_id):
+            return True
+        named = [{"Name": "instance-id", "Values": [new_id]}]  # no error while the id is unknown
+        for each in self._aws.each("ec2", "describe_instances", "Reservations", Filters=named):
+            [new] = each["Instances"]
+            if new["State"]["Name"] in launch.GONE:
+                raise ClientError(
+                    f"{new_id} was terminated before it joined",
+                    why=new.get("StateReason", {}).get("Message", ""),
+                    fix="if the volumes have a customer managed key, attach"
+                    " packaging/aws/volume-key-policy.json to your user or role; then run this"
+                    " command again",
+                )
+        return False
 
     def _remove(self, old_id: str, status: Document, others: list[str]) -> None:
         """Have an instance leave the cluster, unless it has. Raises ClientError."""
@@ -152,13 +174,8 @@ class Rolling:
                 f"{name} has left", others, lambda now: not members.member(now, old_id), _is_well
             )
 
-    def _launch(self, old: Answer) -> Answer:
-        """Launch an instance like another one, with the new image."""
-        old_id = str(old["InstanceId"])
-        said = self._aws.call(
-            "ec2", "describe_instance_attribute", InstanceId=old_id, Attribute="userData"
-        )
-        params = successor(old, said.get("UserData", {}).get("Value", ""), self._image)
+    def _launch(self, old_id: str, params: Answer) -> Answer:
+        """Launch the successor of an instance."""
         what = f"launch an instance of {self._image} in place of {old_id}"
         made = launch.run_once(self._aws, what, [old_id], params)
         if made is None:
@@ -192,34 +209,6 @@ class Rolling:
                     fix="muster status on a node; then this command again, which continues",
                 )
             self._sleep(POLL)
-
-
-def successor(old: Answer, user_data: str, image: str) -> Answer:
-    """Return the parameters of RunInstances for an instance that takes another's place.
-
-    Args:
-        old: what EC2 says of that one.
-        user_data: its user data, in base64.
-        image: the id of the new image.
-    """
-    like = argparse.Namespace(
-        cluster=tag(old, "cluster"),
-        image=image,
-        instance_type=old["InstanceType"],
-        subnet=old["SubnetId"],
-        security_group=[group["GroupId"] for group in old.get("SecurityGroups", [])],
-        profile=old.get("IamInstanceProfile", {}).get("Arn", "").rpartition("/")[2],
-        key_name=old.get("KeyName"),
-    )
-    params = launch.request(like, None, 1, tag(old, "size"))
-    marks = params["TagSpecifications"][0]["Tags"]
-    marks += [{"Key": f"muster:{REPLACES}", "Value": old["InstanceId"]}]
-    marks += [one for one in old.get("Tags", []) if not one["Key"].startswith(("aws:", "muster:"))]
-    if group := old.get("Placement", {}).get("GroupName"):
-        params["Placement"] = {"GroupName": group}
-    if user_data:  # it may be compressed; boto3 encodes it again
-        params["UserData"] = base64.b64decode(user_data)
-    return params
 
 
 def _running(instances: list[Answer]) -> list[str]:

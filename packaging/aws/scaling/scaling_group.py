@@ -17,6 +17,7 @@ from typing import Any
 JOINING, LEAVING = "Pending:Wait", "Terminating:Wait"
 HOOKS = {JOINING: "muster-joined", LEAVING: "muster-leaving"}
 AWAY = 900.0  # seconds that a fenced node may take to come back, before the group replaces it
+SOURCE_CHECK = "spec-source-dest-check-on"  # musterd's code
 STOPPED_SINCE = Path(os.environ.get("RUNTIME_DIRECTORY", "/run/muster-scaling-group"), "stopped")
 
 
@@ -40,10 +41,21 @@ def main() -> int:
 def for_this_node(group: str, own: str, state: str, status: Any) -> None:
     """End this node's hook once it has joined the cluster, or left it."""
     is_member = status["phase"] == "formed"
+    if SOURCE_CHECK in {status.get("code"), *(each["code"] for each in status.get("findings", []))}:
+        accept_overlay_addresses(own)
     if state == LEAVING and is_member:
         _run("muster", "leave", "--wait").check_returncode()
     if state == LEAVING or (state == JOINING and is_member):
         end_hook(group, own, state, "CONTINUE")
+
+
+def accept_overlay_addresses(own: str) -> None:
+    """Turn off this instance's source/destination check, which a launch template cannot do."""
+    for instance in described([own]).values():
+        for each in instance["NetworkInterfaces"]:
+            if each["Attachment"]["DeviceIndex"] == 0 and each["SourceDestCheck"]:
+                named = ["--network-interface-id", each["NetworkInterfaceId"]]
+                aws("ec2", "modify-network-interface-attribute", *named, "--no-source-dest-check")
 
 
 def for_the_others(group: str, status: Any) -> None:

@@ -88,4 +88,4 @@ class Workstation:
             process.send_signal(signal.SIGKILL)
 
     def _count(self, call: str) -> int:
-        return sum(each.action == call for each in self._lab.calls())
+        return sum((each.action, each.outcome) == (call, "ok") for each in self._lab.calls())

@@ -124,7 +124,8 @@ async def test_killed_anywhere_the_next_run_goes_on(
 
     def dying(self: Caller, service: str, operation: str, **params: Any) -> Any:
         script = str(params.get("Parameters", ""))
-        if operation != at or (at == "send_command" and "leave" not in script):
+        other = operation != at or "DryRun" in params
+        if other or (at == "send_command" and "leave" not in script):
             return real(self, service, operation, **params)
         if after:
             real(self, service, operation, **params)
