@@ -25,6 +25,7 @@ help:
 	@echo 'make demo    three nodes form a fenced cluster here, while you watch'
 	@echo 'make test    everything: the package, the checks, all tests (the lab included)'
 	@echo 'make test-fake-ec2  the tests of the fake AWS region; `make test` runs them after a change'
+	@echo 'make test-terraform  the Terraform module, with mocks and on the lab; needs OpenTofu'
 	@echo 'make lab-long  long tests: five nodes at once, the daemon at rest, the page in a browser'
 	@echo 'make bad-days  outages of EC2, hung daemons and lost majorities on the lab (an hour)'
 	@echo 'make fuzz    random input for everything that listens (minutes); `make test` has a short run'
@@ -78,6 +79,19 @@ test-fake-ec2: venv
 
 $(FAKE_EC2_PASSED):
 	@$(MAKE) --no-print-directory test-fake-ec2
+
+# The Terraform module: format, validation, mocks, then a cluster on the lab. Without a provider
+# beside `tofu`, `tofu init` downloads one.
+.PHONY: test-terraform tofu
+test-terraform: tofu venv lab-deps deb
+	$(BIN)/pytest -m long tests/terraform
+
+tofu:
+	@command -v tofu >/dev/null || { \
+	    echo 'tofu (OpenTofu 1.11 or later) is not in PATH. To get it and the AWS provider:'; \
+	    echo '    micromamba create -y -p build/tofu -c conda-forge opentofu terraform-provider-aws'; \
+	    echo '    PATH=$$PWD/build/tofu/bin:$$PATH make test-terraform'; \
+	    exit 1; } >&2
 
 .PHONY: lab-long
 lab-long: venv test-deps cockpit-deps deb cockpit
@@ -165,7 +179,7 @@ pages: venv
 recordings: venv
 	@PYTHONPATH=daemon:client:tests/fakes $(BIN)/python tests/fakes/recordings.py
 
-# Copies packaging/aws/node-policy.json into the CloudFormation template; commit the result.
+# Copies the policies of packaging/aws into the CloudFormation template and the Terraform module; commit the result.
 .PHONY: stack
 stack: venv
 	@$(PACKAGES) stack

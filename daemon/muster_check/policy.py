@@ -128,10 +128,12 @@ def for_spec(
         scaling_group: whether they run the recipe for Auto Scaling groups.
     """
     scope, keys = Scope(region, account, spec.cluster.name, spec.discovery.tag), [*volume_keys]
+    overlay = _addresses_of(spec, AddressKind.OVERLAY)
     return [
         *(statement for feature in _FEATURES for statement in feature(spec, scope)),
         *(statements.volume_keys(scope, keys) if keys else ()),
         *(statements.scaling_group(scope) if scaling_group else ()),
+        *([statements.source_check(scope)] if scaling_group and overlay else ()),
         statements.only_imds_v2(),
     ]
 
@@ -162,7 +164,11 @@ def generic() -> dict[str, list[Statement]]:
         ],
         "dns-policy.json": statements.dns_names(scope, {"ZONE": ["RECORD"]}),
         "volume-key-policy.json": statements.volume_keys(scope, ["KEY"]),
-        "scaling-group-policy.json": statements.scaling_group(scope),
+        "scaling-group-policy.json": [
+            *statements.scaling_group(scope),
+            statements.source_check(scope),
+        ],
+        "ssm-agent-policy.json": [statements.ssm_agent()],
     }
 
 

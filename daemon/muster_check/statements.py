@@ -224,6 +224,32 @@ def scaling_group(scope: Scope) -> list[Statement]:
     ]
 
 
+def source_check(scope: Scope) -> Statement:
+    """Allow turning off the source/destination check, which a launch template cannot do.
+
+    Changing an interface's security groups would also need the groups as resources.
+    """
+    action, interfaces = "ec2:ModifyNetworkInterfaceAttribute", scope.ec2("network-interface/*")
+    return allow("AcceptOverlayAddress", [action], interfaces, scope.tagged)
+
+
+def ssm_agent() -> Statement:
+    """Allow Run Command. AmazonSSMManagedInstanceCore would also allow reading all parameters."""
+    actions = {
+        "ssm": ("ListInstanceAssociations", "UpdateInstanceInformation"),
+        "ssmmessages": (
+            *("CreateControlChannel", "CreateDataChannel"),
+            *("OpenControlChannel", "OpenDataChannel"),
+        ),
+        "ec2messages": (
+            *("AcknowledgeMessage", "DeleteMessage", "FailMessage"),
+            *("GetEndpoint", "GetMessages", "SendReply"),
+        ),
+    }
+    named = (f"{service}:{name}" for service, names in actions.items() for name in names)
+    return allow("ReceiveCommands", named, ["*"])
+
+
 def only_imds_v2() -> Statement:
     """Deny everything to credentials that were read with IMDSv1."""
     return {

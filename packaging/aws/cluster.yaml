@@ -1,4 +1,4 @@
-# A three-node cluster with one command (README.md). Nobody logs in: the nodes found it by themselves.
+# A three-node cluster in one subnet or across three zones. See docs/aws.md.
 AWSTemplateFormatVersion: "2010-09-09"
 Description: Three instances of one image that found a fenced Pacemaker cluster with muster
 
@@ -9,8 +9,12 @@ Metadata:
         Parameters: [ClusterName, ImageId, InstanceType, RootDevice, RootVolumeGiB, VolumeKey, Placement, UserData]
       - Label: {default: Network}
         Parameters: [VpcId, SubnetId, SecondSubnetId, ThirdSubnetId, FloatingAddress, ElasticIp, HostedZone, DnsName]
+      - Label: {default: Address across zones}
+        Parameters: [OverlayAddress, RouteTableId, SecondRouteTableId, ThirdRouteTableId, LoadBalancer]
       - Label: {default: Access}
-        Parameters: [ServicePort, ServiceCidr, SshCidr, KeyName]
+        Parameters: [ServicePort, ServiceCidr, SshCidr, KeyName, Workload]
+      - Label: {default: Monitoring}
+        Parameters: [Monitoring, AlarmEmail, SystemsManager]
 
 Parameters:
   ClusterName:
@@ -56,7 +60,7 @@ Parameters:
     Type: String
     Default: ""
     AllowedPattern: "(subnet-[0-9a-f]+)?"
-    Description: Subnet of the second node, for another zone; a floating address needs one subnet
+    Description: Subnet of the second node, for another zone; use OverlayAddress then
   ThirdSubnetId:
     Type: String
     Default: ""
@@ -67,6 +71,31 @@ Parameters:
     Default: ""
     AllowedPattern: "([0-9]{1,3}(\\.[0-9]{1,3}){3})?"
     Description: A free private address of the subnet that the cluster moves from node to node
+  OverlayAddress:
+    Type: String
+    Default: ""
+    AllowedPattern: "([0-9]{1,3}(\\.[0-9]{1,3}){3})?"
+    Description: A private address outside the VPC that the cluster moves between zones by its routes
+  RouteTableId:
+    Type: String
+    Default: ""
+    AllowedPattern: "(rtb-[0-9a-f]+)?"
+    Description: Route table of the nodes and clients, for the route to OverlayAddress
+  SecondRouteTableId:
+    Type: String
+    Default: ""
+    AllowedPattern: "(rtb-[0-9a-f]+)?"
+    Description: Another route table, if the subnets have their own
+  ThirdRouteTableId:
+    Type: String
+    Default: ""
+    AllowedPattern: "(rtb-[0-9a-f]+)?"
+    Description: A third route table
+  LoadBalancer:
+    Type: String
+    Default: "no"
+    AllowedValues: ["no", internal, internet-facing]
+    Description: A Network Load Balancer in the nodes' subnets that forwards ServicePort to OverlayAddress
   ElasticIp:
     Type: String
     Default: "no"
@@ -104,6 +133,37 @@ Parameters:
     Type: String
     Default: ""
     Description: Name of a key pair for the image's default user; none when empty
+  Workload:
+    Type: String
+    Default: none
+    AllowedValues: [none, drbd, gfs2, postgresql, sap-ascs-ers, sap-hana, sql-server]
+    Description: Opens the ports that this example workload needs between the nodes
+  Monitoring:
+    Type: String
+    Default: "yes"
+    AllowedValues: ["yes", "no"]
+    Description: Health metrics and an alarm in CloudWatch; with UserData, set monitoring.cloudwatch there
+  AlarmEmail:
+    Type: String
+    Default: ""
+    AllowedPattern: "([^@ ]+@[^@ ]+)?"
+    Description: An address to subscribe to the alarm's topic
+  SystemsManager:
+    Type: String
+    Default: "yes"
+    AllowedValues: ["yes", "no"]
+    Description: Register the nodes with Systems Manager, and create the document for muster status --cluster
+
+# Two TCP ranges for each workload; 0 is none.
+Mappings:
+  Ports:
+    none: {From: 0, To: 0, SecondFrom: 0, SecondTo: 0}
+    drbd: {From: 7788, To: 7799, SecondFrom: 0, SecondTo: 0}
+    gfs2: {From: 21064, To: 21064, SecondFrom: 0, SecondTo: 0}
+    postgresql: {From: 5432, To: 5432, SecondFrom: 0, SecondTo: 0}
+    sap-ascs-ers: {From: 3200, To: 3910, SecondFrom: 50013, SecondTo: 51016}
+    sap-hana: {From: 40000, To: 40099, SecondFrom: 0, SecondTo: 0}
+    sql-server: {From: 5022, To: 5022, SecondFrom: 0, SecondTo: 0}
 
 Rules:
   UserDataNamesTheAddress:
@@ -116,6 +176,32 @@ Rules:
     Assertions:
       - Assert: !Not [!Equals [!Ref FloatingAddress, ""]]
         AssertDescription: An Elastic IP needs a FloatingAddress to follow
+  FloatingAddressStaysInOneSubnet:
+    RuleCondition: !Not [!Equals [!Ref FloatingAddress, ""]]
+    Assertions:
+      - Assert: !And
+          - !Or [!Equals [!Ref SecondSubnetId, ""], !Equals [!Ref SecondSubnetId, !Ref SubnetId]]
+          - !Or [!Equals [!Ref ThirdSubnetId, ""], !Equals [!Ref ThirdSubnetId, !Ref SubnetId]]
+        AssertDescription: A FloatingAddress cannot move between subnets; use OverlayAddress
+  OverlayAddressHasRoutes:
+    RuleCondition: !Not [!Equals [!Ref OverlayAddress, ""]]
+    Assertions:
+      - Assert: !Not [!Equals [!Ref RouteTableId, ""]]
+        AssertDescription: An OverlayAddress needs RouteTableId
+      - Assert: !Equals [!Ref FloatingAddress, ""]
+        AssertDescription: Set either FloatingAddress or OverlayAddress
+  LoadBalancerHasATarget:
+    RuleCondition: !Not [!Equals [!Ref LoadBalancer, "no"]]
+    Assertions:
+      - Assert: !And
+          - !Not [!Equals [!Ref OverlayAddress, ""]]
+          - !Not [!Equals [!Ref ServiceCidr, ""]]
+        AssertDescription: A LoadBalancer needs OverlayAddress and ServiceCidr
+  EmailNeedsTheAlarm:
+    RuleCondition: !Not [!Equals [!Ref AlarmEmail, ""]]
+    Assertions:
+      - Assert: !Equals [!Ref Monitoring, "yes"]
+        AssertDescription: AlarmEmail needs Monitoring
   NameIsInAZone:
     RuleCondition: !Not [!Equals [!Ref DnsName, ""]]
     Assertions:
@@ -154,6 +240,16 @@ Conditions:
   HasVolumeKey: !Not [!Equals [!Ref VolumeKey, ""]]
   HasUserData: !Not [!Equals [!Ref UserData, ""]]
   HasKey: !Not [!Equals [!Ref KeyName, ""]]
+  HasOverlay: !Not [!Equals [!Ref OverlayAddress, ""]]
+  HasSecondTable: !And [!Not [!Equals [!Ref OverlayAddress, ""]], !Not [!Equals [!Ref SecondRouteTableId, ""]]]
+  HasThirdTable: !And [!Not [!Equals [!Ref OverlayAddress, ""]], !Not [!Equals [!Ref ThirdRouteTableId, ""]]]
+  HasLoadBalancer: !And [!Condition HasOverlay, !Condition HasService, !Not [!Equals [!Ref LoadBalancer, "no"]]]
+  IsInternal: !Equals [!Ref LoadBalancer, internal]
+  HasWorkload: !Not [!Equals [!Ref Workload, none]]
+  HasSecondRange: !Equals [!Ref Workload, sap-ascs-ers]
+  HasMonitoring: !Equals [!Ref Monitoring, "yes"]
+  HasEmail: !And [!Condition HasMonitoring, !Not [!Equals [!Ref AlarmEmail, ""]]]
+  HasSystemsManager: !Equals [!Ref SystemsManager, "yes"]
 
 Resources:
   NodeRole:
@@ -347,6 +443,136 @@ Resources:
             Resource: !Sub "arn:${AWS::Partition}:route53:::change/*"
         # dns-policy.json ends
 
+  # By ARN: the stack cannot tag a route table that it does not own.
+  RoutePolicy:
+    Type: AWS::IAM::Policy
+    Condition: HasOverlay
+    Properties:
+      PolicyName: muster-routes
+      Roles: [!Ref NodeRole]
+      PolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Sid: MoveOverlayAddress
+            Effect: Allow
+            Action: ec2:ReplaceRoute
+            Resource:
+              - !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:route-table/${RouteTableId}"
+              - !If
+                - HasSecondTable
+                - !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:route-table/${SecondRouteTableId}"
+                - !Ref AWS::NoValue
+              - !If
+                - HasThirdTable
+                - !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:route-table/${ThirdRouteTableId}"
+                - !Ref AWS::NoValue
+
+  MetricsPolicy:
+    Type: AWS::IAM::Policy
+    Condition: HasMonitoring
+    Properties:
+      PolicyName: muster-metrics
+      Roles: [!Ref NodeRole]
+      PolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Sid: PublishHealth
+            Effect: Allow
+            Action: cloudwatch:PutMetricData
+            Resource: "*"
+            Condition: {StringEquals: {"cloudwatch:namespace": Muster}}
+
+  AgentPolicy:
+    Type: AWS::IAM::Policy
+    Condition: HasSystemsManager
+    Properties:
+      PolicyName: muster-ssm-agent
+      Roles: [!Ref NodeRole]
+      PolicyDocument:
+        # ssm-agent-policy.json begins (make stack)
+        Version: "2012-10-17"
+        Statement:
+          - Sid: "ReceiveCommands"
+            Effect: "Allow"
+            Action:
+              - "ssm:ListInstanceAssociations"
+              - "ssm:UpdateInstanceInformation"
+              - "ssmmessages:CreateControlChannel"
+              - "ssmmessages:CreateDataChannel"
+              - "ssmmessages:OpenControlChannel"
+              - "ssmmessages:OpenDataChannel"
+              - "ec2messages:AcknowledgeMessage"
+              - "ec2messages:DeleteMessage"
+              - "ec2messages:FailMessage"
+              - "ec2messages:GetEndpoint"
+              - "ec2messages:GetMessages"
+              - "ec2messages:SendReply"
+            Resource: "*"
+        # ssm-agent-policy.json ends
+
+  InspectDocument:
+    Type: AWS::SSM::Document
+    Condition: HasSystemsManager
+    Properties:
+      Name: !Sub muster-inspect-${ClusterName}
+      DocumentType: Command
+      DocumentFormat: JSON
+      UpdateMethod: NewVersion
+      Content:
+        # inspect-document.json begins (make stack)
+        schemaVersion: "2.2"
+        description: !Sub "Read-only: prints the status, history or checks of a muster cluster, compressed and in pages, for `muster status --cluster ${ClusterName}`."
+        parameters:
+          report:
+            type: "String"
+            description: "The muster command to run."
+            default: "status"
+            allowedValues:
+              - "status"
+              - "history"
+              - "doctor"
+          since:
+            type: "String"
+            description: "For history: the start in UTC, such as 2026-12-17T03:00:00Z."
+            default: ""
+            allowedPattern: "^[0-9TZ:-]{0,20}$"
+          answer:
+            type: "String"
+            description: "For further pages: the name that the first page gave."
+            default: ""
+            allowedPattern: "^[A-Za-z0-9]{0,8}$"
+          offset:
+            type: "String"
+            description: "For further pages: the characters received so far."
+            default: "0"
+            allowedPattern: "^(0|[1-9][0-9]{0,7})$"
+        mainSteps:
+          - action: "aws:runShellScript"
+            name: "inspect"
+            inputs:
+              timeoutSeconds: "120"
+              runCommand:
+                - "set -u"
+                - "umask 077"
+                - "report='{{ report }}' since='{{ since }}' answer='{{ answer }}' offset='{{ offset }}' code=0"
+                - "spool=/run/muster-inspect"
+                - "mkdir -p \"$spool\" || exit"
+                - "find \"$spool\" -type f -mmin +10 -delete"
+                - "if [ -z \"$answer\" ]; then"
+                - "  file=$(mktemp \"$spool/XXXXXXXX\") || exit"
+                - "  set -- \"$report\" --json"
+                - "  if [ \"$report\" = history ] && [ -n \"$since\" ]; then set -- \"$@\" \"--since=$since\"; fi"
+                - "  json=$(muster \"$@\") || code=$?"
+                - "  printf %s \"$json\" | gzip -9 | base64 -w0 > \"$file\" || exit"
+                - "else"
+                - "  file=$spool/$answer"
+                - "fi"
+                - "length=$(wc -c < \"$file\") || exit"
+                - "echo \"muster-inspect 1 $code $(basename \"$file\") $length\""
+                - "tail -c \"+$((offset + 1))\" \"$file\" | head -c 23000"
+                - "if [ \"$((offset + 23000))\" -ge \"$length\" ]; then rm -f \"$file\"; fi"
+        # inspect-document.json ends
+
   NodeProfile:
     Type: AWS::IAM::InstanceProfile
     Properties:
@@ -401,6 +627,28 @@ Resources:
       FromPort: 7224
       ToPort: 7224
 
+  WorkloadPorts:
+    Type: AWS::EC2::SecurityGroupIngress
+    Condition: HasWorkload
+    Properties:
+      Description: The workload, between the nodes
+      GroupId: !Ref NodeGroup
+      SourceSecurityGroupId: !Ref NodeGroup
+      IpProtocol: tcp
+      FromPort: !FindInMap [Ports, !Ref Workload, From]
+      ToPort: !FindInMap [Ports, !Ref Workload, To]
+
+  SecondWorkloadPorts:
+    Type: AWS::EC2::SecurityGroupIngress
+    Condition: HasSecondRange
+    Properties:
+      Description: The workload, between the nodes
+      GroupId: !Ref NodeGroup
+      SourceSecurityGroupId: !Ref NodeGroup
+      IpProtocol: tcp
+      FromPort: !FindInMap [Ports, !Ref Workload, SecondFrom]
+      ToPort: !FindInMap [Ports, !Ref Workload, SecondTo]
+
   Service:
     Type: AWS::EC2::SecurityGroupIngress
     Condition: HasService
@@ -449,6 +697,8 @@ Resources:
         Placement: {GroupName: !Ref Apart}
         # Fencing stops an instance; a fenced node must still be there to be started again.
         InstanceInitiatedShutdownBehavior: stop
+        # EC2's recovery would restart a node while the cluster fences it.
+        MaintenanceOptions: {AutoRecovery: disabled}
         MetadataOptions:
           HttpTokens: required
           HttpPutResponseHopLimit: 1
@@ -477,7 +727,8 @@ Resources:
               - {Key: "muster:cluster", Value: !Ref ClusterName}
               - {Key: Name, Value: !Ref ClusterName}
         UserData: !If
-          - HasAddress
+          - HasUserData
+          - !Ref UserData
           - Fn::Base64: !Sub
               - |
                 #cloud-config
@@ -490,24 +741,119 @@ Resources:
                       name = "${ClusterName}"
                       size = 3
 
-                      [[address]]
-                      private_ip = "${FloatingAddress}"
+                      ${MonitoringTable}
+
+                      ${AddressTable}
                       ${ElasticLine}
                 runcmd:
                   - [muster, join, --wait, --timeout, "900"]
-              - ElasticLine: !If
-                  - HasElasticIp
-                  - !Sub 'elastic_ip = "${PublicAddress}"'
-                  - ""
-          - !If [HasUserData, !Ref UserData, !Ref AWS::NoValue]
+              # Further lines carry the indentation of `content`.
+              - MonitoringTable: !If [HasMonitoring, "[monitoring]\n      cloudwatch = true", ""]
+                AddressTable: !If
+                  - HasOverlay
+                  - !Sub
+                    - "[[address]]\n      kind = 'overlay'\n      private_ip = '${OverlayAddress}'\n      route_tables = ['${RouteTableId}'${Second}${Third}]"
+                    - Second: !If [HasSecondTable, !Sub ", '${SecondRouteTableId}'", ""]
+                      Third: !If [HasThirdTable, !Sub ", '${ThirdRouteTableId}'", ""]
+                  - !If [HasAddress, !Sub "[[address]]\n      private_ip = '${FloatingAddress}'", ""]
+                ElasticLine: !If [HasElasticIp, !Sub 'elastic_ip = "${PublicAddress}"', ""]
+
+  BalancerGroup:
+    Type: AWS::EC2::SecurityGroup
+    Condition: HasLoadBalancer
+    Properties:
+      GroupDescription: !Sub Load balancer of cluster ${ClusterName}
+      VpcId: !Ref VpcId
+      SecurityGroupIngress:
+        - {IpProtocol: tcp, FromPort: !Ref ServicePort, ToPort: !Ref ServicePort, CidrIp: !Ref ServiceCidr}
+
+  FromBalancer:
+    Type: AWS::EC2::SecurityGroupIngress
+    Condition: HasLoadBalancer
+    Properties:
+      Description: Load balancer
+      GroupId: !Ref NodeGroup
+      SourceSecurityGroupId: !Ref BalancerGroup
+      IpProtocol: tcp
+      FromPort: !Ref ServicePort
+      ToPort: !Ref ServicePort
+
+  Balancer:
+    Type: AWS::ElasticLoadBalancingV2::LoadBalancer
+    Condition: HasLoadBalancer
+    Properties:
+      Type: network
+      Scheme: !If [IsInternal, internal, internet-facing]
+      SecurityGroups: [!Ref BalancerGroup]
+      Subnets:
+        - !Ref SubnetId
+        - !If [HasSecondSubnet, !Ref SecondSubnetId, !Ref AWS::NoValue]
+        - !If [HasThirdSubnet, !Ref ThirdSubnetId, !Ref AWS::NoValue]
+      # The one target may be in any zone.
+      LoadBalancerAttributes: [{Key: load_balancing.cross_zone.enabled, Value: "true"}]
+
+  BalancerTarget:
+    Type: AWS::ElasticLoadBalancingV2::TargetGroup
+    Condition: HasLoadBalancer
+    Properties:
+      VpcId: !Ref VpcId
+      TargetType: ip
+      Protocol: TCP
+      Port: !Ref ServicePort
+      HealthCheckIntervalSeconds: 5
+      HealthCheckTimeoutSeconds: 4
+      HealthyThresholdCount: 2
+      UnhealthyThresholdCount: 2
+      Targets: [{Id: !Ref OverlayAddress, AvailabilityZone: all}]
+
+  BalancerListener:
+    Type: AWS::ElasticLoadBalancingV2::Listener
+    Condition: HasLoadBalancer
+    Properties:
+      LoadBalancerArn: !Ref Balancer
+      Protocol: TCP
+      Port: !Ref ServicePort
+      DefaultActions: [{Type: forward, TargetGroupArn: !Ref BalancerTarget}]
+
+  AlarmTopic:
+    Type: AWS::SNS::Topic
+    Condition: HasMonitoring
+
+  AlarmSubscription:
+    Type: AWS::SNS::Subscription
+    Condition: HasEmail
+    Properties:
+      TopicArn: !Ref AlarmTopic
+      Protocol: email
+      Endpoint: !Ref AlarmEmail
+
+  Unhealthy:
+    Type: AWS::CloudWatch::Alarm
+    Condition: HasMonitoring
+    DependsOn: [FirstNode, SecondNode, ThirdNode]
+    Properties:
+      AlarmDescription: !Sub "A node reports a problem, or no node reports. Run: muster status --cluster ${ClusterName}"
+      Namespace: Muster
+      MetricName: Healthy
+      Dimensions: [{Name: Cluster, Value: !Ref ClusterName}]
+      Statistic: Minimum
+      Period: 60
+      ComparisonOperator: LessThanThreshold
+      Threshold: 1
+      EvaluationPeriods: 3
+      DatapointsToAlarm: 3
+      TreatMissingData: breaching
+      AlarmActions: [!Ref AlarmTopic]
+      OKActions: [!Ref AlarmTopic]
 
   # Version 1 for good: a later version of the template must not make CloudFormation replace all
-  # three members at once. README.md says how a cluster is renewed.
+  # three members at once. docs/aws.md says how to replace nodes.
   FirstNode:
     Type: AWS::EC2::Instance
     DependsOn: [Corosync, Pcsd, Musterd]
     Properties:
       LaunchTemplate: {LaunchTemplateId: !Ref NodeTemplate, Version: "1"}
+      SourceDestCheck: !If [HasOverlay, false, !Ref AWS::NoValue]
       SubnetId: !Ref SubnetId
 
   SecondNode:
@@ -515,6 +861,7 @@ Resources:
     DependsOn: [Corosync, Pcsd, Musterd]
     Properties:
       LaunchTemplate: {LaunchTemplateId: !Ref NodeTemplate, Version: "1"}
+      SourceDestCheck: !If [HasOverlay, false, !Ref AWS::NoValue]
       SubnetId: !If [HasSecondSubnet, !Ref SecondSubnetId, !Ref SubnetId]
 
   ThirdNode:
@@ -522,7 +869,36 @@ Resources:
     DependsOn: [Corosync, Pcsd, Musterd]
     Properties:
       LaunchTemplate: {LaunchTemplateId: !Ref NodeTemplate, Version: "1"}
+      SourceDestCheck: !If [HasOverlay, false, !Ref AWS::NoValue]
       SubnetId: !If [HasThirdSubnet, !Ref ThirdSubnetId, !Ref SubnetId]
+
+  # The first target only. The cluster moves the routes, and a stack update leaves them alone.
+  FirstRoute:
+    Type: AWS::EC2::Route
+    Condition: HasOverlay
+    DependsOn: RoutePolicy
+    Properties:
+      RouteTableId: !Ref RouteTableId
+      DestinationCidrBlock: !Sub ${OverlayAddress}/32
+      InstanceId: !Ref FirstNode
+
+  SecondRoute:
+    Type: AWS::EC2::Route
+    Condition: HasSecondTable
+    DependsOn: RoutePolicy
+    Properties:
+      RouteTableId: !Ref SecondRouteTableId
+      DestinationCidrBlock: !Sub ${OverlayAddress}/32
+      InstanceId: !Ref FirstNode
+
+  ThirdRoute:
+    Type: AWS::EC2::Route
+    Condition: HasThirdTable
+    DependsOn: RoutePolicy
+    Properties:
+      RouteTableId: !Ref ThirdRouteTableId
+      DestinationCidrBlock: !Sub ${OverlayAddress}/32
+      InstanceId: !Ref FirstNode
 
 Outputs:
   Nodes:
@@ -538,3 +914,11 @@ Outputs:
     Condition: HasElasticIp
     Description: Where the cluster is reached
     Value: !Ref PublicAddress
+  LoadBalancerName:
+    Condition: HasLoadBalancer
+    Description: DNS name of the load balancer
+    Value: !GetAtt Balancer.DNSName
+  AlarmTopic:
+    Condition: HasMonitoring
+    Description: The SNS topic that the alarm notifies
+    Value: !Ref AlarmTopic

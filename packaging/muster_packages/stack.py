@@ -1,16 +1,19 @@
-"""Puts the node's policies into the CloudFormation template, which cannot include a file.
+"""Copies the policies and the Systems Manager document of packaging/aws into the templates.
 
-The JSON files in packaging/aws are the one definition; the template holds each between two marks.
+CloudFormation cannot include a file, so cluster.yaml holds each between two marks. The Terraform
+module has copies, so that its folder works alone.
 """
 
 import json
 import re
+import shutil
 from pathlib import Path
 from typing import Any
 
 from muster_packages.errors import PackagingError
 
-POLICIES = ("node-policy.json", "volume-key-policy.json", "dns-policy.json")
+MODULE_FILES = ("inspect-document.json", "ssm-agent-policy.json")
+POLICIES = ("node-policy.json", "volume-key-policy.json", "dns-policy.json", *MODULE_FILES)
 # What the policy leaves to be filled in -> what CloudFormation fills it with.
 FILLED = {
     "REGION": "${AWS::Region}",
@@ -25,13 +28,15 @@ Json = Any  # what json.loads returns
 
 
 def write(root: Path) -> Path:
-    """Write the template of the checkout."""
+    """Update the templates of the checkout."""
     folder = root / "packaging" / "aws"
     template = folder / "cluster.yaml"
     text = template.read_text(encoding="utf-8")
     for name in POLICIES:
         text = filled(text, name, json.loads((folder / name).read_text(encoding="utf-8")))
     template.write_text(text, encoding="utf-8")
+    for name in MODULE_FILES:
+        shutil.copyfile(folder / name, root / "packaging" / "terraform" / "files" / name)
     return template
 
 

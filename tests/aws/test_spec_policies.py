@@ -83,7 +83,8 @@ def test_a_spec_with_every_feature_gets_every_action_of_the_generic_policies():
     key = f"arn:aws:kms:eu-west-1:{ACCOUNT}:key/1234abcd"
     found = printed(CLUSTER + EVERYTHING, volume_keys=[key], scaling_group=True).values()
     assert [fault for each in found for fault in faults(each)] == []
-    generic = allowed(each for some in policy.generic().values() for each in some)
+    files = {name: some for name, some in policy.generic().items() if "ssm-agent" not in name}
+    generic = allowed(each for some in files.values() for each in some)
     optional = {"sts:AssumeRole", "sns:Publish", "events:PutEvents", "cloudwatch:PutMetricData"}
     assert allowed(found) == generic | optional
 

@@ -16,13 +16,17 @@ from cfnlint import lint_file
 from cfnlint.decode import cfn_yaml
 from moto import mock_aws
 
+from muster_check import statements
 from muster_common.spec.loader import load
 from muster_common.spec.schema import Tags
+from muster_common.workloads import WORKLOADS
 from muster_packages import stack
 from muster_packages.errors import PackagingError
 
-# moto makes everything of the template but this.
-pytestmark = pytest.mark.filterwarnings("ignore:Tried to parse AWS..EC2..PlacementGroup")
+# moto makes everything of the template but these.
+pytestmark = pytest.mark.filterwarnings(
+    "ignore:Tried to parse AWS..(EC2..PlacementGroup|CloudWatch..Alarm)"
+)
 
 AWS = Path(__file__).resolve().parents[2] / "packaging" / "aws"
 TEMPLATE = AWS / "cluster.yaml"
@@ -89,6 +93,23 @@ def test_the_template_holds_the_nodes_policies(name: str) -> None:
     assert stack.filled(text, name, json.loads((AWS / name).read_text(encoding="utf-8"))) == text
 
 
+@pytest.mark.parametrize("name", stack.MODULE_FILES)
+def test_the_terraform_module_has_current_copies(name: str) -> None:
+    """After a change of one: `make stack`."""
+    assert (AWS.parent / "terraform/files" / name).read_bytes() == (AWS / name).read_bytes()
+
+
+def test_each_workload_can_have_its_ports() -> None:
+    template = cfn_yaml.load(TEMPLATE)
+    ports = template["Mappings"]["Ports"]
+    assert set(template["Parameters"]["Workload"]["AllowedValues"]) == set(ports)
+    for workload in WORKLOADS:
+        for first, last in workload.ports:
+            row = ports[workload.name]
+            ranges = [(row["From"], row["To"]), (row["SecondFrom"], row["SecondTo"])]
+            assert any(low <= first <= last <= high for low, high in ranges), workload.name
+
+
 def test_a_template_without_the_marks_is_refused() -> None:
     with pytest.raises(PackagingError):
         stack.filled("Resources: {}", "node-policy.json", POLICY)
@@ -112,6 +133,7 @@ def without_nodes() -> str:
     assert mark
     assert nodes.count("Type: AWS::EC2::Instance\n") == 3
     assert nodes.count('LaunchTemplate: {LaunchTemplateId: !Ref NodeTemplate, Version: "1"}') == 3
+    before = before.replace("    DependsOn: [FirstNode, SecondNode, ThirdNode]\n", "")
     return before + outputs + after[after.index("  SecurityGroup:") :]
 
 
@@ -156,7 +178,7 @@ def test_nodes_are_launched_with_what_they_need(region: dict[str, str]) -> None:
         "network-interface",
         "volume",
     }
-    assert "UserData" not in data
+    assert data["MaintenanceOptions"] == {"AutoRecovery": "disabled"}
 
 
 def test_the_nodes_reach_each_other_and_nobody_else_does(region: dict[str, str]) -> None:
@@ -221,13 +243,65 @@ def test_an_address_comes_as_a_spec_that_musterd_reads(
         TEMPLATE.read_text(encoding="utf-8").partition("  PublicAddress:")[2].partition("\n\n")[0]
     )
     assert '{Key: "muster:cluster", Value: !Ref ClusterName}' in made
-    user_data: Any = launch_data()["UserData"]
-    config = yaml.safe_load(base64.b64decode(user_data))
-    [file] = config["write_files"]
-    spec = tmp_path / "muster.toml"
-    spec.write_text(file["content"], encoding="utf-8")
-    settings = load(Tags(), tmp_path / "none", spec)
-    assert settings.spec.cluster.size == 3
-    [address] = settings.spec.floating_ips
+    spec = launched_spec(tmp_path)
+    assert spec.cluster.size == 3
+    [address] = spec.floating_ips
     assert str(address.private_ip) == "172.31.0.100"
     assert str(address.elastic_ip) == elastic["PublicIp"]
+
+
+def launched_spec(folder):
+    [file] = yaml.safe_load(base64.b64decode(launch_data()["UserData"]))["write_files"]
+    (folder / "muster.toml").write_text(file["content"], encoding="utf-8")
+    return load(Tags(), folder / "none", folder / "muster.toml").spec
+
+
+def role_policy(name):
+    iam = boto3.client("iam", "eu-west-1")
+    [role] = iam.list_roles()["Roles"]
+    found = iam.get_role_policy(RoleName=role["RoleName"], PolicyName=name)["PolicyDocument"]
+    return literal_eval(str(found))["Statement"]
+
+
+@pytest.mark.parametrize("tables", [["rtb-1"], ["rtb-1", "rtb-2", "rtb-3"]])
+def test_three_zones_get_an_overlay_address_and_the_right_to_move_it(region, tmp_path, tables):
+    names = ("RouteTableId", "SecondRouteTableId", "ThirdRouteTableId")
+    deployed(
+        {**region, "OverlayAddress": "192.168.100.10", **dict(zip(names, tables, strict=False))}
+    )
+    [address] = launched_spec(tmp_path).floating_ips
+    assert (address.kind, str(address.private_ip)) == ("overlay", "192.168.100.10")
+    assert list(address.route_tables) == tables
+    [statement] = role_policy("muster-routes")
+    allowed = [each for each in statement["Resource"] if each]
+    assert allowed == [f"arn:aws:ec2:eu-west-1:123456789012:route-table/{each}" for each in tables]
+
+
+def test_an_overlay_address_has_a_route_in_each_table_and_nodes_that_accept_it():
+    resources = cfn_yaml.load(TEMPLATE)["Resources"].values()
+    nodes, routes = (
+        [each["Properties"] for each in resources if each["Type"] == f"AWS::EC2::{kind}"]
+        for kind in ("Instance", "Route")
+    )
+    assert [each["SourceDestCheck"]["Fn::If"][:2] for each in nodes] == [["HasOverlay", False]] * 3
+    assert len({each["RouteTableId"]["Ref"] for each in routes}) == 3
+
+
+def test_the_alarm_watches_what_the_nodes_publish(region, tmp_path):
+    deployed(region)
+    assert launched_spec(tmp_path).monitoring.cloudwatch
+    assert role_policy("muster-metrics") == [statements.put_metrics()]
+    assert len(boto3.client("sns", "eu-west-1").list_topics()["Topics"]) == 1
+    alarm = cfn_yaml.load(TEMPLATE)["Resources"]["Unhealthy"]["Properties"]
+    assert (alarm["Namespace"], alarm["MetricName"]) == ("Muster", "Healthy")
+    assert alarm["Dimensions"] == [{"Name": "Cluster", "Value": {"Ref": "ClusterName"}}]
+    assert (alarm["TreatMissingData"], alarm["AlarmActions"]) == (
+        "breaching",
+        [{"Ref": "AlarmTopic"}],
+    )
+
+
+def test_without_monitoring_the_spec_has_no_such_table(region, tmp_path):
+    deployed({**region, "Monitoring": "no"})
+    assert not launched_spec(tmp_path).monitoring.cloudwatch
+    assert boto3.client("sns", "eu-west-1").list_topics()["Topics"] == []

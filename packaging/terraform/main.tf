@@ -1,0 +1,133 @@
+locals {
+  # The role may change only what has the cluster's tag.
+  tags = merge({ Name = var.name }, var.tags, { for key in distinct(["muster:cluster", local.discovery.tag]) : key => var.name })
+
+  # `muster image roll` refuses these instances: their successors would be missing from the state.
+  instance_tags = merge(local.tags, { "muster:managed-by" = "terraform" })
+
+  security_group_ids = concat([aws_security_group.node.id], var.security_group_ids)
+  further_links      = [for pair in setproduct(range(var.node_count), range(local.links)) : { node = pair[0], link = pair[1] } if pair[1] > 0]
+}
+
+data "aws_ami" "node" {
+  include_deprecated = true
+
+  filter {
+    name   = "image-id"
+    values = [var.image_id]
+  }
+}
+
+resource "aws_placement_group" "this" {
+  count = var.placement == "none" ? 0 : 1
+
+  name     = "muster-${var.name}"
+  strategy = var.placement
+  tags     = local.tags
+}
+
+resource "aws_launch_template" "node" {
+  name_prefix            = "muster-${var.name}-"
+  update_default_version = true
+  tags                   = local.tags
+
+  image_id               = var.image_id
+  instance_type          = var.instance_type
+  key_name               = var.key_name
+  vpc_security_group_ids = local.security_group_ids
+
+  # EC2 accepts 16 KiB, which is 21848 characters of base64.
+  user_data = length(base64encode(local.user_data)) < 21848 ? base64encode(local.user_data) : base64gzip(local.user_data)
+
+  # A fenced node is started again, so it must not terminate.
+  instance_initiated_shutdown_behavior = "stop"
+
+  iam_instance_profile {
+    arn = aws_iam_instance_profile.node.arn
+  }
+
+  # EC2's recovery would restart a node while the cluster fences it.
+  maintenance_options {
+    auto_recovery = "disabled"
+  }
+
+  # Tags stay out of instance metadata, which would forbid keys such as "Cost Center".
+  metadata_options {
+    http_endpoint               = "enabled"
+    http_tokens                 = "required"
+    http_put_response_hop_limit = 1
+  }
+
+  dynamic "placement" {
+    for_each = aws_placement_group.this
+
+    content {
+      group_name = placement.value.name
+    }
+  }
+
+  block_device_mappings {
+    device_name = data.aws_ami.node.root_device_name
+
+    ebs {
+      volume_type           = "gp3"
+      volume_size           = var.root_volume_gib
+      encrypted             = true
+      kms_key_id            = var.volume_key_arn
+      delete_on_termination = true
+    }
+  }
+
+  dynamic "tag_specifications" {
+    for_each = { instance = local.tags, network-interface = local.tags, volume = local.tags }
+
+    content {
+      resource_type = tag_specifications.key
+      tags          = tag_specifications.value
+    }
+  }
+}
+
+resource "aws_instance" "node" {
+  count = var.node_count
+
+  subnet_id              = element(var.subnet_ids, count.index)
+  vpc_security_group_ids = local.security_group_ids
+  source_dest_check      = length(local.overlays) == 0
+  tags                   = merge(local.instance_tags, { Name = "${local.tags.Name}-${count.index + 1}" })
+
+  launch_template {
+    id      = aws_launch_template.node.id
+    version = aws_launch_template.node.latest_version
+  }
+
+  depends_on = [
+    aws_iam_role_policy.node,
+    aws_iam_role_policy.systems_manager,
+    aws_secretsmanager_secret_version.token,
+    aws_vpc_security_group_egress_rule.node,
+    aws_vpc_security_group_ingress_rule.peer,
+  ]
+
+  # A change of any of these would stop or replace all nodes at once. `-replace` applies them to one.
+  lifecycle {
+    ignore_changes = [launch_template, subnet_id, user_data, user_data_base64]
+  }
+}
+
+# Corosync's further links. The image must configure these interfaces.
+resource "aws_network_interface" "link" {
+  for_each = { for each in local.further_links : "${each.node}/${each.link}" => each }
+
+  subnet_id       = aws_instance.node[each.value.node].subnet_id
+  security_groups = local.security_group_ids
+  tags            = local.tags
+}
+
+resource "aws_network_interface_attachment" "link" {
+  for_each = { for each in local.further_links : "${each.node}/${each.link}" => each }
+
+  instance_id          = aws_instance.node[each.value.node].id
+  network_interface_id = aws_network_interface.link[each.key].id
+  device_index         = each.value.link
+}

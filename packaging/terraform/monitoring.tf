@@ -1,0 +1,48 @@
+resource "aws_sns_topic" "alarm" {
+  count = var.monitoring ? 1 : 0
+
+  name = "muster-${var.name}"
+  tags = local.tags
+}
+
+resource "aws_sns_topic_subscription" "email" {
+  for_each = var.alarm_emails
+
+  topic_arn = aws_sns_topic.alarm[0].arn
+  protocol  = "email"
+  endpoint  = each.key
+}
+
+resource "aws_cloudwatch_metric_alarm" "unhealthy" {
+  count = var.monitoring ? 1 : 0
+
+  alarm_name        = "muster-${var.name}-unhealthy"
+  alarm_description = "A node reports a problem, or no node reports. Run: muster status --cluster ${var.name}"
+  tags              = local.tags
+
+  namespace           = "Muster"
+  metric_name         = "Healthy"
+  dimensions          = { Cluster = var.name }
+  statistic           = "Minimum"
+  period              = 60
+  comparison_operator = "LessThanThreshold"
+  threshold           = 1
+  evaluation_periods  = 3
+  datapoints_to_alarm = 3
+  treat_missing_data  = "breaching"
+
+  alarm_actions = aws_sns_topic.alarm[*].arn
+  ok_actions    = aws_sns_topic.alarm[*].arn
+
+  # Created after the nodes and deleted before them, so that neither is reported as an outage.
+  depends_on = [aws_instance.node]
+}
+
+resource "aws_ssm_document" "inspect" {
+  count = var.systems_manager ? 1 : 0
+
+  name          = "muster-inspect-${var.name}"
+  document_type = "Command"
+  content       = file("${path.module}/files/inspect-document.json")
+  tags          = local.tags
+}

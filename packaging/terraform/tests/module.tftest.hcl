@@ -1,0 +1,229 @@
+# Needs no account. Mocks show what the module asks for, not what AWS accepts.
+
+mock_provider "aws" {
+  mock_data "aws_partition" {
+    defaults = { partition = "aws" }
+  }
+  mock_data "aws_region" {
+    defaults = { region = "eu-west-1" }
+  }
+  mock_data "aws_caller_identity" {
+    defaults = { account_id = "123456789012" }
+  }
+  mock_data "aws_vpc" {
+    defaults = { cidr_block_associations = [{ association_id = "a", cidr_block = "10.0.0.0/16", state = "associated" }] }
+  }
+  mock_data "aws_subnet" {
+    defaults = { vpc_id = "vpc-1", cidr_block = "10.0.0.0/24", availability_zone = "eu-west-1a" }
+  }
+  mock_resource "aws_launch_template" {
+    defaults = { id = "lt-0123456789abcdef0", latest_version = 1 }
+  }
+  mock_resource "aws_iam_instance_profile" {
+    defaults = { arn = "arn:aws:iam::123456789012:instance-profile/muster-web" }
+  }
+  mock_resource "aws_iam_role" {
+    defaults = { name = "muster-web" }
+  }
+  mock_resource "aws_sns_topic" {
+    defaults = { arn = "arn:aws:sns:eu-west-1:123456789012:muster-web" }
+  }
+  mock_resource "aws_lb" {
+    defaults = { arn = "arn:aws:elasticloadbalancing:eu-west-1:123456789012:loadbalancer/net/web/1" }
+  }
+  mock_resource "aws_lb_target_group" {
+    defaults = { arn = "arn:aws:elasticloadbalancing:eu-west-1:123456789012:targetgroup/web/1" }
+  }
+}
+
+variables {
+  name       = "web"
+  vpc_id     = "vpc-1"
+  subnet_ids = ["subnet-1"]
+  image_id   = "ami-1"
+}
+
+run "defaults" {
+  command = plan
+
+  assert {
+    condition     = yamldecode(output.user_data).muster == { cluster = { name = "web", size = 3 }, monitoring = { cloudwatch = true } }
+    error_message = "The spec must have the name, the size and the metrics."
+  }
+
+  assert {
+    condition     = keys(aws_vpc_security_group_ingress_rule.peer) == ["tcp/2224-2224", "tcp/7224-7224", "udp/5405-5405"]
+    error_message = "Only the cluster's own ports may be open."
+  }
+
+  assert {
+    condition     = aws_launch_template.node.maintenance_options[0].auto_recovery == "disabled" && aws_launch_template.node.block_device_mappings[0].ebs[0].encrypted == "true"
+    error_message = "Automatic recovery must be off, and the root volume encrypted."
+  }
+
+  assert {
+    condition     = alltrue(aws_instance.node[*].source_dest_check) && length(aws_route.overlay) == 0
+    error_message = "Without an overlay address the network stays as it is."
+  }
+
+  assert {
+    condition     = aws_cloudwatch_metric_alarm.unhealthy[0].treat_missing_data == "breaching"
+    error_message = "A silent cluster must raise the alarm."
+  }
+}
+
+run "load_balancer_in_front_of_an_overlay_address" {
+  command = plan
+
+  variables {
+    subnet_ids    = ["subnet-1", "subnet-2", "subnet-3"]
+    spec          = { address = [{ kind = "overlay", private_ip = "192.168.100.10", route_tables = ["rtb-1", "rtb-2"] }] }
+    service_ports = [443]
+    client_cidrs  = ["10.0.0.0/8"]
+    load_balancer = {}
+  }
+
+  assert {
+    condition     = [for each in aws_route.overlay : each.route_table_id] == ["rtb-1", "rtb-2"] && !anytrue(aws_instance.node[*].source_dest_check)
+    error_message = "Each table needs the route, and each node must accept the address."
+  }
+
+  assert {
+    condition     = tolist(aws_instance.node[*].subnet_id) == var.subnet_ids
+    error_message = "Each subnet gets one node."
+  }
+
+  assert {
+    condition     = aws_lb_target_group_attachment.this["443"].target_id == "192.168.100.10" && aws_lb_target_group_attachment.this["443"].availability_zone == "all"
+    error_message = "The overlay address must be the target, in all zones."
+  }
+
+  assert {
+    condition     = aws_lb.this[0].internal && aws_lb.this[0].enable_cross_zone_load_balancing
+    error_message = "The load balancer must be internal by default, and cross zones."
+  }
+}
+
+run "second_link_and_remote_nodes" {
+  command = plan
+
+  variables {
+    node_count = 5
+    spec       = { corosync = { links = 2 }, remote = { max = 2, members = 3 } }
+  }
+
+  assert {
+    condition     = length(aws_network_interface_attachment.link) == 5 && yamldecode(output.user_data).muster.cluster.size == 3
+    error_message = "Each node needs a second interface, and only the members found the cluster."
+  }
+
+  assert {
+    condition     = alltrue([for key in ["udp/5406-5406", "tcp/3121-3121"] : contains(keys(aws_vpc_security_group_ingress_rule.peer), key)])
+    error_message = "The second link and Pacemaker Remote need their ports."
+  }
+}
+
+run "nothing_optional" {
+  command = plan
+
+  variables {
+    monitoring      = false
+    systems_manager = false
+    placement       = "none"
+    spec            = { secret = { source = "file" } }
+  }
+
+  assert {
+    condition     = length(aws_sns_topic.alarm) + length(aws_ssm_document.inspect) + length(aws_placement_group.this) + length(aws_secretsmanager_secret.token) == 0
+    error_message = "Optional resources must be absent."
+  }
+
+  assert {
+    condition     = !strcontains(output.user_data, "monitoring") && !strcontains(aws_iam_role_policy.node.policy, "cloudwatch")
+    error_message = "Nodes must not publish metrics."
+  }
+}
+
+run "invalid_variables" {
+  command = plan
+
+  variables {
+    node_count    = 2.5
+    client_cidrs  = ["10.0.0.1"]
+    service_ports = [0]
+    tags          = { "muster:cluster" = "other" }
+  }
+
+  expect_failures = [var.node_count, var.client_cidrs, var.service_ports, var.tags]
+}
+
+run "secondary_address_across_subnets" {
+  command = plan
+
+  variables {
+    subnet_ids = ["subnet-1", "subnet-2"]
+    spec       = { address = [{ private_ip = "10.0.0.68" }] }
+  }
+
+  expect_failures = [terraform_data.founding]
+}
+
+run "secondary_address_outside_the_subnet" {
+  command = plan
+
+  variables {
+    spec = { address = [{ private_ip = "10.0.1.68" }] }
+  }
+
+  expect_failures = [terraform_data.founding]
+}
+
+run "overlay_address_inside_the_vpc" {
+  command = plan
+
+  variables {
+    spec = { address = [{ kind = "overlay", private_ip = "10.0.9.9", route_tables = ["rtb-1"] }] }
+  }
+
+  expect_failures = [terraform_data.founding]
+}
+
+run "overlay_address_without_route_tables" {
+  command = plan
+
+  variables {
+    spec = { address = [{ kind = "overlay", private_ip = "192.168.100.10" }] }
+  }
+
+  expect_failures = [terraform_data.founding]
+}
+
+run "eight_spread_nodes_in_one_zone" {
+  command = plan
+
+  variables {
+    node_count = 8
+  }
+
+  expect_failures = [terraform_data.founding]
+}
+
+run "inline_token" {
+  command = plan
+
+  variables {
+    spec = { secret = { source = "inline", token = "x" } }
+  }
+
+  expect_failures = [terraform_data.founding]
+}
+
+run "fewer_nodes_than_founders" {
+  command = plan
+
+  variables {
+    spec = { cluster = { size = 5 } }
+  }
+
+  expect_failures = [terraform_data.founding]
+}

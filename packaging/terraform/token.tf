@@ -1,0 +1,30 @@
+# The cluster token. The first node would create it otherwise, and it would outlive `destroy`.
+
+locals {
+  creates_token = local.secret.source == "secretsmanager" && local.secret.name == ""
+}
+
+resource "aws_secretsmanager_secret" "token" {
+  count = local.creates_token ? 1 : 0
+
+  name        = "musterd/${var.name}"
+  description = "The token of muster cluster ${var.name}"
+  tags        = local.tags
+
+  # A secret that awaits deletion blocks its name for the next cluster.
+  recovery_window_in_days = 0
+}
+
+resource "aws_secretsmanager_secret_version" "token" {
+  count = local.creates_token ? 1 : 0
+
+  secret_id = aws_secretsmanager_secret.token[0].id
+
+  # mst1_VALUE_CHECK in base64url, written once and stored in neither plan nor state. HCL has no
+  # bytes, so the value is 32 random characters of base64 (192 bits); uuid() is the system's CSPRNG.
+  secret_string_wo_version = 1
+  secret_string_wo = one([
+    for value in [substr(base64sha256("${uuid()}${uuid()}"), 0, 32)] :
+    replace(replace("mst1_${trimsuffix(base64encode(value), "=")}_${substr(base64sha256(value), 0, 6)}", "+", "-"), "/", "_")
+  ])
+}

@@ -1,0 +1,232 @@
+variable "name" {
+  description = "The cluster's name, unique in the account and region. It cannot be changed later."
+  type        = string
+
+  validation {
+    condition     = can(regex("^[A-Za-z0-9_][A-Za-z0-9_-]{0,31}$", var.name))
+    error_message = "The name must be 1 to 32 letters, digits, _ or -, and must not begin with -."
+  }
+}
+
+variable "vpc_id" {
+  description = "The existing VPC."
+  type        = string
+
+  validation {
+    condition     = can(regex("^vpc-[0-9a-f]+$", var.vpc_id))
+    error_message = "Expected the id of a VPC, such as vpc-0123456789abcdef0."
+  }
+}
+
+variable "subnet_ids" {
+  description = "Subnets for the nodes, which are assigned in turn. Nodes must reach AWS's APIs from there."
+  type        = list(string)
+
+  validation {
+    condition     = length(var.subnet_ids) > 0 && alltrue([for id in var.subnet_ids : can(regex("^subnet-[0-9a-f]+$", id))])
+    error_message = "Expected at least one subnet id, such as subnet-0123456789abcdef0."
+  }
+}
+
+variable "image_id" {
+  description = "An AMI with muster installed. A change applies to new nodes only."
+  type        = string
+
+  validation {
+    condition     = can(regex("^ami-[0-9a-f]+$", var.image_id))
+    error_message = "Expected the id of an image, such as ami-0123456789abcdef0."
+  }
+}
+
+variable "spec" {
+  description = "The spec, as in the `muster:` mapping of user data. The module adds the name, the size and `monitoring`. A change applies to the role, rules and routes; running nodes need `muster apply`."
+  type        = any
+  default     = {}
+  nullable    = false
+
+  validation {
+    condition     = can(keys(var.spec))
+    error_message = "The spec must be an object, such as yamldecode(file(\"web.yaml\")).muster."
+  }
+}
+
+variable "node_count" {
+  description = "The number of instances. More than 16 need `remote` in the spec. Lower it by one at a time."
+  type        = number
+  default     = 3
+  nullable    = false
+
+  validation {
+    condition     = contains(range(2, 65), var.node_count)
+    error_message = "A cluster has 2 to 64 nodes."
+  }
+}
+
+variable "instance_type" {
+  description = "A Nitro instance type of the image's architecture. A change applies to new nodes only."
+  type        = string
+  default     = "t3.small"
+  nullable    = false
+
+  validation {
+    condition     = can(regex("^[a-z][a-z0-9-]*\\.[a-z0-9-]+$", var.instance_type))
+    error_message = "Expected an instance type, such as m7i.large."
+  }
+}
+
+variable "root_volume_gib" {
+  description = "The size of the encrypted gp3 root volumes; the image's size by default."
+  type        = number
+  default     = null
+
+  validation {
+    condition     = coalesce(var.root_volume_gib, 8) >= 1 && coalesce(var.root_volume_gib, 8) <= 16384
+    error_message = "A root volume has 1 to 16384 GiB."
+  }
+}
+
+variable "volume_key_arn" {
+  description = "A customer managed KMS key for the root volumes. Also set it if it is the account's default key: nodes need it to start a fenced peer."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.volume_key_arn == null || can(regex("^arn:aws[a-z-]*:kms:[a-z0-9-]+:[0-9]{12}:key/[a-z0-9-]+$", var.volume_key_arn))
+    error_message = "Expected the ARN of a key, not an alias: IAM policies cannot name an alias."
+  }
+}
+
+variable "placement" {
+  description = "`spread` puts each node on separate hardware, `cluster` puts them close together, `none` uses no placement group. It cannot be changed later."
+  type        = string
+  default     = "spread"
+  nullable    = false
+
+  validation {
+    condition     = contains(["spread", "cluster", "none"], var.placement)
+    error_message = "Expected spread, cluster or none."
+  }
+}
+
+variable "key_name" {
+  description = "A key pair for the image's default user."
+  type        = string
+  default     = null
+}
+
+variable "cloud_config" {
+  description = "Other top-level keys of the nodes' cloud-config, such as `write_files` or `packages`."
+  type        = any
+  default     = {}
+  nullable    = false
+
+  validation {
+    condition     = can(keys(var.cloud_config)) ? !contains(keys(var.cloud_config), "muster") : false
+    error_message = "Expected an object without the key muster; use the variable spec for that."
+  }
+}
+
+variable "service_ports" {
+  description = "TCP ports of the cluster's services, open to `client_cidrs` and between the nodes."
+  type        = set(number)
+  default     = []
+  nullable    = false
+
+  validation {
+    condition     = alltrue([for port in var.service_ports : port >= 1 && port <= 65535 && floor(port) == port])
+    error_message = "Ports are whole numbers from 1 to 65535."
+  }
+}
+
+variable "client_cidrs" {
+  description = "IPv4 blocks that may reach `service_ports`, directly or through the load balancer."
+  type        = list(string)
+  default     = []
+  nullable    = false
+
+  validation {
+    condition     = alltrue([for block in var.client_cidrs : can(cidrnetmask(block))])
+    error_message = "Expected IPv4 CIDR blocks, such as 10.0.0.0/16."
+  }
+}
+
+variable "peer_ports" {
+  description = "Further port ranges to open between the nodes, for agents that muster does not know."
+  type        = list(object({ from = number, to = optional(number), protocol = optional(string, "tcp") }))
+  default     = []
+  nullable    = false
+
+  validation {
+    condition = alltrue([
+      for each in var.peer_ports :
+      contains(["tcp", "udp"], each.protocol) && 1 <= each.from && each.from <= coalesce(each.to, each.from) && coalesce(each.to, each.from) <= 65535
+    ])
+    error_message = "Expected tcp or udp, and 1 <= from <= to <= 65535."
+  }
+}
+
+variable "security_group_ids" {
+  description = "Further security groups for the nodes, such as one for SSH."
+  type        = list(string)
+  default     = []
+  nullable    = false
+}
+
+variable "load_balancer" {
+  description = "Creates a Network Load Balancer that forwards `service_ports` to the spec's first IP address, or to `address`. `subnet_ids` defaults to the nodes' subnets."
+  type = object({
+    internal   = optional(bool, true)
+    subnet_ids = optional(list(string))
+    address    = optional(string)
+  })
+  default = null
+}
+
+variable "monitoring" {
+  description = "Publishes health metrics to CloudWatch, and creates an alarm and its SNS topic."
+  type        = bool
+  default     = true
+  nullable    = false
+}
+
+variable "alarm_emails" {
+  description = "Addresses to subscribe to the alarm's topic. Each must confirm the subscription."
+  type        = set(string)
+  default     = []
+  nullable    = false
+
+  validation {
+    condition     = alltrue([for address in var.alarm_emails : can(regex("^[^@ ]+@[^@ ]+$", address))])
+    error_message = "Expected email addresses."
+  }
+
+  validation {
+    condition     = var.monitoring || length(var.alarm_emails) == 0
+    error_message = "Without monitoring there is no alarm to subscribe to."
+  }
+}
+
+variable "systems_manager" {
+  description = "Lets the nodes register with Systems Manager, and creates the read-only document for `muster status --cluster`."
+  type        = bool
+  default     = true
+  nullable    = false
+}
+
+variable "permissions_boundary_arn" {
+  description = "A permissions boundary for the nodes' role."
+  type        = string
+  default     = null
+}
+
+variable "tags" {
+  description = "Tags for all resources."
+  type        = map(string)
+  default     = {}
+  nullable    = false
+
+  validation {
+    condition     = !anytrue([for key in keys(var.tags) : startswith(key, "muster:") || startswith(key, "aws:")])
+    error_message = "The prefixes muster: and aws: are reserved."
+  }
+}

@@ -1,0 +1,95 @@
+"""Runs OpenTofu on a copy of the module, with no credentials but those that a test gives."""
+
+import json
+import os
+import shutil
+import subprocess
+from dataclasses import dataclass, field
+from pathlib import Path
+
+MODULE = Path(__file__).resolve().parents[2] / "packaging" / "terraform"
+
+
+def local_provider():
+    """Return the folder of an AWS provider that conda installed beside `tofu`, or None."""
+    prefix = Path(shutil.which("tofu")).parent.parent
+    found = prefix.glob("plugins/*/hashicorp/aws/*/*/terraform-provider-aws*")
+    return next((each.parent for each in found), None)
+
+
+@dataclass
+class Tofu:
+    """One root module.
+
+    Attributes:
+        folder: where it is.
+        environment: variables for `tofu`.
+        wrapper: a command that starts `tofu`, such as nsenter.
+    """
+
+    folder: Path
+    environment: dict
+    wrapper: tuple = ()
+    variables: dict = field(default_factory=dict)
+
+    @classmethod
+    def prepared(cls, scratch, root=".", main=""):
+        """Copy the module into `scratch`, and initialize the root module at this path of it.
+
+        With `main`, that root module is a new one with this text.
+        """
+        copy = scratch / "muster"
+        shutil.copytree(MODULE, copy, ignore=shutil.ignore_patterns(".terraform*", "*.tfstate*"))
+        if main:
+            (copy / root).mkdir()
+            (copy / root / "main.tf").write_text(main)
+        environment = {
+            "PATH": os.environ["PATH"],
+            "HOME": str(scratch),
+            "TF_IN_AUTOMATION": "1",
+            "TF_INPUT": "0",
+            "AWS_EC2_METADATA_DISABLED": "true",
+        }
+        tofu = cls(copy / root, environment)
+        if provider := local_provider():
+            settings = scratch / "tofurc"
+            override = f'dev_overrides {{ "hashicorp/aws" = "{provider}" }}'
+            settings.write_text(f"provider_installation {{\n{override}\n}}\n")
+            environment["TF_CLI_CONFIG_FILE"] = str(settings)
+            tofu.run("get")
+        else:  # the download needs the user's proxy, mirror and plugin cache
+            subprocess.run(["tofu", "init", "-input=false"], cwd=tofu.folder, check=True)
+        return tofu
+
+    def run(self, command, *words, codes=(0,)):
+        (self.folder / "terraform.tfvars.json").write_text(json.dumps(self.variables))
+        done = subprocess.run(
+            [*self.wrapper, "tofu", command, "-no-color", *words],
+            cwd=self.folder,
+            env=self.environment,
+            capture_output=True,
+            text=True,
+            check=False,
+        )
+        assert done.returncode in codes, done.stdout[-6000:] + done.stderr
+        return done
+
+    def apply(self, *words):
+        self.run("apply", "-auto-approve", *words)
+
+    def state(self):
+        return (self.folder / "terraform.tfstate").read_text()
+
+    def output(self, name):
+        return json.loads(self.state())["outputs"][name]["value"]
+
+    def plan(self, *words):
+        """Return the plan in OpenTofu's JSON format."""
+        self.run("plan", "-out=plan", *words)
+        return json.loads(self.run("show", "-json", "plan").stdout)
+
+    def changes(self, *words):
+        """Return address -> action for each resource that a plan would change."""
+        lines = map(json.loads, self.run("plan", "-json", *words).stdout.splitlines())
+        changes = (line["change"] for line in lines if line["type"] == "planned_change")
+        return {each["resource"]["addr"]: each["action"] for each in changes}
