@@ -33,11 +33,14 @@ def resolved(spec: Spec, nodes: Collection[Node]) -> Spec:
     return _renamed(spec, lambda _, name: _name_of(name, nodes))
 
 
-def unknown(spec: Spec, nodes: Collection[Node]) -> Problems:
-    """Return a warning for each key that names none of these nodes, and so has no effect."""
+def unknown(spec: Spec, members: Collection[Node], remotes: Collection[Node] = ()) -> Problems:
+    """Return a warning for each key that names none of these nodes, and so has no effect.
+
+    Remote nodes are known by their exact names only.
+    """
     named: dict[str, str] = {}
-    _renamed(resolved(spec, nodes), named.setdefault)
-    known = sorted(node.name for node in nodes)
+    _renamed(resolved(spec, members), named.setdefault)
+    known = sorted(node.name for node in (*members, *remotes))
     guests = {each.meta.get("remote-node") for each in spec.resource}
     guests |= {each.id for each in spec.resource if each.agent == "ocf:pacemaker:remote"}
     return tuple(

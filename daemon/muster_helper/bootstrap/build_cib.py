@@ -14,10 +14,12 @@ from muster_common.messages.cluster.running import (
     CONFIGURATION_REFUSED,
     CONFIGURED_ALREADY,
 )
+from muster_common.messages.message import Severity
 from muster_common.model.config_diff import PcsCommand, Scope
 from muster_common.model.helper_protocol import ConfigureParams, Done, Identity, members_of
 from muster_common.plan import build as build_plan
 from muster_common.plan.validate import validate
+from muster_common.spec import editions, node_names, option_values
 from muster_common.spec.schema import Spec
 from muster_common.tables.addresses.base import aws_agents
 from muster_common.tables.facts import Facts
@@ -120,6 +122,9 @@ def wanted(host: Host, params: ConfigureParams) -> Spec:
     spec = own_spec(host, params.identity, params.tags, params.spec_digest)
     subnet = host.subnet()
     if_found(validate(spec, Facts(subnet=subnet)))
+    if spec.edition != editions.FIRST:  # there a running cluster may have such values
+        if_found(tuple(p for p in option_values.problems(spec) if p.severity is Severity.ERROR))
+    spec = node_names.resolved(spec, members_of(params.identity))
     taken = {member.address: member.name for member in params.identity.members}
     for address in spec.floating_ips:
         if address.private_ip in taken:

@@ -10,6 +10,7 @@ from itertools import groupby
 from muster_common.messages.cluster.running import COMMAND_FAILED
 from muster_common.model.cluster import Member
 from muster_common.model.config_diff import Part, Place
+from muster_common.spec import node_names
 from muster_common.spec.schema import Spec
 from muster_common.tables import nodes
 from muster_common.tables.facts import Placement
@@ -37,6 +38,7 @@ def wanted(host: Host, spec: Spec, members: Collection[Member]) -> dict[Place, s
 def apply(host: Host, spec: Spec, members: Collection[Member]) -> Iterator[str]:
     """Set the first values of these members, which Pacemaker has seen. Idempotent."""
     values: dict[Place, str] = {}
+    spec = node_names.resolved(spec, members)
     for member, there in _described(host, members):
         about = (spec, member.name, there.zone, there.tags)
         values |= nodes.wanted(*about)

@@ -1,13 +1,15 @@
 """`compare`: where the running cluster differs from the root-owned spec. It changes nothing."""
 
-from collections.abc import Iterator, Set
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 from xml.etree.ElementTree import Element
 
+from muster_common.model.cluster import Member
 from muster_common.model.config_diff import Comparison, Scope, Values
 from muster_common.model.helper_protocol import CompareParams
 from muster_common.plan import build, diff, read
-from muster_common.spec import editions
+from muster_common.spec import editions, node_names
+from muster_common.spec.loader import Settings
 from muster_common.spec.schema import Spec
 from muster_helper.bootstrap import node_attributes
 from muster_helper.bootstrap.build_cib import built, facts_for, made_of, wanted
@@ -32,7 +34,8 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     members.known(found, given, inputs.identity)
     remotes = stonith_device.remote_targets(found.cib, given)
     spec, facts = facts_for(host, inputs, given)
-    named = host.settings(inputs.tags).origins.keys()
+    settings = host.settings(inputs.tags)
+    named = settings.origins.keys()
     facts = replace(facts, remotes=remotes, named=named)
     commands = build.commands(spec, facts, Scope.RUNNING)
     _, file = built(host, inputs, [each for each in commands if each.scope is Scope.CIB])
@@ -49,7 +52,7 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
         )
         return {**ours, **read.values(cib.parse(made.decode()))}
 
-    others = _other_editions(given, named) if editions.KEY in params.changed else ()
+    others = _other_editions(settings, facts.members) if editions.KEY in params.changed else ()
     change = diff.Change(params.changed, [values_of(each) for each in others])
     wanted_values, live = {**ours, **read.values(whole)}, {**theirs, **read.values(swap.after)}
     rest = diff.compare(spec, wanted_values, live, commands, change, found.cib)
@@ -59,7 +62,7 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     return Comparison(diff.digest(everything), everything, differences, unfollowed), swap.after
 
 
-def _other_editions(spec: Spec, named: Set[str]) -> Iterator[Spec]:
+def _other_editions(settings: Settings, nodes: Collection[Member]) -> Iterator[Spec]:
     for edition in range(editions.FIRST, editions.NEWEST + 1):
-        if edition != spec.edition:
-            yield editions.resolved(spec, named, edition)
+        if edition != settings.spec.edition:
+            yield node_names.resolved(settings.resolved(edition).spec, nodes)

@@ -9,7 +9,7 @@ import zlib
 from base64 import b64decode, b64encode
 from dataclasses import dataclass, replace
 
-from muster_common import atomic_files
+from muster_common import atomic_files, saved_text
 from muster_common.cib.crm_mon import quorate
 from muster_common.errors import HelperError
 from muster_common.messages.cluster import spreading as messages
@@ -62,7 +62,7 @@ def share(host: Host, params: ShareSpecParams) -> SharedSpec:
     # Tags may have been changed since the founding; the name is the one in corosync.conf.
     tags = replace(tags, cluster=name) if tags.cluster else tags
     own_spec(host, params.identity, tags)
-    sources = _Sources(_launch(host, name, tags), spec_file.read(host).decode())
+    sources = _Sources(_launch(host, name, tags), _text(spec_file.read(host)))
     packed = b64encode(zlib.compress(adapter(_Sources).dump_json(sources))).decode()
     if len(packed) > SHARED_SPEC_LIMIT:
         refuse(messages.SPEC_TOO_LARGE(size=len(packed), most=SHARED_SPEC_LIMIT))
@@ -95,6 +95,14 @@ def inherit(host: Host, params: InheritSpecParams) -> Done:
         return Done()
     _write(host, tags, sources)
     return Done((f"the spec is the one of {member.name}",))
+
+
+def _text(content: bytes) -> str:
+    """Return muster.toml as text; UTF-8 stays byte for byte, as members compare their files."""
+    try:
+        return content.decode()
+    except UnicodeDecodeError:
+        return saved_text.UNDECODED.sub("?", saved_text.decode(content))
 
 
 def _launch(host: Host, name: str, tags: Tags) -> Inherited:

@@ -14,7 +14,7 @@ from muster_common.messages.cluster.membership import (
 )
 from muster_common.messages.dns_names import RECORD_AWAITED
 from muster_common.messages.editions import FOUNDER_EDITION_DIFFERS
-from muster_common.messages.message import Problem, Problems
+from muster_common.messages.message import Problem, Problems, Severity
 from muster_common.model.cloud import Instance, Node
 from muster_common.model.cluster import Member, Phase, Read
 from muster_common.model.steps import NextStep
@@ -127,6 +127,8 @@ def disagreement(state: NodeState) -> Problems:
     """Return the first thing that keeps the founders from an election; empty when nothing does."""
     if state.node_stale or _renamed(state):
         return (phases.HOST_NAME_CHANGED(),)
+    if mistaken := _mistakes(state):
+        return mistaken
     found = state.candidates
     if not found.roster:
         # Callers first: "launch more" is the wrong advice where the others exist.
@@ -146,6 +148,16 @@ def disagreement(state: NodeState) -> Problems:
     if at_odds := next((odd for odd in odds if odd is not None), None):
         return (at_odds,)
     return (phases.SECOND_READ_AWAITED(),) if state.confirmed_roster != found.roster else ()
+
+
+def _mistakes(state: NodeState) -> Problems:
+    """Return the errors of a spec that loads. They prevent only a founding, never a join."""
+    found = state.settings.mistakes if state.settings is not None else ()
+    return tuple(
+        replace(each, fix=f"{each.fix}; then run `muster join`") if "key" in each.params else each
+        for each in found
+        if each.severity is Severity.ERROR
+    )
 
 
 @once

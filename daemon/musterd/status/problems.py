@@ -24,6 +24,7 @@ from muster_common.messages.message import Problem, Severity
 from muster_common.messages.peers import PORT_NOT_SERVED
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import ClusterState, Member, NodeCondition, Phase, ResourceState
+from muster_common.spec import node_names
 from muster_common.tables import resource_ids
 from muster_common.tables.constraints import relations
 from musterd.lifecycle import bootstrap
@@ -36,6 +37,7 @@ from musterd.status.addresses import addresses, names
 # Troubles of these actions are the phase's reason, not findings beside it.
 _SHOWN_AS_REASON = frozenset({"identity", "spec", "token", "store"})
 
+_MISTAKES = 10  # of the spec that are listed
 _MOVE = 60.0  # seconds until every node and EC2 have said where an address is, also on a busy node
 
 
@@ -153,8 +155,19 @@ def _of_cluster(state: NodeState, wall: float) -> Iterator[Problem]:
         yield from (fault for known in state.floating_ips.values() for fault in known.faults)
         yield from state.disks.faults
         yield from state.notices
+        yield from _of_spec(state)
     for failure in state.cluster.failures if state.cluster is not None else ():
         yield phases.RESOURCE_FAILED(failure=failure)
+
+
+def _of_spec(state: NodeState) -> Iterator[Problem]:
+    """Yield the mistakes in the spec of a running cluster, as warnings."""
+    if state.settings is not None:
+        yield from (each.having(Severity.WARNING) for each in state.settings.mistakes[:_MISTAKES])
+        if state.members:
+            yield from node_names.unknown(state.settings.spec, state.members, state.remotes)[
+                :_MISTAKES
+            ]
 
 
 def _members(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:

@@ -13,6 +13,7 @@ from muster_common.messages.cluster.membership import (
 )
 from muster_common.messages.phases import HOST_NAME_SHARED
 from muster_common.messages.spec import INTERFACES_DIFFER
+from muster_common.messages.values import VALUE_INVALID
 from muster_common.spec.schema import Address, AddressKind, Corosync
 from musterd.actions.observe import IDENTITY
 from musterd.election.messages import Durable
@@ -102,3 +103,11 @@ def test_founders_wait_until_each_has_an_interface_for_every_link() -> None:
     two = tuple(replace(one, interfaces=2) for one in state.candidates.instances)
     ready = replace(state, candidates=replace(state.candidates, instances=two))
     assert LINK_INTERFACE_MISSING.code not in samples.codes(readiness.obstacle(ready))
+
+
+def test_a_value_that_pcs_would_refuse_prevents_the_election() -> None:
+    state = samples.founder()
+    assert VALUE_INVALID.code not in samples.codes(readiness.disagreement(state))
+    mistaken = samples.wanting(state, resource_op_defaults={"on-fail": "reboot"})
+    assert [each.code for each in readiness.disagreement(mistaken)] == [VALUE_INVALID.code]
+    assert readiness.view(mistaken) is None
