@@ -78,8 +78,9 @@ LAYERS = {
         __main__ inspection
     """,
     "muster_check": """
-        statements risks summary local_build
-        policy checker
+        statements risks summary local_build embedded
+        policy sources
+        checker
     """,
     "muster_api": """
         constants json_fields

@@ -32,7 +32,8 @@ from muster_helper.system.node import CallerGone, Host
 from muster_helper.system.paths import Paths
 from muster_helper.system.subprocesses import Children
 
-_LOOKS = {Verb.SURVEY, Verb.PROBE_FENCING}  # change nothing, and answer while another verb runs
+# They change nothing, and answer while another verb runs.
+_LOOKS = {Verb.SURVEY, Verb.PROBE_FENCING, Verb.VALIDATE}
 _LOCK_PATIENCE = 300  # seconds; longer than the slowest verb
 _IDLE = 60.0  # seconds without a request; the daemon leaves earlier
 _DAEMON = "musterd"

@@ -40,12 +40,15 @@ from muster_common.model.helper_protocol import (
     SurveyParams,
     TakeSpecParams,
     TrustParams,
+    ValidateParams,
+    ValidateResult,
     WithdrawParams,
 )
 from muster_common.model.node_facts import NodeFacts
 from muster_common.model.repair import RepairResult
 from muster_common.model.steps import Verb
 from muster_common.shapes import adapter
+from muster_helper.bootstrap import trial_build
 from muster_helper.bootstrap.authorize_pcs import trust
 from muster_helper.bootstrap.build_cib import build
 from muster_helper.bootstrap.push_cib import configure
@@ -73,7 +76,16 @@ from muster_helper.membership.repair import repair
 from muster_helper.survey import survey
 from muster_helper.system.node import Host
 
-Result = NodeFacts | Done | ProbeResult | Comparison | ClusterExport | SharedSpec | RepairResult
+Result = (
+    ValidateResult
+    | NodeFacts
+    | Done
+    | ProbeResult
+    | Comparison
+    | ClusterExport
+    | SharedSpec
+    | RepairResult
+)
 
 _ODD = re.compile(r"[^A-Za-z0-9_.-]")  # in an unknown key, which goes into the journal
 
@@ -104,6 +116,7 @@ ANY = frozenset(NodeState)
 VERBS: dict[Verb, Entry] = {
     Verb.SURVEY: Entry(SurveyParams, survey, ANY),
     Verb.PREPARE: Entry(PrepareParams, prepare, ANY),
+    Verb.VALIDATE: Entry(ValidateParams, trial_build.validate, ANY),
     Verb.LAY: Entry(LayParams, lay, BLANK | FOUNDER | MEMBER),
     Verb.START: Entry(StartParams, start, FOUNDER | MEMBER),
     Verb.BUILD: Entry(ConfigureParams, build, FOUNDER | MEMBER),

@@ -28,7 +28,7 @@ def test_every_kind_is_described() -> None:
 
 
 def test_every_step_and_phase_is_named() -> None:
-    for word in (*(set(Verb) - {Verb.SURVEY}), *Phase):
+    for word in (*(set(Verb) - {Verb.SURVEY, Verb.VALIDATE}), *Phase):
         assert f"`{word}`" in PAGE
 
 

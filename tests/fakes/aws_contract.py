@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 from botocore.client import BaseClient
+from botocore.handlers import base64_encode_user_data
 from botocore.loaders import Loader
 from botocore.model import ListShape, MapShape, ServiceModel, Shape, StructureShape
 from botocore.validate import ParamValidator
@@ -84,8 +85,11 @@ def faults(call: Call) -> list[str]:
     shape = model(call.service).operation_model(call.operation).input_shape
     if shape is None:
         return [f"{call.name} takes no parameters"] if call.params else []
-    report = ParamValidator().validate(call.params, shape)
-    found = [report.generate_report()] if report.has_errors() else list(_walk(shape, call.params))
+    params = dict(call.params)
+    if call.operation == "RunInstances":
+        base64_encode_user_data(params)  # botocore does this before it validates; it takes bytes
+    report = ParamValidator().validate(params, shape)
+    found = [report.generate_report()] if report.has_errors() else list(_walk(shape, params))
     return [f"{call.name}: {fault}" for fault in found]
 
 

@@ -48,6 +48,7 @@ def honest(node: FakeMember) -> dict[Verb, tuple[Any, ...]]:
     return {
         Verb.SURVEY: (wire.SurveyParams(IDENTITY, TAGS),),
         Verb.PREPARE: (wire.PrepareParams(),),
+        Verb.VALIDATE: (wire.ValidateParams(TAGS, compare.configure.spec_digest),),
         Verb.LAY: (LAY,),
         Verb.START: (wire.StartParams(IDENTITY),),
         Verb.BUILD: (compare.configure,),

@@ -31,6 +31,7 @@ from muster_common.model.helper_protocol import (
     RebootParams,
     SurveyParams,
     TrustParams,
+    ValidateResult,
 )
 from muster_common.model.node_facts import CorosyncConfig, NodeFacts
 from muster_common.model.repair import RepairResult
@@ -44,6 +45,7 @@ DURATION = {
     Verb.PROBE_FENCING: 1.0,
     Verb.COMPARE: 2.0,
     Verb.PREPARE: 1.0,
+    Verb.VALIDATE: 1.5,
     Verb.LAY: 1.5,
     Verb.START: 2.0,
     Verb.BUILD: 4.0,
@@ -133,6 +135,7 @@ class FakeHost:
     disk: Disk = field(default_factory=Disk)
     durations: Mapping[Verb, float] = field(default_factory=lambda: DURATION)
     lacks: tuple[Problem, ...] = ()  # what is not installed
+    refusals: tuple[Problem, ...] = ()  # what pcs says of the spec
     is_on: bool = False  # the operating system runs
     started_at: float | None = None  # when corosync started, None while it does not run
     saw_other: bool = False  # of two members, since this one started
@@ -220,6 +223,13 @@ class FakeHost:
         self.started_at = None
         self.saw_other = False
         self.starts.clear()
+
+    async def validate(self, params: Params) -> ValidateResult:
+        """Answer with `refusals`."""
+        del params
+        self.verbs.append(Verb.VALIDATE)
+        await asyncio.sleep(self.durations[Verb.VALIDATE])
+        return ValidateResult(self.refusals)
 
     async def probe(self, params: Params) -> ProbeResult:
         """Every member is on."""

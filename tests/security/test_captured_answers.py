@@ -55,6 +55,8 @@ LINES = {
     "token": ["rotate"],
     "image": [],
     "seal": [],
+    "check": [],
+    "policy": [],
 }
 ROUTES = {
     models.Status: ["/v1/status"],

@@ -37,6 +37,7 @@ CONFIGURE = {
 GOOD: dict[Verb, dict[str, Any]] = {
     Verb.SURVEY: {"identity": IDENTITY, "tags": TAGS},
     Verb.PREPARE: {},
+    Verb.VALIDATE: {"tags": TAGS, "spec_digest": "0" * 64},
     Verb.LAY: {"identity": IDENTITY, "corosync_key": "1a" * 256, "pacemaker_key": "2b" * 256},
     Verb.START: {"identity": IDENTITY},
     Verb.BUILD: CONFIGURE,

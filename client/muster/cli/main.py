@@ -56,6 +56,8 @@ VERBS: dict[str, tuple[str, str]] = {
         "muster.cli.commands.config",
         "show the effective spec and the source of each value",
     ),
+    "check": ("muster.cli.commands.check", "validate a muster.toml or user data offline"),
+    "policy": ("muster.cli.commands.policy", "print the least IAM policy for a spec"),
     "image": ("muster.cli.commands.image", "build an AMI, launch nodes, replace their image"),
     "seal": ("muster.cli.commands.seal", "remove this node's identity before making an image"),
     "token": ("muster.cli.commands.token", "generate or rotate the cluster token"),
@@ -71,7 +73,6 @@ def overview() -> str:
     width = max(map(len, VERBS))
     verbs = "\n".join(f"  {verb:<{width}}  {line}" for verb, (_, line) in VERBS.items())
     return f"""usage: muster VERB [options]
-
 Controls musterd, which turns EC2 instances into one fenced Pacemaker cluster.
 
 {verbs}

@@ -6,11 +6,13 @@ import json
 import time
 from collections.abc import Callable
 
+from muster.cli import checking
 from muster.cli.context import Context
 from muster.errors import ClientError
 from muster.image.aws import Answer, Aws, RefusedByAwsError, tag, tags
 from muster_api.constants import Exit
 
+SMALLEST, LARGEST = 2, 16  # founders
 POLL = 2.0  # seconds
 RUNNING = 300.0  # seconds to wait until the instances run
 GONE = {"shutting-down", "terminated"}
@@ -54,35 +56,64 @@ def _staying(listed: list[Answer]) -> list[Answer]:
     return [one for one in listed if one["State"]["Name"] not in GONE]
 
 
-def _user_data(options: argparse.Namespace) -> str | None:
+def _user_data(options: argparse.Namespace) -> bytes | None:
     if options.user_data is None:
         return None
     try:
-        text = str(options.user_data.read_text(encoding="utf-8"))
-    except (OSError, UnicodeDecodeError) as error:
+        with options.user_data.open("rb") as file:
+            content: bytes = file.read(USER_DATA_LIMIT + 1)
+    except OSError as error:
         raise ClientError(
             f"cannot read {options.user_data}", why=str(error), fix=f"ls -l {options.user_data}"
         ) from None
-    if len(text.encode()) > USER_DATA_LIMIT:
+    if len(content) > USER_DATA_LIMIT:
         raise ClientError(
             f"{options.user_data} is too large for user data",
-            why=f"EC2 takes {USER_DATA_LIMIT} bytes",
-            fix="remove default values from the spec, or put common files into the image",
+            why=f"EC2 accepts {USER_DATA_LIMIT} bytes",
+            fix="compress it with gzip, or move common files into the image",
         )
-    return text
+    return content
+
+
+def size_of(instances: list[Answer]) -> int | None:
+    """Return the cluster size that the instances are tagged with, None without a valid one."""
+    valid = {str(size) for size in range(SMALLEST, LARGEST + 1)}
+    return next((int(tag(one, "size")) for one in instances if tag(one, "size") in valid), None)
+
+
+def _checked_size(
+    options: argparse.Namespace, user_data: bytes | None, listed: list[Answer], context: Context
+) -> int:
+    """Validate the user data, and return the value of the size tag. Raises ClientError."""
+    # Later instances get the same size as the founders.
+    size: int | None = options.size or size_of(_staying(listed))
+    size = size or (options.count if options.count >= SMALLEST else None)
+    if user_data is not None and not options.no_check:
+        name, fix = str(options.user_data), "correct it; --no-check launches it as it is"
+        written = checking.require_valid_user_data(
+            user_data, name, options.cluster, size, context, fix=fix
+        )
+        if written is not None and written > options.count:
+            context.complain(f"{name}: warning: the cluster forms only with {written} instances")
+        size = size or written
+    if size is None:
+        raise ClientError(
+            "a cluster cannot consist of one instance",
+            why=f"it needs at least {SMALLEST} founders",
+            fix=f"use --count {SMALLEST} or more; or add --size N, and launch the others later",
+        )
+    return size
 
 
 def _launch(
     aws: Aws,
     options: argparse.Namespace,
-    user_data: str | None,
+    user_data: bytes | None,
     listed: list[Answer],
     lacking: int,
     context: Context,
 ) -> Answer | None:
-    # Later instances get the same size as the founding ones.
-    known_size = next((tag(one, "size") for one in _staying(listed) if tag(one, "size")), "")
-    size = str(options.size or known_size or options.count)
+    size = str(_checked_size(options, user_data, listed, context))
     params = request(options, user_data, lacking, size)
     if options.placement:
         params["Placement"] = {"GroupName": _group(aws, options.cluster, options.placement)}
@@ -119,7 +150,7 @@ def run_once(
     return run_once(aws, what, listed, params, attempt + 1)
 
 
-def request(options: argparse.Namespace, user_data: str | None, count: int, size: str) -> Answer:
+def request(options: argparse.Namespace, user_data: bytes | None, count: int, size: str) -> Answer:
     """Return the parameters of RunInstances."""
     marks = {"cluster": options.cluster}
     params: Answer = {

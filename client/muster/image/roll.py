@@ -7,11 +7,13 @@ instance is tagged with the id of the one that it replaces.
 """
 
 import argparse
+import base64
 import shlex
 import time
 from collections.abc import Callable
 from functools import partial
 
+from muster.cli import checking
 from muster.cli.context import Context
 from muster.errors import ClientError
 from muster.image import launch, members
@@ -36,6 +38,8 @@ def run(
     aws = Aws(options.region, dry=options.dry_run, say=context.say)
     rolling = Rolling(aws, Nodes(aws, sleep), options.cluster, options.image, context.say, sleep)
     old = rolling.outdated()
+    if not options.no_check:
+        _check(aws, old, options.cluster, context)
     begun = {tag(one, REPLACES) for one in launch.members(aws, options.cluster)}
     for one in old:
         if one["InstanceId"] not in begun:  # refuse now rather than halfway
@@ -55,6 +59,28 @@ def run(
             return Exit.OK
     context.say(f"every instance of cluster {options.cluster} has image {options.image}")
     return Exit.OK
+
+
+def _check(aws: Aws, old: list[Answer], cluster: str, context: Context) -> None:
+    """Validate the user data that the new instances will inherit. Raises ClientError."""
+    fix = (
+        "correct that instance's user data while it is stopped, or replace it with `muster image"
+        " launch`; --no-check reuses it as it is"
+    )
+    distinct = {_user_data(aws, str(one["InstanceId"])): one for one in reversed(old)}
+    for encoded, one in distinct.items():
+        if encoded:
+            name, size = f"user data of {one['InstanceId']}", launch.size_of([one])
+            content = base64.b64decode(encoded)
+            checking.require_valid_user_data(content, name, cluster, size, context, fix=fix)
+
+
+def _user_data(aws: Aws, instance_id: str) -> str:
+    """Return an instance's user data in base64, "" for none."""
+    answer = aws.call(
+        "ec2", "describe_instance_attribute", InstanceId=instance_id, Attribute="userData"
+    )
+    return str(answer.get("UserData", {}).get("Value", ""))
 
 
 class Rolling:

@@ -89,6 +89,15 @@ class PrepareParams:
 
 
 @dataclass(frozen=True)
+class ValidateParams:
+    """`validate`: have pcs build the root-owned spec's CIB in a temporary file, and discard it."""
+
+    __pydantic_config__: ClassVar[ConfigDict] = STRICT
+    tags: Tags
+    spec_digest: Digest
+
+
+@dataclass(frozen=True)
 class LayParams:
     """`lay`: both authkeys, the seed CIB, host entries, and last corosync.conf."""
 
@@ -338,6 +347,7 @@ class RepairParams:
 Params = (
     SurveyParams
     | PrepareParams
+    | ValidateParams
     | LayParams
     | TrustParams
     | StartParams
@@ -366,6 +376,13 @@ class Done:
     """The result of verbs that change: what was changed, as sentences; empty when nothing was."""
 
     changed: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class ValidateResult:
+    """The result of `validate`: what pcs or Pacemaker refused; empty for a valid spec."""
+
+    problems: tuple[Problem, ...] = ()
 
 
 @dataclass(frozen=True)

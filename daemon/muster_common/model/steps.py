@@ -11,6 +11,7 @@ class Verb(StrEnum):
 
     SURVEY = "survey"
     PREPARE = "prepare"
+    VALIDATE = "validate"
     LAY = "lay"
     TRUST = "trust"
     START = "start"
@@ -42,11 +43,11 @@ DAY_TWO = frozenset(
     {
         Verb.OFFER, Verb.ADMIT, Verb.EXPEL, Verb.WITHDRAW, Verb.COMPARE, Verb.APPLY,
         Verb.DRAIN, Verb.REBOOT, Verb.RESUME, Verb.EXPORT, Verb.ADOPT,
-        Verb.SHARE_SPEC, Verb.INHERIT_SPEC,
+        Verb.SHARE_SPEC, Verb.INHERIT_SPEC, Verb.VALIDATE,
         Verb.TAKE_SPEC, Verb.AVOID, Verb.ADD_REMOTE, Verb.REMOVE_REMOTE, Verb.REPAIR,
     }
 )  # fmt: skip
-"""What no founding needs: verbs that change a formed cluster, or look what there is to change."""
+"""Verbs that are not steps of a founding: they change a formed cluster, or only read."""
 
 
 @dataclass(frozen=True)

@@ -27,6 +27,7 @@ _MIDDLES: Mapping[Verb, tuple[str, ...]] = {
     Verb.PREPARE: ("middle-stopped", "middle-files", "middle-cleared"),
     # One key is written; both; the seed CIB; the hosts file, so that only corosync.conf lacks.
     Verb.LAY: ("middle-key", "middle-keys", "middle-cib", "middle-hosts"),
+    Verb.VALIDATE: ("middle",),  # the commands are known, and none has run
     Verb.START: ("middle",),  # enabled, not started
     # The CIB is made and verified, and nowhere; it is kept, and not noted.
     Verb.BUILD: ("middle-made", "middle-kept"),

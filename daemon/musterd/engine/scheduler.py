@@ -23,11 +23,12 @@ from musterd.actions.plan_apply import APPLY
 from musterd.actions.provision import DISKS, ELASTICS
 from musterd.actions.repair import REPAIR
 from musterd.actions.steps import REBOOT, STEP, TAKE_SPEC
+from musterd.actions.validate_spec import VALIDATE
 from musterd.state.node_state import NodeState, Topic
 
 # In this order the helper serves those that need it.
 ACTIONS = (
-    IDENTITY, SPEC, SURVEY, INHERIT_SPEC,
+    IDENTITY, SPEC, SURVEY, INHERIT_SPEC, VALIDATE,
     TOKEN, INSTANCES, GREET, LIMITS, PREFLIGHT, ELASTICS, DISKS, ALLOCATION,
     REACH, HOLDERS, NAMES, APPLY, STEP, TAKE_SPEC, REBOOT, FENCE, FENCED, START, NOTICES,
     REPAIR,

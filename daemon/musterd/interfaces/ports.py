@@ -16,7 +16,13 @@ from muster_common.model.cloud import (
 from muster_common.model.cluster import ClusterState, FoundingDecision, Member
 from muster_common.model.cluster_export import ClusterExport
 from muster_common.model.config_diff import Comparison
-from muster_common.model.helper_protocol import Done, Params, ProbeResult, SharedSpec
+from muster_common.model.helper_protocol import (
+    Done,
+    Params,
+    ProbeResult,
+    SharedSpec,
+    ValidateResult,
+)
 from muster_common.model.node_facts import NodeFacts
 from muster_common.model.repair import RepairResult
 from muster_common.model.steps import Verb
@@ -267,6 +273,9 @@ class Helper(Protocol):
 
     async def change(self, verb: Verb, params: Params, progress: Callable[[str], None]) -> Done:
         """Perform a verb that changes the node; `progress` gets each of its sentences."""
+
+    async def validate(self, params: Params) -> ValidateResult:
+        """Build the spec's CIB on trial; other verbs do not wait for it."""
 
     async def probe(self, params: Params) -> ProbeResult:
         """Ask the fencing agent for each member's status."""

@@ -24,9 +24,10 @@ from muster_common.spec.digest import differing
 from muster_common.spec.schema import ALLOCATE, DiscoverySource, Spec, may_join_as
 from muster_common.tables.addresses import floating_ip_checks
 from muster_common.tables.facts import Facts
+from muster_common.tables.fencing import stonith
 from musterd.election.messages import Message, View, VoteReply
 from musterd.interfaces.peer_protocol import Hello
-from musterd.lifecycle import bootstrap, discovery, membership
+from musterd.lifecycle import bootstrap, discovery, membership, validation
 from musterd.state import provisioned, queries
 from musterd.state.evolve import evolve
 from musterd.state.node_state import STRANGER_FOR, NodeState, Topic, once
@@ -147,7 +148,17 @@ def disagreement(state: NodeState) -> Problems:
     odds = (_odds(state, state.hellos[peer].hello) for peer in others)
     if at_odds := next((odd for odd in odds if odd is not None), None):
         return (at_odds,)
-    return (phases.SECOND_READ_AWAITED(),) if state.confirmed_roster != found.roster else ()
+    if state.confirmed_roster != found.roster:
+        return (phases.SECOND_READ_AWAITED(),)
+    return validation.obstacle(state) or _wrong_host_map(state)
+
+
+def _wrong_host_map(state: NodeState) -> Problems:
+    """Return why the spec's own `pcmk_host_map` does not fit the founders."""
+    if state.settings is None or stonith.MAP not in state.settings.spec.fencing.options:
+        return ()
+    members = (_member(state, peer) for peer in state.candidates.roster)
+    return stonith.validate(state.settings.spec, filter(None, members))
 
 
 def _mistakes(state: NodeState) -> Problems:

@@ -220,6 +220,15 @@ class Limits:
 
 
 @dataclass(frozen=True)
+class Validation:
+    """The result of the helper's trial build."""
+
+    subject: str = ""  # identifies the spec
+    problems: Problems = ()
+    refused: bool = False  # the problems are the spec's, and need a person
+
+
+@dataclass(frozen=True)
 class Attempt:
     """How an action has fared: when it last began, and failures in a row."""
 
@@ -268,6 +277,7 @@ class NodeState:
     settings: Settings | None = None
     spec_stale: bool = True  # read the sources (again)
     conflict: Problems = ()  # why the spec cannot be carried out on this network
+    validation: Validation = field(default_factory=Validation)
     token: Token | None = None
     facts: NodeFacts | None = None
     facts_stale: bool = True  # survey before doing anything

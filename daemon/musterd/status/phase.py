@@ -13,7 +13,7 @@ from muster_common.model.cluster import ClusterState, Member, Membership, Phase
 from muster_common.model.steps import NextStep, Step
 from muster_common.spec.schema import ReplaceMode
 from musterd.election import machine
-from musterd.lifecycle import bootstrap, next_step
+from musterd.lifecycle import bootstrap, next_step, validation
 from musterd.lifecycle.completion import unverified
 from musterd.lifecycle.readiness import decided_elsewhere, disagreement, formed_elsewhere
 from musterd.state import cluster_peers, fencing_proofs, queries, repairs
@@ -118,6 +118,9 @@ def _before_founding(state: NodeState) -> Outlook:
     admission = bootstrap.admission(state.facts)
     if admission.blocked:
         return Outlook(Phase.FAILED, admission.blocked)
+    validated = validation.result(state)
+    if validated is not None and validated.refused:
+        return Outlook(Phase.FAILED, validated.problems)
     if roster and state.own_id not in roster:
         later = phases.NOT_A_FOUNDER(size=spec.cluster.size, founders=", ".join(roster))
         return Outlook(Phase.WAITING, (later,))

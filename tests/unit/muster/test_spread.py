@@ -196,3 +196,12 @@ def test_a_rejected_edit_is_kept_for_root_alone(member: Path, context: Context) 
     (member / "edited").write_bytes(OLD + b'[secret]\ntoken = "mst1_x"\n')
     assert cli.main(["spec", "edit"], context) == 1
     assert (b"mst1_x" in kept.read_bytes(), kept.stat().st_mode & 0o777) == (True, 0o600)
+
+
+def test_an_invalid_edit_is_reported_with_its_lines_and_kept(member, musterd, context):
+    invalid = b'[cluster]\nname = "web"\nsise = 3\n'
+    (member / "edited").write_bytes(invalid)
+    assert cli.main(["spec", "edit"], context) == 1
+    assert "muster.toml:3: error" in printed(context.err)
+    assert (held(member), musterd.asked) == ((OLD, spread.digest(OLD)), [])
+    assert (member / "muster.toml.edited").read_bytes() == invalid

@@ -98,7 +98,7 @@ def _prepare(step: argparse.ArgumentParser) -> None:
     _account(step)
     step.add_argument(
         "--kms-key",
-        type=_key,
+        type=kms_key,
         metavar="ARN",
         help="let imports use this key, if the account encrypts volumes with a key of its own",
     )
@@ -159,7 +159,8 @@ def _launch(step: argparse.ArgumentParser) -> None:
         "--profile", metavar="NAME", help="instance profile with the policy for nodes"
     )
     step.add_argument("--key-name", metavar="NAME", help="key pair for the user of the image")
-    step.add_argument("--user-data", type=Path, metavar="FILE", help="cloud-config for the nodes")
+    step.add_argument("--user-data", type=Path, metavar="FILE", help="user data, plain or gzipped")
+    step.add_argument("--no-check", action="store_true", help="do not validate the user data")
     step.add_argument(
         "--placement",
         choices=("spread", "cluster"),
@@ -174,6 +175,7 @@ def _roll(step: argparse.ArgumentParser) -> None:
     step.add_argument("--image", required=True, metavar="AMI")
     step.add_argument("--cluster", type=cluster_name, required=True, metavar="NAME")
     step.add_argument("--canary", action="store_true", help="replace one instance, then stop")
+    step.add_argument("--no-check", action="store_true", help="do not validate the user data")
 
 
 def _cleanup(step: argparse.ArgumentParser) -> None:
@@ -189,7 +191,7 @@ def _workdir() -> Path:
     return Path(cache) / "muster"
 
 
-def _key(words: str) -> str:
+def kms_key(words: str) -> str:
     """Return the ARN of a KMS key; IAM takes no alias and no id."""
     if not re.fullmatch(r"arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-zA-Z0-9-]+", words):
         raise argparse.ArgumentTypeError(

@@ -5,6 +5,7 @@ import re
 from ipaddress import AddressValueError, IPv4Address
 from pathlib import Path
 
+from muster.cli import checking
 from muster.cli.commands import wait
 from muster.cli.context import Context, require_root
 from muster.cli.progress import Progress
@@ -28,13 +29,14 @@ def configure(parser: argparse.ArgumentParser) -> None:
     """Declare the options."""
     parser.epilog = EXAMPLE
     parser.add_argument("--cluster", type=cluster_name, metavar="NAME", help="name of the cluster")
-    parser.add_argument("--size", type=_size, metavar="N", help="founding nodes (2 to 16)")
+    parser.add_argument("--size", type=founders, metavar="N", help="founding nodes (2 to 16)")
     parser.add_argument(
         "--address", type=_address, metavar="IP", help="a floating private address of the cluster"
     )
     parser.add_argument(
         "--elastic-ip", type=_address, metavar="IP", help="an Elastic IP that follows --address"
     )
+    parser.add_argument("--no-check", action="store_true", help="do not validate the spec first")
     parser.add_argument(
         "--wait", action="store_true", help="show progress until the cluster is formed"
     )
@@ -55,7 +57,8 @@ def cluster_name(words: str) -> str:
     return words
 
 
-def _size(words: str) -> int:
+def founders(words: str) -> int:
+    """Return a valid cluster size; argparse reports any other."""
     if not words.isascii() or not words.isdigit() or not SMALLEST <= int(words) <= LARGEST:
         raise argparse.ArgumentTypeError(f"use a number from {SMALLEST} to {LARGEST}")
     return int(words)
@@ -78,8 +81,12 @@ def run(options: argparse.Namespace, context: Context) -> int:
         return Exit.USAGE
     require_root("join a cluster")
     asked = spec_file.wanted(options.cluster, options.size, options.address, options.elastic_ip)
+    path = Path(context.spec_file)
+    if asked and path.exists():
+        spec_file.ensure(path, asked)  # a contradiction is the more useful message
+    if not options.no_check:
+        _check(path, asked, context)
     if asked:
-        path = Path(context.spec_file)
         written = spec_file.ensure(path, asked)
         context.say(f"{'wrote' if written else 'kept'} {path}")
     cluster_change.allow_joining()
@@ -89,3 +96,15 @@ def run(options: argparse.Namespace, context: Context) -> int:
     detail = text(operation, "detail")
     context.say(f"joining{': ' + detail if detail else ''}", "  next: muster wait")
     return Exit.OK
+
+
+def _check(path: Path, asked: spec_file.Table, context: Context) -> None:
+    """Validate the muster.toml that musterd is about to read. Raises ClientError."""
+    if path.is_file():
+        content = path.read_bytes()
+    elif asked:
+        content = spec_file.content(asked).encode()
+    else:
+        return  # musterd itself reports problems of tags and user data
+    fix = f"sudoedit {path}, then: sudo muster join" if path.exists() else "correct the options"
+    checking.require_valid_on_node(content, path, context, fix=f"{fix}. --no-check skips the check")

@@ -3,6 +3,7 @@
 import argparse
 from pathlib import Path
 
+from muster.cli import checking
 from muster.cli.context import Context, require_root
 from muster.client import spec_file
 from muster.errors import ClientError, TimedOutError
@@ -37,6 +38,13 @@ def run(options: argparse.Namespace, context: Context) -> int:
     if options.verb == "edit" and after == before:
         context.say("nothing has changed")
         return Exit.OK
+    try:
+        fix = f"sudo muster spec edit, or correct {path}"
+        checking.require_valid_on_node(after, path, context, fix=fix)
+    except ClientError:
+        if after != before:
+            _keep(path, after, context)
+        raise
     if after != before:
         spec_file.replace(path, after)
     try:
@@ -45,9 +53,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     except ClientError as error:
         if after != before and not isinstance(error, TimedOutError):  # members may have the new one
             spec_file.replace(path, before)
-            kept = path.with_suffix(".toml.edited")
-            spec_file.keep(kept, after)
-            context.complain(f"{path} is as it was; your edit is in {kept}")
+            _keep(path, after, context)
         raise
     if missed:
         context.complain(
@@ -58,6 +64,12 @@ def run(options: argparse.Namespace, context: Context) -> int:
     if rows(plan, "commands"):
         context.say("  next: muster plan, then sudo muster apply on the conductor")
     return Exit.OK
+
+
+def _keep(path: Path, edited: bytes, context: Context) -> None:
+    kept = path.with_suffix(".toml.edited")
+    spec_file.keep(kept, edited)
+    context.complain(f"{path} is as it was; your edit is in {kept}")
 
 
 def _read(path: Path) -> bytes:

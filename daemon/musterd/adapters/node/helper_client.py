@@ -15,7 +15,14 @@ from muster_common.messages import phases as messages
 from muster_common.messages.message import Problem
 from muster_common.model.cluster_export import ClusterExport
 from muster_common.model.config_diff import Comparison
-from muster_common.model.helper_protocol import ANSWER_LIMIT, Done, Params, ProbeResult, SharedSpec
+from muster_common.model.helper_protocol import (
+    ANSWER_LIMIT,
+    Done,
+    Params,
+    ProbeResult,
+    SharedSpec,
+    ValidateResult,
+)
 from muster_common.model.node_facts import NodeFacts
 from muster_common.model.repair import RepairResult
 from muster_common.model.steps import Verb
@@ -27,6 +34,7 @@ SOCKET = Path("/run/muster/helper.sock")
 TIMEOUTS: Mapping[Verb, float] = {
     Verb.SURVEY: 60.0,
     Verb.PREPARE: 240.0,  # clearing the distribution's stub cluster takes 26 s by itself
+    Verb.VALIDATE: 240.0,  # as build
     Verb.LAY: 60.0,
     Verb.TRUST: 120.0,
     Verb.START: 240.0,
@@ -92,7 +100,7 @@ class _Connection:
 
 
 class SocketHelper(Helper):
-    """Sends one verb after another, and beside them the one that only probes fencing.
+    """Sends one verb after another, and beside them those that probe fencing or validate.
 
     Comparisons have a queue of their own.
 
@@ -109,6 +117,7 @@ class SocketHelper(Helper):
         self._turn = asyncio.Lock()
         self._comparing = asyncio.Lock()
         self._probing = asyncio.Lock()
+        self._validating = asyncio.Lock()
         self._kept: _Connection | None = None  # of the last verb that had its turn
         self._leaving: asyncio.TimerHandle | None = None
 
@@ -119,6 +128,11 @@ class SocketHelper(Helper):
     @override
     async def change(self, verb: Verb, params: Params, progress: Callable[[str], None]) -> Done:
         return await self._ask(verb, params, Done, progress)
+
+    @override
+    async def validate(self, params: Params) -> ValidateResult:
+        turn = self._validating
+        return await self._ask(Verb.VALIDATE, params, ValidateResult, _nobody_listens, turn)
 
     @override
     async def probe(self, params: Params) -> ProbeResult:

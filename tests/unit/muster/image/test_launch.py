@@ -1,5 +1,6 @@
 """`muster image launch`: the cluster has as many instances as asked for, however often it is."""
 
+import gzip
 from pathlib import Path
 from typing import Any
 
@@ -90,10 +91,10 @@ async def test_a_cluster_is_launched_again_after_its_termination(
 async def test_an_instance_that_is_shutting_down_is_replaced(
     muster: Any, aws: Aws, region: Region
 ) -> None:
-    await muster(*WEB, "--count", "1")
+    await muster(*WEB, "--count", "1", "--size", "2")
     [gone] = region.estate.instances
     region.estate.instance(gone).state = State.SHUTTING_DOWN
-    assert (await muster(*WEB, "--count", "1")).code == 0
+    assert (await muster(*WEB, "--count", "1", "--size", "2")).code == 0
     assert [one["InstanceId"] for one in await instances(aws)] != [gone]
 
 
@@ -171,3 +172,42 @@ async def test_a_group_that_is_not_there(muster: Any) -> None:
     said = await muster(*WEB, "--count", "3", "--security-group", "sg-0")
     assert said.code == 1
     assert "InvalidGroup.NotFound" in said.err
+
+
+@pytest.mark.parametrize(
+    ("text", "told"),
+    [
+        ("#cloud-config\nmuster:\n  cluster: {name: web, sise: 3", "web.yaml:3: error"),
+        ('[cluster]\nname = "web"\n', "it is a muster.toml"),
+        ("#cloud-config\nmuster:\n  cluster: {name: db}\n", "names cluster db"),
+    ],
+)
+async def test_invalid_user_data_launches_nothing(muster, region, tmp_path, text, told):
+    file = tmp_path / "web.yaml"
+    file.write_text(text)
+    said = await muster(*WEB, "--count", "3", "--placement", "spread", "--user-data", file)
+    assert (said.code, said.out, region.estate.instances) == (1, "", {})
+    assert told in said.err
+    assert (await muster(*WEB, "--count", "3", "--user-data", file, "--no-check")).code == 0
+
+
+async def test_gzipped_user_data_is_checked_and_sent_as_it_is(muster, region, tmp_path):
+    file = tmp_path / "web.yaml.gz"
+    file.write_bytes(gzip.compress(b"#cloud-config\nmuster:\n  cluster: {sise: 2}\n"))
+    assert (await muster(*WEB, "--count", "2", "--user-data", file)).code == 1
+    file.write_bytes(gzip.compress(b"#cloud-config\nmuster:\n  cluster: {size: 2}\n"))
+    said = await muster(*WEB, "--count", "2", "--user-data", file)
+    assert (said.code, said.err) == (0, "")
+    assert {one.user_data for one in region.estate.instances.values()} == {file.read_bytes()}
+
+
+async def test_one_instance_needs_the_size_of_its_cluster(muster, aws, tmp_path):
+    said = await muster(*WEB, "--count", "1")
+    assert (said.code, await instances(aws)) == (1, [])
+    assert "--size N" in said.err
+    file = tmp_path / "web.yaml"
+    file.write_text("#cloud-config\nmuster:\n  cluster: {size: 5}\n")
+    said = await muster(*WEB, "--count", "1", "--user-data", file)
+    assert "forms only with 5 instances" in said.err
+    [one] = await instances(aws)
+    assert {"Key": "muster:size", "Value": "5"} in one["Tags"]

@@ -99,7 +99,7 @@ async def test_no_answer_of_aws_ends_in_a_traceback(
     for words in (
         ("prepare",),
         ("import", disk, "--name", "rhel9-1"),
-        ("launch", "--image", image, "--cluster", "web", "--count", "1"),
+        ("launch", "--image", image, "--cluster", "web", "--count", "2"),
         ("cleanup", "--name", "rhel9-1", "--image", "--account"),
     ):
         strangest = 0

@@ -164,3 +164,14 @@ async def test_the_old_instance_leaves_whatever_musterd_calls_it(
     monkeypatch.setattr(replace.members, "cost", lambda _, one: one != third.instance_id)
     await muster(*ROLL, "--canary")
     assert cluster.left == [third.instance_id]
+
+
+async def test_invalid_user_data_of_any_instance_stops_it_before_the_first_change(
+    muster, cluster, region
+):
+    before = running(region)
+    region.estate.instances[before[1].instance_id].user_data = b"#cloud-config\nmuster: {x: {}}\n"
+    said = await muster(*ROLL)
+    assert (said.code, cluster.left, len(running(region))) == (1, [], 3)
+    assert f"user data of {before[1].instance_id}:2: error" in said.err
+    assert (await muster(*ROLL, "--canary", "--no-check")).code == 0

@@ -14,7 +14,7 @@ from muster_common.messages.cluster.membership import (
 from muster_common.messages.phases import HOST_NAME_SHARED
 from muster_common.messages.spec import INTERFACES_DIFFER
 from muster_common.messages.values import VALUE_INVALID
-from muster_common.spec.schema import Address, AddressKind, Corosync
+from muster_common.spec.schema import Address, AddressKind, Corosync, Fencing
 from musterd.actions.observe import IDENTITY
 from musterd.election.messages import Durable
 from musterd.events.node import SurveyDone
@@ -111,3 +111,16 @@ def test_a_value_that_pcs_would_refuse_prevents_the_election() -> None:
     mistaken = samples.wanting(state, resource_op_defaults={"on-fail": "reboot"})
     assert [each.code for each in readiness.disagreement(mistaken)] == [VALUE_INVALID.code]
     assert readiness.view(mistaken) is None
+
+
+def test_a_host_map_with_a_wrong_instance_prevents_the_election():
+    state = samples.founder()
+    members = readiness.view(state).members
+
+    def mapped(pairs):
+        text = ";".join(f"{one.name}:{other.instance_id}" for one, other in pairs)
+        return samples.wanting(state, fencing=Fencing(options={"pcmk_host_map": text}))
+
+    assert readiness.disagreement(mapped(zip(members, members, strict=True))) == ()
+    swapped = mapped(zip(members, reversed(members), strict=True))
+    assert samples.codes(readiness.disagreement(swapped)) == ("spec-host-map-wrong",)

@@ -210,3 +210,28 @@ def test_a_failure_that_stays_ends_the_wait(
     accepting.status = asdict(founding()) | {"phase": "failed", "reason": "a foreign cluster"}
     assert cli.main([*ASKED, "--wait", "--timeout", "15"], context) == 4
     assert "a foreign cluster" in printed(context.err)
+
+
+def test_an_invalid_spec_is_reported_before_musterd_is_asked(accepting, context):
+    path = Path(context.spec_file)
+    path.parent.mkdir(exist_ok=True)
+    path.write_text('[cluster]\nname = "web"\nsise = 3\n[fencing]\nprove = "maybe"\n')
+    assert cli.main(["join"], context) == 1
+    assert f"{path}:3: error" in printed(context.err)
+    assert f"{path}:5: error" in printed(context.err)
+    assert accepting.asked == []
+    assert cli.main(["join", "--no-check"], context) == 0
+
+
+@pytest.mark.usefixtures("accepting")
+def test_a_spec_may_rely_on_the_tags_and_the_user_data(context, tmp_path, monkeypatch):
+    user_data, path = tmp_path / "user-data.toml", Path(context.spec_file)
+    monkeypatch.setattr("muster_common.spec.loader.USER_DATA_FILE", user_data)
+    user_data.write_text('[[resource]]\nid = "a"\nagent = "systemd:a"\n')
+    path.parent.mkdir(exist_ok=True)
+    path.write_text(
+        'tag = [{ id = "all", resources = ["a"] }]\n'
+        'fencing.level = [{ level = 1, devices = ["fence-db"] }]\n'
+        "remote = { max = 1, members = 2 }\n"
+    )
+    assert (cli.main(["join"], context), printed(context.err)) == (0, "")

@@ -1,0 +1,66 @@
+"""Loads `muster_check` on demand, and prints its reports."""
+
+import site
+import sys
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from muster.cli.context import Context
+from muster.errors import ClientError
+
+if TYPE_CHECKING:
+    from muster_check.checker import Report
+
+# In the deb and the RPM, the daemon's libraries are beside the application's folder.
+_BUNDLED = Path(__file__).resolve().parents[3] / "lib"
+
+
+def use_libraries() -> None:
+    """Make pydantic and PyYAML importable; the packaged client starts without any library."""
+    if sys.flags.no_site and str(_BUNDLED) not in sys.path:
+        sys.path += [str(_BUNDLED), *site.getsitepackages()]
+
+
+def lines(report: "Report") -> list[str]:
+    """Return the problems as compilers print them, each with its cause and fix."""
+    found = []
+    for each in report.problems:
+        place = f"{report.file}:{each.line}" if each.line else report.file
+        found.append(f"{place}: {each.severity}: {each.what}")
+        found += [f"  why:  {each.why}"] if each.why else []
+        found += [f"  fix:  {each.fix}"] if each.fix else []
+    return found
+
+
+def require_valid_user_data(
+    content: bytes, name: str, cluster: str, size: int | None, context: Context, *, fix: str
+) -> int | None:
+    """Validate the user data of instances with these tags; return the size that it sets, if any.
+
+    Raises:
+        ClientError: it has errors, which have been printed.
+    """
+    use_libraries()
+    from muster_check import checker
+
+    report = checker.check(content, name, checker.Given(cluster, size), as_user_data=True)
+    _require_valid(report, context, fix)
+    return report.size
+
+
+def require_valid_on_node(content: bytes, path: Path, context: Context, *, fix: str) -> None:
+    """Validate a muster.toml together with this node's other sources.
+
+    Raises:
+        ClientError: it has errors, which have been printed.
+    """
+    use_libraries()
+    from muster_check import checker
+
+    _require_valid(checker.check_on_node(content, path), context, fix)
+
+
+def _require_valid(report: "Report", context: Context, fix: str) -> None:
+    context.complain(*lines(report))
+    if not report.valid:
+        raise ClientError(f"{report.file} is invalid; nothing was changed", fix=fix)

@@ -1,0 +1,134 @@
+"""`muster check`: validates specs and user data offline, with the nodes' own rules."""
+
+import argparse
+import json
+from dataclasses import asdict
+from ipaddress import IPv4Network
+from typing import TYPE_CHECKING
+
+from muster.cli import checking
+from muster.cli.commands.join import cluster_name, founders
+from muster.cli.context import Context
+from muster_api.constants import SCHEMA, Exit
+
+if TYPE_CHECKING:
+    from muster_check.checker import Report
+    from muster_check.summary import Summary
+
+LISTED = 8  # names in one line of the summary
+
+EXAMPLE = """example; it needs no root, Pacemaker or AWS:
+  muster check muster.toml user-data.yaml
+
+Where pcs and the agents are installed, it also builds the CIB on a file.
+Exit codes: 0 all valid, 1 a file is invalid or unreadable, 2 usage error."""
+
+
+def configure(parser: argparse.ArgumentParser) -> None:
+    """Declare the options."""
+    parser.epilog = EXAMPLE
+    parser.add_argument(
+        "files", nargs="*", metavar="FILE", help="a muster.toml or user data; - for standard input"
+    )
+    add_tags(parser)
+    parser.add_argument("--subnet", type=_subnet, metavar="CIDR", help="the subnet of the nodes")
+    parser.add_argument(
+        "--build",
+        action=argparse.BooleanOptionalAction,
+        help="require or skip the offline build with pcs",
+    )
+    parser.add_argument("--strict", action="store_true", help="treat warnings as errors")
+    parser.add_argument("--json", action="store_true", help="print the results as JSON")
+    parser.add_argument(
+        "--schema", action="store_true", help="print the JSON Schema of muster.toml"
+    )
+
+
+def add_tags(parser: argparse.ArgumentParser) -> None:
+    """Declare the options that stand for instance tags."""
+    parser.add_argument(
+        "--cluster", type=cluster_name, metavar="NAME", help="value of the tag muster:cluster"
+    )
+    parser.add_argument("--size", type=founders, metavar="N", help="value of the tag muster:size")
+
+
+def _subnet(text: str) -> IPv4Network:
+    try:
+        if "/" in text:
+            return IPv4Network(text, strict=False)
+    except ValueError:
+        pass
+    raise argparse.ArgumentTypeError("use an IPv4 CIDR block, such as 10.0.0.0/24")
+
+
+def run(options: argparse.Namespace, context: Context) -> int:
+    """Check every file; succeed only if all are valid."""
+    if bool(options.files) == options.schema:
+        context.complain("muster check: give FILE or --schema", "  next: muster check --help")
+        return Exit.USAGE
+    checking.use_libraries()
+    from muster_check import checker
+
+    if options.schema:
+        context.say(*checker.json_schema().splitlines())
+        return Exit.OK
+    given = checker.Given(options.cluster, options.size, options.subnet)
+    reports = []
+    for file in options.files:
+        report = checker.check_file(file, given, build=options.build)
+        reports.append(report.strict() if options.strict else report)
+        if not options.json:
+            context.say(*checking.lines(reports[-1]), *_verdict(reports[-1]))
+    valid = all(each.valid for each in reports)
+    if options.json:
+        document = {"schema": SCHEMA, "valid": valid, "files": [*map(_document, reports)]}
+        context.say(*json.dumps(document, indent=2).splitlines())
+    return Exit.OK if valid else Exit.ERROR
+
+
+def _document(report: "Report") -> dict[str, object]:
+    return {
+        "file": report.file,
+        "valid": report.valid,
+        "kind": report.kind,
+        "built": report.built,
+        "summary": asdict(report.summary) if report.summary else None,
+        "unchecked": report.unchecked,
+        "problems": [asdict(each) for each in report.problems],
+    }
+
+
+def _verdict(report: "Report") -> list[str]:
+    counts = [
+        f"{count} {severity}{'s' if count > 1 else ''}"
+        for severity in ("error", "warning")
+        if (count := sum(each.severity == severity for each in report.problems))
+    ]
+    if not report.valid:
+        return [f"{report.file}: invalid ({', '.join(counts)})"]
+    remarks = ", ".join([*counts, *(["pcs built the CIB"] if report.built else [])])
+    return [
+        f"{report.file}: valid{f' ({remarks})' if remarks else ''}",
+        *(_summary(report.summary) if report.summary else ()),
+        "  not checked here:",
+        *(f"    {each}" for each in report.unchecked),
+    ]
+
+
+def _summary(summary: "Summary") -> list[str]:
+    rows = {
+        "cluster": f"{summary.cluster or '(named by tag)'}, {summary.size} founders,"
+        f" edition {summary.edition}",
+        "discovery": f"{summary.discovery}, token from {summary.token}",
+        "fencing": f"{_listed(summary.fence_agents)}, proof: {summary.prove}",
+        "addresses": _listed(summary.addresses),
+        "resources": _listed(summary.resources),
+        "constraints": str(summary.constraints or ""),
+        "disks": _listed(summary.shared_disks),
+    }
+    return [f"  {label:<12} {text}" for label, text in rows.items() if text]
+
+
+def _listed(names: tuple[str, ...]) -> str:
+    more = f" and {len(names) - LISTED} more" if len(names) > LISTED else ""
+    return ", ".join(names[:LISTED]) + more

@@ -1,0 +1,126 @@
+"""Messages of `muster check`, and of the validation that precedes an election."""
+
+from muster_common.messages.message import Message, Severity
+
+# --- files ------------------------------------------------------------------------------------
+
+CHECK_UNREADABLE = Message(
+    "check-file-unreadable", "cannot read the file", "{why}", "check its path and permissions"
+)
+CHECK_NO_SPEC = Message(
+    "check-no-spec",
+    "the file contains no spec",
+    "it is neither a muster.toml nor user data with a `muster:` mapping, a muster.toml or"
+    " `muster join` options",
+    "add a spec (docs/user-data.md). If instance tags alone describe the cluster, pass --cluster",
+)
+CHECK_NAME_FROM_TAG = Message(
+    "check-name-from-tag",
+    "the spec has no cluster name",
+    "the nodes wait unless they have the tag muster:cluster",
+    "set name in [cluster], or pass the tag's value with --cluster",
+    Severity.WARNING,
+)
+CHECK_OTHER_CLUSTER = Message(
+    "check-other-cluster",
+    "the spec names cluster {name}, but the instances are tagged for {tagged}",
+    "the nodes would look for peers of {name}, and find none or another cluster's",
+    "use the same name in both places, or remove it from the spec",
+)
+CHECK_USER_DATA_LIMIT = Message(
+    "check-user-data-limit",
+    "the user data is too large",
+    "EC2 accepts {limit} bytes",
+    "compress it with gzip, or move common files into the image",
+)
+CHECK_JOIN_OPTIONS = Message(
+    "check-join-options",
+    "`muster join` would fail",
+    "{why}",
+    "correct the command; `muster join --help` lists its options",
+)
+CHECK_BUILD_IMPOSSIBLE = Message(
+    "check-build-impossible",
+    "cannot build the CIB on this machine",
+    "{why}",
+    "run the check where pcs, Pacemaker and the spec's agents are installed, or omit --build",
+)
+
+# --- legal but dangerous ----------------------------------------------------------------------
+
+RISK_FENCING_UNPROVEN = Message(
+    "risk-fencing-unproven",
+    "fencing is never proven",
+    "a missing permission shows only when a node fails, and then blocks the failover",
+    'remove prove = "none" from [fencing]',
+    Severity.WARNING,
+)
+RISK_SLOW_FENCE = Message(
+    "risk-slow-fence",
+    "a fence waits for the operating system to shut down",
+    "with a hung kernel EC2 takes about four minutes, and so does the failover",
+    "remove skip_os_shutdown from [fencing.options], unless the instances are Xen types",
+    Severity.WARNING,
+)
+RISK_NETWORK_FENCE = Message(
+    "risk-network-fence",
+    "{agent} can complete a fence on its own",
+    "established connections and disks outlive it, so the node can keep serving and writing",
+    "put it in a [[fencing.level]] together with a device that stops the instance",
+    Severity.WARNING,
+)
+RISK_WITHOUT_FENCE = Message(
+    "risk-without-fence",
+    "{setting} lets resources start before a lost node is fenced",
+    "they can then run on two nodes at once",
+    "remove it, unless running twice is harmless",
+    Severity.WARNING,
+)
+RISK_WITHOUT_QUORUM = Message(
+    "risk-without-quorum",
+    "{setting} lets a minority of the nodes run resources",
+    "after a network partition, or a boot during one, it can fence the nodes that are serving",
+    "{fix}",
+    Severity.WARNING,
+)
+RISK_DATA_LOSS = Message(
+    "risk-data-loss",
+    "accept_data_loss lets a replica that is behind be promoted automatically",
+    "committed writes can be lost after the loss of a majority",
+    "remove it from [replace], unless availability matters more than the data",
+    Severity.WARNING,
+)
+RISK_SHORT_TOKEN = Message(
+    "risk-short-token",
+    "token_ms = {token_ms} is below the default of {default}",
+    "a busy or briefly paused node is then fenced",
+    "remove token_ms from [corosync], or raise it",
+    Severity.WARNING,
+)
+RISK_CLEAR_TEXT = Message(
+    "risk-clear-text",
+    "Corosync's traffic is not protected with {setting}",
+    "anyone who reaches UDP port 5405 can read it or disrupt the cluster",
+    "remove it from [corosync]",
+    Severity.WARNING,
+)
+RISK_TOKEN_IN_USER_DATA = Message(
+    "risk-token-in-user-data",
+    "the cluster token is in the user data",
+    "anyone who may describe the instance, and every local user, can read it and join",
+    'use source = "secretsmanager" in [secret]',
+    Severity.WARNING,
+)
+RISK_UNROUTED_ADDRESS = Message(
+    "risk-unrouted-address",
+    "[[resource]] {resource} adds an address that nothing assigns in EC2",
+    "Pacemaker reports it as started, but the VPC does not deliver its packets",
+    "use an [[address]] instead",
+    Severity.WARNING,
+)
+
+# --- on a founder -----------------------------------------------------------------------------
+
+VALIDATION_AWAITED = Message(
+    "wait-validation", "waiting for pcs to validate the spec", severity=Severity.OK
+)
