@@ -339,10 +339,11 @@ class Plan:
 
 @dataclass(frozen=True)
 class ExportUnsaid:
-    """Something in the cluster that no key of the spec can say, with the command that makes it."""
+    """A part of the cluster that the spec cannot express, and the command that recreates it."""
 
     what: str
     command: str
+    why: str = ""
 
 
 @dataclass(frozen=True)
@@ -363,6 +364,7 @@ class Export:
     obstacles: tuple[ExportObstacle, ...] = ()
     schema: int = SCHEMA
     hidden: tuple[str, ...] = ()  # dotted keys of `spec` whose value has `(hidden)` for a secret
+    temporary: tuple[ExportUnsaid, ...] = ()  # standby, maintenance, disabled resources, moves
 
 
 @dataclass(frozen=True)

@@ -34,8 +34,12 @@ def answer(host: Host, question: Sequence[str]) -> dict[str, Any]:
                 {"what": each.sentence, "cure": each.fix, "code": each.code}
                 for each in found.obstacles
             ]
-            unsupported = [asdict(each) for each in found.unsupported]
-            return {"spec": found.spec, "unsaid": unsupported, "obstacles": obstacles}
+            return {
+                "spec": found.spec,
+                "unsaid": [asdict(each) for each in found.unsupported if not each.temporary],
+                "temporary": [asdict(each) for each in found.unsupported if each.temporary],
+                "obstacles": obstacles,
+            }
         case ["surplus"]:
             return {"surplus": _surplus(host)}
         case ["nodes", instance_id] if re.fullmatch(INSTANCE_ID, instance_id):

@@ -46,6 +46,7 @@ BANNED = {
 
 # ADR 11 tells why: a node that is terminated, offline or gone cannot answer what pcs asks it.
 ARGUED = {
+    'FORCE = "--force"',  # in the comments of an export; muster never runs these commands
     '_BESIDE_ONE_ALIKE = "--force"',
     '_UNREACHABLE = ("--skip-offline", "--force")',
     'pcs_cluster.run(host, "stop", name, "--force", timeout=_STOPS)',

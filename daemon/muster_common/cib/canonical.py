@@ -11,6 +11,8 @@ _MAPS = frozenset({"pcmk_host_map", "pcmk_host_list"})
 
 def normal(place: Place, value: str) -> str:
     """Return a value for comparison; the order of a host map's entries is irrelevant."""
+    if place.operation is not None and (place.name, value) == ("interval", "0"):
+        return "0s"
     if place.name in _MAPS:
         return ";".join(sorted(value.replace(";", " ").split()))
     return value
@@ -34,6 +36,7 @@ def describe(element: Element, within: str = "") -> str:
     Only a location constraint's own rule has a score that counts. pcs 0.12 leaves out the others.
     """
     ignored = {"id"} if element.tag != "rule" or within == "rsc_location" else {"id", "score"}
+    ignored |= {"description"} if element.tag != "acl_role" else set()  # only a role has the key
     given = sorted(element.items())
     if element.tag == "nvpair":  # somebody may have written a password there
         given = [("value", shown(element.get("name", ""), element.get("value", "")))]

@@ -4,6 +4,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
+from xml.etree.ElementTree import Element
 
 if TYPE_CHECKING:  # it loads pydantic, and Corosync waits for muster-rejoin
     from muster_common.model.helper_protocol import Identity
@@ -136,3 +137,10 @@ def with_uuid(text: str, uuid: str) -> str:
             lines.insert(index + 1, f"{indent}cluster_uuid: {uuid}")
             return "\n".join(lines) + "\n"
     raise BrokenConfigError("pcs wrote no cluster_name")
+
+
+def as_element(section: Section, name: str = "corosync.conf") -> Element:
+    """Return a section as XML: inner sections are elements, options are attributes."""
+    found = Element(name, section.values)
+    found.extend(as_element(inner, key) for key, inner in section.sections)
+    return found

@@ -1,9 +1,10 @@
 """Reads name/value sets, cluster properties and defaults from a parsed CIB."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from xml.etree.ElementTree import Element
 
+from muster_common.cib import runtime
 from muster_common.spec import editions
 
 Argv = tuple[str, ...]
@@ -19,20 +20,40 @@ _DEFAULTS = {
 _MARK = f"configuration/rsc_defaults/meta_attributes/nvpair[@name='{editions.MARK}']"
 
 
-def pairs(root: Element, path: str) -> dict[str, str]:
-    """Return the values of the sets at a path that have no rule; the first occurrence wins."""
-    found: dict[str, str] = {}
-    for held in root.iterfind(path):
+def by_precedence(sets: Iterable[Element]) -> list[Element]:
+    """Return sets of nvpairs in the order in which Pacemaker looks for a value."""
+
+    def rank(held: Element) -> tuple[bool, float]:
+        score = held.get("score", "0")
+        number = float(score) if re.fullmatch(r"[+-]?([0-9]+|INFINITY)", score) else 0
+        return held.get("id") != "cib-bootstrap-options", -number
+
+    return sorted(sets, key=rank)
+
+
+def in_force(sets: Iterable[Element]) -> dict[str, tuple[Element, Element]]:
+    """Return name -> the set and the nvpair that apply where no rule does."""
+    found: dict[str, tuple[Element, Element]] = {}
+    for held in by_precedence(sets):
         for pair in held.iterfind("nvpair") if held.find("rule") is None else ():
-            found.setdefault(pair.get("name", ""), pair.get("value", ""))
+            found.setdefault(pair.get("name", ""), (held, pair))
     return found
 
 
+def pairs(root: Element, path: str) -> dict[str, str]:
+    """Return the values in force of the sets at a path that have no rule."""
+    found = in_force(root.iterfind(path))
+    return {name: pair.get("value", "") for name, (_, pair) in found.items()}
+
+
 def properties(root: Element) -> dict[str, str]:
-    """Return the cluster properties, without the state that SAP's agents keep beside them."""
-    path = "configuration/crm_config/cluster_property_set"
-    state = pairs(root, f"{path}[@id='SAPHanaSR']")
-    return {name: value for name, value in pairs(root, path).items() if name not in state}
+    """Return the cluster properties, without the state that agents keep beside them."""
+    found = in_force(root.iterfind("configuration/crm_config/cluster_property_set"))
+    return {
+        name: pair.get("value", "")
+        for name, (held, pair) in found.items()
+        if not runtime.is_agent_property(held, name)
+    }
 
 
 def defaults(root: Element, kind: str = DEFAULT) -> dict[str, str]:
@@ -73,12 +94,7 @@ def plain(text: str) -> str | int | bool:
     """Return a CIB value as the TOML type that people would write; pcs gets the same text."""
     if text in {"true", "false"}:
         return text == "true"
-    return int(text) if re.fullmatch(r"0|-?[1-9]\d{0,17}", text) else text
-
-
-def plain_pairs(element: Element, path: str) -> dict[str, str | int | bool]:
-    """Return `pairs` with TOML types."""
-    return {name: plain(value) for name, value in pairs(element, path).items()}
+    return int(text) if re.fullmatch(r"0|-?[1-9][0-9]{0,17}", text) else text
 
 
 def host_map(text: str) -> dict[str, str] | None:

@@ -41,12 +41,6 @@ def top_level(root: Element) -> Iterator[tuple[Element, Element | None]]:
         yield (inside[0], child) if len(inside) == 1 else (child, None)
 
 
-def cloned(root: Element) -> dict[str, str]:
-    """Return the id of each clone -> the id of the cloned resource."""
-    found = top_level(root)
-    return {clone.get("id", ""): each.get("id", "") for each, clone in found if clone is not None}
-
-
 def agent_of(primitive: Element) -> str:
     """Return an agent as the spec names it, such as `ocf:heartbeat:IPaddr2`."""
     parts = (primitive.get(name) for name in ("class", "provider", "type"))

@@ -2,12 +2,17 @@
 
 import re
 import shlex
-from collections.abc import Iterator
 from xml.etree.ElementTree import Element
+
+from muster_common.cib.tracked import Reading
 
 _WORD = re.compile(r"[^\s()]+")
 _COMPARISONS = {"lt", "gt", "lte", "gte", "eq", "ne"}
 _TYPES = {"string", "integer", "number", "version"}
+_KEYWORDS = frozenset(
+    {"and", "or", "date", "date-spec", "defined", "not_defined", "op", "resource"}
+)
+_TYPED = {"integer": r"-?\d+", "number": r"-?\d+(\.\d+)?", "version": r"\d+(\.\d+)*"}
 _PAIR = re.compile(r"[a-z]+=[0-9-]+")
 
 
@@ -64,58 +69,58 @@ def _after_pairs(words: list[str]) -> list[str]:
     return words
 
 
-def rule_text(rule: Element) -> str | None:
-    """Return a rule in pcs syntax, or None if pcs has no syntax for a part of it."""
-    parts = [_part(each) for each in rule]
-    if None in parts or not parts:
-        return None
-    return f" {rule.get('boolean-op', 'and')} ".join(part for part in parts if part)
+def rule_text(rule: Element, reading: Reading) -> str:
+    """Return a rule in the syntax of pcs(8). A part that pcs cannot write stays unread."""
+    # Only the score of a location's own rule counts, and its table reads that.
+    reading.mark(rule, "score")
+    parts = (_part(each, reading) for each in rule)
+    return f" {reading.get(rule, 'boolean-op', 'and')} ".join(filter(None, parts))
 
 
-def _part(part: Element) -> str | None:
+def _part(part: Element, reading: Reading) -> str:
     match part.tag:
         case "rule":
-            inside = rule_text(part)
-            return None if inside is None else f"({inside})"
+            return f"({rule_text(part, reading)})"
         case "rsc_expression":
-            named = (part.get(key, "") for key in ("class", "provider", "type"))
+            named = (reading.get(part, key) for key in ("class", "provider", "type"))
             return f"resource {':'.join(named)}"
         case "op_expression":
-            interval = part.get("interval")
-            return f"op {part.get('name')}" + (f" interval={interval}" if interval else "")
+            interval = reading.get(part, "interval")
+            return f"op {reading.get(part, 'name')}" + (f" interval={interval}" if interval else "")
         case "date_expression":
-            return _date(part)
+            return _date(part, reading)
         case "expression":
-            return " ".join(_comparison(part))
-    return None
+            return _comparison(part, reading)
+    return ""
 
 
-def _comparison(part: Element) -> Iterator[str]:
-    attribute, operation = part.get("attribute", ""), part.get("operation", "")
+def _comparison(part: Element, reading: Reading) -> str:
+    attribute, value = part.get("attribute", ""), part.get("value", "")
+    if _KEYWORDS & {attribute, value} or re.search(r"[()]", attribute + value):
+        return ""
+    reading.mark(part, "attribute", *(("value-source",) * (part.get("value-source") == "literal")))
+    operation, kind = reading.get(part, "operation"), part.get("type", "")
     if operation in {"defined", "not_defined"}:
-        yield from (operation, attribute)
-        return
-    yield from (attribute, operation)
-    if kind := part.get("type"):
-        yield kind
-    yield shlex.quote(part.get("value", ""))
+        reading.mark(part, "type", "value")  # Pacemaker ignores both here
+        return f"{operation} {attribute}"
+    if re.fullmatch(_TYPED.get(kind, ".*"), value):
+        reading.mark(part, "type", "value")
+    return " ".join(filter(None, (attribute, operation, kind, shlex.quote(value))))
 
 
-def _date(part: Element) -> str | None:
-    """Return a condition on the time."""
-    start, end = part.get("start", ""), part.get("end", "")
+def _date(part: Element, reading: Reading) -> str:
     inner = next(iter(part), None)
-    pairs = inner.items() if inner is not None else ()
-    inside = " ".join(f"{name}={value}" for name, value in pairs if name != "id")
-    match part.get("operation", ""):
+    names = [name for name in inner.attrib if name != "id"] if inner is not None else []
+    inside = " ".join(f"{name}={reading.get(inner, name)}" for name in names if inner is not None)
+    match reading.get(part, "operation", "in_range"):
         case "lt":
-            return f"date lt {end}"
+            return f"date lt {reading.get(part, 'end')}"
         case "gt":
-            return f"date gt {start}"
+            return f"date gt {reading.get(part, 'start')}"
         case "date_spec":
             return f"date-spec {inside}"
         case "in_range" if inside:
-            return f"date in_range {start} to duration {inside}"
-        case "in_range":
-            return " ".join(filter(None, ("date in_range", start, "to", end)))
-    return None
+            return f"date in_range {reading.get(part, 'start')} to duration {inside}"
+        case "in_range" if {"start", "end"} <= part.attrib.keys():
+            return f"date in_range {reading.get(part, 'start')} to {reading.get(part, 'end')}"
+    return ""

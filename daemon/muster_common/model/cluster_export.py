@@ -9,10 +9,19 @@ from muster_common.model.cluster import Member
 
 @dataclass(frozen=True)
 class Unsupported:
-    """Configuration that the spec cannot express, and the command that recreates it."""
+    """Configuration that the spec cannot express, and the command that recreates it.
+
+    Attributes:
+        what: the element or value.
+        command: for a cluster that was formed from the exported spec.
+        why: the reason, where a table or the validation gave one.
+        temporary: it is a state such as standby, maintenance or a move.
+    """
 
     what: str
     command: str
+    why: str = ""
+    temporary: bool = False
 
 
 @dataclass(frozen=True)

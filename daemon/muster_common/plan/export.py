@@ -1,11 +1,18 @@
-"""Exports a running cluster as a spec."""
+"""Exports a running cluster as a valid spec, and reports everything that the spec lacks."""
 
-from functools import reduce
+from functools import partial
 
+from muster_common.cib import corosync_conf
+from muster_common.cib.normal import normalized
 from muster_common.model.cluster_export import Unsupported
+from muster_common.plan.admission import Admission
+from muster_common.plan.leftovers import Leftovers
+from muster_common.plan.validate import validate
 from muster_common.spec import loader
 from muster_common.spec.schema import Spec
-from muster_common.tables.live import Live, merged
+from muster_common.tables.cluster import identity
+from muster_common.tables.facts import Facts
+from muster_common.tables.live import Live, Source
 from muster_common.tables.registry import TABLES
 
 
@@ -13,10 +20,17 @@ def exported(live: Live) -> tuple[Spec, tuple[Unsupported, ...]]:
     """Return the spec that builds such a cluster, and the configuration that it cannot express.
 
     Raises:
-        SettingsError: a name or a value is out of the spec's bounds.
+        SettingsError: the cluster's name is invalid.
     """
-    parts = [each.export(live) for each in TABLES]
-    spec = loader.of_tables(reduce(merged, (part.tables for part in parts)))
+    root, conf = normalized(live.root), corosync_conf.as_element(live.conf)
+    bare = loader.of_tables({"cluster": identity(live)})
+    admission = Admission(bare, partial(validate, facts=Facts(subnet=live.subnet)))
+    for each in sorted(TABLES, key=lambda table: table.export_turn):
+        source = Source(live, root, conf, admission.spec, admission.marks)
+        if fragment := each.export(source):
+            admission.add(source.implied.of(root, fragment))
+    spec = admission.spec
     for each in TABLES:
-        spec = each.refine(spec, live)
-    return spec, tuple(each for part in parts for each in part.unsupported)
+        spec = each.refine(spec)
+    left = Leftovers(admission.marks, admission.reasons)
+    return spec, (*left.of_cib(root), *left.of_corosync(conf))

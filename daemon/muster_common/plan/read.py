@@ -3,6 +3,7 @@
 from xml.etree.ElementTree import Element
 
 from muster_common.cib.corosync_conf import Section
+from muster_common.cib.normal import normalized
 from muster_common.model.config_diff import Place, Values
 from muster_common.redaction import shown
 from muster_common.spec.schema import Spec
@@ -14,7 +15,8 @@ _MAINTENANCE = Place("property", name="maintenance-mode")
 
 def values(root: Element) -> dict[Place, str]:
     """Return everything that is configured in a CIB, except node attributes."""
-    return {place: value for each in TABLES for place, value in each.read(root)}
+    normal = normalized(root)
+    return {place: value for each in TABLES for place, value in each.read(normal)}
 
 
 def observed(spec: Spec, facts: Facts, cib: Element, conf: Section) -> tuple[Values, Values]:

@@ -93,6 +93,7 @@ class StonithDevice:
     options: Options = field(default_factory=dict)
     operations: dict[str, Options] = field(default_factory=dict)
     meta: Options = field(default_factory=dict)
+    default_operations: bool = True
 
 
 @dataclass(frozen=True)

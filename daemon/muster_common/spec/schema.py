@@ -235,6 +235,7 @@ class Resource:
     clone: bool | dict[str, Scalar] = False
     utilization: Utilization = field(default_factory=dict)
     bundle: CibId | None = None
+    default_operations: bool = True
 
     @property
     def actions(self) -> tuple[tuple[str, Options], ...]:

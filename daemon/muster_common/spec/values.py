@@ -7,7 +7,7 @@ from pydantic import ConfigDict, Field
 # RFC 1123 with underscores: hostnamectl, Corosync, Pacemaker and pcs take them.
 HOST_NAME = r"^[A-Za-z0-9_](?:[A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?(?:\.[A-Za-z0-9_-]{1,63}){0,8}$"
 # An XML id as pcs accepts it: the CIB uses resource and group names as ids.
-CIB_ID = r"^[A-Za-z_][A-Za-z0-9_.-]{0,63}$"
+CIB_ID = r"^[A-Za-z_][A-Za-z0-9_.-]{0,254}$"
 
 PATTERN = "regexp%"  # begins a regular expression where pcs takes a name
 

@@ -5,6 +5,7 @@ from collections.abc import Collection, Iterator
 from functools import partial
 from xml.etree.ElementTree import Element
 
+from muster_common.cib.tracked import Fragment, Read, Reading, nonempty
 from muster_common.messages.cluster import settings as messages
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import PcsCommand, Stage
@@ -13,7 +14,7 @@ from muster_common.spec.schema import AclRole, AclUser, Spec
 from muster_common.tables import resource_ids
 from muster_common.tables.checks import at, ids_of, validate_each
 from muster_common.tables.facts import Facts
-from muster_common.tables.live import Exported, Live, Toml
+from muster_common.tables.live import Source
 from muster_common.tables.table import WholeTable
 
 
@@ -23,6 +24,7 @@ class AclRoles(WholeTable):
     keys = ("acl_role",)
     kinds = ("acl role",)
     path = "acls/acl_role"
+    export_turn = 2  # after the property enable-acl
 
     def ids(self, spec: Spec) -> Iterator[tuple[str, str]]:
         return ids_of("acl_role", spec.acl_role)
@@ -46,20 +48,14 @@ class AclRoles(WholeTable):
                 tuple(each.id for each in role.permission if each.id),
             )
 
-    def export(self, live: Live) -> Exported:
-        found = [
-            {
-                "id": each.get("id", ""),
-                "description": each.get("description", ""),
-                "permission": [_permission(one) for one in each.iterfind("acl_permission")],
-            }
-            for each in self.elements(live.root)
-        ]
-        return Exported({"acl_role": found})
+    def export(self, source: Source) -> Fragment:
+        return {"acl_role": [_exported_role(each) for each in self.elements(source.root)]}
 
 
 class _Accounts(WholeTable):
     """Users or groups of the operating system, and their roles."""
+
+    export_turn = AclRoles.export_turn
 
     def _entries(self, spec: Spec) -> tuple[AclUser, ...]:
         found: tuple[AclUser, ...] = getattr(spec, self.keys[0])
@@ -86,12 +82,8 @@ class _Accounts(WholeTable):
             why = f"[[{self.keys[0]}]] {each.id}"
             yield PcsCommand(argv, why, self.owner(each.id), Stage.ACCOUNT)
 
-    def export(self, live: Live) -> Exported:
-        found = [
-            {"id": each.get("id", ""), "roles": [role.get("id", "") for role in each]}
-            for each in self.elements(live.root)
-        ]
-        return Exported({self.keys[0]: found})
+    def export(self, source: Source) -> Fragment:
+        return {self.keys[0]: [_exported_account(each) for each in self.elements(source.root)]}
 
 
 class AclUsers(_Accounts):
@@ -128,9 +120,19 @@ def _role(role: AclRole) -> Iterator[str]:
         yield from (each.kind, *(("id", each.id) if each.id else ("xpath", str(each.xpath))))
 
 
-def _permission(permission: Element) -> Toml:
-    found = {"kind": permission.get("kind", "")}
-    for attribute, key in (("xpath", "xpath"), ("reference", "id")):
-        if value := permission.get(attribute):
-            found[key] = value
-    return found
+def _exported_role(role: Element) -> Read:
+    reading = Reading()
+    keys = {"kind": "kind", "xpath": "xpath", "id": "reference"}
+    permissions = [
+        nonempty(**{key: reading.get(each, name) for key, name in keys.items()})
+        for each in role.iterfind("acl_permission")
+    ]
+    description = reading.get(role, "description")
+    table = {"id": role.get("id", ""), "description": description, "permission": permissions}
+    return reading.whole(role, table)
+
+
+def _exported_account(account: Element) -> Read:
+    reading = Reading()
+    roles = [reading.get(each, "id") for each in account.iterfind("role")]
+    return reading.whole(account, {"id": account.get("id", ""), "roles": roles})

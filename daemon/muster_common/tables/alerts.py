@@ -5,18 +5,16 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from xml.etree.ElementTree import Element
 
-from muster_common.cib import reader
 from muster_common.cib.pcs import pairs
+from muster_common.cib.tracked import Fragment, Read, Reading, read_pairs
 from muster_common.messages import spec as messages
 from muster_common.messages.cluster.settings import ALERT_RECIPIENT_INVALID
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import PcsCommand
-from muster_common.redaction import is_secret
 from muster_common.spec.schema import Alert, Recipient, Scalar, Spec
-from muster_common.tables import unsupported
 from muster_common.tables.checks import at, ids_of, validate_each, validate_options
 from muster_common.tables.facts import Facts
-from muster_common.tables.live import Exported, Live, Toml, optional
+from muster_common.tables.live import Source
 from muster_common.tables.table import WholeTable
 
 _OWN = "muster:"
@@ -53,14 +51,8 @@ class Alerts(WholeTable):
             for words in _words(alert):
                 yield PcsCommand(("alert", *words), why, self.owner(alert.id))
 
-    def export(self, live: Live) -> Exported:
-        found = self.elements(live.root)
-        recipients = (each for alert in found for each in alert.iterfind("recipient"))
-        secrets = (
-            *unsupported.secret_options(found, ("alert",), "options"),
-            *unsupported.secret_options(recipients, ("alert", "recipient"), "options"),
-        )
-        return Exported({"alert": [_exported(each) for each in found]}, secrets)
+    def export(self, source: Source) -> Fragment:
+        return {"alert": [_exported(each) for each in self.elements(source.root)]}
 
 
 def _words(alert: Alert) -> Iterator[tuple[str, ...]]:
@@ -117,22 +109,22 @@ def _invalid_recipients(alert: Alert) -> Iterator[Problem]:
             )
 
 
-def _exported(alert: Element) -> Toml:
+def _exported(alert: Element) -> Read:
+    reading = Reading()
     recipients = [
-        {"value": each.get("value", ""), **_exported_values(each)}
+        {"value": reading.get(each, "value"), **_exported_values(each)}
         for each in alert.iterfind("recipient")
     ]
-    return {
+    path = named(reading.get(alert, "path"))
+    table = {
         "id": alert.get("id", ""),
-        "path": named(alert.get("path", "")),
+        "path": path,
         **_exported_values(alert),
-        **optional("recipient", recipients),
+        "recipient": recipients,
     }
+    return reading.whole(alert, table)
 
 
-def _exported_values(element: Element) -> Toml:
-    return {
-        key: {name: value for name, value in found.items() if not is_secret(name)}
-        for path, key in (("instance_attributes", "options"), ("meta_attributes", "meta"))
-        if (found := reader.plain_pairs(element, path))
-    }
+def _exported_values(owner: Element) -> Fragment:
+    options, meta = (read_pairs(owner, tag) for tag in ("instance_attributes", "meta_attributes"))
+    return {"options": options, "meta": meta}

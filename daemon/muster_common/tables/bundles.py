@@ -13,18 +13,16 @@ from xml.etree.ElementTree import Element
 
 from muster_common.cib import resources
 from muster_common.cib.pcs import pairs, scalar
-from muster_common.cib.reader import plain
+from muster_common.cib.tracked import Fragment, Read, Reading, read_attribute, read_pairs
 from muster_common.messages import bundles as messages
 from muster_common.messages.cluster.files import DRIFT_PART_ADDED
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Stage
 from muster_common.redaction import is_secret
 from muster_common.spec.schema import Bundle, Options, Spec
-from muster_common.tables import unsupported
 from muster_common.tables.checks import at, ids_of, validate_each, validate_options
 from muster_common.tables.facts import Facts
-from muster_common.tables.live import Exported, Live, Toml, optional
-from muster_common.tables.resources.base import exported_meta
+from muster_common.tables.live import Source
 from muster_common.tables.sides import Sides
 from muster_common.tables.table import Table
 
@@ -110,17 +108,9 @@ class Bundles(Table):
         delete = " ".join(("pcs", *self.delete(owner)))
         return DRIFT_PART_ADDED(kind=owner.kind, id=owner.id, delete=delete, table="a [[bundle]]")
 
-    def export(self, live: Live) -> Exported:
-        found = live.root.findall("configuration/resources/bundle")
-        return Exported(
-            {"bundle": [_exported(each) for each in found if is_supported(each)]},
-            tuple(unsupported.element(each) for each in found if not is_supported(each)),
-        )
-
-
-def is_supported(bundle: Element) -> bool:
-    """Return True if the spec can name a bundle's container engine."""
-    return any(each.tag in ENGINES for each in bundle)
+    def export(self, source: Source) -> Fragment:
+        found = source.find("resources/bundle")
+        return {"bundle": [_exported(each, e) for each in found for e in each if e.tag in ENGINES]}
 
 
 def _words(bundle: Bundle) -> Iterator[str]:
@@ -153,21 +143,25 @@ def _read(bundle: Element) -> Iterator[tuple[Place, str]]:
     yield from resources.attributes(bundle)
 
 
-def _exported(bundle: Element) -> Toml:
-    [engine] = (each for each in bundle if each.tag in ENGINES)
-    network = bundle.find("network")
-    maps = {part.value: [_plain(one) for one in bundle.iterfind(at)] for part, at in _MAPS.items()}
-    return {
+def _exported(bundle: Element, engine: Element) -> Read:
+    reading, network = Reading(), bundle.find("network")
+    container: Fragment = {_TYPE: engine.tag} if engine.tag != ENGINES[0] else {}
+    entry = {
         "id": bundle.get("id", ""),
-        "container": ({_TYPE: engine.tag} if engine.tag != ENGINES[0] else {}) | _plain(engine),
-        **optional("network", _plain(network) if network is not None else {}),
-        **{part: held for part, held in maps.items() if held},
-        **optional("meta", exported_meta(bundle)),
+        "container": container | _options(engine) | {"image": reading.get(engine, "image")},
+        "network": _options(network) if network is not None else {},
+        **{
+            part.value: [Reading().whole(one, _options(one)) for one in bundle.iterfind(path)]
+            for part, path in _MAPS.items()
+        },
+        "meta": read_pairs(bundle, "meta_attributes"),
     }
+    return reading.of(bundle, entry)
 
 
-def _plain(element: Element) -> Toml:
-    return {name: plain(value) for name, value in element.items() if name != "id"}
+def _options(element: Element) -> Fragment:
+    named = (name for name, value in element.items() if name != "id" and value)
+    return {name: read_attribute(element, name) for name in named}
 
 
 # --- validation -------------------------------------------------------------------------------

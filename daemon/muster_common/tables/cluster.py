@@ -1,7 +1,8 @@
 """`[cluster]`: name, size and edition. Other tables derive their defaults from them."""
 
 from muster_common.cib import reader
-from muster_common.tables.live import Exported, Live
+from muster_common.cib.tracked import Fragment
+from muster_common.tables.live import Live
 from muster_common.tables.table import Table
 
 SIZES = range(2, 17)
@@ -12,7 +13,8 @@ class ClusterTable(Table):
 
     keys = ("cluster",)
 
-    def export(self, live: Live) -> Exported:
-        size = min(max(len(live.members), SIZES[0]), SIZES[-1])
-        found = {"name": live.name, "size": size, "edition": reader.edition(live.root)}
-        return Exported({"cluster": found})
+
+def identity(live: Live) -> Fragment:
+    """Return `[cluster]` of a running cluster; an export begins with it."""
+    size = min(max(len(live.nodes), SIZES[0]), SIZES[-1])
+    return {"name": live.name, "size": size, "edition": reader.edition(live.root)}

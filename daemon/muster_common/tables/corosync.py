@@ -7,14 +7,12 @@ a cluster is founded. Names and values are those of pcs 0.10 to 0.12.
 import re
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
-from typing import Any
 from xml.etree.ElementTree import Element
 
 from muster_common import corosync_timeouts
-from muster_common.cib import corosync_conf
 from muster_common.cib.corosync_conf import Section
 from muster_common.cib.pcs import START_ALL, STOP_ALL, assignments, by_part, pairs, scalar
-from muster_common.cib.reader import plain
+from muster_common.cib.tracked import Fragment, nonempty
 from muster_common.corosync_timeouts import (
     CONSENSUS,
     OWN_COEFFICIENT,
@@ -24,11 +22,11 @@ from muster_common.corosync_timeouts import (
 from muster_common.messages.cluster import settings as messages
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Stage, Values
-from muster_common.spec.schema import Cluster, Options, Spec
-from muster_common.tables import unsupported
+from muster_common.spec.schema import Options, Spec
+from muster_common.tables import corosync_defaults
 from muster_common.tables.checks import at
 from muster_common.tables.facts import Facts
-from muster_common.tables.live import Exported, Live
+from muster_common.tables.live import Source
 from muster_common.tables.quorum import OPTIONS as QUORUM_OPTIONS
 from muster_common.tables.quorum import quorum_options
 from muster_common.tables.sides import Sides
@@ -75,9 +73,9 @@ _USUAL_CRYPTO: Options = {"cipher": "aes256", "hash": "sha256"}
 _PREFIXES = {"compression": "knet_compression_", "crypto": "crypto_"}
 # Milliseconds: Corosync's, where the file has none (corosync.conf(5)).
 _USUAL_TIMES = {"token": "3000", "token_coefficient": str(corosync_timeouts.TOKEN_COEFFICIENT)}
-_WRITTEN_BY_PCS = frozenset({"version", "cluster_name", "cluster_uuid", "transport"})
 _TOKEN = Place("corosync", "", Part.TOTEM, "token")
 _RESTART = "corosync takes it only while the whole cluster is stopped"
+_ENCRYPTION = tuple(Place("corosync", "", Part.CRYPTO, name) for name in _USUAL_CRYPTO)
 
 
 class CorosyncTable(Table):
@@ -109,30 +107,25 @@ class CorosyncTable(Table):
         for argv in (STOP_ALL, *changes, START_ALL):
             yield PcsCommand(argv, _RESTART, owner, Stage.RESTART)
 
-    def export(self, live: Live) -> Exported:
+    def export(self, source: Source) -> Fragment:
         """Return the options that differ from the file that muster writes by default."""
-        conf, found = live.conf, dict[str, Any]()
-        kind = conf.get("totem", "transport") or KNET
+        conf, totem = source.live.conf, source.conf.findall("totem")
+        kind, usual = conf.get("totem", "transport") or KNET, wanted(source.spec)
+        found: Fragment = nonempty(links=corosync_defaults.links(source))
         if kind != KNET:
-            found["transport"] = {_TYPE: kind}
-        counts = (len(corosync_conf.links(conf, name)) for name, _ in corosync_conf.nodes(conf))
-        if (links := max(counts, default=1)) > 1:
-            found["links"] = links
-        usual = wanted(Spec(Cluster("any", 3)))
-        for place, value in live_values(conf).items():
-            if usual.get(place) == value or place.part == Part.QUORUM:
-                continue
-            if place == _TOKEN:
-                found["token_ms"] = int(value)
-            else:
-                found.setdefault(place.part.value, {})[place.name] = plain(value)
-        left = (
-            unsupported.command("corosync totem", *_updating(Part.TOTEM), f"{name}={value}")
-            for section in conf.all("totem")
-            for name, value in section.values.items()
-            if name not in _WRITTEN_BY_PCS and not written({name: value}, {})
-        )
-        return Exported({"corosync": found}, tuple(left))
+            found["transport"] = {_TYPE: corosync_defaults.option(totem, "transport", kind)}
+        unencrypted = dict.fromkeys(_ENCRYPTION, "none") if kind == KNET else {}
+        for place, value in (unencrypted | live_values(conf)).items():
+            name = f"{_PREFIXES.get(place.part, '')}{place.name}"
+            read = corosync_defaults.option(totem, name, value)
+            if usual.get(place) == value:
+                source.implied.imply(read)
+            elif place == _TOKEN:
+                found["token_ms"] = read
+            elif place.part != Part.QUORUM:
+                found.setdefault(place.part.value, {})[place.name] = read
+        corosync_defaults.imply(source)
+        return {"corosync": found}
 
 
 def _key(place: Place) -> str:
@@ -207,6 +200,9 @@ def wanted_of_formed(
         token = replace(growing, name="token")
         if "corosync.token_ms" not in named and live.get(token) == _FORMER_TOKEN:
             found[token] = _FORMER_TOKEN
+    for place in _ENCRYPTION:  # Corosync's default is none
+        if found.get(place) == "none" and place not in live:
+            del found[place]
     return found
 
 
@@ -216,7 +212,11 @@ def live_values(conf: Section) -> dict[Place, str]:
         {name: value for section in conf.all(part) for name, value in section.values.items()}
         for part in ("totem", "quorum")
     )
-    return written(_USUAL_TIMES | totem, votes)
+    found = written(_USUAL_TIMES | totem, votes)
+    if totem.get("transport", KNET) == KNET:
+        return found
+    # Only knet encrypts: with another transport, "none" is the same as no option.
+    return {p: value for p, value in found.items() if p not in _ENCRYPTION or value != "none"}
 
 
 def written(totem: Mapping[str, str], quorum: Mapping[str, str]) -> dict[Place, str]:

@@ -2,13 +2,13 @@
 
 import re
 from collections.abc import Collection, Iterable, Iterator
-from dataclasses import replace
 from xml.etree.ElementTree import Element
 
 from muster_common.cib import reader
 from muster_common.cib.pcs import assignments
 from muster_common.cib.reader import DEFAULT, DEFAULTS, OPERATION_DEFAULT
 from muster_common.cib.states import STATES
+from muster_common.cib.tracked import Fragment, read_pairs
 from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import Owner, PcsCommand, Place
@@ -19,7 +19,7 @@ from muster_common.tables.checks import at, validate_options
 from muster_common.tables.facts import Facts
 from muster_common.tables.fencing import stonith
 from muster_common.tables.fencing.stonith import Setting
-from muster_common.tables.live import Exported, Live
+from muster_common.tables.live import Source
 from muster_common.tables.resources import failure_handling
 from muster_common.tables.resources.failure_handling import FAILURE_TIMEOUT
 from muster_common.tables.sides import Sides
@@ -32,6 +32,7 @@ class _Defaults(Table):
     """One unconditional set of defaults."""
 
     has_defaults = True
+    tag = ""  # of its section in the CIB
 
     def _settings(self, spec: Spec, size: int) -> tuple[Setting, ...]:
         raise NotImplementedError
@@ -55,12 +56,19 @@ class _Defaults(Table):
         command = reader.changing_defaults(sides.cib, owner.kind)
         yield PcsCommand((*command, *assignments(places, sides.of(owner)[0])), "", owner)
 
+    def export(self, source: Source) -> Fragment:
+        live = read_pairs(source.section(self.tag), "meta_attributes")
+        usual = self._settings(source.spec, source.spec.cluster.size)
+        return {self.keys[0]: stonith.overrides(live, usual, source.implied)}
+
 
 class ResourceDefaults(_Defaults):
     """The default meta attributes of all resources."""
 
     keys = ("resource-defaults",)
     kinds = (DEFAULT,)
+    tag = "rsc_defaults"
+    export_turn = 1  # the default failure timeout depends on all other timeouts
 
     def _settings(self, spec: Spec, size: int) -> tuple[Setting, ...]:
         return stonith.resource_defaults(spec, size)
@@ -78,23 +86,16 @@ class ResourceDefaults(_Defaults):
                 return failure_handling.INPUTS
         return super().sources(place, sides)
 
-    def refine(self, spec: Spec, live: Live) -> Spec:
-        usual = self._settings(spec, spec.cluster.size)
-        return replace(spec, resource_defaults=stonith.overrides(reader.defaults(live.root), usual))
-
 
 class OperationDefaults(_Defaults):
     """The default options of all operations."""
 
     keys = ("resource-op-defaults",)
     kinds = (OPERATION_DEFAULT,)
+    tag = "op_defaults"
 
     def _settings(self, spec: Spec, size: int) -> tuple[Setting, ...]:
         return stonith.operation_defaults(spec)
 
     def validate(self, spec: Spec, facts: Facts) -> Iterator[Problem]:
         return validate_options("[resource-op-defaults]", self.keys[0], spec.resource_op_defaults)
-
-    def export(self, live: Live) -> Exported:
-        found = reader.defaults(live.root, OPERATION_DEFAULT)
-        return Exported({self.keys[0]: stonith.overrides(found, ())})

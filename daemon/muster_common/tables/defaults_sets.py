@@ -8,16 +8,14 @@ from muster_common.cib import reader
 from muster_common.cib.pcs import pairs
 from muster_common.cib.reader import DEFAULT, DEFAULTS, OPERATION_DEFAULT, plain
 from muster_common.cib.rules import rule_text, rule_words
-from muster_common.errors import SettingsError
+from muster_common.cib.tracked import Fragment, Read, Reading, refused
 from muster_common.messages.cluster import settings as messages
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import PcsCommand
-from muster_common.spec import loader
 from muster_common.spec.schema import DefaultsSet, Spec
-from muster_common.tables import unsupported
 from muster_common.tables.checks import at, ids_of, validate_each, validate_options
-from muster_common.tables.facts import NO_FACTS, Facts
-from muster_common.tables.live import Exported, Live, Toml
+from muster_common.tables.facts import Facts
+from muster_common.tables.live import Source
 from muster_common.tables.table import WholeTable
 
 _ABOUT = r"(?:resource [a-z-]*:[\w.-]*:[\w@.-]*|op [\w-]+(?: interval=\w+)?)"
@@ -64,24 +62,8 @@ class _DefaultsSets(WholeTable):
             why = f"[[{self.keys[0]}]] {each.id} of the spec"
             yield PcsCommand(argv, why, self.owner(each.id))
 
-    def export(self, live: Live) -> Exported:
-        entries, left = [], []
-        for entry in map(_exported, self.elements(live.root)):
-            if self._is_valid(entry):
-                entries.append(entry)
-                continue
-            meta = (f"{key}={value}" for key, value in entry["meta"].items())
-            words = ("set", "create", "meta", *meta, "rule", *entry["rule"].split())
-            what = f"{self.defaults} {entry['id']}"
-            left.append(unsupported.command(what, *DEFAULTS[self.defaults], *words))
-        return Exported({self.keys[0]: entries}, tuple(left))
-
-    def _is_valid(self, entry: Toml) -> bool:
-        try:
-            spec = loader.of_tables({"cluster": {"name": "any", "size": 3}, self.keys[0]: [entry]})
-        except SettingsError:
-            return False
-        return not any(self.validate(spec, NO_FACTS))
+    def export(self, source: Source) -> Fragment:
+        return {self.keys[0]: [_exported(each) for each in self.elements(source.root)]}
 
 
 class ResourceDefaultsSets(_DefaultsSets):
@@ -100,15 +82,15 @@ class OperationDefaultsSets(_DefaultsSets):
     defaults = OPERATION_DEFAULT
 
 
-def _exported(held: Element) -> Toml:
-    rule, score = held.find("rule"), held.get("score", "0")
-    return {
+def _exported(held: Element) -> Read:
+    reading, meta = Reading(), {}
+    for pair in held.iterfind("nvpair"):
+        if pair.get("value") and pair.get("name") not in meta:
+            meta[reading.get(pair, "name")] = plain(reading.get(pair, "value"))
+    entry = {
         "id": held.get("id", ""),
-        "rule": (rule_text(rule) if rule is not None else None) or "",
-        "meta": {
-            each.get("name", ""): plain(each.get("value", ""))
-            for each in held
-            if each.tag == "nvpair"
-        },
-        **({"score": int(score) if score.isdecimal() else score} if score != "0" else {}),
+        "rule": rule_text(held.findall("rule")[0], reading),
+        "meta": meta,
+        "score": plain(reading.get(held, "score", "0")),
     }
+    return reading.whole(held, entry) if meta else refused(held, "it sets nothing")

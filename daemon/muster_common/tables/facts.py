@@ -14,6 +14,8 @@ class Metadata:
     parameters: frozenset[str]
     required: frozenset[str]
     actions: frozenset[str]
+    # Each entry is names, separated by spaces, whose values no two resources may share.
+    unique: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True)

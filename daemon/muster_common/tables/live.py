@@ -1,32 +1,36 @@
-"""A running cluster as the export sees it, and the result of exporting one table."""
+"""What a table exports from: the running cluster, and the spec read from it so far."""
 
-from collections.abc import Callable, Collection, Mapping
+import re
+from collections.abc import Callable, Collection, Iterator, Mapping, Set
 from dataclasses import dataclass, field
-from typing import Any
+from ipaddress import IPv4Network
 from xml.etree.ElementTree import Element
 
 from muster_common.cib import reader
 from muster_common.cib.corosync_conf import Section
+from muster_common.cib.tracked import Mark, Reading
 from muster_common.model.cluster import Member
-from muster_common.model.cluster_export import Unsupported
-from muster_common.spec import loader
 from muster_common.spec.schema import Spec
+from muster_common.tables.facts import Metadata
 
-Toml = dict[str, Any]
-Recommended = Mapping[str, tuple[dict[str, str], ...]]  # action -> the options of its operations
+Recommended = Mapping[str, tuple[dict[str, str], ...]]
+"""Action -> the operations that pcs creates from an agent's metadata."""
 
 
 @dataclass(frozen=True)
 class Live:
-    """The configuration of a running cluster.
+    """A running cluster, as the helper reads it.
 
     Attributes:
         root: its CIB.
         conf: its corosync.conf.
-        nodes: name -> address, as that lists them.
+        nodes: name -> address, as corosync.conf lists them.
         region: of the instances.
-        parameters: fence agent -> what its metadata lists.
-        recommended: resource agent -> what it recommends for its operations.
+        parameters: fence agent -> the parameters in its metadata.
+        recommended: resource agent -> its default operations.
+        metadata: agent, such as `stonith:fence_aws` -> its metadata, None if it is not installed.
+            Without this, agents are not checked.
+        subnet: of this node.
     """
 
     root: Element
@@ -35,6 +39,8 @@ class Live:
     region: str
     parameters: Callable[[str], Collection[str]]
     recommended: Callable[[str], Recommended]
+    metadata: Callable[[str], Metadata | None] | None = None
+    subnet: IPv4Network | None = None
 
     @property
     def name(self) -> str:
@@ -42,42 +48,64 @@ class Live:
         return self.conf.get("totem", "cluster_name")
 
     @property
+    def plugs(self) -> dict[str, str]:
+        """Node name -> what the fence devices call it; an instance id wins over other names."""
+        found: dict[str, str] = {}
+        for device in self.root.iterfind("configuration/resources//primitive[@class='stonith']"):
+            for name, plug in targets(device).items():
+                if is_instance(plug) or name not in found:
+                    found[name] = plug
+        return found
+
+    @property
     def members(self) -> tuple[Member, ...]:
-        """The nodes of corosync.conf; the instance id is "" where no fencing device has it."""
-        instances: dict[str, str] = {}
-        for each in self.root.iterfind(".//primitive[@class='stonith']/instance_attributes/nvpair"):
-            if each.get("name") == "pcmk_host_map":
-                instances |= reader.host_map(each.get("value", "")) or {}
+        """The nodes of corosync.conf; the instance id is "" where no fence device has it."""
+        instances = {name: plug for name, plug in self.plugs.items() if is_instance(plug)}
         return tuple(Member(instances.get(name, ""), name, at) for name, at in self.nodes.items())
 
 
+def is_instance(plug: str) -> bool:
+    """Return True if a fence device names a node by its instance id."""
+    return re.fullmatch(r"i-[0-9a-f]+", plug) is not None
+
+
+def targets(device: Element) -> dict[str, str]:
+    """Return node name -> plug: by a device's map, or by the plug of a device for one node."""
+    options = reader.pairs(device, "instance_attributes")
+    entries = re.split(r"[;\s]+", options.get("pcmk_host_map", ""))
+    found = dict(
+        re.split(r"[:=]", each, maxsplit=1) for each in entries if re.search(".[:=].", each)
+    )
+    listed, plug = options.get("pcmk_host_list", ""), options.get("plug") or options.get("port")
+    return {listed: plug} if plug and re.fullmatch(r"[\w.-]+", listed) and not found else found
+
+
 @dataclass(frozen=True)
-class Exported:
-    """One table's part of muster.toml, and the configuration that the spec cannot express."""
+class Source:
+    """The input of one table's export.
 
-    tables: Toml = field(default_factory=dict)
-    unsupported: tuple[Unsupported, ...] = ()
+    Attributes:
+        live: the cluster.
+        root: a normalized copy of its CIB; marks refer to this one.
+        conf: corosync.conf, with sections as elements and options as attributes.
+        spec: what the tables before this one have exported.
+        marks: what they have read.
+        implied: marks that hold if the table's fragment is accepted, for values that need no key.
+    """
 
+    live: Live
+    root: Element
+    conf: Element
+    spec: Spec
+    marks: Set[Mark]
+    implied: Reading = field(default_factory=Reading)
 
-def optional(key: str, value: object) -> Toml:
-    """Return a table with this key, or an empty one if the value is empty."""
-    return {key: value} if value else {}
+    def find(self, path: str) -> Iterator[Element]:
+        """Yield the elements at a path below `<configuration>` that no table has read yet."""
+        found = self.root.iterfind(f"configuration/{path}")
+        return (each for each in found if (each, "") not in self.marks)
 
-
-def merged(tables: Toml, more: Toml) -> Toml:
-    """Return both: nested tables are merged, arrays are concatenated, later values win."""
-    found = dict(tables)
-    for key, value in more.items():
-        match found.get(key), value:
-            case dict(old), dict():
-                found[key] = merged(old, value)
-            case list(old), list():
-                found[key] = old + value
-            case _:
-                found[key] = value
-    return found
-
-
-def extended(spec: Spec, tables: Toml) -> Spec:
-    """Return the spec with these tables merged in. Raises SettingsError for an invalid value."""
-    return loader.of_tables(merged(loader.tables_of(spec), tables))
+    def section(self, tag: str) -> Element:
+        """Return a section of the configuration, an empty one if it is missing."""
+        found = self.root.find(f"configuration/{tag}")
+        return found if found is not None else Element(tag)

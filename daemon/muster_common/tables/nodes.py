@@ -1,30 +1,28 @@
 """`[[node]]`: node attributes and utilization, selected by node name, zone and tag."""
 
-from collections.abc import Collection, Iterator, Mapping
+import re
+from collections.abc import Callable, Collection, Iterator, Mapping
+from dataclasses import replace
 from xml.etree.ElementTree import Element
 
 from muster_common.cib import reader
 from muster_common.cib.corosync_conf import Section
 from muster_common.cib.pcs import assignments, by_part, scalar
-from muster_common.cib.reader import plain
+from muster_common.cib.tracked import Fragment, Read, Reading, read_pairs
 from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
-from muster_common.model.cluster import LEAVES
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Values
-from muster_common.model.reboot_mark import REBOOTS
-from muster_common.model.spec_offer import MISSED, OFFER
 from muster_common.redaction import is_secret
 from muster_common.spec.schema import NodeSettings, Scalar, Spec
 from muster_common.tables.checks import at, validate_each, validate_options
 from muster_common.tables.facts import Facts
-from muster_common.tables.live import Exported, Live, Toml
+from muster_common.tables.live import Source
 from muster_common.tables.sides import Sides
 from muster_common.tables.table import Table
 
 ZONE = "zone"  # the attribute that every node has
 _STATES = frozenset({"maintenance", "standby"})
 _OWN = "muster-"  # begins the attributes that muster gives nodes itself
-_NOT_EXPORTED = frozenset({ZONE, *_STATES, LEAVES, REBOOTS, OFFER, MISSED})
 _PARTS = {"instance_attributes": Part.ATTRIBUTE, "utilization": Part.UTILIZATION}
 
 
@@ -54,8 +52,33 @@ class Nodes(Table):
             argv = ("node", part.value, owner.id, *assignments(held, sides.of(owner)[0]))
             yield PcsCommand(argv, "", owner)
 
-    def export(self, live: Live) -> Exported:
-        return Exported({"node": _exported(live_values(live.root))})
+    def export(self, source: Source) -> Fragment:
+        """Return one entry per value: first those that all members share, then the others."""
+        values, entries = _exported(source), []
+        for (part, key), first in [*next(iter(values.values()), {}).items()]:
+            reads = [held.get((part, key)) for held in values.values()]
+            if all(each and not each.refused and each.value == first.value for each in reads):
+                reading = Reading()
+                reading.imply(*(held.pop((part, key)) for held in values.values()))
+                entries.append(reading.of(first.element, {part: {key: first.value}}))
+        entries += (
+            replace(read, value={"name": name, part: {key: read.value}})
+            for name, held in values.items()
+            for (part, key), read in held.items()
+        )
+        return {"node": entries}
+
+    def refine(self, spec: Spec) -> Spec:
+        """Join the entries of each node."""
+        joined: dict[str | None, NodeSettings] = {}
+        for each in spec.node:
+            known = joined.get(each.name, each)
+            joined[each.name] = replace(
+                known,
+                attributes=known.attributes | each.attributes,
+                utilization=known.utilization | each.utilization,
+            )
+        return replace(spec, node=tuple(joined.values()))
 
 
 def wanted(spec: Spec, name: str, zone: str, tags: Mapping[str, str]) -> dict[Place, str]:
@@ -124,31 +147,35 @@ def _validate(entry: NodeSettings) -> Iterator[Problem]:
         yield from at(f"attributes.{name}", problem)
 
 
-def _exported(values: Mapping[Place, str]) -> list[Toml]:
-    """Return one entry for the values that all nodes share, and one for each node that has more.
+def _exported(source: Source) -> dict[str, dict[tuple[str, str], Read]]:
+    """Return member -> its table and key in `[[node]]` -> the value."""
+    found: dict[str, dict[tuple[str, str], Read]] = {name: {} for name in source.live.nodes}
+    objection = _of_agents(source.root)
+    for node in source.find("nodes/node"):
+        source.implied.mark(node, "uname", "type")
+        if (name := node.get("uname", "")) not in found:
+            continue
+        attributes = read_pairs(node, "instance_attributes", objection)
+        if ZONE in attributes and str(attributes[ZONE].value).startswith(source.live.region):
+            source.implied.imply(attributes.pop(ZONE))
+        found[name] |= {("attributes", key): read for key, read in attributes.items()}
+        found[name] |= {("utilization", k): v for k, v in read_pairs(node, "utilization").items()}
+    return found
 
-    Args:
-        values: from `live_values`.
+
+def _of_agents(root: Element) -> Callable[[str], str]:
+    """Return a function that says why an attribute is taken for the state of an agent.
+
+    Agents name their attributes after their resource. One that a rule uses is configuration.
     """
-    found: dict[str, dict[tuple[str, str], str | int | bool]] = {}
-    for place, value in values.items():
-        held = found.setdefault(place.owner, {})
-        if place.name not in _NOT_EXPORTED:
-            part = "attributes" if place.part == Part.ATTRIBUTE else place.part.value
-            held[part, place.name] = plain(value)
-    common = {
-        key: value
-        for key, value in next(iter(found.values()), {}).items()
-        if all(held.get(key) == value for held in found.values())
-    }
-    tables = [_node({}, common)] if common else []
-    for name, held in found.items():
-        own = {key: value for key, value in held.items() if key not in common}
-        tables += [_node({"name": name}, own)] if own else []
-    return tables
+    clones = root.iterfind("configuration/resources/clone/*/nvpair[@name='promotable']/../..")
+    promotable = [each.get("id", "") for clone in clones for each in clone.iter("primitive")]
+    in_rules = {each.get("attribute") for each in root.iter("expression")}
 
+    def objection(name: str) -> str:
+        for each in promotable if name not in in_rules else ():
+            if re.search(rf"^{re.escape(each)}[-_]|[-_]{re.escape(each)}$", name):
+                return f"the agent of {each} probably writes it"
+        return ""
 
-def _node(table: Toml, values: Mapping[tuple[str, str], str | int | bool]) -> Toml:
-    for (part, name), value in values.items():
-        table.setdefault(part, {})[name] = value
-    return table
+    return objection

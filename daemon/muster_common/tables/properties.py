@@ -6,25 +6,26 @@ are elected. So they are validated here first.
 
 import re
 from collections.abc import Collection, Iterator
-from dataclasses import replace
 from xml.etree.ElementTree import Element
 
 from muster_common.cib import reader
 from muster_common.cib.corosync_conf import Section
+from muster_common.cib.normal import TRUE
 from muster_common.cib.pcs import assignments, pattern_of, scalar
-from muster_common.cib.reader import plain
+from muster_common.cib.runtime import OF_PACEMAKER
 from muster_common.cib.states import STATES
+from muster_common.cib.tracked import Fragment, read_pairs
 from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import Owner, PcsCommand, Place, Values
-from muster_common.redaction import is_secret, shown
-from muster_common.spec.schema import Cluster, Location, Scalar, Spec
-from muster_common.tables import resource_ids, unsupported
+from muster_common.redaction import is_secret
+from muster_common.spec.schema import Location, Spec
+from muster_common.tables import resource_ids
 from muster_common.tables.checks import at
-from muster_common.tables.facts import NO_FACTS, Facts
+from muster_common.tables.facts import Facts
 from muster_common.tables.fencing import stonith
 from muster_common.tables.fencing.stonith import CLUSTER_OPTIONS, UNSETTABLE
-from muster_common.tables.live import Exported, Live, Toml
+from muster_common.tables.live import Source
 from muster_common.tables.sides import Configuration, Sides
 from muster_common.tables.table import Table
 
@@ -59,11 +60,9 @@ _KINDS = {
     " stop-orphan-actions stop-orphan-resources symmetric-cluster",
 }
 _KIND = {name: kind for kind, names in _KINDS.items() for name in names.split()}
+FENCING_SWITCHES = ("stonith-enabled", "fencing-enabled")  # Pacemaker 3 has both names
 _OPT_IN = "symmetric-cluster"
 _NO = frozenset({"false", "off", "no", "n", "0"})
-_OF_PACEMAKER = frozenset(
-    {"cluster-infrastructure", "cluster-name", "dc-version", "have-watchdog", "last-lrm-refresh"}
-)
 _OWNER = Owner("property")
 
 
@@ -73,6 +72,7 @@ class Properties(Table):
     keys = ("property",)
     kinds = ("property",)
     has_defaults = True
+    export_turn = 1  # its defaults and its validation depend on resources and constraints
 
     def validate(self, spec: Spec, facts: Facts) -> Iterator[Problem]:
         for name, value in spec.property.items():
@@ -105,7 +105,7 @@ class Properties(Table):
         self, wanted: Configuration, live: Configuration
     ) -> tuple[Configuration, Configuration]:
         ours, theirs = wanted.get(_OWNER, {}), live.get(_OWNER, {})
-        kept = {p: value for p, value in theirs.items() if p in ours or p.name not in _OF_PACEMAKER}
+        kept = {p: value for p, value in theirs.items() if p in ours or p.name not in OF_PACEMAKER}
         return wanted, {**live, _OWNER: kept}
 
     def sources(self, place: Place, sides: Sides) -> tuple[str, ...]:
@@ -119,33 +119,17 @@ class Properties(Table):
     def update(self, owner: Owner, places: Collection[Place], sides: Sides) -> Iterator[PcsCommand]:
         yield PcsCommand(("property", "set", *assignments(places, sides.of(owner)[0])), "", owner)
 
-    def export(self, live: Live) -> Exported:
-        left = (
-            unsupported.command(
-                f"property {name}", "property", "set", f"{name}={shown(name, value)}"
-            )
-            for name, value in _configured(live.root).items()
-            if name not in CLUSTER_OPTIONS and not self._is_settable(name, plain(value))
-        )
-        return Exported({}, tuple(left))
-
-    def refine(self, spec: Spec, live: Live) -> Spec:
-        found = overridden_properties(spec, live.root)
-        own = {name: value for name, value in found.items() if self._is_settable(name, value)}
-        return replace(spec, property=own)
-
-    def _is_settable(self, name: str, value: Scalar) -> bool:
-        return not any(self.validate(Spec(Cluster("any", 3), property={name: value}), NO_FACTS))
-
-
-def overridden_properties(spec: Spec, root: Element) -> Toml:
-    """Return the cluster options of a CIB that differ from those that the spec produces."""
-    return stonith.overrides(_configured(root), stonith.cluster_options(spec, spec.cluster.size))
-
-
-def _configured(root: Element) -> dict[str, str]:
-    ignored = UNSETTABLE | _OF_PACEMAKER
-    return {name: value for name, value in reader.properties(root).items() if name not in ignored}
+    def export(self, source: Source) -> Fragment:
+        live = read_pairs(source.section("crm_config"), "cluster_property_set")
+        for name in (*FENCING_SWITCHES, "startup-fencing"):  # muster keeps them on
+            if name in live and scalar(live[name].value).lower() in TRUE:
+                source.implied.imply(live.pop(name))
+        usual = stonith.cluster_options(source.spec, source.spec.cluster.size)
+        found = stonith.overrides(live, usual, source.implied)
+        return {
+            "fencing": {"options": {k: v for k, v in found.items() if k in CLUSTER_OPTIONS}},
+            "property": {k: v for k, v in found.items() if k not in CLUSTER_OPTIONS},
+        }
 
 
 def _nowhere(spec: Spec) -> tuple[str, ...]:
@@ -189,7 +173,7 @@ def _unsettable(name: str) -> Problem | None:
     fix = f"remove {name} from [property]"
     if name in CLUSTER_OPTIONS:
         why, fix = "it is a fencing option", f"move {name} to [fencing.options]"
-    elif name in _OF_PACEMAKER:
+    elif name in OF_PACEMAKER:
         why = "Pacemaker sets it"
     elif name in {"stonith-enabled", "startup-fencing"}:
         why = "without fencing two nodes can write to one disk, so muster keeps it enabled"

@@ -4,23 +4,23 @@ The options are written and compared by `corosync`, with the rest of corosync.co
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 from xml.etree.ElementTree import Element
 
 from muster_common.cib import corosync_conf
 from muster_common.cib.corosync_conf import Section
+from muster_common.cib.tracked import Fragment, Read, Reading, read_attribute
 from muster_common.messages.cluster import settings as messages
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Scope, Values
 from muster_common.spec.schema import Options, Spec
-from muster_common.tables import unsupported
 from muster_common.tables.checks import at
 from muster_common.tables.facts import Facts
 from muster_common.tables.fencing import stonith
-from muster_common.tables.live import Exported, Live, Toml
+from muster_common.tables.live import Source
 from muster_common.tables.sides import Sides
 from muster_common.tables.table import WholeTable
 
-ALGORITHMS = frozenset({"ffsplit", "lms"})  # of a quorum device
 OPTIONS = ("auto_tie_breaker", "last_man_standing", "last_man_standing_window", "wait_for_all")
 DEVICE = Owner("quorum device", "model net")  # no CIB id contains a space
 _NEVER_WAITS = ("wait_for_all", False)  # another option's false is Corosync's default
@@ -64,22 +64,17 @@ class QuorumTable(WholeTable):
     def delete(self, owner: Owner) -> tuple[str, ...]:
         return ("quorum", "device", "delete")
 
-    def export(self, live: Live) -> Exported:
-        found: Toml = {}
-        left = []
-        for section in live.conf.all("quorum"):
-            for name, value in section.values.items():
-                if name in OPTIONS:
-                    found[name] = int(value) if name.endswith("_window") else value == "1"
-                elif name not in {"provider", "two_node"}:  # pcs writes these itself
-                    words = ("quorum", "update", f"{name}={value}")
-                    left.append(unsupported.command("corosync quorum", *words))
-        host, algorithm = corosync_conf.device(live.conf)
-        if algorithm in ALGORITHMS:
-            found["device"] = {"host": host, "algorithm": algorithm}
-        elif host:
-            left.append(unsupported.command("corosync quorum device", *_adding(host, algorithm)))
-        return Exported({"quorum": found}, tuple(left))
+    def export(self, source: Source) -> Fragment:
+        found: Fragment = {}
+        for quorum in source.conf.iterfind("quorum"):
+            source.implied.mark(quorum, "provider", "two_node")  # pcs writes these itself
+            for device in quorum.iterfind("device[net]"):
+                found["device"] = _exported_device(device, device.findall("net")[0])
+            for name in (each for each in OPTIONS if each in quorum.attrib):
+                read = read_attribute(quorum, name)
+                is_switch = not name.endswith("_window")
+                found[name] = replace(read, value=read.value == 1) if is_switch else read
+        return {"quorum": found}
 
 
 def quorum_options(spec: Spec) -> Options:
@@ -107,3 +102,12 @@ def device_place(host: str, algorithm: str) -> dict[Place, str]:
 
 def _adding(host: str, algorithm: str) -> tuple[str, ...]:
     return ("quorum", "device", "add", "model", "net", f"host={host}", f"algorithm={algorithm}")
+
+
+def _exported_device(device: Element, net: Element) -> Read:
+    reading = Reading()
+    host, algorithm = reading.get(net, "host"), reading.get(net, "algorithm", "ffsplit")
+    # pcs gives the device one vote with ffsplit; with lms Corosync chooses.
+    usual = (algorithm, device.get("votes")) == ("ffsplit", "1")
+    reading.mark(device, "model", *(("votes",) if usual else ()))
+    return reading.of(net, {"host": host, "algorithm": algorithm})

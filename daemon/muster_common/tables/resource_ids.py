@@ -101,3 +101,9 @@ def cib_ids(spec: Spec) -> dict[str, str]:
     known |= {bundle.id: bundle.id for bundle in spec.bundle}
     known = {name: found or name for name, found in known.items()}
     return known | {clone: clone for clone in cloned.values()}
+
+
+def spec_names(spec: Spec) -> dict[str, str]:
+    """Return each CIB id that a constraint or tag of the spec can refer to -> its name there."""
+    found = {name: name for name, own in cib_ids(spec).items() if name == own}
+    return found | {clone: name for name, clone in clones(spec).items()}

@@ -7,9 +7,9 @@ condition for its safe use holds, in the spec and in EC2.
 import re
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import replace
 
 from muster_common.cib.pcs import scalar
+from muster_common.cib.tracked import Fragment, Read
 from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
 from muster_common.model.cloud import Instance, InstanceType, Volume
@@ -18,7 +18,7 @@ from muster_common.tables import resource_ids
 from muster_common.tables.checks import at, validate_each
 from muster_common.tables.constraints import relations
 from muster_common.tables.facts import Facts
-from muster_common.tables.live import Live
+from muster_common.tables.live import Source
 from muster_common.tables.resources.base import DISK
 from muster_common.tables.table import Table
 
@@ -68,13 +68,11 @@ class SharedDisks(Table):
             found = indexes.get(problem.params.get("resource", ""))
             yield from at("resource" if found is None else f"resource.{found}", problem)
 
-    def refine(self, spec: Spec, live: Live) -> Spec:
-        """Add the volumes whose udev links the resources use."""
-        values = (scalar(value) for each in spec.resource for value in each.options.values())
-        volumes = dict.fromkeys(
-            f"vol-{found}" for text in values for found in _VOLUME.findall(text)
-        )
-        return replace(spec, shared_disk=tuple(map(SharedDisk, volumes)))
+    def export(self, source: Source) -> Fragment:
+        """Return the volumes whose udev links the resources use."""
+        values = (scalar(v) for each in source.spec.resource for v in each.options.values())
+        volumes = dict.fromkeys(found for text in values for found in _VOLUME.findall(text))
+        return {"shared_disk": [Read({"volume": f"vol-{each}"}, source.root) for each in volumes]}
 
 
 def key(disk: SharedDisk) -> str:

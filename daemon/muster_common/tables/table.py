@@ -5,12 +5,13 @@ from xml.etree.ElementTree import Element
 
 from muster_common.cib.canonical import describe
 from muster_common.cib.corosync_conf import Section
+from muster_common.cib.tracked import Fragment
 from muster_common.messages.cluster import files as messages
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Values
 from muster_common.spec.schema import Spec
 from muster_common.tables.facts import Facts
-from muster_common.tables.live import Exported, Live
+from muster_common.tables.live import Source
 from muster_common.tables.sides import Configuration, Sides
 
 
@@ -21,11 +22,13 @@ class Table:
         keys: the spec keys that it owns.
         kinds: the kinds of places that it compares.
         has_defaults: whether muster sets values that the spec removes with an empty string.
+        export_turn: tables are exported in registry order, those with a higher turn later.
     """
 
     keys: tuple[str, ...] = ()
     kinds: tuple[str, ...] = ()
     has_defaults = False
+    export_turn = 0
 
     # --- validate and build ---
 
@@ -101,12 +104,12 @@ class Table:
 
     # --- export ---
 
-    def export(self, live: Live) -> Exported:
-        """Return its part of the spec, as far as that does not depend on other tables."""
-        return Exported()
+    def export(self, source: Source) -> Fragment:
+        """Return its part of the spec, read through `cib.tracked`. What it skips is reported."""
+        return {}
 
-    def refine(self, spec: Spec, live: Live) -> Spec:
-        """Finish the export once all tables are known: omit the values that muster derives."""
+    def refine(self, spec: Spec) -> Spec:
+        """Shorten the complete export without changing its meaning."""
         return spec
 
 

@@ -1,8 +1,9 @@
 """`[[tag]]`: one name for several resources."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from xml.etree.ElementTree import Element
 
-from muster_common.cib import resources
+from muster_common.cib.tracked import Fragment, Read, Reading, refused
 from muster_common.messages.cluster import settings as messages
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import PcsCommand, Stage
@@ -10,7 +11,7 @@ from muster_common.spec.schema import Spec
 from muster_common.tables import resource_ids
 from muster_common.tables.checks import at, ids_of
 from muster_common.tables.facts import Facts
-from muster_common.tables.live import Exported, Live
+from muster_common.tables.live import Source
 from muster_common.tables.table import WholeTable
 
 
@@ -39,13 +40,16 @@ class Tags(WholeTable):
             argv, why = ("tag", "create", tag.id, *members), f"[[tag]] {tag.id} of the spec"
             yield PcsCommand(argv, why, self.owner(tag.id), Stage.REFERENCE, members)
 
-    def export(self, live: Live) -> Exported:
-        clones = resources.cloned(live.root)
-        found = [
-            {
-                "id": each.get("id", ""),
-                "resources": [clones.get(name, name) for one in each if (name := one.get("id"))],
-            }
-            for each in self.elements(live.root)
-        ]
-        return Exported({"tag": found})
+    def export(self, source: Source) -> Fragment:
+        names = resource_ids.spec_names(source.spec)
+        return {"tag": [_exported(each, names) for each in self.elements(source.root)]}
+
+
+def _exported(tag: Element, names: Mapping[str, str]) -> Read:
+    reading = Reading()
+    members = [reading.get(each, "id") for each in tag.iterfind("obj_ref")]
+    if unknown := [each for each in members if each not in names]:
+        return refused(tag, f"the spec cannot refer to {unknown[0]}")
+    return reading.whole(
+        tag, {"id": tag.get("id", ""), "resources": [names[each] for each in members]}
+    )

@@ -23,8 +23,8 @@ from muster_common.messages.cluster.membership import (
 from muster_common.model.helper_protocol import Done, Identity, LayParams
 from muster_common.model.node_facts import CorosyncConfig
 from muster_common.plan.validate import validate
-from muster_common.spec.schema import Options, Spec
-from muster_common.tables import corosync
+from muster_common.spec.schema import Spec
+from muster_common.tables import corosync, corosync_defaults
 from muster_helper.checks.guards import (
     if_found,
     refuse,
@@ -42,10 +42,6 @@ from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
 _SETUP_TIMEOUT = 60.0  # seconds; half a second at rest
-# A link counts as up after two answered pings (corosync.conf(5), knet_pong_count), and Corosync
-# asks every token / 4: with the token EC2 wants, members first see each other after five seconds.
-# The time after which a silent link is down stays token / 2; pcs wants it named beside the other.
-_PING_INTERVAL = 500  # milliseconds, at most
 
 
 def lay(host: Host, params: LayParams) -> Done:
@@ -104,12 +100,7 @@ def _corosync_conf(host: Host, identity: Identity, spec: Spec) -> bytes:
         for name, addresses in _addresses(host, identity, spec)
         for word in (name, *(f"addr={address}" for address in addresses))
     ]
-    token = identity.token_ms
-    link: Options = {
-        "ping_interval": min(_PING_INTERVAL, token // 4),
-        "ping_timeout": token // 2,
-    }
-    options = corosync.setup(spec, link)
+    options = corosync.setup(spec, corosync_defaults.link_options(identity.token_ms))
     with host.scratch() as folder:
         target = folder / "corosync.conf"
         output = ["--corosync_conf", str(target)]  # local mode: contacts no other node

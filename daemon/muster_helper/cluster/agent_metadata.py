@@ -101,7 +101,7 @@ def _asked(
         pass  # written by another version, or torn: asked again
     ran = must(ask(), AGENT_METADATA_MISSING(agent=agent, command=command))
     try:
-        found = _parse(ran.out)
+        found = parse(ran.out)
     except ElementTree.ParseError as broken:
         problem = AGENT_METADATA_INVALID(agent=agent, why=broken, command=command)
         raise HelperError(problem, refused=False) from None
@@ -111,9 +111,14 @@ def _asked(
     return found
 
 
-def _parse(text: str) -> Metadata:
+def parse(text: str) -> Metadata:
+    """Parse an agent's metadata. Raises ParseError."""
     root = ElementTree.fromstring(text)  # noqa: S314 - printed by a root-owned agent
     entries = list(root.iterfind("parameters/parameter"))
+    unique: dict[str, list[str]] = {}
+    for entry in entries:
+        if group := entry.get("unique-group") or (entry.get("unique") == "1" and entry.get("name")):
+            unique.setdefault(group, []).append(entry.get("name", ""))
     return Metadata(
         parameters=frozenset(entry.get("name", "") for entry in entries),
         # A deprecated one has a successor, which is asked for instead.
@@ -123,4 +128,5 @@ def _parse(text: str) -> Metadata:
             if entry.get("required") == "1" and entry.find("deprecated") is None
         ),
         actions=frozenset(entry.get("name", "") for entry in root.iterfind("actions/action")),
+        unique=frozenset(" ".join(names) for names in unique.values()),
     )

@@ -1,26 +1,33 @@
-"""Reads the operations that a resource agent recommends."""
+"""Reads a resource agent's metadata as pcs does: through crm_resource, for every standard."""
 
 from xml.etree import ElementTree
 
+from muster_common.tables.facts import Metadata
 from muster_common.tables.live import Recommended
-from muster_common.tables.resources.base import operation_options
+from muster_common.tables.resources.operations import shortest
+from muster_helper.cluster import agent_metadata
 from muster_helper.system.node import Host
 
 _TIMEOUT = 30.0  # seconds; an agent prints a page
 _NOT_FOR_PACEMAKER = frozenset({"meta-data", "status", "validate-all"})  # pcs leaves them out
 
 
-def recommended(host: Host, agent: str) -> Recommended:
-    """Return the operations that pcs creates from an agent's metadata; it always adds a monitor."""
-    found: dict[str, tuple[dict[str, str], ...]] = {}
+def described(host: Host, agent: str) -> tuple[Metadata | None, Recommended]:
+    """Return an agent's metadata, None if it has none here, and its default operations."""
     ran = host.run(["crm_resource", f"--show-metadata={agent}"], timeout=_TIMEOUT)
-    begin = ran.out.find("<resource-agent")  # some agents print warnings before it
+    return parsed(ran.out)
+
+
+def parsed(printed: str) -> tuple[Metadata | None, Recommended]:
+    """Return the same for the output of crm_resource. pcs always adds a monitor."""
+    found: dict[str, tuple[dict[str, str], ...]] = {}
+    text = printed[printed.find("<resource-agent") :]  # some agents print warnings before it
     try:
-        root = ElementTree.fromstring(ran.out[begin:])  # noqa: S314 - a root-owned agent's
+        root = ElementTree.fromstring(text)  # noqa: S314 - a root-owned agent's
     except ElementTree.ParseError:
-        return {"monitor": ({},)}
+        return None, {"monitor": ({},)}
     for action in root.iterfind("actions/action"):
         name = action.get("name", "")
         if name not in _NOT_FOR_PACEMAKER:
-            found[name] = (*found.get(name, ()), operation_options(name, dict(action.items())))
-    return {"monitor": ({},)} | found
+            found[name] = (*found.get(name, ()), shortest(name, action.attrib))
+    return agent_metadata.parse(text), {"monitor": ({},)} | found

@@ -1,28 +1,33 @@
-"""`adopt`: a cluster that was made by hand becomes muster's; no resource stops for it.
+"""`adopt`: take over a running cluster without stopping a resource.
 
-It gets muster's fencing device, which uses the instances' role and is found by the cluster's name.
-Only then the device goes that did the same under another name. Everything else stays as it is: the
-spec says it already.
+muster's fence device is created and started first. Only then is its predecessor deleted. Everything
+else stays as it is.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from copy import deepcopy
+from dataclasses import replace
+from xml.etree.ElementTree import Element, tostring
 
 from muster_common.cib import crm_mon
 from muster_common.errors import HelperError, NoClusterError
 from muster_common.messages.cluster import adoption as messages
 from muster_common.messages.cluster.running import COMMAND_FAILED
-from muster_common.model.cluster import ResourceState
+from muster_common.model.cluster import Member, ResourceState
+from muster_common.model.config_diff import Owner
 from muster_common.model.helper_protocol import ConfigureParams, Done, PrepareParams, members_of
 from muster_common.plan import build
 from muster_common.spec.schema import Spec, Tags
 from muster_common.tables import nodes
-from muster_common.tables.fencing.fence_agents import EC2_AGENTS, stops_instances
+from muster_common.tables.fencing.fence_agents import stops_instances
+from muster_common.tables.fencing.predecessor import predecessor, redirect
+from muster_common.tables.live import targets
 from muster_common.tables.resource_ids import fence_device
 from muster_helper.bootstrap import node_attributes
 from muster_helper.bootstrap.build_cib import facts_for, wanted
 from muster_helper.checks.guards import refuse, unless_ours, unless_running
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import stonith_device
+from muster_helper.cluster import cib
 from muster_helper.host_setup.prepare_node import prepare
 from muster_helper.maintenance.export_cluster import obstacles, read
 from muster_helper.system.node import Host
@@ -62,37 +67,40 @@ def _unless_named(host: Host) -> None:
 
 
 def _fencing(found: Snapshot, params: ConfigureParams, spec: Spec) -> Iterator[str]:
-    host, device = found.host, fence_device(spec)
-    if found.cib.find(f".//primitive[@id='{device}']") is None:
-        commands = build.commands(*facts_for(host, params, spec))
-        [made] = (each.argv for each in commands if each.owner == ("stonith", device))
-        _pcs(host, *made)
+    host, device, root = found.host, fence_device(spec), deepcopy(found.cib)
+    kept = {device, *(each.id for each in spec.stonith)}
+    old = predecessor(root, found.nodes.keys(), kept) if stops_instances(spec) else None
+    if not cib.has_resource(root, device):
+        mapped = targets(old) if old is not None else {}
+        remotes = cib.remote_nodes(root).items()
+        fenced = tuple(Member(mapped[name], name, at) for name, at in remotes if name in mapped)
+        spec, facts = facts_for(host, params, spec)
+        for command in build.commands(spec, replace(facts, remotes=fenced)):
+            if command.owner == Owner("stonith", device):
+                _pcs(host, *command.argv)
         yield f"{device} fences the members"
     host.reach("adopt:middle")
+    moved = redirect(root, old, device) if old is not None else []
+    # In an opt-in cluster the new device starts only with the locations of the old one.
+    _replace(host, (each for each in moved if each.tag == "rsc_location"))
     host.say(f"waiting until {device} has started")
     host.run(["crm_resource", "--wait", f"--timeout={_START}"], timeout=_START + _TIMEOUT)
     shown = crm_mon.read(found.again().cluster)
     started = shown.resources if shown is not None else ()
     if not any(one.id == device and one.state is ResourceState.STARTED for one in started):
         raise HelperError(messages.DEVICE_NOT_STARTED(device=device), refused=False)
-    for name in _replaced(found.again(), spec):
-        _pcs(host, "stonith", "delete", name)
-        yield f"{device} has replaced {name}"
+    if old is not None:
+        _replace(host, (each for each in moved if each.tag != "rsc_location"))
+        _pcs(host, "stonith", "delete", old.get("id", ""))
+        yield f"{device} has replaced {old.get('id')}"
 
 
-def _replaced(found: Snapshot, spec: Spec) -> Iterator[str]:
-    """Yield the devices that do what muster's does, and that no fencing level names."""
-    device = fence_device(spec)
-    wanted_map = stonith_device.host_map(found.cib, device)
-    levels = found.cib.iterfind("configuration/fencing-topology/fencing-level")
-    needed = {name for level in levels for name in level.get("devices", "").split(",")}
-    alike = EC2_AGENTS if stops_instances(spec) else {spec.fencing.agent}
-    for each in found.cib.iterfind(".//primitive[@class='stonith']"):
-        name = each.get("id", "")
-        if name == device or name in needed or each.get("type") not in alike:
-            continue
-        if stonith_device.host_map(found.cib, name) == wanted_map:
-            yield name
+def _replace(host: Host, elements: Iterable[Element]) -> None:
+    for each in elements:
+        ran = host.run(
+            ["cibadmin", "--replace", "--xml-pipe"], timeout=_TIMEOUT, stdin=tostring(each)
+        )
+        must(ran, COMMAND_FAILED(command=f"cibadmin --replace {each.get('id')}"))
 
 
 def _pcs(host: Host, *words: str) -> None:

@@ -1,27 +1,27 @@
-"""`export`: the running cluster as a spec, and why muster could not take it over.
+"""`export`: the running cluster as a spec, and the obstacles to adopting it. Read-only."""
 
-It changes nothing, and works for a cluster that somebody made by hand.
-"""
-
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
 from functools import cache, partial
 
 from muster_common import redaction
 from muster_common.cib import reader
+from muster_common.cib.normal import FALSE
 from muster_common.errors import HelperError
 from muster_common.messages.cluster import adoption as messages
 from muster_common.messages.message import Problem
-from muster_common.model.cluster import Member
 from muster_common.model.cluster_export import ClusterExport
+from muster_common.model.config_diff import Part, Place
 from muster_common.model.helper_protocol import ExportParams
 from muster_common.plan.export import exported
 from muster_common.plan.validate import validate
 from muster_common.spec.loader import tables_of
 from muster_common.spec.schema import Spec
+from muster_common.tables import nodes
 from muster_common.tables.cluster import SIZES
-from muster_common.tables.facts import Facts
+from muster_common.tables.facts import Facts, Metadata
 from muster_common.tables.live import Live
+from muster_common.tables.properties import FENCING_SWITCHES
 from muster_helper.checks import preconditions
 from muster_helper.checks.guards import unless_running
 from muster_helper.checks.snapshot import Snapshot
@@ -40,7 +40,7 @@ def with_secrets(host: Host, *, adoption: bool) -> ClusterExport:
 
     Raises:
         HelperError: it does not run here, or does not show its configuration.
-        SettingsError: a name or a value in it is out of the spec's bounds.
+        SettingsError: its name is invalid.
     """
     found = Snapshot(host)
     unless_running(found)
@@ -57,15 +57,28 @@ def with_secrets(host: Host, *, adoption: bool) -> ClusterExport:
 
 
 def read(found: Snapshot) -> Live:
-    """Return what a spec is made of."""
+    """Return the cluster's configuration, with access to the metadata of this node's agents."""
     host = found.host
+    described = cache(partial(agent_operations.described, host))
+
+    @cache
+    def metadata(agent: str) -> Metadata | None:
+        if not agent.startswith("stonith:"):
+            return described(agent)[0]
+        try:
+            return agent_metadata.fence_agent(host, agent.removeprefix("stonith:"))
+        except HelperError:
+            return None
+
     return Live(
         found.cib,
         found.conf,
         found.nodes,
         host.region(),
-        lambda agent: agent_metadata.fence_agent(host, agent).parameters,
-        cache(partial(agent_operations.recommended, host)),
+        lambda agent: known.parameters if (known := metadata(f"stonith:{agent}")) else (),
+        lambda agent: described(agent)[1],
+        metadata,
+        host.subnet(),
     )
 
 
@@ -79,26 +92,25 @@ def obstacles(found: Snapshot, live: Live, spec: Spec) -> Iterator[Problem]:
     away = preconditions.missing(found)
     if away:
         yield messages.NODES_NOT_ONLINE(nodes=away, first=away.partition(",")[0])
-    if reader.properties(live.root).get("stonith-enabled", "true") in {
-        "false",
-        "off",
-        "no",
-        "n",
-        "0",
-    }:
+    properties = reader.properties(live.root)
+    if any(properties.get(name, "").lower() in FALSE for name in FENCING_SWITCHES):
         yield messages.FENCING_DISABLED()
     yield from validate(spec, Facts(subnet=found.host.subnet()))
     unknown = [member for member in members if not member.instance_id]
     if unknown:
         pairs = ";".join(f"{member.name}:{member.instance_id or 'i-ID'}" for member in members)
         names = ", ".join(member.name for member in unknown)
-        yield messages.INSTANCES_UNKNOWN(nodes=names, map=pairs)
+        if plugs := ", ".join(live.plugs[each.name] for each in unknown if each.name in live.plugs):
+            yield messages.INSTANCES_NOT_BY_ID(nodes=names, plugs=plugs, map=pairs)
+        else:
+            yield messages.INSTANCES_UNKNOWN(nodes=names, map=pairs)
     else:
-        yield from _of_instances(found.host, spec, members)
+        yield from _of_instances(found.host, spec, live)
 
 
-def _of_instances(host: Host, spec: Spec, members: Collection[Member]) -> Iterator[Problem]:
+def _of_instances(host: Host, spec: Spec, live: Live) -> Iterator[Problem]:
     """Yield what EC2 says against the members' instances."""
+    members, attributes = live.members, nodes.live_values(live.root)
     region, tag, name = host.region(), spec.discovery.tag, spec.cluster.name
     try:
         there = host.instances([member.instance_id for member in members], region)
@@ -115,6 +127,9 @@ def _of_instances(host: Host, spec: Spec, members: Collection[Member]) -> Iterat
                 addresses=", ".join(sorted(addresses)) or "no address",
                 address=member.address,
             )
+        zone = attributes.get(Place("node", member.name, Part.ATTRIBUTE, nodes.ZONE))
+        if zone and one is not None and one.zone and zone != one.zone:
+            yield messages.ZONE_DIFFERS(node=member.name, value=zone, zone=one.zone)
     untagged = sorted(each for each, one in there.items() if one.tags.get(tag) != name)
     if untagged:
         yield messages.INSTANCES_UNTAGGED(

@@ -1,11 +1,14 @@
 """Take over a cluster that somebody made by hand, and show any running cluster as a spec."""
 
+from collections.abc import Iterable
+
 from muster_api.models import Export, ExportObstacle, ExportUnsaid
 from muster_common import redaction
 from muster_common.errors import MusterError
 from muster_common.messages.cluster import adoption as messages
 from muster_common.messages.phases import NODE_UNKNOWN
 from muster_common.model.cluster import Membership
+from muster_common.model.cluster_export import Unsupported
 from muster_common.model.helper_protocol import (
     ConfigureParams,
     ExportParams,
@@ -25,10 +28,15 @@ async def export(tools: Tools, *, adoption: bool) -> Export:
     found = await tools.ports.helper.export(ExportParams(adoption))
     return Export(
         found.spec,
-        tuple(ExportUnsaid(each.what, each.command) for each in found.unsupported),
+        _rows(each for each in found.unsupported if not each.temporary),
         tuple(ExportObstacle(each.sentence, each.fix, each.code) for each in found.obstacles),
         hidden=tuple(redaction.hidden_keys(found.spec)),
+        temporary=_rows(each for each in found.unsupported if each.temporary),
     )
+
+
+def _rows(parts: Iterable[Unsupported]) -> tuple[ExportUnsaid, ...]:
+    return tuple(ExportUnsaid(each.what, each.command, each.why) for each in parts)
 
 
 async def adopt(tools: Tools, state: NodeState) -> ClusterAdopted:

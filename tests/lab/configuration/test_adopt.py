@@ -1,4 +1,4 @@
-"""A cluster made by Red Hat's guide becomes muster's while a client reads its floating address."""
+"""Adopts the cluster of Red Hat's guide while a client reads its floating address."""
 
 import re
 import shlex
@@ -24,6 +24,23 @@ printf '[default]\\nregion = {REGION}\\n' > /root/.aws/config
 echo hacluster:{PASSWORD} | chpasswd
 systemctl enable --now pcsd
 """
+# Like the agents of databases, it keeps its promotion score in a permanent node attribute.
+AGENT = """#!/bin/sh
+state=/run/$OCF_RESOURCE_INSTANCE.role
+score() { crm_attribute --promotion --lifetime forever --update "$1"; }
+case $1 in
+start | demote) echo unpromoted > $state; score 1000 ;;
+promote) echo promoted > $state; score 1001 ;;
+stop) rm -f $state ;;
+monitor) [ -e $state ] || exit 7; grep -q ^un $state || exit 8 ;;
+meta-data) echo '<resource-agent name="primary"><version>1.0</version><parameters/><actions>'
+    for each in start stop monitor promote demote; do
+        echo "<action name=\\"$each\\" timeout=\\"60s\\"/>"
+    done
+    echo '</actions></resource-agent>' ;;
+esac
+"""
+INSTALL = "install -D /dev/stdin /usr/lib/ocf/resource.d/lab/primary"
 # 4.8, 4.9, 4.11 of the guide; $1: names, $2: the map, $3 and $4: the Elastic IP.
 GUIDE = f"""
 pcs host auth $1 -u hacluster -p {PASSWORD}
@@ -35,6 +52,9 @@ pcs stonith create clusterfence fence_aws region={REGION} pcmk_host_map="$2" \
 pcs resource create privip awsvip secondary_private_ip={ADDRESS} --group networking-group
 pcs resource create vip IPaddr2 ip={ADDRESS} --group networking-group
 pcs resource create elastic awseip elastic_ip="$3" allocation_id="$4" --group networking-group
+pcs resource create db ocf:lab:primary promotable
+pcs stonith level add 1 {{first}} clusterfence
+pcs node attribute {{first}} rack=1
 crm_resource --wait --timeout=180
 """
 
@@ -45,6 +65,12 @@ class Guided:
 
     lab: Lab
     nodes: list[Node]
+
+    def conductor(self) -> str:
+        """The instance that applies plans."""
+        ids = (node.instance_id for node in self.nodes)
+        [found] = (each for each in ids if status(self.lab, each)["self"]["conductor"])
+        return found
 
     def places(self) -> str:
         """Where each resource runs."""
@@ -59,11 +85,13 @@ def guided() -> Iterator[Guided]:
         lab.wait_boot()
         for node in nodes:
             said(lab, node.instance_id, "sh", "-euc", f"mkdir -p /root/.aws\n{READY}")
+            lab.run(node.instance_id, "sh", "-c", INSTALL, stdin=AGENT)
         allocated = lab.aws("ec2", "allocate-address", "--output", "text", "--query",
                             "[PublicIp, AllocationId]").stdout.split()  # fmt: skip
         names = " ".join(node.hostname for node in nodes)
         targets = ";".join(f"{node.hostname}:{node.instance_id}" for node in nodes)
-        made = ("sh", "-euxc", GUIDE.replace("$1", names), "sh", names, targets, *allocated)
+        script = GUIDE.replace("$1", names).replace("{first}", nodes[0].hostname)
+        made = ("sh", "-euxc", script, "sh", names, targets, *allocated)
         lab.run(nodes[0].instance_id, *made, timeout=400)
         yield Guided(lab, list(nodes))
 
@@ -96,6 +124,28 @@ def test_the_adopted_cluster_is_as_its_spec_says(guided: Guided) -> None:
         assert planned.returncode == 0, planned.stdout
 
 
+def test_the_primary_stays_after_a_failover_and_a_change_of_node_attributes(guided: Guided) -> None:
+    lab, first = guided.lab, guided.nodes[0].instance_id
+
+    def primary() -> str:
+        lab.run(first, "crm_resource", "--wait", "--timeout=180", timeout=200)
+        located = said(lab, first, "crm_resource", "--locate", "--resource", "db-clone")
+        [name] = re.findall(r"running on: (\S+) Promoted", located)
+        return name
+
+    former = primary()
+    said(lab, first, "pcs", "node", "standby", former)
+    present = primary()
+    said(lab, first, "pcs", "node", "unstandby", former)
+    assert former != present == primary()
+    assert "master-db" not in said(lab, first, "cat", "/etc/muster/muster.toml")
+    said(lab, first, "sed", "-i", "s/rack = 1/rack = 2/", "/etc/muster/muster.toml")
+    said(lab, first, "muster", "spec", "push")
+    print(said(lab, guided.conductor(), "muster", "apply"))
+    assert "rack=2" in said(lab, first, "pcs", "node", "attribute")
+    assert primary() == present
+
+
 def test_an_edit_of_the_spec_reaches_every_node(guided: Guided) -> None:
     editor = """EDITOR=sh -c 'echo "# edited" >> "$0"'"""
     said(guided.lab, guided.nodes[1].instance_id, "env", editor, "muster", "spec", "edit")
@@ -115,12 +165,7 @@ def test_a_pushed_spec_is_applied_and_what_no_spec_names_is_deleted_by_name(
     added = "[[resource]]\nid = 'new'\nagent = 'ocf:pacemaker:Dummy'"
     lab.run(last.instance_id, "tee", "-a", "/etc/muster/muster.toml", stdin=f"\n{added}\n")
     said(lab, last.instance_id, "muster", "spec", "push")
-    [conductor] = [
-        node.instance_id
-        for node in guided.nodes
-        if status(lab, node.instance_id)["self"]["conductor"]
-    ]
-    said(lab, conductor, "muster", "apply")
+    said(lab, guided.conductor(), "muster", "apply")
     assert "old" in lab.run(first.instance_id, "muster", "plan", check=False).stdout
     print(said(lab, first.instance_id, "muster", "apply", "--prune", "old"))
     planned = lab.run(first.instance_id, "muster", "plan", check=False)
@@ -137,6 +182,8 @@ def test_its_nodes_are_fenced_and_replaced(guided: Guided) -> None:
     lost = guided.nodes.pop()
     lab.terminate(lost.instance_id)
     [successor] = lab.launch(1, tags=tags("web", 3), user_data=spec_as_user_data(spec))
+    lab.wait_boot(successor.instance_id)
+    lab.run(successor.instance_id, "sh", "-c", INSTALL, stdin=AGENT)
     guided.nodes.append(successor)
     names = {node.hostname for node in guided.nodes}
     for node in guided.nodes:

@@ -91,7 +91,7 @@ class Pcs:
         def run(words: list[str], timeout: float) -> SimpleNamespace:
             return SimpleNamespace(out=self.lab.run(self.node, *words, timeout=timeout).stdout)
 
-        return agent_operations.recommended(cast(Host, SimpleNamespace(run=run)), agent)
+        return agent_operations.described(cast(Host, SimpleNamespace(run=run)), agent)[1]
 
 
 @pytest.fixture(scope="module")

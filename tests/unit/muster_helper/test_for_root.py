@@ -55,7 +55,9 @@ def node(tmp_path, monkeypatch):
     alert = '<alerts><alert id="a" path="/bin/true"><recipient id="r" value="https://u:CANARY@h"/>'
     root.find("configuration").append(ElementTree.fromstring(f"{alert}</alert></alerts>"))
     made.live = ElementTree.tostring(root, encoding="unicode")
-    made.answers["crm_resource"] = Ran(0, "<resource-agent/>", "")
+    names = "".join(f'<parameter name="{name}"/>' for name in VALUES)
+    metadata = f"<resource-agent><parameters>{names}</parameters></resource-agent>"
+    made.answers["crm_resource"] = Ran(0, metadata, "")
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     monkeypatch.setattr(spec_file, "_group_id", os.getgid)
     monkeypatch.setattr(root_helper, "PROGRAM", "/bin/true")

@@ -1,7 +1,8 @@
 """What floating IP addresses and DNS names share."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
+from muster_common.cib.pcs import pairs
 from muster_common.model.config_diff import Owner, PcsCommand
 from muster_common.spec.schema import (
     Address,
@@ -9,16 +10,20 @@ from muster_common.spec.schema import (
     AddressKind,
     DnsName,
     Location,
+    Options,
+    Resource,
     Scalar,
     Spec,
 )
 from muster_common.tables.facts import Facts
 from muster_common.tables.resource_ids import START_BAN, address_resources
-from muster_common.tables.resources.base import PrimitiveTable
+from muster_common.tables.resources.base import PrimitiveTable, operation_words
 from muster_common.tables.sides import Sides
 
 NAME_AGENT = "aws-vpc-route53"
 AWS_AGENTS = ("awsvip", "awseip", "aws-vpc-move-ip", NAME_AGENT)
+Operations = dict[str, Options | tuple[Options, ...]]
+Planned = tuple[Resource, str]  # a resource of an address, and why it exists
 
 
 class AddressTable(PrimitiveTable):
@@ -43,10 +48,16 @@ def address_owners(sides: Sides) -> set[Owner]:
     return {Owner("resource", name) for name in ids}
 
 
-def creating(name: str, agent: str, words: Iterable[str], group: str, why: str) -> PcsCommand:
+def creating(resource: Resource, why: str) -> PcsCommand:
     """Return the command that creates one resource of an address at the end of its group."""
-    argv = ("resource", "create", name, agent, *words, "--group", group)
-    return PcsCommand(argv, why, Owner("resource", name), refers=(group,))
+    group = resource.group or ""
+    argv = (
+        *("resource", "create", resource.id, resource.agent, *pairs(resource.options)),
+        *operation_words(resource.actions),
+        *(("meta", *pairs(resource.meta)) if resource.meta else ()),
+        *("--group", group),
+    )
+    return PcsCommand(argv, why, Owner("resource", resource.id), refers=(group,))
 
 
 def role_options(agent: str, facts: Facts) -> dict[str, Scalar]:

@@ -5,25 +5,34 @@ It comes last in its group, because its agent waits 20 s or more for Route 53.
 
 from collections.abc import Iterator
 
-from muster_common.cib.pcs import pairs
 from muster_common.model.config_diff import PcsCommand
-from muster_common.spec.schema import DnsName, Scalar, Spec
-from muster_common.tables.addresses.base import NAME_AGENT, AddressTable, creating, role_options
+from muster_common.spec.schema import DnsName, Options, Resource, Scalar, Spec
+from muster_common.tables.addresses.base import (
+    NAME_AGENT,
+    AddressTable,
+    Operations,
+    Planned,
+    creating,
+    role_options,
+)
 from muster_common.tables.facts import Facts
 from muster_common.tables.resource_ids import address_resources
 
 # Route 53 says within a minute that a change is everywhere; the agent waits, in a monitor too.
-_NAME_OPERATIONS = (
-    *("op", "start", "timeout=180s", "stop", "timeout=60s"),
-    *("monitor", "interval=60s", "timeout=180s"),
-)
+_NAME_OPERATIONS: Operations = {
+    "start": {"timeout": "180s"},
+    "stop": {"timeout": "60s"},
+    "monitor": {"interval": "60s", "timeout": "180s"},
+}
 # The monitor corrects the record itself. A name that cannot start does not move its group.
-_NAME_OPERATIONS_2 = (
-    *("op", "start", "timeout=120s", "stop", "timeout=60s"),
-    *("monitor", "interval=60s", "timeout=120s", "on-fail=ignore"),
-    *("monitor", "interval=0s", "timeout=30s", "on-fail=ignore"),
-    *("meta", "critical=false"),
-)
+_NAME_OPERATIONS_2: Operations = {
+    "start": {"timeout": "120s"},
+    "stop": {"timeout": "60s"},
+    "monitor": (
+        {"interval": "60s", "timeout": "120s", "on-fail": "ignore"},
+        {"interval": "0s", "timeout": "30s", "on-fail": "ignore"},
+    ),
+}
 _AWS_AS_TEXT = "/usr/libexec/muster/muster-aws-text"  # the agent reads no other answers
 
 
@@ -33,17 +42,24 @@ class DnsNames(AddressTable):
     entry = DnsName
 
     def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
-        # The record holds the node's own address. With another `ip` the agent would report that it
-        # runs on every node: it only compares that address with the record.
-        operations = _NAME_OPERATIONS_2 if spec.edition >= 2 else _NAME_OPERATIONS
-        for each in spec.dns_names:
-            options: dict[str, Scalar] = {
-                "awscli": _AWS_AS_TEXT,
-                "hostedzoneid": each.hosted_zone,
-                "fullname": f"{each.name}.",
-                "ttl": each.ttl,
-                **role_options(NAME_AGENT, facts),
-            }
-            [name], words = address_resources(each), (*pairs(options), *operations)
-            why = f"{each.name} leads to the node that runs {each.group}"
-            yield creating(name, f"ocf:heartbeat:{NAME_AGENT}", words, each.group, why)
+        return (creating(*name_resource(each, facts, spec.edition)) for each in spec.dns_names)
+
+
+def name_resource(name: DnsName, facts: Facts, edition: int) -> Planned:
+    """Return the resource of a DNS name.
+
+    The record holds the node's own address. With another `ip` the agent would report that it runs
+    on every node: it only compares that address with the record.
+    """
+    options: dict[str, Scalar] = {
+        "awscli": _AWS_AS_TEXT,
+        "hostedzoneid": name.hosted_zone,
+        "fullname": f"{name.name}.",
+        "ttl": name.ttl,
+        **role_options(NAME_AGENT, facts),
+    }
+    [own], agent = address_resources(name), f"ocf:heartbeat:{NAME_AGENT}"
+    operations = _NAME_OPERATIONS_2 if edition >= 2 else _NAME_OPERATIONS
+    meta: Options = {"critical": False} if edition >= 2 else {}
+    why = f"{name.name} leads to the node that runs {name.group}"
+    return Resource(own, agent, name.group, options, operations, meta), why

@@ -8,46 +8,60 @@ to the kernel. With `agent = "muster"` one resource does all of that.
 
 from collections.abc import Iterator
 
-from muster_common.cib import resources
-from muster_common.cib.pcs import pairs
+from muster_common.cib.tracked import Fragment
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import PcsCommand
-from muster_common.spec.schema import Address, AddressAgent, AddressKind, Scalar, Spec
-from muster_common.tables.addresses.base import AWS_AGENTS, AddressTable, creating, role_options
+from muster_common.spec.schema import Address, AddressAgent, AddressKind, Resource, Scalar, Spec
+from muster_common.tables.addresses.base import (
+    AWS_AGENTS,
+    AddressTable,
+    Operations,
+    Planned,
+    creating,
+    role_options,
+)
 from muster_common.tables.addresses.export import addresses_in
 from muster_common.tables.addresses.floating_ip_checks import validate_overlay, validate_secondary
 from muster_common.tables.checks import at
 from muster_common.tables.facts import Facts
-from muster_common.tables.live import Exported, Live
+from muster_common.tables.live import Source
 from muster_common.tables.resource_ids import address_resources
 
 # Both call the AWS command line several times, each a second or more, and pause after a change;
 # their own 30 s do not last when the API is slow. Their 20 s monitor costs API quota on each node.
-_AWS_OPERATIONS = (
-    *("op", "start", "timeout=180s", "stop", "timeout=180s"),
-    *("monitor", "interval=60s", "timeout=60s"),
-)
+_AWS_OPERATIONS: Operations = {
+    "start": {"timeout": "180s"},
+    "stop": {"timeout": "180s"},
+    "monitor": {"interval": "60s", "timeout": "60s"},
+}
 # Seconds the agents pause after a change, by default 3: part of every start and every fail-over.
 _SHORT_PAUSE: dict[str, Scalar] = {"api_delay": 1}
 # A monitor of our own agent costs 20 ms of a processor and no API quota; so it may come often.
-_MUSTER_OPERATIONS = (
-    *("op", "start", "timeout=180s", "stop", "timeout=60s"),
-    *("monitor", "interval=10s", "timeout=30s"),
-)
+_MUSTER_OPERATIONS: Operations = {
+    "start": {"timeout": "180s"},
+    "stop": {"timeout": "60s"},
+    "monitor": {"interval": "10s", "timeout": "30s"},
+}
 # Edition 2. No timeout exceeds the failure timeout. The distribution's agents fail in every action
 # when the API or instance metadata does, so only their start counts (ADR 26).
-_MUSTER_OPERATIONS_2 = (
-    *("op", "start", "timeout=120s", "stop", "timeout=60s"),
-    *("monitor", "interval=10s", "timeout=30s"),
-)
-_AWS_OPERATIONS_2 = (
-    *("op", "start", "timeout=90s", "stop", "timeout=60s", "on-fail=ignore"),
-    *("monitor", "interval=60s", "timeout=60s", "on-fail=ignore"),
-    *("monitor", "interval=0s", "timeout=30s", "on-fail=ignore"),  # the probe
-)
+_MUSTER_OPERATIONS_2: Operations = {
+    "start": {"timeout": "120s"},
+    "stop": {"timeout": "60s"},
+    "monitor": {"interval": "10s", "timeout": "30s"},
+}
+_AWS_OPERATIONS_2: Operations = {
+    "start": {"timeout": "90s"},
+    "stop": {"timeout": "60s", "on-fail": "ignore"},
+    "monitor": (
+        {"interval": "60s", "timeout": "60s", "on-fail": "ignore"},
+        {"interval": "0s", "timeout": "30s", "on-fail": "ignore"},
+    ),
+}
 # It has a deadline, and reports an address that is really gone.
 _GUARDED: dict[str, Scalar] = {"awscli": "/usr/libexec/muster/muster-aws"}
-_KERNEL_OPERATIONS = ("op", "monitor", "interval=60s", "timeout=30s")
+_KERNEL_OPERATIONS: Operations = {
+    "monitor": {"interval": "60s", "timeout": "30s"},
+}
 
 
 class FloatingIps(AddressTable):
@@ -65,20 +79,24 @@ class FloatingIps(AddressTable):
 
     def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
         for each in spec.floating_ips:
-            if each.agent is AddressAgent.MUSTER:
-                yield _with_own_agent(each, facts, spec.edition)
-            elif each.kind is AddressKind.OVERLAY:
-                yield _overlay(each, facts, spec.edition)
-            else:
-                yield from _secondary(each, facts, spec.edition)
+            yield from (creating(*one) for one in _resources(each, facts, spec.edition))
 
-    def export(self, live: Live) -> Exported:
+    def export(self, source: Source) -> Fragment:
         """Return the DNS names too, which keeps the addresses of a group together."""
-        groups = (each for each, _ in resources.top_level(live.root) if each.tag == "group")
-        return Exported({"address": [one for each in groups for one in addresses_in(each)[0]]})
+        groups = source.find("resources/group")
+        return {"address": [one for g in groups for one in addresses_in(source, g, _resources)]}
 
 
-def _with_own_agent(address: Address, facts: Facts, edition: int) -> PcsCommand:
+def _resources(address: Address, facts: Facts, edition: int) -> Iterator[Planned]:
+    if address.agent is AddressAgent.MUSTER:
+        yield _with_own_agent(address, facts, edition)
+    elif address.kind is AddressKind.OVERLAY:
+        yield _overlay(address, facts, edition)
+    else:
+        yield from _secondary(address, facts, edition)
+
+
+def _with_own_agent(address: Address, facts: Facts, edition: int) -> Planned:
     private = str(address.private_ip)
     options: dict[str, Scalar] = {"ip": private}
     if address.elastic_ip is not None:
@@ -87,12 +105,12 @@ def _with_own_agent(address: Address, facts: Facts, edition: int) -> PcsCommand:
     if address.route_tables:
         options["route_tables"] = ",".join(address.route_tables)
     [name] = address_resources(address)
-    words = (*pairs(options), *(_MUSTER_OPERATIONS_2 if edition >= 2 else _MUSTER_OPERATIONS))
+    operations = _MUSTER_OPERATIONS_2 if edition >= 2 else _MUSTER_OPERATIONS
     why = f"{private} moves to the node that runs {address.group}"
-    return creating(name, "ocf:muster:awsaddress", words, address.group, why)
+    return Resource(name, "ocf:muster:awsaddress", address.group, options, operations), why
 
 
-def _overlay(address: Address, facts: Facts, edition: int) -> PcsCommand:
+def _overlay(address: Address, facts: Facts, edition: int) -> Planned:
     agent, (name,) = "aws-vpc-move-ip", address_resources(address)
     options: dict[str, Scalar] = {
         "ip": str(address.private_ip),
@@ -108,23 +126,22 @@ def _overlay(address: Address, facts: Facts, edition: int) -> PcsCommand:
     options |= role_options(agent, facts)
     if edition >= 2:
         options |= _GUARDED | {"monapi": True}  # or its monitor would not call the command
-    words = (*pairs(options), *(_AWS_OPERATIONS_2 if edition >= 2 else _AWS_OPERATIONS))
+    operations = _AWS_OPERATIONS_2 if edition >= 2 else _AWS_OPERATIONS
     why = f"the routes to {address.private_ip} lead to the node that runs {address.group}"
-    return creating(name, f"ocf:heartbeat:{agent}", words, address.group, why)
+    return Resource(name, f"ocf:heartbeat:{agent}", address.group, options, operations), why
 
 
-def _secondary(address: Address, facts: Facts, edition: int) -> Iterator[PcsCommand]:
+def _secondary(address: Address, facts: Facts, edition: int) -> Iterator[Planned]:
     private, ids = str(address.private_ip), address_resources(address)
     if facts.subnet is None:
         raise ValueError("IPaddr2 needs the subnet's prefix length")
 
-    def create(name: str, agent: str, options: dict[str, Scalar], why: str) -> PcsCommand:
-        operations: tuple[str, ...] = _KERNEL_OPERATIONS
+    def create(name: str, agent: str, options: dict[str, Scalar], why: str) -> Planned:
+        operations = _KERNEL_OPERATIONS
         if agent in AWS_AGENTS:
             options |= role_options(agent, facts) | (_GUARDED if edition >= 2 else {})
             operations = _AWS_OPERATIONS_2 if edition >= 2 else _AWS_OPERATIONS
-        words = (*pairs(options), *operations)
-        return creating(name, f"ocf:heartbeat:{agent}", words, address.group, why)
+        return Resource(name, f"ocf:heartbeat:{agent}", address.group, options, operations), why
 
     # With an Elastic IP awsvip keeps its pause, in which IMDS learns the private address that
     # awseip then looks up there.

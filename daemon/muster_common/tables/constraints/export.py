@@ -1,29 +1,18 @@
-"""Reads Pacemaker's constraints as `[[constraint]]` entries."""
+"""Exports constraints as `[[constraint]]`; each is exported completely or not at all."""
 
 from collections.abc import Mapping
 from xml.etree.ElementTree import Element
 
+from muster_common.cib.reader import plain
 from muster_common.cib.rules import rule_text
-from muster_common.model.cluster import FORMER_ROLES
+from muster_common.cib.tracked import Fragment, Read, Reading, refused
 from muster_common.spec.values import PATTERN
-from muster_common.tables.live import Toml
 
-_TYPES = {
-    "rsc_location": "location",
-    "rsc_colocation": "colocation",
-    "rsc_order": "order",
-    "rsc_ticket": "ticket",
-}
-_PATTERN = "rsc-pattern"
-# Attribute of the element -> key of the table. An attribute that is not here has no key.
+# Element -> its attributes that the spec can express -> their keys.
 _KEYS: Mapping[str, Mapping[str, str]] = {
     "rsc_location": {
         "rsc": "resource",
-        _PATTERN: "resource",
-        "node": "node",
-        "score": "score",
-        "role": "role",
-        "resource-discovery": "resource-discovery",
+        **{key: key for key in ("node", "score", "resource-discovery")},
     },
     "rsc_colocation": {
         "rsc": "resource",
@@ -33,9 +22,12 @@ _KEYS: Mapping[str, Mapping[str, str]] = {
         "score": "score",
     },
     "rsc_order": {
-        key: key for key in ("first", "first-action", "then", "then-action", "kind", "symmetrical")
-    }
-    | {"require-all": "require-all"},
+        key: key
+        for key in (
+            *("first", "first-action", "then", "then-action"),
+            *("kind", "symmetrical", "require-all"),
+        )
+    },
     "rsc_ticket": {
         "ticket": "ticket",
         "rsc": "resource",
@@ -44,80 +36,63 @@ _KEYS: Mapping[str, Mapping[str, str]] = {
     },
     "resource_set": {key: key for key in ("sequential", "require-all", "action", "role")},
 }
-_RESOURCES = frozenset({"resource", "with", "first", "then"})
-_HOST = "#uname"
+_WITH_SETS = frozenset({"score", "kind", "symmetrical", "ticket", "loss-policy"})
+_REFERENCES = ("rsc", "with-rsc", "first", "then")
 
 
-def exported_constraint(constraint: Element, names: Mapping[str, str]) -> Toml | None:
-    """Return a constraint as an entry, or None if the spec has no key for a part of it.
+def exported_constraint(constraint: Element, names: Mapping[str, str]) -> Read:
+    """Return a constraint as an entry; `names` is `resource_ids.spec_names`."""
+    if constraint.tag not in _KEYS:
+        return refused(constraint, "the spec has no such constraint")
+    named = [constraint.attrib[name] for name in _REFERENCES if name in constraint.attrib]
+    named += (each.get("id", "") for each in constraint.iter("resource_ref"))
+    if unknown := [each for each in named if each not in names]:
+        return refused(constraint, f"the spec cannot refer to {unknown[0]}")
+    reading, sets = Reading(), constraint.findall("resource_set")
+    table: Fragment = {"type": constraint.tag.removeprefix("rsc_"), "id": constraint.get("id", "")}
+    table |= _attributes(constraint, names, reading)
+    if constraint.tag == "rsc_location":
+        table |= _location(constraint, reading)
+    elif sets:
+        table["set"] = [
+            {
+                "resources": [
+                    names[reading.get(one, "id")] for one in each.iterfind("resource_ref")
+                ],
+                **_attributes(each, names, reading),
+            }
+            for each in sets
+        ]
+    return reading.whole(constraint, table)
 
-    Args:
-        constraint: a child of the CIB's `constraints`.
-        names: id of a clone -> what it clones.
-    """
-    found = _attributes(constraint, names)
-    if found is None or constraint.tag not in _TYPES:
-        return None
-    found = {"type": _TYPES[constraint.tag], **found, "id": constraint.get("id", "")}
-    sets = constraint.findall("resource_set")
-    rules = constraint.findall("rule")
-    if len(sets) + len(rules) != len(constraint):
-        return None  # a lifetime
-    if sets:
-        found["set"] = [_set(each, names) for each in sets]
-        return found if None not in found["set"] else None
-    return _with_rule(found, rules[0]) if rules else found
 
-
-def _attributes(element: Element, names: Mapping[str, str]) -> Toml | None:
-    keys, found = _KEYS.get(element.tag, {}), {}
-    for attribute, value in element.items():
-        if attribute == "id":
-            continue
-        key = keys.get(attribute)
-        if key is None:
-            return None
-        if attribute == _PATTERN:
-            value = f"{PATTERN}{value}"
-        found[key] = names.get(value, value) if key in _RESOURCES else _value(key, value)
+def _attributes(element: Element, names: Mapping[str, str], reading: Reading) -> Fragment:
+    found: Fragment = {}
+    has_sets = element.find("resource_set") is not None
+    for name, key in _KEYS[element.tag].items():
+        if name in element.attrib and (name in _WITH_SETS or not has_sets):
+            value = reading.get(element, name)
+            is_text = name in {"node", "ticket"}
+            found[key] = names[value] if name in _REFERENCES else value if is_text else plain(value)
+    reading.mark(element)
     return found
 
 
-def _value(key: str, value: str) -> str | int | bool:
-    if key in {"symmetrical", "require-all", "sequential"}:
-        return value == "true"
-    if key == "score":
-        return score(value)
-    return FORMER_ROLES.get(value, value) if key.endswith("role") else value
-
-
-def score(text: str) -> int | str:
-    """Return a score as the spec has it: `+INFINITY` is INFINITY."""
-    bare = text.removeprefix("+")
-    return bare if bare.endswith("INFINITY") else int(bare)
-
-
-def _set(held: Element, names: Mapping[str, str]) -> Toml | None:
-    found = _attributes(held, names)
-    references = [each.get("id", "") for each in held.iterfind("resource_ref")]
-    if found is None:
-        return None
-    return {"resources": [names.get(each, each) for each in references], **found}
-
-
-def _with_rule(found: Toml, rule: Element) -> Toml | None:
-    """Add a rule, which has the score and the role of its constraint."""
-    text = rule_text(rule)
-    if text is None or rule.get("score-attribute"):
-        return None
-    found["score"] = score(rule.get("score", "INFINITY"))
-    if role := rule.get("role"):
-        found["role"] = _value("role", role)
-    match list(rule):
-        case [Element() as only] if role and _names_a_node(only):
-            return {**found, "node": only.get("value")}
-    return {**found, "rule": text}
-
-
-def _names_a_node(expression: Element) -> bool:
-    return (expression.get("attribute"), expression.get("operation")) == (_HOST, "eq")
+def _location(location: Element, reading: Reading) -> Fragment:
+    """Return the keys for a location's pattern and its first rule, which has score and role."""
+    found: Fragment = {}
+    if pattern := reading.get(location, "rsc-pattern"):
+        found["resource"] = f"{PATTERN}{pattern}"
+    rule = location.find("rule")
+    for each in (location, rule):
+        if each is not None and each.get("role") == "Started":
+            reading.mark(each, "role")
+    if rule is None:
+        return found
+    found |= {"rule": rule_text(rule, reading), "score": plain(rule.get("score", "INFINITY"))}
+    if (role := reading.get(rule, "role", "Started")) != "Started":
+        found["role"] = role
+        match found["rule"].split():
+            case ["#uname", "eq", node]:
+                found |= {"rule": None, "node": node}
+    return found

@@ -2,22 +2,21 @@
 
 import re
 from collections.abc import Iterator
-from dataclasses import replace
 
-from muster_common.cib import resources
-from muster_common.cib.states import OF_MOVES
+from muster_common.cib.states import TEMPORARY_CONSTRAINTS
+from muster_common.cib.tracked import Fragment
 from muster_common.messages.cluster import files as messages
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place
 from muster_common.spec.schema import Spec
-from muster_common.tables import resource_ids, unsupported
+from muster_common.tables import resource_ids
 from muster_common.tables.addresses.base import start_bans
 from muster_common.tables.constraints.commands import creating_constraint
 from muster_common.tables.constraints.export import exported_constraint
 from muster_common.tables.constraints.relations import all_constraints, shortened
 from muster_common.tables.constraints.validation import keyed, validate_constraints
 from muster_common.tables.facts import Facts
-from muster_common.tables.live import Exported, Live
+from muster_common.tables.live import Source
 from muster_common.tables.sides import Configuration, Sides
 from muster_common.tables.table import WholeTable
 
@@ -62,22 +61,20 @@ class Constraints(WholeTable):
             return messages.DRIFT_ADDED(kind=owner.kind, id=owner.id)
         return messages.DRIFT_CONSTRAINT_ADDED(constraint=owner.id)
 
-    def export(self, live: Live) -> Exported:
-        clones = resources.cloned(live.root)
-        found, left = [], []
-        for each in self.elements(live.root):
-            if each.get("id", "").startswith(OF_MOVES):
-                continue
-            if (entry := exported_constraint(each, clones)) is not None:
-                found.append(entry)
-            else:
-                left.append(unsupported.element(each))
-        return Exported({"constraint": found}, tuple(left))
+    def export(self, source: Source) -> Fragment:
+        """Return the constraints, without those of moves and those that muster adds itself."""
+        names, found = resource_ids.spec_names(source.spec), []
+        bans = {(ban.id, ban.resource, ban.rule, ban.score) for ban in start_bans(source.spec)}
+        for each in self.elements(source.root):
+            read = exported_constraint(each, names)
+            if tuple(map((read.value or {}).get, ("id", "resource", "rule", "score"))) in bans:
+                source.implied.imply(read)
+            elif not each.get("id", "").startswith(TEMPORARY_CONSTRAINTS):
+                found.append(read)
+        return {"constraint": found}
 
-    def refine(self, spec: Spec, live: Live) -> Spec:
-        spec = shortened(spec)
-        bans = {each.id for each in start_bans(spec)}
-        return replace(spec, constraint=tuple(c for c in spec.constraint if c.id not in bans))
+    def refine(self, spec: Spec) -> Spec:
+        return shortened(spec)
 
 
 def _texts(side: Configuration) -> Iterator[tuple[Owner, str]]:

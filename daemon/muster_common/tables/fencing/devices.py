@@ -4,32 +4,33 @@ A further device gets the same defaults as the main one, and its targets also fo
 Without fencing levels, Pacemaker chooses among the devices that can fence a node.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from xml.etree.ElementTree import Element
 
-from muster_common.cib import reader, resources
+from muster_common.cib import resources
 from muster_common.cib.pcs import pairs
+from muster_common.cib.tracked import Fragment, nonempty
 from muster_common.messages.cluster import settings as messages
 from muster_common.messages.cluster.files import DRIFT_DEVICE_DELETED
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place
 from muster_common.redaction import is_secret
 from muster_common.spec.schema import Fencing, Spec, StonithDevice
-from muster_common.tables import unsupported
 from muster_common.tables.checks import at, ids_of, validate_each, validate_options
 from muster_common.tables.facts import Facts
 from muster_common.tables.fencing import stonith
-from muster_common.tables.fencing.fence_agents import EC2_AGENTS, OWN_AGENT
-from muster_common.tables.fencing.stonith import CLUSTER_OPTIONS, MAP, Setting
-from muster_common.tables.live import Exported, Live, Recommended, Toml, extended, optional
-from muster_common.tables.properties import overridden_properties
+from muster_common.tables.fencing.export import further_devices, main_device
+from muster_common.tables.fencing.fence_agents import OWN_AGENT
+from muster_common.tables.fencing.stonith import CLUSTER_OPTIONS, Setting
+from muster_common.tables.live import Source
 from muster_common.tables.resource_ids import fence_device
 from muster_common.tables.resources.base import (
     PrimitiveTable,
     align_operations,
-    exported_operations,
+    operation_words,
+    without_monitor,
 )
 from muster_common.tables.sides import Configuration, Sides
 
@@ -38,10 +39,6 @@ ISOLATING = "fence_aws_vpc_net"
 # The options from which muster calculates these timeouts: `fence_agents.own_timeout`.
 _TIMEOUTS = frozenset({"pcmk_reboot_timeout", "pcmk_off_timeout"})
 _TIMEOUT_INPUTS = ("fencing.options.power_timeout", "fencing.options.delay")
-_OPERATIONS: Recommended = {
-    "start": ({"timeout": "60s"},),
-    "monitor": ({"interval": "300s", "timeout": "60s"},),
-}
 
 
 class MainDevice(PrimitiveTable):
@@ -94,22 +91,8 @@ class MainDevice(PrimitiveTable):
     def missing(self, owner: Owner, sides: Sides, command: str) -> Problem:
         return DRIFT_DEVICE_DELETED(device=owner.id, command=command)
 
-    def export(self, live: Live) -> Exported:
-        main = _main(live)
-        # The instance role replaces the AWS keys of an EC2 agent.
-        others = (each for each in _elements(live.root) if each.get("type") not in EC2_AGENTS)
-        return Exported(
-            {"fencing": {"agent": main.get("type", "")}} if main is not None else {},
-            tuple(unsupported.secret_options(others, ("stonith",))),
-        )
-
-    def refine(self, spec: Spec, live: Live) -> Spec:
-        main, found = _main(live), {}
-        if main is not None:
-            found = _overrides(main, spec, live, own=main.get("id") == fence_device(spec))
-        cluster_options = overridden_properties(spec, live.root)
-        found |= {name: each for name, each in cluster_options.items() if name in CLUSTER_OPTIONS}
-        return replace(spec, fencing=replace(spec.fencing, options=found))
+    def export(self, source: Source) -> Fragment:
+        return nonempty(fencing=main_device(source))
 
 
 class FurtherDevices(PrimitiveTable):
@@ -137,14 +120,13 @@ class FurtherDevices(PrimitiveTable):
                 f"[[stonith]] {each.id} of the spec",
                 Owner("stonith", each.id),
             )
+            yield from without_monitor("stonith", each)
 
     def section(self, place: Place, sides: Sides) -> str:
         return "" if is_secret(place.name) else f"[[stonith]] {place.owner}"
 
-    def refine(self, spec: Spec, live: Live) -> Spec:
-        main = _main(live)
-        found = [_exported(each, spec, live) for each in _elements(live.root) if each is not main]
-        return extended(spec, {"stonith": found}) if found else spec
+    def export(self, source: Source) -> Fragment:
+        return {"stonith": further_devices(source)}
 
 
 def devices(spec: Spec) -> Iterator[tuple[str, Spec]]:
@@ -170,11 +152,10 @@ def _alone(spec: Spec, device: StonithDevice) -> Spec:
     return replace(spec, fencing=own)
 
 
-def _operations(device: StonithDevice) -> tuple[str, ...]:
-    if not device.operations:
+def _operations(device: StonithDevice) -> Sequence[str]:
+    if device.default_operations and not device.operations:
         return stonith.OPERATIONS
-    words = (w for name, given in device.operations.items() for w in (name, *pairs(given)))
-    return ("op", *words)
+    return operation_words(device.operations.items())
 
 
 def _options(spec: Spec, facts: Facts) -> tuple[Setting, ...]:
@@ -203,45 +184,3 @@ def _may_fence_alone(spec: Spec, device: StonithDevice) -> bool:
     isolating = {each.id for each in spec.stonith if each.agent == ISOLATING}
     levels = [set(each.devices) for each in spec.fencing.level]
     return not levels or any(device.id in held and held <= isolating for held in levels)
-
-
-# --- export -----------------------------------------------------------------------------------
-
-
-def _elements(root: Element) -> list[Element]:
-    return root.findall(".//primitive[@class='stonith']")
-
-
-def _main(live: Live) -> Element | None:
-    """Return the device that fences the members: muster's own, else the first with a host map."""
-    found = _elements(live.root)
-    own = (each for each in found if each.get("id") == f"fence-{live.name}")
-    mapped = (each for each in found if MAP in reader.pairs(each, "instance_attributes"))
-    return next(own, next(mapped, None))
-
-
-def _overrides(device: Element, spec: Spec, live: Live, *, own: bool) -> Toml:
-    """Return the options with which muster would create this device, without secrets.
-
-    Args:
-        device: its element.
-        spec: with the device's agent, and without options.
-        live: the cluster.
-        own: whether defaults that the device lacks are to be disabled in the spec.
-    """
-    parameters = frozenset(live.parameters(spec.fencing.agent))
-    usual = stonith.device_options(spec, live.members, live.region, parameters)
-    found = stonith.overrides(reader.pairs(device, "instance_attributes"), usual, own=own)
-    return {name: value for name, value in found.items() if not is_secret(name)}
-
-
-def _exported(device: Element, spec: Spec, live: Live) -> Toml:
-    agent = device.get("type", "")
-    alone = replace(spec, fencing=Fencing(agent))
-    return {
-        "id": device.get("id", ""),
-        "agent": agent,
-        **optional("options", _overrides(device, alone, live, own=True)),
-        **optional("operations", exported_operations(device, _OPERATIONS)),
-        **optional("meta", reader.plain_pairs(device, "meta_attributes")),
-    }

@@ -2,10 +2,12 @@
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from xml.etree.ElementTree import Element
 
 from muster_common.cib.pcs import pattern_of
+from muster_common.cib.reader import plain
+from muster_common.cib.tracked import Fragment, Read, Reading, refused
 from muster_common.messages.cluster import settings as messages
 from muster_common.messages.message import Problem
 from muster_common.messages.spec import PATTERN_INVALID
@@ -14,7 +16,8 @@ from muster_common.spec.schema import HOST_NAME, PATTERN, FencingLevel, Spec
 from muster_common.tables.checks import at
 from muster_common.tables.facts import Facts
 from muster_common.tables.fencing.devices import devices
-from muster_common.tables.live import Exported, Live, optional
+from muster_common.tables.live import Source
+from muster_common.tables.sides import Configuration
 from muster_common.tables.table import WholeTable
 
 EVERY_NODE = "regexp%.*"
@@ -59,16 +62,23 @@ class Levels(WholeTable):
         for each in self.elements(cib):
             yield Place(self.kinds[0], _level(each), Part.WHOLE), each.get("devices", "")
 
-    def export(self, live: Live) -> Exported:
-        found = [
-            {
-                "level": int(each.get("index", "1")),
-                "devices": each.get("devices", "").split(","),
-                **optional("target", _target(each.attrib)),
-            }
-            for each in self.elements(live.root)
-        ]
-        return Exported({"fencing": {"level": found}})
+    def align(
+        self, wanted: Configuration, live: Configuration
+    ) -> tuple[Configuration, Configuration]:
+        """A level for a node's name equals the one with the pattern that `target` makes of it."""
+        found = dict(live)
+        for owner in (each for each in live if each.kind == self.kinds[0]):
+            index, _, name = owner.id.partition(" target ")
+            same = self.owner(f"{index} target regexp%^{re.escape(name)}$")
+            if same not in live and [*wanted.get(same, {}).values()] == [*live[owner].values()]:
+                del found[owner]
+                found[same] = wanted[same]
+        return wanted, found
+
+    def export(self, source: Source) -> Fragment:
+        found = self.elements(source.root)
+        mixed = len({"target" in each.attrib for each in found}) > 1
+        return {"fencing": {"level": [_exported(each, mixed=mixed) for each in found]}}
 
 
 def target(level: FencingLevel) -> str:
@@ -90,14 +100,20 @@ def _level(element: Element) -> str:
     return f"{element.get('index')} target {target}"
 
 
-def _target(given: Mapping[str, str]) -> str:
-    """Return a level's target for the spec, "" for every node."""
-    if attribute := given.get("target-attribute"):
-        return f"attrib%{attribute}={given.get('target-value')}"
-    pattern = given.get("target-pattern", "")
-    if f"regexp%{pattern}" == EVERY_NODE:
-        return ""
-    name = re.sub(r"\\(.)", r"\1", pattern.removeprefix("^").removesuffix("$"))
-    if pattern == f"^{re.escape(name)}$" and re.fullmatch(HOST_NAME, name):
-        return name
-    return given.get("target") or f"regexp%{pattern}"
+def _exported(level: Element, *, mixed: bool) -> Read:
+    reading = Reading()
+    table: Fragment = {
+        "level": plain(reading.get(level, "index")),
+        "devices": reading.get(level, "devices").split(","),
+    }
+    if name := reading.get(level, "target"):
+        if mixed:  # the spec would turn the name into a pattern
+            return refused(level, "a level for a node's name takes precedence over the others")
+        table["target"] = name
+    elif attribute := reading.get(level, "target-attribute"):
+        table["target"] = f"attrib%{attribute}={reading.get(level, 'target-value')}"
+    elif (whom := f"regexp%{reading.get(level, 'target-pattern')}") != EVERY_NODE:
+        name = re.sub(r"\\(.)", r"\1", whom.removeprefix("regexp%^").removesuffix("$"))
+        exact = whom == f"regexp%^{re.escape(name)}$" and re.fullmatch(HOST_NAME, name)
+        table["target"] = name if exact else whom
+    return reading.whole(level, table)

@@ -13,14 +13,13 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
-from muster_common.cib import canonical
 from muster_common.cib.pcs import scalar
-from muster_common.cib.reader import host_map, plain
+from muster_common.cib.reader import host_map
+from muster_common.cib.tracked import Fragment, Read, Reading
 from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
 from muster_common.model.cloud import Instance, InstanceState
 from muster_common.model.cluster import Member
-from muster_common.model.config_diff import Place
 from muster_common.spec import editions
 from muster_common.spec.digest import beyond_defaults
 from muster_common.spec.schema import DiscoverySource, Scalar, Spec
@@ -33,7 +32,6 @@ from muster_common.tables.fencing.fence_agents import (
     own_timeout,
     stops_instances,
 )
-from muster_common.tables.live import Toml
 from muster_common.tables.resources.failure_handling import EXPIRY, FAILURE_TIMEOUT, expiry
 
 # `[fencing.options]` may name these too: they are cluster options, not the device's
@@ -416,18 +414,23 @@ def _seconds(value: Scalar) -> int:
     return int(match[1]) if match else _TWO_NODE_DELAY
 
 
-def overrides(live: Mapping[str, str], usual: Iterable[Setting], *, own: bool = True) -> Toml:
-    """Return the live values that differ from the defaults; with `own`, "" for missing ones."""
-    expected = {setting.name: setting.value for setting in usual}
-    found = {
-        name: plain(value)
-        for name, value in live.items()
-        if not _same(name, value, expected.get(name, ""))
-    }
-    missing = {name: "" for name, value in expected.items() if own and value and name not in live}
-    return found | missing
+def overrides(
+    live: Mapping[str, Read], usual: Iterable[Setting], implied: Reading, *, blank: bool = True
+) -> Fragment:
+    """Return the live values that differ from the defaults, and mark the others as implied.
+
+    With `blank`, a default that the cluster lacks is disabled by an empty value.
+    """
+    expected = {setting.name: setting.value for setting in usual if setting.value}
+    found: Fragment = {}
+    for name, read in live.items():
+        if not read.refused and expected.get(name) == scalar(read.value):
+            implied.imply(read)
+        else:
+            found[name] = read
+    return found | {name: "" for name in expected if blank and name not in live}
 
 
-def _same(name: str, one: str, other: str) -> bool:
-    place = Place("stonith", name=name)
-    return canonical.normal(place, one) == canonical.normal(place, other)
+def is_of_pacemaker(option: str) -> bool:
+    """Return True for an option that every fence device has, whatever its agent."""
+    return _OF_PACEMAKER.fullmatch(option) is not None

@@ -47,6 +47,11 @@ def validate(spec: Spec, known: Mapping[str, Metadata]) -> tuple[Problem, ...]:
     return tuple(validate_each("resource", spec.resource, check))
 
 
+def takes(metadata: Metadata, option: str) -> bool:
+    """Return True if a resource agent accepts an option."""
+    return option in metadata.parameters or (option in _TRACING and bool(metadata.parameters))
+
+
 def missing_fencing_options(
     where: str, agent: str, options: Collection[str], required: Collection[str]
 ) -> tuple[Problem, ...]:

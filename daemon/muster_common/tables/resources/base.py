@@ -1,23 +1,17 @@
 """What the tables of primitives share: resources, addresses and fence devices."""
 
 import re
-from collections import Counter
-from collections.abc import Collection, Iterator, Mapping
-from typing import Any
+from collections.abc import Collection, Iterable, Iterator
 from xml.etree.ElementTree import Element
 
-from muster_common.cib import operations, reader
-from muster_common.cib.operations import LEVEL
-from muster_common.cib.pcs import scalar
-from muster_common.cib.reader import plain
-from muster_common.cib.states import STATES
+from muster_common.cib import operations
+from muster_common.cib.pcs import pairs, scalar
+from muster_common.cib.tracked import Fragment, Read, Reading, read_pairs
 from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
-from muster_common.model.cluster import FORMER_ROLES
 from muster_common.model.config_diff import Owner, PcsCommand, Place
-from muster_common.spec.schema import CIB_ID, Group, Resource
+from muster_common.spec.schema import CIB_ID, Group, Options, Resource, StonithDevice
 from muster_common.tables.checks import at, validate_options
-from muster_common.tables.live import Recommended, Toml
 from muster_common.tables.resource_ids import clone_id
 from muster_common.tables.sides import Configuration, Sides
 from muster_common.tables.table import Table
@@ -45,54 +39,38 @@ def align_operations(
     return ours, theirs
 
 
-def exported_meta(element: Element) -> Toml:
-    """Return the meta attributes of a resource, without temporary states."""
-    found = reader.plain_pairs(element, "meta_attributes")
-    return {name: value for name, value in found.items() if name not in STATES}
+def exported_meta(element: Element) -> dict[str, Read]:
+    """Return the meta attributes of a resource."""
+
+    def objection(name: str) -> str:
+        return "the spec lists no guest nodes" if name.startswith("remote-") else ""
+
+    return read_pairs(element, "meta_attributes", objection)
 
 
-def exported_clone(clone: Element | None, inside: Element) -> Toml:
-    """Return the `clone` key of a resource or group; empty if it is not cloned."""
+def exported_clone(clone: Element | None, inside: Element, reading: Reading) -> bool | Fragment:
+    """Return the `clone` key of a resource or group."""
     if clone is None:
-        return {}
-    name = clone.get("id", "")
-    own = {} if name == f"{inside.get('id')}-clone" else {"id": name}
-    return {"clone": {**own, **exported_meta(clone)} or True}
+        return False
+    name, meta = reading.get(clone, "id"), exported_meta(clone)
+    meta.pop("id", None)  # that key names the clone
+    return {**({} if name == f"{inside.get('id')}-clone" else {"id": name}), **meta} or True
 
 
-def exported_operations(resource: Element, known: Recommended) -> dict[str, Any]:
-    """Return a primitive's `operations`, without the actions that equal the agent's defaults."""
-    given: dict[str, list[dict[str, str]]] = {}
-    for operation in resource.iterfind("operations/op"):
-        name = operation.get("name", "")
-        options = dict(operation.items()) | reader.pairs(operation, "instance_attributes")
-        given.setdefault(name, []).append(operation_options(name, options))
-    found: dict[str, Any] = {}
-    for name, listed in given.items():
-        if not _alike(listed, known.get(name, ())):
-            said = [{key: plain(value) for key, value in each.items()} for each in listed]
-            found[name] = said[0] if len(said) == 1 else said
-    return found
+def operation_words(actions: Iterable[tuple[str, Options]]) -> list[str]:
+    """Return the pcs arguments for operations; pcs rejects one without any option."""
+    words = []
+    for name, options in actions:
+        usual = {"interval": "60s" if name == "monitor" else "0s"}
+        words += (name, *pairs(options or usual))
+    return ["op", *words] if words else []
 
 
-def operation_options(action: str, given: Mapping[str, str]) -> dict[str, str]:
-    """Return an operation's options without the values that pcs adds by default."""
-    options = {name: value for name, value in given.items() if name not in {"id", "name"} and value}
-    if "role" in options:
-        options["role"] = FORMER_ROLES.get(options["role"], options["role"])
-    depth = options.pop("depth", "0")
-    if depth != "0":
-        options[LEVEL] = depth
-    if options.get("interval", "0s") in ({"60s"} if action == "monitor" else {"0", "0s"}):
-        options.pop("interval", None)
-    return options
-
-
-def _alike(one: list[dict[str, str]], other: tuple[dict[str, str], ...]) -> bool:
-    def counted(operations: list[dict[str, str]] | tuple[dict[str, str], ...]) -> Counter[object]:
-        return Counter(frozenset(each.items()) for each in operations)
-
-    return counted(one) == counted(other)
+def without_monitor(kind: str, entry: Resource | StonithDevice) -> Iterator[PcsCommand]:
+    """Yield the command that removes the monitor which pcs always adds, if none is wanted."""
+    if not entry.default_operations and "monitor" not in entry.operations:
+        why = f"{entry.id} has only the operations that the spec lists"
+        yield PcsCommand((kind, "op", "remove", entry.id, "monitor"), why, Owner(kind, entry.id))
 
 
 def validate_clone(where: str, cloned: Resource | Group) -> Iterator[Problem]:

@@ -40,7 +40,7 @@ def with_defaults(spec: Spec) -> tuple[Resource, ...]:
 
     def completed(resource: Resource) -> Resource:
         operations, meta = dict(resource.operations), dict(resource.meta)
-        if is_unit(resource.agent):
+        if is_unit(resource.agent) and (resource.default_operations or "monitor" in operations):
             monitor = operations.get("monitor", dict(UNIT_MONITOR))
             if isinstance(monitor, dict):
                 operations["monitor"] = {"interval": UNIT_MONITOR["interval"], **monitor}

@@ -6,6 +6,7 @@ from xml.etree.ElementTree import Element
 
 from muster_common.cib import resources
 from muster_common.cib.pcs import assignments, pairs
+from muster_common.cib.tracked import Fragment, Reading, nonempty
 from muster_common.messages import spec as messages
 from muster_common.messages.cluster.files import DRIFT_CLONE_RENAMED, DRIFT_CLONED
 from muster_common.messages.message import Problem
@@ -15,7 +16,7 @@ from muster_common.spec.schema import Group, Resource, Spec
 from muster_common.tables import resource_ids
 from muster_common.tables.checks import at, validate_each, validate_options
 from muster_common.tables.facts import Facts
-from muster_common.tables.live import Exported, Live, optional
+from muster_common.tables.live import Source
 from muster_common.tables.resource_ids import clone_id
 from muster_common.tables.resources import failure_handling
 from muster_common.tables.resources.base import exported_clone, exported_meta, validate_clone
@@ -122,14 +123,14 @@ class Groups(Table):
             if not blocked.isdisjoint((each.owner.id, *each.refers)):
                 yield each
 
-    def export(self, live: Live) -> Exported:
-        found = [
-            {"id": each.get("id", ""), **options}
-            for each, clone in resources.top_level(live.root)
-            if each.tag == "group"
-            if (options := optional("meta", exported_meta(each)) | exported_clone(clone, each))
-        ]
-        return Exported({"group": found})
+    def export(self, source: Source) -> Fragment:
+        found = []
+        for each, clone in resources.top_level(source.root):
+            reading = Reading()
+            keys = nonempty(meta=exported_meta(each), clone=exported_clone(clone, each, reading))
+            if each.tag == "group" and keys and (each, "") in source.marks:
+                found.append(reading.of(each, {"id": each.get("id", ""), **keys}))
+        return {"group": found}
 
 
 def _meta(name: str, words: Iterable[str], why: str) -> PcsCommand:

@@ -8,18 +8,18 @@ from xml.etree.ElementTree import Element
 from muster_common.cib import reader, resources
 from muster_common.cib.pcs import interval, pairs
 from muster_common.cib.resources import agent_of
+from muster_common.cib.tracked import Fragment, Read, Reading, read_pairs, refused
 from muster_common.messages import spec as messages
 from muster_common.messages.cluster.files import DRIFT_RESOURCE_ADDED
 from muster_common.messages.message import Problem
+from muster_common.model.cluster import REMOTE_AGENT
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place
 from muster_common.redaction import is_secret
 from muster_common.spec.schema import Resource, Scalar, Spec
-from muster_common.tables import bundles, unsupported
 from muster_common.tables.addresses.base import address_owners
-from muster_common.tables.addresses.export import addresses_in
 from muster_common.tables.checks import OPTION_NAME, at, ids_of, validate_each, validate_options
 from muster_common.tables.facts import Facts
-from muster_common.tables.live import Exported, Live, Recommended, Toml, optional
+from muster_common.tables.live import Source
 from muster_common.tables.resources import agent_checks, failure_handling
 from muster_common.tables.resources.base import (
     DISK,
@@ -27,14 +27,14 @@ from muster_common.tables.resources.base import (
     align_operations,
     exported_clone,
     exported_meta,
-    exported_operations,
+    operation_words,
     validate_clone,
+    without_monitor,
 )
 from muster_common.tables.resources.failure_handling import UNIT_MONITOR, is_unit
+from muster_common.tables.resources.operations import exported_operations
 from muster_common.tables.sides import Configuration, Sides
 from muster_common.tables.table import Table
-
-_PRIMITIVES = "configuration/resources//primitive[@class!='stonith']"
 
 
 class Resources(PrimitiveTable):
@@ -53,6 +53,7 @@ class Resources(PrimitiveTable):
     def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
         for each in failure_handling.with_defaults(spec):
             yield _creating(each, facts.disks)
+            yield from without_monitor("resource", each)
 
     def read(self, cib: Element) -> Iterator[tuple[Place, str]]:
         return resources.primitives(cib, "resource")
@@ -84,33 +85,17 @@ class Resources(PrimitiveTable):
             return DRIFT_RESOURCE_ADDED(resource=owner.id)
         return super().surplus(owner, sides)
 
-    def export(self, live: Live) -> Exported:
-        found: list[Toml] = []
-        left = [*unsupported.secret_options(live.root.iterfind(_PRIMITIVES), ("resource",))]
-        edition = reader.edition(live.root)
+    def export(self, source: Source) -> Fragment:
+        """Return every primitive that is not a fence device or part of an address."""
+        found = [
+            _exported(source, each, parent)
+            for each, parent in resources.walk(source.root)
+            if each.tag == "primitive" and each.get("class") != "stonith"
+            if (each, "") not in source.marks
+        ]
+        return {"resource": [*_without_duplicates(source, found)]}
 
-        def entry(primitive: Element, **container: str) -> Toml:
-            usual = _recommended(live, agent_of(primitive), edition)
-            return _exported(primitive, usual) | container
-
-        for each, clone in resources.top_level(live.root):
-            name = each.get("id", "")
-            if each.tag == "group":
-                _, addresses = addresses_in(each)
-                members = (
-                    one for one in each.iterfind("primitive") if one.get("id") not in addresses
-                )
-                found += (entry(one, group=name) for one in members)
-            elif each.tag == "bundle":
-                inside = each.findall("primitive") if bundles.is_supported(each) else []
-                found += (entry(one, bundle=name) for one in inside)
-            elif each.tag != "primitive":
-                left.append(unsupported.element(each))
-            elif each.get("class") != "stonith" or clone is not None:
-                found.append(entry(each) | exported_clone(clone, each))
-        return Exported({"resource": found}, tuple(left))
-
-    def refine(self, spec: Spec, live: Live) -> Spec:
+    def refine(self, spec: Spec) -> Spec:
         return replace(spec, resource=failure_handling.without_defaults(spec))
 
 
@@ -139,16 +124,15 @@ def _on_disks(resource: Resource, disks: Mapping[str, str]) -> dict[str, Scalar]
 
 def _creating(resource: Resource, disks: Mapping[str, str]) -> PcsCommand:
     words = ["resource", "create", resource.id, resource.agent, *pairs(_on_disks(resource, disks))]
-    if resource.operations:
-        words.append("op")
-        for name, options in resource.actions:
-            words.extend((name, *pairs(options)))
+    words += operation_words(resource.actions)
     if resource.meta:
         words.extend(("meta", *pairs(resource.meta)))
     if resource.group is not None:
         words.extend(("--group", resource.group))
     if resource.bundle is not None:
         words.extend(("bundle", resource.bundle))
+    if not resource.default_operations:
+        words.append("--no-default-ops")
     return PcsCommand(
         tuple(words),
         f"[[resource]] {resource.id} of the spec",
@@ -178,20 +162,54 @@ def _validate(resource: Resource) -> Iterator[Problem]:
         yield from at(f"operations.{name}", problem)
 
 
-def _recommended(live: Live, agent: str, edition: int) -> Recommended:
-    """Return the operations that a resource gets if the spec names none."""
-    own = {"monitor": (dict(UNIT_MONITOR),)} if edition >= 2 and is_unit(agent) else {}
-    return {**live.recommended(agent), **own}
+def _exported(source: Source, primitive: Element, parent: Element | None) -> Read:
+    reading, agent, live = Reading(), agent_of(primitive), source.live
+    if "template" in primitive.attrib:
+        return refused(primitive, "the spec has no templates")
+    if agent == REMOTE_AGENT:
+        return refused(primitive, "the spec lists no remote nodes")
+    known = live.metadata(agent) if live.metadata else None
+    if live.metadata and known is None:
+        return refused(primitive, f"{agent} is not installed on this node")
 
+    def objection(name: str) -> str:
+        taken = known is None or agent_checks.takes(known, name)
+        return "" if taken else f"{agent} has no such parameter"
 
-def _exported(primitive: Element, recommended: Recommended) -> Toml:
-    options = reader.plain_pairs(primitive, "instance_attributes")
-    utilization = reader.pairs(primitive, "utilization")
-    return {
+    options: Fragment = read_pairs(primitive, "instance_attributes", objection)
+    for name in sorted(known.required) if known else ():
+        if name not in options:
+            return refused(primitive, f"{agent} requires {name}, which the spec cannot give it")
+        options[name] = reading.required(options[name])
+    reading.mark(primitive, "class", "provider", "type")
+    defaults = dict(live.recommended(agent))
+    if source.spec.edition > 1 and is_unit(agent):
+        defaults["monitor"] = (dict(UNIT_MONITOR),)
+    table = {
         "id": primitive.get("id", ""),
-        "agent": agent_of(primitive),
-        **optional("options", {k: v for k, v in options.items() if not is_secret(k)}),
-        **optional("operations", exported_operations(primitive, recommended)),
-        **optional("meta", exported_meta(primitive)),
-        **optional("utilization", {name: int(value) for name, value in utilization.items()}),
+        "agent": agent,
+        "options": options,
+        **exported_operations(primitive, defaults, known.actions if known else None, reading),
+        "meta": exported_meta(primitive),
+        "utilization": read_pairs(primitive, "utilization"),
     }
+    if parent is not None and parent.tag == "clone":
+        table["clone"] = exported_clone(parent, primitive, reading)
+    elif parent is not None:
+        table[parent.tag] = reading.get(parent, "id")
+    return reading.of(primitive, table)
+
+
+def _without_duplicates(source: Source, reads: list[Read]) -> Iterator[Read]:
+    """Refuse each resource that repeats options which its agent declares unique; pcs does."""
+    first: dict[tuple[str, ...], Element] = {}
+    for read in reads:
+        agent, options = agent_of(read.element), reader.pairs(read.element, "instance_attributes")
+        known = source.live.metadata(agent) if source.live.metadata and not read.refused else None
+        why = ""
+        for names in sorted(known.unique) if known else ():
+            values = [options.get(name, "") for name in names.split()]
+            other = first.setdefault((agent, names, *values), read.element)
+            if any(values) and other is not read.element:
+                why = f"{other.get('id')} has the same {names}"
+        yield refused(read.element, why) if why else read

@@ -49,8 +49,17 @@ class Guided(FakeMember):
             case _:
                 super()._pcs(words, stdin)
 
-    def _crm_resource(self, words: list[str], _: bytes) -> None:
+    def _crm_resource(self, words: list[str], _: bytes) -> str:
         assert words[0].startswith(("--show-metadata", "--wait"))
+        return '<resource-agent><parameters><parameter name="ip"/></parameters></resource-agent>'
+
+    def _cibadmin(self, words: list[str], stdin: bytes) -> object:
+        if words[0] != "--replace":
+            return super()._cibadmin(words, stdin)
+        new, root = ElementTree.fromstring(stdin), ElementTree.fromstring(self.live)
+        root.find(f".//{new.tag}[@id='{new.get('id')}']").attrib = new.attrib
+        self.live = ElementTree.tostring(root, encoding="unicode")
+        return ""
 
     def _crm_mon(self, *_: object) -> str:
         devices = re.findall(r'<primitive id="([^"]+)" class="stonith"', self.live)
@@ -127,6 +136,25 @@ def test_only_the_fencing_device_is_exchanged(node: Guided) -> None:
     assert not node.ran("pcs", "stonith")
 
 
+def test_levels_and_locations_pass_to_the_new_device(node: Guided) -> None:
+    level = '<fencing-level id="f" index="1" target-pattern=".*" devices="clusterfence"/>'
+    location = '<rsc_location id="l" rsc="clusterfence" node="n" score="5"/>'
+    more = f"<fencing-topology>{level}</fencing-topology><constraints>{location}</constraints>"
+    node.live = node.live.replace("</configuration>", f"{more}</configuration>")
+    adopt(host(node), params(node))
+    assert "clusterfence" not in node.live
+    assert 'devices="fence-web"' in node.live
+    assert 'rsc="fence-web"' in node.live
+
+
+def test_a_device_for_one_node_stays(node: Guided) -> None:
+    root, first = ElementTree.fromstring(node.live), MAP.partition(";")[0]
+    configure(root, f"stonith create single fence_aws pcmk_host_map={first}".split())
+    node.live = ElementTree.tostring(root, encoding="unicode")
+    adopt(host(node), params(node))
+    assert devices(node) == ["single", "fence-web"]
+
+
 def test_a_device_that_does_not_start_leaves_the_old_one(node: Guided) -> None:
     node.answers["crm_mon"] = Ran(0, FakeMember._crm_mon(node), "")
     with failed(messages.DEVICE_NOT_STARTED):
@@ -157,6 +185,17 @@ def unmapped(node: Guided) -> Host:
     return host(node)
 
 
+def by_tag(node: Guided) -> Host:
+    node.live = node.live.replace(":i-", ":tag-")
+    return host(node)
+
+
+def zoned(node: Guided) -> Host:
+    zone = '<instance_attributes><nvpair name="zone" value="east"/></instance_attributes>'
+    node.live = re.sub(r'(<node id="0"[^>]*)/>', rf"\1>{zone}</node>", node.live)
+    return host(node)
+
+
 def unfenced(node: Guided) -> Host:
     node.live = node.live.replace('enabled" value="true"', 'enabled" value="false"')
     return host(node)
@@ -179,6 +218,8 @@ def nameless(node: Guided) -> Host:
         (untagged, messages.INSTANCES_UNTAGGED),
         (elsewhere, messages.INSTANCE_DIFFERS),
         (unmapped, messages.INSTANCES_UNKNOWN),
+        (by_tag, messages.INSTANCES_NOT_BY_ID),
+        (zoned, messages.ZONE_DIFFERS),
         (unfenced, messages.FENCING_DISABLED),
         (away, messages.NODES_NOT_ONLINE),
         (nameless, messages.UUID_MISSING),

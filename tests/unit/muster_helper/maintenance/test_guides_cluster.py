@@ -9,7 +9,7 @@ from muster_common.plan.export import exported
 from muster_common.spec.loader import tables_of
 from muster_common.tables.live import Live
 from muster_helper.cluster import cib
-from muster_helper.cluster.agent_operations import recommended
+from muster_helper.cluster.agent_operations import described
 from muster_helper.system.node import Host
 from muster_helper.system.paths import Paths
 from muster_helper.system.subprocesses import Ran
@@ -23,7 +23,7 @@ stonith create clusterfence fence_aws access_key=AKIA secret_key=hush region=us-
 resource create privip ocf:heartbeat:awsvip secondary_private_ip=10.0.0.68 --group networking-group
 resource create vip ocf:heartbeat:IPaddr2 ip=10.0.0.68 --group networking-group
 """
-CONF = "totem {\n cluster_name: new_cluster\n transport: knet\n}\n"
+CONF = "totem {\n cluster_name: new_cluster\n crypto_cipher: aes256\n crypto_hash: sha256\n}\n"
 OPTIONS = frozenset({"region", "filter", "power_timeout"})
 NODES = {"node01": "10.0.0.11", "node02": "10.0.0.12", "node03": "10.0.0.13"}
 EMPTY = "<cib><configuration><crm_config/><nodes/><resources/><constraints/></configuration></cib>"
@@ -69,9 +69,9 @@ def test_what_no_key_says_comes_with_its_command() -> None:
       </rsc_defaults>"""
     found.root[0].append(ElementTree.fromstring(text))
     _, unsaid = exported(found)
-    assert [one.command for one in unsaid] == [
-        "pcs resource defaults set create meta c=d rule a eq b"
-    ]
+    [command] = (one.command for one in unsaid)
+    assert command.startswith("cibadmin --modify --scope rsc_defaults --xml-text ")
+    assert 'attribute="a"' in command
 
 
 def test_a_constraint_without_a_key_can_be_made_again() -> None:
@@ -80,7 +80,7 @@ def test_a_constraint_without_a_key_can_be_made_again() -> None:
     found.root[0][3].append(ElementTree.fromstring(text))
     spec, [unsaid] = exported(found)
     assert spec.constraint == ()
-    assert unsaid.command.startswith("cibadmin --create --scope constraints --xml-text ")
+    assert unsaid.command.startswith("cibadmin --modify --scope constraints --xml-text ")
 
 
 def test_what_a_move_left_is_not_exported() -> None:
@@ -88,7 +88,7 @@ def test_what_a_move_left_is_not_exported() -> None:
     text = '<rsc_location id="cli-ban-vip-on-node01" rsc="vip" node="node01" score="-INFINITY"/>'
     found.root[0][3].append(ElementTree.fromstring(text))
     spec, unsaid = exported(found)
-    assert (spec.constraint, unsaid) == ((), ())
+    assert (spec.constraint, [each.temporary for each in unsaid]) == ((), [True])
 
 
 METADATA = """warning: something
@@ -99,7 +99,7 @@ METADATA = """warning: something
 
 def test_older_agents_recommend_operations_in_other_words(tmp_path: Path) -> None:
     host = Host(Paths(tmp_path), lambda *_, **__: Ran(0, METADATA, ""))
-    assert recommended(host, "ocf:x:db") == {
+    assert described(host, "ocf:x:db")[1] == {
         "start": ({"timeout": "20s"},),
         "monitor": ({"timeout": "9s", "interval": "10s", "role": "Promoted"},),
     }

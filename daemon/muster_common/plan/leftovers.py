@@ -1,0 +1,166 @@
+"""Reports every part of a CIB and of corosync.conf that no table exported.
+
+It names no table: what has no mark, and is not runtime state, is reported with a command that
+recreates it in a cluster built from the spec.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence, Set
+from copy import deepcopy
+from dataclasses import dataclass
+from xml.etree.ElementTree import Element
+
+from muster_common.cib import reader, recreate, runtime
+from muster_common.cib.recreate import SETS
+from muster_common.cib.states import TEMPORARY_CONSTRAINTS
+from muster_common.cib.tracked import Mark
+from muster_common.model.cluster_export import Unsupported
+from muster_common.redaction import is_secret, shown
+
+# In an order in which a command refers only to what exists.
+_SECTIONS = (
+    *("crm_config", "rsc_defaults", "op_defaults", "nodes", "resources", "tags", "constraints"),
+    *("fencing-topology", "alerts", "acls"),
+)
+_CONTAINERS = frozenset({*_SECTIONS, "operations", "network", "storage"})
+_CONF = "/etc/corosync/corosync.conf"
+
+
+@dataclass(frozen=True)
+class Leftovers:
+    """Walks a configuration.
+
+    Attributes:
+        marks: what the spec expresses.
+        reasons: why it does not express an element, where that is known.
+    """
+
+    marks: Set[Mark]
+    reasons: Mapping[Element, str]
+
+    def of_cib(self, root: Element) -> Iterator[Unsupported]:
+        """Yield what is left of a CIB's configuration."""
+        order = {tag: index for index, tag in enumerate(_SECTIONS)}
+        for configuration in root.iterfind("configuration"):
+            if configuration.attrib:
+                part = Element(configuration.tag, configuration.attrib)
+                yield self._report(part, "the configuration", recreate.with_cibadmin((root,), part))
+            for section in sorted(configuration, key=lambda each: order.get(each.tag, len(order))):
+                yield from self._visit((configuration,), section)
+
+    def of_corosync(self, section: Element, path: Sequence[Element] = ()) -> Iterator[Unsupported]:
+        """Yield what is left of corosync.conf, given as `corosync_conf.as_element`."""
+        where = ".".join(each.tag for each in path) + "".join(
+            f" {section.get(key)}" for key in ("name", "subsys") if key in section.attrib
+        )
+        seen = set()
+        for name, value in section.items():
+            if (section, name) not in self.marks:
+                option = f"{name}: {shown(name, value)}"
+                commands = (*recreate.of_corosync(path, name),) if path else ()
+                by_hand = f"$EDITOR {_CONF} && pcs cluster sync  # in {where}, set {option}"
+                command = recreate.shown(*commands) or by_hand
+                if command not in seen:
+                    seen.add(command)
+                    yield Unsupported(f"corosync {where} {name}", command)
+        for child in section:
+            yield from self.of_corosync(child, (*path, child))
+
+    def _visit(self, path: Sequence[Element], found: Element) -> Iterator[Unsupported]:
+        if found.tag in SETS:
+            yield from self._set(path, found)
+            return
+        exported = (found, "") in self.marks or found.tag in _CONTAINERS
+        if not exported and found.tag == "clone" and (inner := self._exported_child(found)):
+            command = ("pcs", "resource", "clone", inner, found.get("id", ""), recreate.FORCE)
+            yield self._report(found, _name(found), command)
+        elif not exported:
+            yield self._whole(path, found)
+            return
+        left = {k: v for k, v in found.items() if k != "id" and (found, k) not in self.marks}
+        if left:
+            part = Element(found.tag, {k: v for k, v in found.items() if k == "id"} | left)
+            what = f"{', '.join(left)} of {_name(found)}"
+            yield self._report(found, what, recreate.with_cibadmin(path, part))
+        for child in sorted(found, key=lambda each: each.tag not in {"template", "acl_role"}):
+            yield from self._visit((*path, found), child)
+
+    def _exported_child(self, found: Element) -> str:
+        return next((each.get("id", "") for each in found if (each, "") in self.marks), "")
+
+    def _whole(self, path: Sequence[Element], found: Element) -> Unsupported:
+        parent, name, what = path[-1], found.get("id", ""), _name(found)
+        siblings = [*parent]
+        before, after = siblings[: siblings.index(found)], siblings[siblings.index(found) + 1 :]
+        if found.tag == "op":
+            kept = (*before, *(each for each in after if (each, "") in self.marks))
+            alike = [each for each in kept if each.get("name") == found.get("name")]
+            own = recreate.operation(path[-2], found, alike)
+            what = f"operation {found.get('name')} of {_name(path[-2])}"
+        else:
+            own = recreate.element(parent, found)
+        commands = [own or recreate.with_cibadmin(path, found)]
+        if parent.tag == "group" and found.tag == "primitive":
+            later = (each for each in after if each.tag == "primitive" and (each, "") in self.marks)
+            if (following := next(later, None)) is not None:
+                place = (parent.get("id", ""), name, "--before", following.get("id", ""))
+                commands.append(("pcs", "resource", "group", "add", *place))
+        moved = parent.tag == "constraints" and name.startswith(TEMPORARY_CONSTRAINTS)
+        return self._report(found, what, *commands, temporary=moved)
+
+    def _set(self, path: Sequence[Element], held: Element) -> Iterator[Unsupported]:
+        """Yield the nvpairs in force one by one, and the others as their set."""
+        owner, rest = path[-1], []
+        in_force = reader.in_force(owner.findall(held.tag))
+        for pair in held.iterfind("nvpair"):
+            if len(pair) or pair.attrib.keys() - {"id", "name", "value"}:
+                rest.append(pair)
+                continue
+            if (pair, "") in self.marks or runtime.is_runtime(owner, held, pair):
+                continue
+            name, command = pair.get("name", ""), None
+            if in_force.get(name) == (held, pair):
+                command = recreate.pair(owner, held, pair, force=pair in self.reasons)
+            if command is None:
+                rest.append(pair)
+                continue
+            temporary = runtime.is_temporary(owner, held, pair)
+            yield self._report(pair, f"{name} of {_name(owner)}", command, temporary=temporary)
+        unknown = [each for each in held if each.tag != "nvpair" and (each, "") not in self.marks]
+        odd = held.attrib.keys() - {"id", "score"} or any(each.tag != "rule" for each in unknown)
+        if rest or odd:
+            part = self._ranked(owner, held, [*unknown, *rest])
+            what = f"{_name(held)} of {_name(owner)}"
+            yield self._report(held, what, recreate.with_cibadmin(path, part))
+
+    def _ranked(self, owner: Element, held: Element, children: list[Element]) -> Element:
+        """Return a new set that keeps its precedence beside the one that pcs writes (score 0)."""
+        part = Element(held.tag, held.attrib)
+        part.extend(deepcopy(each) for each in children)
+        own = held.get("id", "")
+        if (held, "") in self.marks or own.endswith((held.tag, "cib-bootstrap-options")):
+            for each in part.iter():  # pcs may have given these ids to its own set
+                each.attrib |= {"id": f"{each.get('id')}-extra"} if "id" in each.attrib else {}
+        sets = reader.by_precedence(owner.findall(held.tag))
+        if len(sets) > 1:
+            index, names = sets.index(held), {each.get("name") for each in children}
+            outranked = any(
+                pair.get("name") in names and (pair, "") in self.marks
+                for other in sets[: index + 1]
+                for pair in other
+            )
+            part.set("score", str(-index - 1 if outranked else len(sets) - index))
+        return part
+
+    def _report(
+        self, found: Element, what: str, *commands: recreate.Argv, temporary: bool = False
+    ) -> Unsupported:
+        secret = found.tag == "nvpair" and is_secret(found.get("name", ""))
+        why = "it is a secret" if secret else self.reasons.get(found, "")
+        return Unsupported(what, recreate.shown(*commands), "" if temporary else why, temporary)
+
+
+def _name(found: Element) -> str:
+    if found.tag == "crm_config":
+        return "the cluster"
+    kind = "stonith" if found.get("class") == "stonith" else found.tag
+    return f"{kind} {found.get('uname') or found.get('id', '')}".strip()
