@@ -1,4 +1,4 @@
-"""What can be wrong with the spec: its files and keys, and what EC2 or the agents say about it."""
+"""Problems with the spec: its files and keys, and conflicts with EC2 or the agents."""
 
 from muster_common.messages.message import Message
 
@@ -9,86 +9,92 @@ NO_CLUSTER_NAME = Message(
     "no cluster name",
     "the instance has no tag muster:cluster, and neither its user data nor {file} sets"
     " [cluster] name",
-    "tag the instance with muster:cluster=NAME and enable tags in its metadata, or type"
-    " `muster join --cluster NAME --size N`",
+    "tag the instance with muster:cluster=NAME and enable tags in its metadata, or run `muster"
+    " join --cluster NAME --size N`",
 )
 TAG_UNUSABLE = Message(
     "spec-tag-unusable",
     "instance tag {tag} cannot be used",
     "{why}",
-    "change the tag {tag} of this instance; musterd reads it again by itself. A name has 1 to 32"
-    " letters, digits, _ or -, and does not begin with -; a size is from 2 to 16",
+    "change the tag {tag} of this instance; musterd rereads it automatically. A name has 1 to 32"
+    " letters, digits, _ or - and must not begin with -; a size is from 2 to 16",
 )
 FILE_NOT_TOML = Message(
     "spec-file-not-toml",
     "{file} is not TOML",
     "{why}",
-    "correct {file}, then type `muster join`",
+    "correct {file}, then run `muster join`",
 )
 FILE_UNREADABLE = Message(
     "spec-file-unreadable",
     "{file} cannot be read",
     "{why}",
-    "type `chown root:musterd {file} && chmod 0640 {file}`, then `muster join`",
+    "run `chown root:musterd {file} && chmod 0640 {file}`, then `muster join`",
 )
 KEY_UNKNOWN = Message(
     "spec-key-unknown",
     "{source}: key {key} is not known",
-    fix="remove or correct {key} in {source} (docs/configuration.md lists the keys), then type"
-    " `muster join`",
+    fix=(
+        "remove or correct {key} in {source} (docs/configuration.md lists the keys), then run"
+        " `muster join`"
+    ),
 )
 KEY_UNUSABLE = Message(
     "spec-key-unusable",
     "{source}: key {key} cannot be used",
     "{why}",
-    "correct {key} in {source}, then type `muster join`",
+    "correct {key} in {source}, then run `muster join`",
 )
 PEERS_TOO_FEW = Message(
     "spec-peers-too-few",
     "{source}: key discovery.peers lists {count} peers",
     'source = "static" needs at least cluster.size = {size} of them',
-    "complete discovery.peers in {source}, then type `muster join`",
+    "complete discovery.peers in {source}, then run `muster join`",
 )
 TOKEN_MISSING = Message(
     "spec-token-missing",
     "{source}: key secret.token is missing",
-    'source = "inline" needs the token beside it',
-    'set secret.token in {source} to the output of `muster token`, or use source = "secretsmanager"'
-    "; then type `muster join`",
+    'source = "inline" requires the token',
+    "set secret.token in {source} to the output of `muster token`, or use source ="
+    ' "secretsmanager"; then run `muster join`',
 )
 ADDRESS_TWICE = Message(
     "spec-address-twice",
     "{source}: key address lists {addresses} twice",
-    fix="give each [[address]] in {source} a private_ip and an elastic_ip of its own, then type"
-    " `muster join`",
+    fix=(
+        "give each [[address]] in {source} its own private_ip and elastic_ip, then run `muster"
+        " join`"
+    ),
 )
 PEERS_TWICE = Message(
     "spec-peers-twice",
     "{source}: key discovery.peers lists {values} twice",
-    fix="give each peer in {source} its own instance_id, address and name, then type `muster join`",
+    fix=(
+        "give each peer in {source} its own instance_id, address and name, then run `muster join`"
+    ),
 )
 
 # --- options, operations, groups --------------------------------------------------------------
 
 OPTION_NAME_INVALID = Message(
     "spec-option-name-invalid",
-    "{where} has a key {name} that no agent can have",
+    "{where} has an invalid option name {name}",
     fix="use the names that `pcs resource describe` or `pcs stonith describe` prints",
 )
 OPTION_SECRET = Message(
     "spec-option-secret",
     "{where} has {name}",
-    "every node would show it in the CIB",
+    "secrets in the CIB are readable on every node",
     "remove {name}; let the agent use the role of the instance profile, or a file",
 )
 OPTION_NOT_PRINTABLE = Message(
     "spec-option-not-printable",
-    "{where} {name} holds a line break or another control character",
+    "{where} {name} contains a line break, a non-breaking space or another non-printing character",
     fix="write the value of {name} on one line",
 )
 OPTION_UNKNOWN = Message(
     "spec-option-unknown",
-    "{where} has {names}, which {agent} on this node does not take",
+    "{where} has {names}, which {agent} on this node does not accept",
     fix="use the names that `{describe}` prints",
 )
 OPTION_MISSING = Message(
@@ -103,63 +109,63 @@ UNIT_OPTIONS = Message(
 )
 OPERATION_UNKNOWN = Message(
     "spec-operation-unknown",
-    "{where} has an operation {name}, which {agent} on this node does not have",
+    "{where} has an operation {name}, which {agent} on this node does not support",
     fix="use one of {known}",
 )
 OPERATION_NAME_INVALID = Message(
     "spec-operation-name-invalid",
-    "{where} has an operation {name}, which no agent can have",
+    "{where} has an invalid operation name {name}",
     fix="use the names that `pcs resource describe` prints under operations",
 )
 OPERATION_OPTION_UNKNOWN = Message(
     "spec-operation-option-unknown",
-    "{where} has {options}, which no operation takes",
-    fix="use some of {known}",
+    "{where} has {options}, which is not an operation option",
+    fix="valid options are {known}",
 )
 OPERATION_INTERVAL_TWICE = Message(
     "spec-operation-interval-twice",
     "{where} has operations {name} with the same interval",
-    "Pacemaker would take them for one, even if their roles differ",
+    "Pacemaker identifies an operation by its name and interval, regardless of role",
     "give each operations.{name} its own interval, such as 10s and 11s",
 )
 CIB_ID_TWICE = Message(
     "spec-cib-id-twice",
     "{count} resources, groups or constraints would have the name {name}",
-    fix="give the [[resource]], the group or the [[constraint]] of that name another one",
+    fix="rename one of them; ids must be unique in the CIB",
 )
 GROUP_TWICE = Message(
     "spec-group-twice",
-    "[[group]] {group} is there {count} times",
-    fix="write it once",
+    "[[group]] {group} is defined {count} times",
+    fix="remove the duplicate",
 )
 GROUP_EMPTY = Message(
     "spec-group-empty",
     "[[group]] {group} has no members",
-    "no [[address]] and no [[resource]] names it",
+    "no [[address]] or [[resource]] refers to it",
     'write group = "{group}" in each [[resource]] that belongs to it, or remove it',
 )
 GROUP_WITH_ADDRESS_CLONED = Message(
     "spec-group-with-address-cloned",
     "[[group]] {group} would run on every node with the address {address} in it",
-    "an address is on one node at a time",
-    "put what runs everywhere into another group, or clone the [[resource]] outside a group",
+    "an address can be on only one node at a time",
+    "move the resources to be cloned to another group, or clone the [[resource]] outside a group",
 )
 CLONE_IN_GROUP = Message(
     "spec-clone-in-group",
     "[[resource]] {resource} would be cloned inside group {group}",
-    "Pacemaker clones a resource without a group, or a whole group",
+    "Pacemaker can clone a whole group, but not one of its members",
     'leave out its group, or clone the group: [[group]] with id = "{group}" and clone = true',
 )
 CLONE_ID_INVALID = Message(
     "spec-clone-id-invalid",
-    "{where} clone has the id {id}, which Pacemaker does not take",
+    "{where} clone has an invalid id {id}",
     fix="begin it with a letter; letters, digits, _, . and - may follow, 64 in all",
 )
 CLONE_WITHOUT_INSTANCES = Message(
     "spec-clone-without-instances",
     "{where} clone has {name} = 0",
     "it would never start, and the cluster would wait for it",
-    'write 1 or more. To have it stopped for now, write meta = {{ target-role = "Stopped" }}',
+    'write 1 or more. To keep it stopped, write meta = {{ target-role = "Stopped" }}',
 )
 SPEC_HOST_MAP_WRONG = Message(
     "spec-host-map-wrong",
@@ -177,54 +183,54 @@ CONSTRAINT_RESOURCE_UNKNOWN = Message(
 )
 CONSTRAINT_ROLE_WITHOUT_CLONE = Message(
     "spec-constraint-role-without-clone",
-    "{where} wants {resource} to be {role}, and nothing promotes it",
-    fix="write clone = {{ promotable = true }} beside the id of {resource}, or leave out the role",
+    "{where} requires {resource} to be {role}, but it is not promotable",
+    fix="write clone = {{ promotable = true }} in the table of {resource}, or leave out the role",
 )
 ADDRESS_ROLE_UNUSED = Message(
     "spec-address-role-unused",
-    "[[address]] {address} has with-role, and follows nothing",
-    fix="write the id of the resource that it is to follow as with, or remove with-role",
+    "[[address]] {address} has with-role but no with",
+    fix="set with to the id of the resource that it follows, or remove with-role",
 )
 CONSTRAINT_KEYS = Message(
     "spec-constraint-keys",
     "{where} needs either {keys}, not both",
-    fix="write what the constraint is about, once (docs/configuration.md)",
+    fix="use exactly one of the two forms (docs/configuration.md)",
 )
 CONSTRAINT_WITH_ITSELF = Message(
     "spec-constraint-with-itself",
     "{where} names {resource} on both sides",
-    "a group starts its resources in order anyway, and Pacemaker can crash over a clone that is to"
-    " follow itself",
-    "name something else on one side, or delete the constraint",
+    "a group already orders its resources, and ordering a clone after itself can crash Pacemaker",
+    "name another resource on one side, or delete the constraint",
 )
 CONSTRAINT_RULE_INVALID = Message(
     "spec-constraint-rule-invalid",
-    "{where} has a rule that pcs cannot read: {rule}",
-    fix='write it as `man pcs` shows it for "constraint location", such as'
-    ' rule = "zone eq eu-west-1a and not_defined resting"; a value has no spaces',
+    "{where} has an invalid rule: {rule}",
+    fix=(
+        'write it as `man pcs` shows it for "constraint location", such as rule = "zone eq'
+        ' eu-west-1a and not_defined resting"; values must not contain spaces'
+    ),
 )
 PATTERN_INVALID = Message(
     "spec-pattern-invalid",
-    "{where} has {pattern}, which is no regular expression",
+    "{where} has {pattern}, which is not a valid regular expression",
     "Pacemaker would ignore it",
     "correct what follows regexp%, such as regexp%^web-",
 )
 CONSTRAINTS_IN_CIRCLE = Message(
     "spec-constraints-in-circle",
-    "each of these resources is to start after another one of them: {resources}",
+    "the order constraints form a cycle: {resources}",
     "Pacemaker would start none of them",
-    "delete or reverse one [[constraint]] that has them in order; a group has an order as well",
+    "delete or reverse one of these order constraints; a group also implies an order",
 )
 CONSTRAINTS_APART = Message(
     "spec-constraints-apart",
-    "{one} and {other} are to be on one node, and never on the same",
+    "{one} and {other} must run together and also apart",
     "Pacemaker would leave one of them stopped, or break a constraint",
-    "delete one [[constraint]] of type colocation that has them; a group also keeps its resources"
-    " together",
+    "delete one of their colocation constraints; a group also keeps its resources together",
 )
 CONSTRAINT_TWICE = Message(
     "spec-constraint-twice",
-    "two constraints say the same, or contradict each other: {what}",
+    "duplicate or conflicting constraints: {what}",
     fix="keep one [[constraint]] of these resources",
 )
 
@@ -232,7 +238,7 @@ CONSTRAINT_TWICE = Message(
 
 PROPERTY_UNKNOWN = Message(
     "spec-property-unknown",
-    "[property] sets {name}, and Pacemaker has no such cluster option",
+    "[property] sets {name}, which is not a cluster option of Pacemaker",
     fix="correct the name: `man pacemaker-schedulerd` and `man pacemaker-controld` list them all",
 )
 PROPERTY_VALUE_INVALID = Message(
@@ -249,8 +255,8 @@ PROPERTY_NOT_SETTABLE = Message(
 DEFAULT_NOT_SETTABLE = Message(
     "spec-default-not-settable",
     "[resource-defaults] must not set {name}",
-    "resources would not start, or not be looked after, and the cluster would never be formed",
-    "write it into meta of the [[resource]] that you mean",
+    "resources would not start, or not be managed, and the cluster would never be formed",
+    "set it in the meta table of a [[resource]]",
 )
 NODE_ATTRIBUTE_NOT_SETTABLE = Message(
     "spec-node-attribute-not-settable",
@@ -260,18 +266,18 @@ NODE_ATTRIBUTE_NOT_SETTABLE = Message(
 )
 NODE_WITHOUT_VALUES = Message(
     "spec-node-without-values",
-    "a [[node]] gives its nodes nothing",
-    fix="write attributes, utilization or standby beside its {keys}, or remove it",
+    "a [[node]] sets no attributes",
+    fix="add attributes, utilization or standby to its {keys}, or remove it",
 )
 NODES_ALL_ON_STANDBY = Message(
     "spec-nodes-all-on-standby",
     "a [[node]] puts every node on standby",
     "no resource could start, and the cluster would never be formed",
-    "write the name, zone or tag of the nodes that it means",
+    "write the name, zone or tag of the nodes that it applies to",
 )
 ALERT_RECIPIENT_TWICE = Message(
     "spec-alert-recipient-twice",
-    "[[alert]] {alert} tells {recipient} twice",
+    "[[alert]] {alert} has the duplicate recipient {recipient}",
     fix="remove one [[alert.recipient]]",
 )
 
@@ -306,30 +312,30 @@ ELASTIC_IPS_EXHAUSTED = Message(
     "spec-elastic-ips-exhausted",
     "this account can allocate {left} more Elastic IPs in this region, and the spec needs {count}",
     "that is the account's quota",
-    "release one that nobody needs (`aws ec2 release-address --allocation-id ID`), or ask for a"
-    " larger quota: `aws service-quotas request-service-quota-increase --service-code ec2"
-    " --quota-code L-0263D0A3 --desired-value N`",
+    "release an unused one (`aws ec2 release-address --allocation-id ID`), or ask for a larger"
+    " quota: `aws service-quotas request-service-quota-increase --service-code ec2 --quota-code"
+    " L-0263D0A3 --desired-value N`",
 )
 SOURCE_DEST_CHECK_ON = Message(
     "spec-source-dest-check-on",
-    "EC2 drops what is sent to {instance} for [[address]] {address}",
+    "EC2 drops traffic sent to {instance} for [[address]] {address}",
     "its source/destination check is on",
-    "type `aws ec2 modify-network-interface-attribute --network-interface-id {interface}"
+    "run `aws ec2 modify-network-interface-attribute --network-interface-id {interface}"
     " --no-source-dest-check`; musterd reads EC2 again within seconds",
 )
 ROUTE_MISSING = Message(
     "spec-route-missing",
     "[[address]] {address} has no route of its own in every route table",
     "{targets}",
-    "type `aws ec2 create-route --route-table-id RTB --destination-cidr-block {address}/32"
-    " --network-interface-id {interface}`: the agent replaces a route, it creates none",
+    "run `aws ec2 create-route --route-table-id RTB --destination-cidr-block {address}/32"
+    " --network-interface-id {interface}`: the agent replaces routes but does not create them",
 )
 ADDRESSES_TOO_MANY = Message(
     "spec-addresses-too-many",
     "{instance} can have {most} private addresses on one interface, and may need {count}",
-    "that is the limit of {kind}. After a failure, one node may have every [[address]], beside its"
-    " own",
-    "stop the instance, then type `aws ec2 modify-instance-attribute --instance-id {instance}"
+    "that is the limit of {kind}. After a failure, one node may have every [[address]], in"
+    " addition to its own",
+    "stop the instance, then run `aws ec2 modify-instance-attribute --instance-id {instance}"
     " --instance-type TYPE` with a larger type; or remove an [[address]]. `aws ec2"
     " describe-instance-types --instance-types TYPE --query"
     " 'InstanceTypes[].NetworkInfo.Ipv4AddressesPerInterface'` prints the limit of a type",
@@ -338,8 +344,8 @@ INTERFACES_DIFFER = Message(
     "spec-interfaces-differ",
     "[[address]] {address} needs a network interface of the same name on every node",
     "{names}; the agent of an overlay address has one name for all",
-    "launch every node from one image and on instance types of one generation; or name the"
-    " interface alike with a systemd.link file, and restart the node",
+    "launch every node from one image and on instance types of one generation; or give the"
+    " interfaces the same name with a systemd.link file, and restart the node",
 )
 ROUTE_TABLES_UNUSED = Message(
     "spec-route-tables-unused",
@@ -349,7 +355,7 @@ ROUTE_TABLES_UNUSED = Message(
 ADDRESS_OUTSIDE_SUBNET = Message(
     "spec-address-outside-subnet",
     "[[address]] {address} lies outside the nodes' subnet {subnet}",
-    "EC2 gives an interface addresses of its own subnet only",
+    "an interface can have only addresses from its own subnet",
     'choose a free address of {subnet}; nodes in several subnets need kind = "overlay"',
 )
 ADDRESS_RESERVED = Message(
@@ -360,7 +366,7 @@ ADDRESS_RESERVED = Message(
 OVERLAY_INSIDE_VPC = Message(
     "spec-overlay-inside-vpc",
     "[[address]] {address} is of kind overlay but lies inside the VPC's {block}",
-    "the VPC's own route always wins",
+    "the VPC's local route takes precedence",
     'choose an address outside every block of the VPC, or kind = "secondary-ip"',
 )
 OVERLAY_WITHOUT_ROUTE_TABLES = Message(
@@ -391,25 +397,27 @@ DISK_UNKNOWN = Message(
 DISK_WITHOUT_FENCING = Message(
     "spec-disk-without-fencing",
     '[[shared_disk]] cannot be used with [fencing] prove = "none"',
-    "only fencing keeps a node that the others have given up from writing to the disk",
+    "only fencing stops an unreachable node from writing to the disk",
     'set prove = "permissions" or "real"',
 )
 DISKS_TOO_MANY = Message(
-    "spec-disks-too-many", "[[shared_disk]] is there {count} times", fix="write at most {most}"
+    "spec-disks-too-many", "[[shared_disk]] is defined {count} times", fix="write at most {most}"
 )
 DISK_SOURCE_UNCLEAR = Message(
     "spec-disk-source-unclear",
     "[[shared_disk]] {disk} needs either volume or create",
-    fix="set volume to the id of an existing one, or create to what muster is to create; not both",
+    fix=(
+        "set volume to the id of an existing one, or create to the settings of a new one; not both"
+    ),
 )
 DISK_WITHOUT_NAME = Message(
     "spec-disk-without-name",
     "[[shared_disk]] with create has no name",
-    "muster finds the volume by its name again",
+    "muster identifies the volume by its name",
     'give it a name, such as name = "data"',
 )
 DISK_TWICE = Message(
-    "spec-disk-twice", "[[shared_disk]] {disk} is there {count} times", fix="write it once"
+    "spec-disk-twice", "[[shared_disk]] {disk} is defined {count} times", fix="remove the duplicate"
 )
 GFS2_WITHOUT_DLM = Message(
     "spec-gfs2-without-dlm",
@@ -421,8 +429,8 @@ GFS2_WITHOUT_DLM = Message(
 LOCAL_FILESYSTEM_CLONED = Message(
     "spec-local-filesystem-cloned",
     "[[resource]] {resource} would mount {kind} of a shared disk on every node",
-    "a second node destroys {kind}",
-    "leave out clone, or use a file system for clusters, such as gfs2",
+    "mounting {kind} on a second node corrupts it",
+    "leave out clone, or use a cluster file system, such as gfs2",
 )
 LOCAL_FILESYSTEM_TWICE = Message(
     "spec-local-filesystem-twice",
@@ -445,12 +453,13 @@ INSTANCE_NOT_NITRO = Message(
     "spec-instance-not-nitro",
     "[[shared_disk]] cannot be attached to {instances}",
     "Multi-Attach needs instance types that are built on Nitro",
-    "stop the instance, then type `aws ec2 modify-instance-attribute --instance-id ID"
+    "stop the instance, then run `aws ec2 modify-instance-attribute --instance-id ID"
     " --instance-type TYPE`",
 )
 VOLUMES_TOO_MANY = Message(
     "spec-volumes-too-many",
-    "{instance} can have {most} EBS volumes, and has {other} beside the {count} [[shared_disk]]",
+    "{instance} can have {most} EBS volumes, and has {other} in addition to the {count}"
+    " [[shared_disk]]",
     "that is the limit of {kind}",
     "detach a volume (`aws ec2 detach-volume --volume-id ID`), or use another instance type",
 )
@@ -463,14 +472,16 @@ IOPS_TOO_MANY = Message(
 VOLUME_OF_OTHER_KIND = Message(
     "spec-volume-of-other-kind",
     "[[shared_disk]] {disk}: {volume} is of kind {kind}",
-    "only io1 and io2 attach to several instances",
+    "only io1 and io2 support Multi-Attach",
     "create another one with `--volume-type io2 --multi-attach-enabled`",
 )
 VOLUME_WITHOUT_MULTI_ATTACH = Message(
     "spec-volume-without-multi-attach",
     "[[shared_disk]] {disk}: {volume} was created without Multi-Attach",
-    fix="detach it everywhere and type `aws ec2 modify-volume --volume-id {volume}"
-    " --multi-attach-enabled` (io2 only), or create another one",
+    fix=(
+        "detach it everywhere and run `aws ec2 modify-volume --volume-id {volume}"
+        " --multi-attach-enabled` (io2 only), or create another one"
+    ),
 )
 VOLUME_NOT_READY = Message(
     "spec-volume-not-ready",
@@ -481,11 +492,11 @@ VOLUME_IN_OTHER_ZONE = Message(
     "spec-volume-in-other-zone",
     "[[shared_disk]] {disk}: {volume} is in {zone}, and not every node is",
     "{places}",
-    "launch the nodes in {zone}, or create the volume where they are",
+    "launch the nodes in {zone}, or create the volume in their zone",
 )
 VOLUME_ATTACHED_ELSEWHERE = Message(
     "spec-volume-attached-elsewhere",
     "[[shared_disk]] {disk}: {volume} is attached to {instance}, which is not a member",
     "the cluster could not fence it",
-    "type `aws ec2 detach-volume --volume-id {volume} --instance-id {instance}`",
+    "run `aws ec2 detach-volume --volume-id {volume} --instance-id {instance}`",
 )

@@ -166,7 +166,7 @@ def test_a_volume_without_multi_attach_is_refused(world: Disks) -> None:
 
 def test_a_volume_of_another_zone_is_refused(world: Disks) -> None:
     world.give(given(make(world.lab, *MULTI, zone="eu-west-1b")))
-    world.complain("is in eu-west-1b", "create the volume where they are")
+    world.complain("is in eu-west-1b", "create the volume in their zone")
 
 
 def test_a_volume_that_is_not_there_is_refused(world: Disks) -> None:

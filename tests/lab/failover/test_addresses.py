@@ -105,7 +105,7 @@ def test_every_source_destination_check_and_the_missing_route_are_named_at_once(
 ) -> None:
     """What is printed is typed as it stands, but for the table: a person knows which one."""
     give(world, world.zones, "zones", overlay(world))
-    checks = [f"EC2 drops what is sent to {node.instance_id}" for node in world.zones]
+    checks = [f"EC2 drops traffic sent to {node.instance_id}" for node in world.zones]
     typed(world, complains(world, world.zones[0], *checks, "no route of its own"))
 
 

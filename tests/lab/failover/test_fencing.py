@@ -245,7 +245,7 @@ BAD: dict[str, tuple[str, dict[str, object], str]] = {
     "an option that the agent does not take": (
         "[fencing.options]\npwer_timeout = 9\n",
         {},
-        "fence_muster on this node does not take",
+        "fence_muster on this node does not accept",
     ),
 }
 

@@ -256,7 +256,7 @@ def wants(node: FakeNode, resource: str) -> None:
 def test_what_an_agent_does_not_take_is_told_before_anything_is_founded(node: FakeNode) -> None:
     wants(node, 'id = "d"\nagent = "ocf:heartbeat:Filesystem"\noptions = {fstype = "x", b = 1}\n')
     unknown, lacking = survey(node.host(), SurveyParams()).missing
-    assert "d has b, which ocf:heartbeat:Filesystem on this node does not take" in unknown.what
+    assert "d has b, which ocf:heartbeat:Filesystem on this node does not accept" in unknown.what
     assert "d lacks device, which" in lacking.what
 
 
@@ -292,7 +292,7 @@ def test_an_agent_without_metadata_is_told(node: FakeNode) -> None:
 @pytest.mark.parametrize(
     ("options", "told"),
     [
-        ("pwer_timeout = 9", "pwer_timeout, which fence_aws on this node does not take"),
+        ("pwer_timeout = 9", "pwer_timeout, which fence_aws on this node does not accept"),
         ('pcmk_host_map = "a:1\\nb:2"', "line break"),
     ],
 )
