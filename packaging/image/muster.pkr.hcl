@@ -1,6 +1,6 @@
 # An image with muster in it, from a running instance of a base image, sealed before it is captured.
 #
-#   packer init . && packer build -var base=rhel-9 -var package=muster-0.1.0-1.el8.x86_64.rpm .
+#   packer init . && packer build -var base=rhel-9 -var package=muster-0.2.0-1.el8.x86_64.rpm .
 #
 # Needs Packer 1.7 and its Amazon plugin. Here only its syntax was checked, with Packer 1.6.
 

@@ -132,5 +132,8 @@ fi
 exit 0
 
 %changelog
-* Mon Nov 23 2026 muster maintainers <muster@localhost> - 0.1.0-%{muster_release}
+* Sat Dec 26 2026 muster maintainers <muster@localhost> - 0.2.0-%{muster_release}
+- See CHANGELOG.md
+
+* Mon Nov 23 2026 muster maintainers <muster@localhost> - 0.1.0-1
 - First package: founding, the client with its image tools, bundled libraries
