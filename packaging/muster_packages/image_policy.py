@@ -59,12 +59,12 @@ TAGGING = {"ec2:CreateTags"}
 Json = Any  # what json.loads returns
 
 
-def calls(folder: Path) -> set[str]:
-    """Return every call that the code below `folder` names by a constant, as "s3:HeadBucket"."""
+def calls(folder: Path, *, roll: bool = False) -> set[str]:
+    """Return the calls, such as "s3:HeadBucket", of `image roll` or of the other steps."""
     words = {
         node.value
         for path in sorted(folder.rglob("*.py"))
-        if path.name not in ROLL
+        if (path.name in ROLL) == roll
         for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
         if isinstance(node, ast.Constant) and isinstance(node.value, str)
     }

@@ -18,7 +18,8 @@ def test_every_call_in_the_code_is_recorded(recorded: Recorded) -> None:
     assert {call.name for call in recorded["node"]} == listed
     in_code = image_policy.calls(ROOT / "client" / "muster" / "image")
     assert {call.name for call in recorded["image"]} == in_code
-    rolls = image_policy.calls(ROOT / "client" / "muster" / "roll")
+    rolls = image_policy.calls(ROOT / "client" / "muster" / "image", roll=True)
+    assert "ec2:TerminateInstances" in rolls
     assert {call.name for call in recorded["roll"]} >= rolls
 
 
