@@ -24,12 +24,13 @@ COCKPIT_PACKAGES := chromium cockpit-bridge cockpit-system cockpit-ws fonts-noto
 help:
 	@echo 'make demo    three nodes form a fenced cluster here, while you watch'
 	@echo 'make test    everything: the package, the checks, all tests (the lab included)'
+	@echo 'make test-unit  lint and the unit tests of the pure code: the inner loop'
 	@echo 'make test-fake-ec2  the tests of the fake AWS region; `make test` runs them after a change'
 	@echo 'make test-terraform  the Terraform module, with mocks and on the lab; needs OpenTofu'
-	@echo 'make lab-long  long tests: five nodes at once, the daemon at rest, the page in a browser'
+	@echo 'make lab-long  the long lab tests (several hours)'
 	@echo 'make bad-days  outages of EC2, hung daemons and lost majorities on the lab (an hour)'
-	@echo 'make fuzz    random input for everything that listens (minutes); `make test` has a short run'
-	@echo 'make sim     whole daemons in virtual time, SEEDS=2000 stories of failures'
+	@echo 'make fuzz    random input for every listener (minutes); `make test` has a short run'
+	@echo 'make sim     whole daemons in virtual time, with SEEDS=2000 random failure scenarios'
 	@echo 'make check   lint, types and the scan for forbidden constructs'
 	@echo 'make audit   the bundled libraries against known vulnerabilities; needs PyPI itself'
 	@echo 'make deb     the .deb for the nodes of the lab'
@@ -63,7 +64,11 @@ test: venv test-deps deb cockpit-deb check $(FAKE_EC2_TESTS)
 	@$(MAKE) --no-print-directory --jobs=2 test-quick lab-images
 	$(PAIRED) -m 'lab and not long'
 
-.PHONY: test-quick lab-images
+.PHONY: test-unit test-quick lab-images
+test-unit: lint
+	$(PAIRED) --quiet tests/unit/muster_common \
+	    $(addprefix tests/unit/musterd/,election events lifecycle operations preflight state status)
+
 test-quick:
 	$(PAIRED) -m 'not lab and not long'
 

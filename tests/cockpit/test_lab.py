@@ -17,7 +17,7 @@ from muster_lab.cloud_config import user_data
 from muster_lab.recipe import PASSWORD, USER
 from observe import ids, own_lab, said, status, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(540)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(540)]
 
 SLOW = 300.0  # seconds; two cores may be busy
 SIZE = 3
@@ -88,7 +88,6 @@ def test_refusal_is_in_the_words_of_musterd(formed: Lab, visit: Open) -> None:
     said(formed, "1", "muster", "unstandby", idle, "--wait")
 
 
-@pytest.mark.long
 def test_lost_node_is_seen_fenced_and_back(formed: Lab, visit: Open) -> None:
     seen = enter(visit, formed)
     seen.shows("The cluster is healthy")
@@ -101,7 +100,6 @@ def test_lost_node_is_seen_fenced_and_back(formed: Lab, visit: Open) -> None:
     seen.capture("lab-returned")
 
 
-@pytest.mark.long
 def test_fence_test_is_pressed_and_followed(formed: Lab, visit: Open) -> None:
     seen = enter(visit, formed)
     seen.become_administrator(PASSWORD)
@@ -112,7 +110,6 @@ def test_fence_test_is_pressed_and_followed(formed: Lab, visit: Open) -> None:
     assert seen.complaints == []
 
 
-@pytest.mark.long
 def test_plan_is_applied(formed: Lab, visit: Open) -> None:
     for node in formed.nodes():
         said(formed, node.instance_id, "sh", "-euc", f'printf %s "$0" >> {SPEC}', MORE)
@@ -131,7 +128,6 @@ def test_plan_is_applied(formed: Lab, visit: Open) -> None:
     assert seen.complaints == []
 
 
-@pytest.mark.long
 def test_page_stays_while_musterd_does_not_answer(formed: Lab, visit: Open) -> None:
     seen = enter(visit, formed)
     seen.shows("The cluster is healthy")
@@ -150,7 +146,6 @@ def test_page_stays_while_musterd_does_not_answer(formed: Lab, visit: Open) -> N
         print(f"{away[0]}: noticed after {noticed:.1f} s, back after {took:.1f} s")
 
 
-@pytest.mark.long
 def test_user_without_the_group_sees_why_nothing_is_shown(formed: Lab, visit: Open) -> None:
     said(formed, "1", "useradd", "--create-home", "guest")
     formed.run("1", "chpasswd", stdin=f"guest:{PASSWORD}\n")
@@ -159,7 +154,6 @@ def test_user_without_the_group_sees_why_nothing_is_shown(formed: Lab, visit: Op
     seen.shows("You may not see the cluster", "sudo usermod -aG muster $USER")
 
 
-@pytest.mark.long
 def test_page_of_a_node_is_accessible(formed: Lab, visit: Open) -> None:
     seen = enter(visit, formed, width=400, dark=True)
     seen.shows("The cluster is healthy")
@@ -169,7 +163,6 @@ def test_page_of_a_node_is_accessible(formed: Lab, visit: Open) -> None:
     assert axe(seen.page) == []
 
 
-@pytest.mark.long
 @pytest.mark.timeout(1200)
 def test_planned_work_is_pressed_and_followed(formed: Lab, visit: Open) -> None:
     """Each action asks, shows its steps, and is refused where it would do harm."""

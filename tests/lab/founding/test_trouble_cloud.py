@@ -45,7 +45,7 @@ def test_one_node_sees_only_itself(lab: Lab) -> None:
         one.says(alone, "waiting", seen, called, *others, cure="is in the same VPC")
         for node in others:
             refused = f"{alone} refused the request: 403: {node} is not a known peer"
-            on_that_node = "`muster status` on that node: it says how it sees this one"
+            on_that_node = "`muster status` on that node to see why"
             one.says(node, "waiting", f"waiting for {alone}", refused, cure=on_that_node)
         assert {status(lab, node)["cluster"]["uuid"] for node in one.nodes} == {""}
         lab.clear_faults()

@@ -34,7 +34,7 @@ def test_a_split_of_one_and_two_during_the_vote(lab: Lab) -> None:
             one.tell(f"{leader} leads the side of two")
         silent, cure = (
             "to respond on TCP 7224",
-            "security group accept TCP 7224 from its own members",
+            "allow TCP 7224 between the members",
         )
         for node in (odd, same):
             one.says(node, "waiting", f"({lonely}, ", silent, cure=cure)

@@ -41,6 +41,7 @@ def nodes() -> Iterator[tuple[Lab, Nodes]]:
         yield lab, found
 
 
+@pytest.mark.long
 def test_a_node_waits_for_the_spec_that_cloud_init_writes_late(nodes: tuple[Lab, Nodes]) -> None:
     """The tags name a cluster without the address, and both founders are there."""
     lab, found = nodes

@@ -188,6 +188,7 @@ def test_what_ec2_refuses_is_named_and_nothing_hangs(two: Waiting, case: str) ->
     assert any(words in what for what in told(checks, name, outcome)), checks
 
 
+@pytest.mark.long
 def test_a_security_group_that_lets_corosync_not_in_is_named(two: Waiting) -> None:
     """The rules are read: what is let through today may be by another way than the rules'."""
     lab = two.lab
