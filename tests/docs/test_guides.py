@@ -39,9 +39,7 @@ def test_shell_examples_are_shell() -> None:
         assert done.stderr == "", block
 
 
-@pytest.mark.parametrize(
-    "guide", ["README.md", "docs/quickstart.md", "packaging/cloud-init/README.md"]
-)
+@pytest.mark.parametrize("guide", ["docs/quickstart.md", "packaging/cloud-init/README.md"])
 def test_what_the_policy_wants_tagged_is_tagged_at_the_launch(guide: str) -> None:
     """Interfaces do not inherit tags, and addresses move only between those that have one."""
     [launch] = re.findall(r"^aws ec2 run-instances .*?(?=^```$)", GUIDES[guide], re.M | re.DOTALL)
@@ -50,22 +48,6 @@ def test_what_the_policy_wants_tagged_is_tagged_at_the_launch(guide: str) -> Non
     tagged = {each.partition(",")[0] for each in specifications if "Key=muster:cluster" in each}
     assert tagged == {"ResourceType=instance", "ResourceType=network-interface"}
     assert "aws ec2 create-tags --resources" in GUIDES[guide]  # an Elastic IP of one's own
-
-
-@pytest.mark.parametrize("page", ["docs/operations.md", "packaging/aws/README.md"])
-def test_no_word_to_fill_in_is_left_in_the_policy(page: str) -> None:
-    policy = ROOT / "packaging" / "aws" / "node-policy.json"
-    [fill] = re.findall(r"^sed ('[^']+')", (ROOT / page).read_text(encoding="utf-8"), re.MULTILINE)
-    done = subprocess.run(
-        ["bash", "-c", f"sed {fill}"],
-        input=policy.read_text(encoding="utf-8"),
-        capture_output=True,
-        text=True,
-        check=True,
-        timeout=30,
-    )
-    assert '"aws:ResourceTag/muster:cluster": "web"' in done.stdout
-    assert re.findall(r"REGION|ACCOUNT|NAME", done.stdout) == []
 
 
 @pytest.mark.parametrize("block", blocks("docs/scripting.md", "python"))

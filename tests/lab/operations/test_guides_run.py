@@ -25,7 +25,6 @@ PAGES = (
 )
 # What is run elsewhere, by its first words.
 ELSEWHERE = {
-    "for part in elastic": "failover/test_address_agents.py, after the spec has another agent",
     "make demo": "tooling/test_demo.py",
     "sudo sh -c '(echo pacemaker": "security/test_root_distrust.py, on every member",
     "aws ec2 run-instances": "by this file's own fixture",
@@ -115,7 +114,6 @@ def cluster() -> Iterator[Cluster]:
         address = lab.aws("ec2", "allocate-address", "--query", "PublicIp", "--output", "text")
         given = blocks("quickstart", "yaml")[0].replace("35.169.153.122", address.stdout.strip())
         [launch] = [each for each in blocks("quickstart", "sh") if "run-instances" in each]
-        launch = f"{launch.rstrip()} --user-data file:///tmp/web.yaml"
         trust = '{"Version": "2012-10-17", "Statement": []}'
         named = ("--role-name", "muster-node", "--assume-role-policy-document", trust)
         lab.aws("iam", "create-role", *named)
@@ -158,6 +156,7 @@ def test_what_the_guides_have_people_type_runs(cluster: Cluster) -> None:
     lab, first = cluster.lab, cluster.nodes[0]
     package = newest_package(CHECKOUT)
     bring(lab, first, package, f"/root/{package.name}")
+    lab.run(first, "sh", "-c", "cat > /root/web.yaml", stdin=blocks("quickstart", "yaml")[0])
     typed = [
         (name, command)
         for name in PAGES
