@@ -20,10 +20,11 @@ _HOLDS = {
 
 def no_view(state: NodeState) -> Problem:
     """Return why a member has no current view of the cluster."""
+    if state.facts is not None and state.facts.blocked:
+        return state.facts.blocked[0]
     report = state.supervision
     if report is None or not report.running:
-        blocked = state.facts.blocked if state.facts is not None else ()
-        return blocked[0] if blocked else phases.PACEMAKER_SILENT()
+        return phases.PACEMAKER_SILENT()
     if report.fault is None:
         return health.VIEW_MISSING()
     message = health.STACK_FAILED if report.fault is Fault.UNIT_FAILED else health.STACK_HUNG

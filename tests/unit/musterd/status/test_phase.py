@@ -12,6 +12,7 @@ from muster_common.messages.cluster import membership
 from muster_common.messages.cluster.running import NODE_ON_STANDBY
 from muster_common.messages.message import Message, Problem
 from muster_common.messages.peers import PEER_REFUSED
+from muster_common.messages.platforms import SBD_FAILED
 from muster_common.model.cluster import Candidates, FoundingDecision, Member, Membership, Phase
 from muster_common.model.helper_protocol import WireMember
 from muster_common.model.node_facts import CorosyncConfig
@@ -337,6 +338,7 @@ NO_QUORUM = replace(cluster(NAMES[0]), quorate=False)
 NOT_CONDUCTING = replace(cluster(*NAMES[:2]), dc=NAMES[1])
 RESTING = replace(cluster(*NAMES[:3]), hindered=(NODE_ON_STANDBY(node=NAMES[2]),))
 STOPPED = replace(facts(laid=True), start_owed=True)
+BLOCKED = replace(facts(laid=True), blocked=(SBD_FAILED(state="failed", unit="pacemaker"),))
 FORMED: tuple[tuple[NodeState, Message], ...] = (
     (formed(), phases.HEALTHY),
     (formed(cluster=cluster(*NAMES[:2])), phases.MEMBER_OFFLINE),
@@ -346,6 +348,7 @@ FORMED: tuple[tuple[NodeState, Message], ...] = (
     (terminated(formed(cluster=NOT_CONDUCTING), IDS[2]), membership.MEMBER_REPLACED),
     (formed(cluster=NO_QUORUM), phases.CLUSTER_NOT_QUORATE),
     (formed(cluster=None), phases.PACEMAKER_SILENT),
+    (formed(cluster=None, facts=BLOCKED), SBD_FAILED),
     (formed(cluster=None, facts=STOPPED), phases.RESTARTING),
 )
 
