@@ -7,7 +7,6 @@ the last of two equal keys, and fails on another tool's tags anywhere in the tex
 import json
 import re
 from collections.abc import Iterator
-from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -241,8 +240,11 @@ def _document(text: str) -> Any:
     except ImportError:
         raise UserDataError(Refusal.LIBRARY_MISSING) from None
     # libyaml measures a large text 20 times faster, but cloud-init's parser decides what is valid.
-    with suppress(yaml.YAMLError, UnicodeError):
+    try:
         _measure(yaml.parse(text, Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader)))
+    except (yaml.YAMLError, UnicodeError) as error:
+        if "depth" in str(getattr(error, "problem", "")):  # its own limit, met while looking ahead
+            raise ContentError(Refusal.SIZE) from None
     try:
         return yaml.compose(text, Loader=yaml.SafeLoader)
     except yaml.YAMLError as error:
