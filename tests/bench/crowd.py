@@ -7,19 +7,18 @@ from dataclasses import asdict
 from pathlib import Path
 
 from fake_ec2.ports import MachineError
-from muster_bench import crowd, tables
+from muster_bench import crowd
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.image import newest_package
 
 
 def main() -> int:
-    """Run the rounds; print, hold the figures against the promise, and write when asked."""
+    """Run the rounds; print the figures, and compare them with their limits."""
     parser = argparse.ArgumentParser(prog="crowd", description=__doc__)
     parser.add_argument("--rounds", type=int, default=3, help="(default 3)")
     parser.add_argument("--name", default="benchcrowd", help="which lab (default: benchcrowd)")
     parser.add_argument("--deb", type=Path, help="package (default: newest dist/muster_*.deb)")
     parser.add_argument("--json", type=Path, help="where to put all figures")
-    parser.add_argument("--write", action="store_true", help="into docs/benchmarks.md")
     options = parser.parse_args()
     try:
         rounds = _rounds(Lab(options.name), options.rounds, options.deb or newest_package(CHECKOUT))
@@ -31,8 +30,6 @@ def main() -> int:
     if options.json:
         figures = {name: [asdict(each) for each in side] for name, side in rounds.items()}
         options.json.write_text(json.dumps(figures, indent=1) + "\n", encoding="utf-8")
-    if options.write:
-        tables.write("crowd", text)
     broken = crowd.wrongs(rounds)
     for each in broken:
         print(f"crowd: {each}", file=sys.stderr)
