@@ -53,7 +53,7 @@ def test_a_node_waits_for_the_spec_that_cloud_init_writes_late(nodes: tuple[Lab,
 
 @pytest.mark.parametrize(
     ("name", "words"),
-    [("included", ("from a URL", "last cloud-config part")), ("headless", ("first line",))],
+    [("included", ("includes a URL", "final cloud-config part")), ("headless", ("first line",))],
 )
 def test_what_may_ask_for_another_cluster_is_refused(
     nodes: tuple[Lab, Nodes], name: str, words: tuple[str, ...]
