@@ -89,7 +89,7 @@ run "load_balancer_in_front_of_an_overlay_address" {
   }
 
   assert {
-    condition     = tolist(aws_instance.node[*].subnet_id) == var.subnet_ids
+    condition     = tolist(aws_instance.node[*].subnet_id) == tolist(var.subnet_ids)
     error_message = "Each subnet gets one node."
   }
 
