@@ -216,7 +216,7 @@ def test_doctor_shows_failed_checks_with_their_cure(host: Host, visit: Open) -> 
 
 def test_member_of_the_group_can_look_and_change_nothing(start: Start, visit: Open) -> None:
     seen = visit(start(NOBODY, member=True).page)
-    seen.shows("The cluster is healthy", "You can look, and change nothing")
+    seen.shows("The cluster is healthy", "You have read-only access")
     assert seen.page.get_by_role("button", name=f"Actions for {NODE}").is_disabled()
 
 

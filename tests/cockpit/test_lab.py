@@ -151,7 +151,7 @@ def test_user_without_the_group_sees_why_nothing_is_shown(formed: Lab, visit: Op
     formed.run("1", "chpasswd", stdin=f"guest:{PASSWORD}\n")
     seen = visit(f"{formed.cockpit('1')}/muster", at="")
     seen.log_in("guest", PASSWORD)
-    seen.shows("You may not see the cluster", "sudo usermod -aG muster $USER")
+    seen.shows("You are not allowed to view the cluster", "sudo usermod -aG muster $USER")
 
 
 def test_page_of_a_node_is_accessible(formed: Lab, visit: Open) -> None:

@@ -46,7 +46,7 @@ def test_administrator_logs_in_and_fences_a_node(etc: Path, start: Start, visit:
     )
     seen = visit(f"{host.url}/muster")
     seen.log_in(NAME, PASSWORD)
-    seen.shows("You may not see the cluster")
+    seen.shows("You are not allowed to view the cluster")
     seen.capture("not-allowed", whole=False)
     seen.become_administrator(PASSWORD)
     seen.shows("The cluster is healthy")

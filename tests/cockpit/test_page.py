@@ -102,7 +102,7 @@ def test_failover_is_one_line_of_the_history(host: Host, visit: Open) -> None:
     seen.capture("history")
 
 
-OUTDATED = "musterd does not answer. This is its last status."
+OUTDATED = "musterd is unreachable. This is its last status."
 
 
 @pytest.mark.parametrize("died", ["its sockets too", "systemd holds its sockets"])
@@ -128,13 +128,13 @@ def test_a_link_in_the_place_of_the_last_status_is_not_followed(host: Host, visi
     (host.last / "roots.json").write_text(json.dumps(asdict(formed())), encoding="utf-8")
     (host.last / "status.json").symlink_to("roots.json")
     seen = visit(host.page)
-    seen.shows("musterd does not answer, and has left no status")
+    seen.shows("musterd is unreachable, and no saved status exists")
     assert "ip-10-0-0-12" not in seen.page.locator("body").inner_text()
 
 
 def test_user_without_the_group_sees_why_nothing_is_shown(start: Start, visit: Open) -> None:
     seen = visit(start(NOBODY).page)
-    seen.shows("You may not see the cluster", "sudo usermod -aG muster $USER")
+    seen.shows("You are not allowed to view the cluster", "sudo usermod -aG muster $USER")
     assert axe(seen.page) == []
 
 

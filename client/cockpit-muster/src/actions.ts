@@ -52,8 +52,8 @@ export function reboot(node: string): Action {
     label: _("Reboot"),
     title: format(_("Reboot $0?"), node),
     explains: [
-      _("Its resources move to other members first. It takes resources again once it is back."),
-      _("If you are logged in to this node, the page is away while it boots."),
+      _("Its resources move to other members first. It can run resources again after the reboot."),
+      _("If you are logged in to this node, the page is unavailable while it boots."),
     ],
   });
 }
@@ -64,7 +64,7 @@ export function rebootAll(): Action {
     title: _("Reboot all nodes, one after another?"),
     explains: [
       _("Resources leave a node before it reboots. The next one follows when it is back."),
-      _("To patch the nodes as well, type `sudo muster reboot --all --run PROGRAM` instead."),
+      _("To patch the nodes as well, run `sudo muster reboot --all --run PROGRAM` instead."),
     ],
   });
 }
@@ -75,7 +75,7 @@ export function leave(node: string): Action {
     title: format(_("Remove $0 from the cluster?"), node),
     explains: [
       _("Its resources move to other members, then it leaves. Its instance keeps running."),
-      _("To add it again, type `sudo muster join` on it."),
+      _("To add it again, run `sudo muster join` on it."),
     ],
     danger: true,
   });
@@ -87,10 +87,10 @@ export function maintenance(on: boolean): Action {
     title: on ? _("Begin maintenance of the cluster?") : _("End maintenance of the cluster?"),
     explains: on
       ? [
-          _("Resources keep running, and Pacemaker starts, stops and moves nothing."),
+          _("Resources keep running, and Pacemaker does not start, stop or move them."),
           _("The resources of a node that fails stay down until maintenance ends."),
         ]
-      : [_("Pacemaker watches the resources again, and restarts what has failed.")],
+      : [_("Pacemaker monitors the resources again, and restarts failed ones.")],
     danger: on,
   });
 }
@@ -132,7 +132,7 @@ export function fenceTest(follower: Follower, node: string): Action {
       ? format(_("Fence $0 as a test?"), node)
       : _("Fence every node as a test, one by one?"),
     explains: [
-      _("Pacemaker stops the instance hard and starts it again, as if the node had failed."),
+      _("Pacemaker force-stops the instance and starts it again, as if the node had failed."),
       _("Its resources move to other members. The test passes when the node has booted again."),
     ],
     typed: `sudo muster fence-test ${node || "--all"}`,

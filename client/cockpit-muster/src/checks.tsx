@@ -79,7 +79,7 @@ export function Doctor() {
   return (
     <OnDemand
       title={_("Checks")}
-      hint={_("Tries ports, permissions and settings of all nodes. It changes nothing.")}
+      hint={_("Tests ports, permissions and settings of all nodes. It changes nothing.")}
       button={_("Check now")}
       ask={preflight}
       show={show}
@@ -91,7 +91,7 @@ export function PlanAndDrift({ follower }: { follower: Follower }) {
   const { allowed, ask } = useContext(Asking);
   const show = (found: Plan) => {
     if (!found.differences.length) {
-      return <p>{_("The cluster is as muster.toml says.")}</p>;
+      return <p>{_("The cluster matches muster.toml.")}</p>;
     }
     return (
       <>
@@ -104,7 +104,7 @@ export function PlanAndDrift({ follower }: { follower: Follower }) {
               />{" "}
               <strong>{each.what}</strong>:{" "}
               {cockpit.format(
-                _("is $0, muster.toml says $1"),
+                _("is $0, muster.toml has $1"),
                 each.live || _("nothing"),
                 each.wanted || _("nothing"),
               )}

@@ -244,7 +244,7 @@ export function muster(
     (progress ? process.stream(progress) : process).then(resolve, (error) => {
       const { what, why, next } = complaintOf(printable(error.message));
       const ended = error.problem ? cockpit.message(error) : what;
-      reject(new Refusal(ended || _("It was not done"), why, next));
+      reject(new Refusal(ended || _("The action failed"), why, next));
     });
   });
 }

@@ -94,7 +94,7 @@ export function ActionDialog({ action, close }: { action: Action; close: () => v
           {state === "asks" ? _("Cancel") : _("Close")}
         </Button>
         {state === "runs" && (
-          <span className="muster-faint">{_("The work goes on if you close this.")}</span>
+          <span className="muster-faint">{_("The operation continues if you close this dialog.")}</span>
         )}
       </ModalFooter>
     </Modal>

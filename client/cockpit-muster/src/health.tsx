@@ -74,7 +74,7 @@ export function Outdated({ known }: { known: Known }) {
     <Alert
       isInline
       variant="warning"
-      title={_("musterd does not answer. This is its last status.")}
+      title={_("musterd is unreachable. This is its last status.")}
     >
       <p>
         {_("Written")} <Ago stamp={written || since} />.
@@ -82,7 +82,7 @@ export function Outdated({ known }: { known: Known }) {
       <p>
         <Sentence
           text={_(
-            "Type `sudo systemctl status musterd` to see why, and `sudo systemctl restart musterd` to start it again.",
+            "Run `sudo systemctl status musterd` to see why, and `sudo systemctl restart musterd` to start it again.",
           )}
         />{" "}
         {phase === "formed" && (
@@ -151,7 +151,7 @@ export function ReadOnly() {
       <Alert
         isInline
         variant="custom"
-        title={_("You can look, and change nothing")}
+        title={_("You have read-only access")}
         actionClose={<AlertActionCloseButton onClose={() => setOpen(false)} />}
       >
         {_("To change the cluster, press “Limited access” at the top of Cockpit.")}

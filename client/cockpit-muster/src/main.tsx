@@ -25,20 +25,20 @@ function Nothing({ trouble }: { trouble: Known["trouble"] }) {
     return (
       <EmptyState
         className="muster-late"
-        titleText={_("Asking musterd")}
+        titleText={_("Connecting to musterd")}
         headingLevel="h1"
         icon={Spinner}
       />
     );
   }
   const title = trouble.denied
-    ? _("You may not see the cluster")
-    : _("musterd does not answer, and has left no status");
+    ? _("You are not allowed to view the cluster")
+    : _("musterd is unreachable, and no saved status exists");
   const cure = trouble.denied
     ? _(
-        "Administrators and members of group muster may. Press “Limited access” at the top of Cockpit, or type `sudo usermod -aG muster $USER` and log in again.",
+        "It requires administrative access or the group muster. Press “Limited access” at the top of Cockpit, or run `sudo usermod -aG muster $USER` and log in again.",
       )
-    : _("Type `sudo systemctl status musterd` to see why.");
+    : _("Run `sudo systemctl status musterd` to see why.");
   return (
     <EmptyState titleText={title} headingLevel="h1" status={trouble.denied ? "info" : "danger"}>
       <EmptyStateBody>

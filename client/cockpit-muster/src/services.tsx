@@ -52,7 +52,7 @@ function Views(props: { title: string; kind: string; views: string[]; placed: Pl
     return null;
   }
   const names: Record<string, string> = {
-    pacemaker: _("Pacemaker says"),
+    pacemaker: _("Pacemaker reports"),
     ec2: _("EC2 says"),
     kernel: _("Kernel says"),
     route53: _("Route 53 says"),

@@ -146,7 +146,9 @@ def test_a_secret_that_may_not_be_read_names_the_action(nodes: Nodes) -> None:
     for action in ("GetSecretValue", "CreateSecret"):
         lab.fault(action, service="secretsmanager", code="AccessDeniedException", status=400)
     _give(lab, node, GOOD + "[corosync]\ntoken_ms = 12000\n")
-    _complains(lab, node, "waiting", "not authorized to call secretsmanager:GetSecretValue", "policy")
+    _complains(
+        lab, node, "waiting", "not authorized to call secretsmanager:GetSecretValue", "policy"
+    )
     lab.clear_faults()
     lab.run(node, "muster", "join")
     until(lab, node, lambda now: "GetSecretValue" not in now["reason"], SOON)
