@@ -70,6 +70,13 @@ LAYERS = {
         senders
         __main__
     """,
+    "muster_monitor": """
+        settings health notices
+        cloudwatch programs
+        outbox
+        service
+        __main__
+    """,
     "muster_user_data": """
         refusals
         metadata yaml_text
@@ -93,7 +100,7 @@ LAYERS = {
         display
         cli timeline seal spec
         image history rotation backup
-        report
+        report workstation
         cli.commands
         __main__
     """,
@@ -104,6 +111,7 @@ OTHERS = {  # what a project package may import beside itself
     "muster_helper": {"muster_common"},
     "muster_agent": {"muster_common"},
     "muster_alerts": {"muster_agent"},
+    "muster_monitor": {"muster", "muster_agent", "muster_alerts", "muster_api", "muster_common"},
     "muster_user_data": {"muster_common", "muster_agent"},
     "muster_check": {"muster_common", "muster_helper", "muster_user_data"},
     "muster_api": set(),

@@ -4,6 +4,7 @@
     ├── UnreachableError       musterd does not answer (5)
     ├── NotAllowedError        the socket is not for this user (1)
     ├── RefusedError           musterd refused the request (1)
+    ├── UsageError             options that exclude each other (2)
     ├── TimedOutError          the time limit was reached (3)
     ├── FailedError            this node's phase is `failed` (4)
     ├── UnintelligibleError    the answer is not HTTP, or not JSON of musterd (1)
@@ -59,6 +60,12 @@ class UnreachableError(ClientError):
     def __init__(self, what: str, *, why: str = "", fix: str = "", late: bool = False) -> None:
         super().__init__(what, why=why, fix=fix)
         self.late = late
+
+
+class UsageError(ClientError):
+    """The options exclude each other."""
+
+    exit = Exit.USAGE
 
 
 class TimedOutError(ClientError):

@@ -30,6 +30,8 @@ class SelfStatus:
     """Its availability zone."""
     conductor: bool = False
     """Whether it is the conductor, which acts for the cluster."""
+    alerts: bool = False
+    """Whether it sends its findings to the spec's alerts, and the latest ones were delivered."""
 
 
 @dataclass(frozen=True)

@@ -9,7 +9,11 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 
 _PREFIX = "CRM_alert_"
-_SHOWN = ("rsc", "task", "desc", "rc", "attribute_name", "attribute_value")
+_SHOWN = (
+    *("rsc", "task", "desc", "rc", "attribute_name", "attribute_value"),
+    *("cluster", "code", "severity", "fix"),  # from muster-monitor
+)
+OWN_KINDS = ("finding", "resolved", "repair")
 
 
 @dataclass(frozen=True)
@@ -17,7 +21,7 @@ class Event:
     """One event.
 
     Attributes:
-        kind: node, fencing, resource or attribute.
+        kind: node, fencing, resource or attribute, or one of `OWN_KINDS`.
         node: the one that it is about.
         text: one sentence for people.
         time: when it happened, as RFC 3339 in UTC.
@@ -63,6 +67,10 @@ def read(variables: Mapping[str, str]) -> Event:
 
 def _text(kind: str, node: str, details: Mapping[str, str]) -> str:
     what = details.get("desc", "")
+    if kind in OWN_KINDS:
+        source = details.get("cluster", "muster")
+        label = details.get("severity", kind) if kind == "finding" else kind
+        return f"{source}: {what}" if kind == "repair" else f"{source}: {label} on {node}: {what}"
     match kind:
         case "node":
             return f"node {node} is {what}"

@@ -11,11 +11,11 @@ from urllib.parse import urlencode, urlsplit
 
 from muster_agent import request
 from muster_agent.imds import Metadata
-from muster_alerts.event import Event
+from muster_alerts.event import OWN_KINDS, Event
 
 _TIMEOUT = 10.0  # seconds; Pacemaker gives an alert 30 by default
 _SUBJECT = 99  # SNS takes fewer than 100 characters, and no control characters
-_FORM = "application/x-www-form-urlencoded; charset=utf-8"
+_FORM = {"content-type": "application/x-www-form-urlencoded; charset=utf-8"}
 
 
 def webhook(event: Event, to: str) -> None:
@@ -40,7 +40,7 @@ def sns(event: Event, to: str) -> None:
     if to.endswith(".fifo"):  # one group keeps the events in order
         fields |= {"MessageGroupId": "muster", "MessageDeduplicationId": event.id}
     body = urlencode({"Action": "Publish", "Version": "2010-03-31", **fields}).encode()
-    _to_aws("sns", to.split(":")[3], body, {"content-type": _FORM})
+    to_aws("sns", to.split(":")[3], body)
 
 
 def eventbridge(event: Event, to: str) -> None:
@@ -48,17 +48,18 @@ def eventbridge(event: Event, to: str) -> None:
     entry = {
         "EventBusName": to,
         "Source": "muster",
-        "DetailType": f"Pacemaker {event.kind}",
+        "DetailType": f"{'muster' if event.kind in OWN_KINDS else 'Pacemaker'} {event.kind}",
         "Detail": json.dumps(event.document),
     }
     region = to.split(":")[3] if ":" in to else Metadata().need("placement/region")
     kind = {"content-type": "application/x-amz-json-1.1", "x-amz-target": "AWSEvents.PutEvents"}
-    answer = _to_aws("events", region, json.dumps({"Entries": [entry]}).encode(), kind)
+    answer = to_aws("events", region, json.dumps({"Entries": [entry]}).encode(), kind)
     if json.loads(answer or b"{}").get("FailedEntryCount"):
         raise OSError(f"EventBridge did not take it: {answer.decode(errors='replace')}")
 
 
-def _to_aws(service: str, region: str, body: bytes, headers: Mapping[str, str]) -> bytes:
+def to_aws(service: str, region: str, body: bytes, headers: Mapping[str, str] = _FORM) -> bytes:
+    """Post a request signed with the instance's role; return the answer. Raises OSError."""
     metadata = Metadata()
     url = request.url(region, metadata.need("services/domain"), service)
     host, keys, now = urlsplit(url).netloc, metadata.keys(), datetime.now(UTC)
@@ -77,6 +78,6 @@ def _post(url: str, body: bytes, headers: Mapping[str, str]) -> bytes:
     finally:
         opened.close()
     if not 200 <= answer.status < 300:
-        shown = text[:300].decode(errors="replace")
+        shown = text[:500].decode(errors="replace")
         raise OSError(f"{parts.hostname} answered {answer.status}: {shown}")
     return text

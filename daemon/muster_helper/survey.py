@@ -34,7 +34,7 @@ from muster_common.tables.resources import agent_checks
 from muster_helper.bootstrap import full_restart
 from muster_helper.bootstrap.authorize_pcs import outdated_remotes, trusted
 from muster_helper.bootstrap.build_cib import kept
-from muster_helper.checks import held_states, imds_guard, requirements, workloads
+from muster_helper.checks import held_states, imds_guard, operating_system, requirements, workloads
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_metadata, cib, stonith_device
 from muster_helper.host_setup import aws_cli_profile, firewalld
@@ -57,6 +57,7 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
     unsuitable = () if missing or settings is None else _unsuitable(host, settings.spec)
     spec = settings.spec if settings else None
     left, pacemaker = unprepared(found, spec), _printed(host, ["pacemakerd", "--features"])
+    system, monitor, alerts = operating_system.examine(host, spec)
     facts = NodeFacts(
         instance_id=_instance_id(host, params),
         name=host.name,
@@ -87,6 +88,9 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
         workloads=workloads.problems(host, spec) if spec else (),
         drbd_ports=workloads.drbd_ports(host, spec) if spec else (),
         blocked=_blocked(found),
+        host=system,
+        monitor=monitor,
+        alerts=alerts,
         guard=imds_guard.check(host, found.units[systemd.IMDS_GUARD]),
         terminated=_terminated(found, params),
         spec_rewritten=spec_file.follow(host),

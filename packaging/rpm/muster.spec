@@ -85,7 +85,8 @@ if [ -d /run/systemd/system ]; then
         systemctl start musterd.service >/dev/null 2>&1 || :
     else
         # A verb that the helper performs is never interrupted: only the daemon is restarted.
-        systemctl try-restart musterd.service >/dev/null 2>&1 || :
+        systemctl try-restart musterd.service muster-monitor.service >/dev/null 2>&1 || :
+        systemctl try-reload-or-restart muster-imds-guard.service >/dev/null 2>&1 || :
     fi
     # Pacemaker starts it, unless it runs already.
     if systemctl --quiet is-active pacemaker.service; then
@@ -110,7 +111,7 @@ if [ "$1" -eq 0 ]; then
         exit 1
     fi
     if [ -d /run/systemd/system ]; then
-        systemctl stop %{muster_units} muster-rejoin.service muster-imds-guard.service muster-watch-remote.service muster-supervisor.service >/dev/null 2>&1 || :
+        systemctl stop %{muster_units} muster-rejoin.service muster-imds-guard.service muster-watch-remote.service muster-supervisor.service muster-monitor.service >/dev/null 2>&1 || :
         # A helper that is still at work would miss the files that are about to go.
         systemctl stop 'muster-helper@*.service' >/dev/null 2>&1 || :
     fi

@@ -52,6 +52,7 @@ PROGRAMS = {
     "usr/libexec/muster/muster-alert-webhook",
     "usr/libexec/muster/muster-aws",
     "usr/libexec/muster/muster-helper",
+    "usr/libexec/muster/muster-monitor",
     "usr/libexec/muster/muster-rejoin",
     "usr/libexec/muster/muster-supervisor",
     "usr/libexec/muster/muster-user-data",

@@ -17,6 +17,7 @@ UNITS = ROOT / "units"
 THRESHOLDS = {
     "musterd.service": 16,
     "muster-helper@.service": 28,
+    "muster-monitor.service": 16,
     "muster-rejoin.service": 16,
     "muster-supervisor.service": 18,
     "muster-watch.service": 16,

@@ -13,7 +13,12 @@ import pytest
 
 UNITS = Path(__file__).parents[2] / "units"
 SERVICES = sorted(path.name for path in UNITS.glob("*.service"))
-NETWORKED = {"musterd.service", "muster-helper@.service", "muster-user-data.service"}
+NETWORKED = {
+    "musterd.service",
+    "muster-helper@.service",
+    "muster-user-data.service",
+    "muster-monitor.service",
+}
 # Of all capabilities, who has which.
 CAPABILITIES = {
     "muster-helper@.service": "CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER",
@@ -125,7 +130,7 @@ def test_capabilities_are_those_named_here(unit: str) -> None:
 
 
 @pytest.mark.parametrize("unit", SERVICES)
-def test_only_three_services_have_the_internets_sockets(unit: str) -> None:
+def test_only_four_services_have_the_internets_sockets(unit: str) -> None:
     families = values(unit, "RestrictAddressFamilies")[0]
     assert ("AF_INET" in families) == (unit in NETWORKED)
 
@@ -147,7 +152,12 @@ def test_the_kernel_takes_the_guards_rules(tmp_path: Path) -> None:
     """Twice, in a network namespace of its own; with a user that every machine has."""
     rules = "\n".join(values("muster-imds-guard.service", "StandardInputText"))
     file = tmp_path / "guard.nft"
-    file.write_text(rules.replace("musterd }", "nobody }") + "\n")
+    file.write_text(
+        rules.replace("gid musterd", "gid root")
+        .replace("hacluster", "daemon")
+        .replace("musterd }", "nobody }")
+        + "\n"
+    )
     load = f"nft --file {file}"
     script = f"{load} && {load} && nft list ruleset && nft delete table inet muster_imds_guard"
     told = subprocess.run(

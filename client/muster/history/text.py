@@ -19,6 +19,7 @@ from muster.history.incidents import (
     Started,
 )
 from muster.history.sources import History
+from muster_api.json_fields import Document, rows, text
 
 GLUE = "\N{NO-BREAK SPACE}"
 KIND = 8  # columns of the first word
@@ -35,17 +36,35 @@ CAUSES = {
 
 def draw(history: History, screen: Screen) -> list[str]:
     """Return the lines, newest last, then what is missing."""
+    entries = [(stamp(one.at), one.kind, sentence(one)) for one in history.incidents]
+    begins = stamp(history.begins) if history.begins is not None else ""
+    return _lines(entries, begins, history.gaps, screen)
+
+
+def draw_document(document: Document, screen: Screen) -> list[str]:
+    """Return the same lines from another node's `muster history --json`."""
+    entries = [
+        (text(one, "at")[:19].replace("T", " "), text(one, "kind"), text(one, "sentence"))
+        for one in rows(document, "happenings")
+    ]
+    gaps = document.get("gaps")
+    remarks = [str(gap) for gap in gaps] if isinstance(gaps, list) else []
+    return _lines(entries, text(document, "begins"), remarks, screen)
+
+
+def _lines(
+    entries: list[tuple[str, str, str]], begins: str, gaps: list[str], screen: Screen
+) -> list[str]:
     lines = []
-    for one in history.incidents:
-        lead = f"{stamp(one.at)}  {WORDS.get(one.kind, one.kind):<{KIND}}  "
-        words = glued(sentence(one))
-        first, *rest = (piece.replace(GLUE, " ") for piece in screen.wrap(words, len(lead)))
-        lines.append(screen.paint(lead, PAINT.get(one.kind, "")) + first)
+    for at, kind, words in entries:
+        lead = f"{at}  {WORDS.get(kind, kind):<{KIND}}  "
+        first, *rest = (piece.replace(GLUE, " ") for piece in screen.wrap(glued(words), len(lead)))
+        lines.append(screen.paint(lead, PAINT.get(kind, "")) + first)
         lines += [" " * len(lead) + piece for piece in rest]
     if not lines:
         lines = ["no incidents"]
-    known = f"; the journal begins {stamp(history.begins)}" if history.begins is not None else ""
-    remarks = [f"times in UTC{known}", *history.gaps]
+    known = f"; the journal begins {begins}" if begins else ""
+    remarks = [f"times in UTC{known}", *gaps]
     return lines + [screen.paint(line, FAINT) for each in remarks for line in screen.wrap(each, 0)]
 
 

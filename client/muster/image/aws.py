@@ -25,7 +25,7 @@ _UNKNOWN = {
     "UnrecognizedClientException",
 }
 _DENIED = {"AccessDenied", "AccessDeniedException", "UnauthorizedOperation"}
-_ATTACH = "attach packaging/aws/{} to the user or role that runs `muster image`"
+_ATTACH = "attach packaging/aws/{} to the user or role that runs this command"
 # Calls of `muster image roll` alone.
 _ROLLS = {
     "ec2:DescribeInstanceAttribute",
@@ -84,13 +84,21 @@ class Aws:
         region: its name; None: boto3's default (environment, profile).
         say: prints the changes.
         dry: change nothing.
+        command: names the caller in errors.
+        policy: the file that allows its calls; "" for those of `muster image`.
 
     Raises:
         ClientError: boto3 is missing or too old, its configuration is broken, or names no region.
     """
 
     def __init__(
-        self, region: str | None, *, dry: bool = False, say: Callable[..., None] = print
+        self,
+        region: str | None,
+        *,
+        dry: bool = False,
+        say: Callable[..., None] = print,
+        command: str = "muster image",
+        policy: str = "",
     ) -> None:
         try:
             import boto3
@@ -98,12 +106,13 @@ class Aws:
             from botocore.exceptions import BotoCoreError
         except ImportError:
             raise _no_boto3(
-                ", which is not installed", "the packages for nodes do not contain it"
+                command, ", which is not installed", "the packages for nodes do not contain it"
             ) from None
         if "request_checksum_calculation" not in Config.OPTION_DEFAULTS:  # Debian 12's boto3
-            raise _no_boto3(" 1.36 or later", f"version {boto3.__version__} is installed")
+            raise _no_boto3(command, " 1.36 or later", f"version {boto3.__version__} is installed")
         self.dry = dry
         self._say = say
+        self._policy = policy
         self._clients: dict[str, Any] = {}
         try:
             self._session = boto3.Session(region_name=region)
@@ -118,7 +127,7 @@ class Aws:
             raise ClientError(
                 "no AWS region is set",
                 why="--region, AWS_DEFAULT_REGION and the AWS profile are all empty",
-                fix="muster image ... --region eu-west-1",
+                fix=f"{command} ... --region eu-west-1",
             )
 
     def account(self) -> str:
@@ -136,7 +145,7 @@ class Aws:
             RefusedByAwsError: AWS refused it.
             ClientError: it could not be made.
         """
-        with _explained(service, operation):
+        with _explained(service, operation, self._policy):
             answer = getattr(self._client(service), operation)(**params)
         answered: Answer = _answered(answer, f"{service} {operation}")
         return answered
@@ -152,7 +161,7 @@ class Aws:
 
     def each(self, service: str, operation: str, key: str, **params: Any) -> Iterator[Answer]:
         """Yield the items of all pages of a list. Raises as `call`."""
-        with _explained(service, operation):
+        with _explained(service, operation, self._policy):
             for page in self._client(service).get_paginator(operation).paginate(**params):
                 yield from _answered(page.get(key, []), f"{service} {operation}")
 
@@ -175,7 +184,7 @@ class Aws:
 
 
 @contextmanager
-def _explained(service: str, operation: str) -> Iterator[None]:
+def _explained(service: str, operation: str, policy: str) -> Iterator[None]:
     """Turn boto3's errors into ours."""
     from botocore.exceptions import BotoCoreError
     from botocore.exceptions import ClientError as Refused
@@ -187,7 +196,7 @@ def _explained(service: str, operation: str) -> Iterator[None]:
         error = refused.response.get("Error", {})
         name = f"{service}:{refused.operation_name}"
         code, message = error.get("Code", "Unknown"), error.get("Message", "")
-        told = refusal(name, code, message)
+        told = refusal(name, code, message, policy)
         told.said = message
         raise told from None
     except BotoCoreError as error:
@@ -204,16 +213,16 @@ def _strange(call: str, why: str) -> ClientError:
     )
 
 
-def _no_boto3(lacks: str, why: str) -> ClientError:
+def _no_boto3(command: str, lacks: str, why: str) -> ClientError:
     # Not `pip install`: distributions protect their Python from it, and package an older boto3.
     return ClientError(
-        f"`muster image` needs boto3{lacks}",
+        f"`{command}` needs boto3{lacks}",
         why=why,
         fix="pipx install . in a checkout of muster, with Python 3.11 or later",
     )
 
 
-def refusal(call: str, code: str, message: str) -> RefusedByAwsError:
+def refusal(call: str, code: str, message: str, policy: str = "") -> RefusedByAwsError:
     """Return the error for a refused call."""
     if code in _EXPIRED:
         return RefusedByAwsError(
@@ -230,7 +239,7 @@ def refusal(call: str, code: str, message: str) -> RefusedByAwsError:
             fix="aws sts get-caller-identity",
         )
     if code in _DENIED:
-        attach = _ATTACH.format("roll-policy.json" if call in _ROLLS else "image-policy.json")
+        attach = _ATTACH.format(policy or f"{'roll' if call in _ROLLS else 'image'}-policy.json")
         return RefusedByAwsError(
             f"these credentials may not call {call}",
             code=code,

@@ -19,6 +19,7 @@ CLUSTER_STOPS = 900.0
 # Units that would write traces again. pcsd keeps running: stopping it can take 90 s, and it writes
 # its key and tokens only when it starts or gets a request.
 OUR_UNITS = (
+    "muster-monitor.service",
     "musterd-status.socket",
     "musterd-admin.socket",
     "muster-helper.socket",

@@ -208,6 +208,7 @@ FILES = (
         removal=Removal.EMPTY,
         lines=r"(?!uninitialized$)\S",  # machine-id(5): the next boot makes one
     ),
+    Trace("/var/lib/muster-monitor/*", "this node's notifications"),
     Trace("/var/lib/musterd/*", "musterd's state of this node"),
     Trace(COROSYNC_CONF, "a cluster's configuration"),
 )

@@ -32,6 +32,7 @@ from muster_common.model.cluster import (
     ClusterNode,
     ClusterResource,
     ClusterState,
+    FailCount,
     NodeCondition,
     PastFence,
     ResourceState,
@@ -111,7 +112,16 @@ def read(root: Element) -> ClusterState | None:
             each.get("id", "") for each in root.iterfind("resources//resource[@blocked='true']")
         ),
         starts=dict(_starts(root)),
+        fail_counts=tuple(_fail_counts(root)),
     )
+
+
+def _fail_counts(root: Element) -> Iterator[FailCount]:
+    for node in root.iterfind("node_history/node"):
+        for one in node.iterfind("resource_history[@fail-count]"):
+            scores = (one.get(name, "") for name in ("fail-count", "migration-threshold"))
+            count, threshold = (int(text) if text.isdecimal() else _INFINITY for text in scores)
+            yield FailCount(one.get("id", ""), node.get("name", ""), count, threshold)
 
 
 def _fence_failures(root: Element) -> dict[str, str]:

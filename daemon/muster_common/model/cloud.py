@@ -73,6 +73,7 @@ class Instance:
     root_device: str = "ebs"
     hibernates: bool = False  # it may be hibernated
     host_bound: bool = False  # it starts again only on its own dedicated host
+    auto_recovery: bool = False  # EC2 restarts it on another host after a host failure
 
 
 @dataclass(frozen=True)

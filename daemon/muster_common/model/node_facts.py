@@ -101,3 +101,6 @@ class NodeFacts:
     drbd_ports: Many[Annotated[int, Field(ge=1, le=65_535)]] = ()  # of the spec's DRBD resources
     blocked: Many[Reported] = ()  # a required unit that keeps Corosync or Pacemaker from starting
     guard: Many[Reported] = ()  # the state of muster-imds-guard's rules; empty while it is off
+    host: Many[Reported] = ()  # checks of time synchronization, the journal and kdump
+    monitor: Many[Reported] = ()  # the state of muster-monitor; empty if the spec does not use it
+    alerts: bool = False  # muster-monitor sends this node's findings, and they arrive

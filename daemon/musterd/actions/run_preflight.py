@@ -55,15 +55,22 @@ class Examiner:
         self._zones = zones
 
     async def checks(
-        self, state: NodeState, listed: tuple[Instance, ...] = ()
+        self,
+        state: NodeState,
+        listed: tuple[Instance, ...] = (),
+        latest: Callable[[], NodeState] | None = None,
     ) -> tuple[Check, ...]:
         """Observe and check everything; nothing is changed.
 
         Args:
             state: what the node knows.
             listed: instances that EC2 has just described; it is not asked for these again.
+            latest: returns the state by the end, when the probed peers have surveyed themselves.
         """
-        return preflight.checks(await self._observe(state, listed))
+        seen = await self._observe(state, listed)
+        hellos = (heard.hello for heard in (latest() if latest else state).hellos.values())
+        facts = {hello.name: hello.facts for hello in hellos if hello.facts is not None}
+        return preflight.checks(replace(seen, peer_facts=facts))
 
     async def answer(self, state: NodeState, sender: str, probe: Probe) -> Probed:
         """Try the ports of the member that asks for it.
@@ -107,11 +114,7 @@ class Examiner:
                 ),
             ),
             facts=state.facts,
-            peer_facts={
-                heard.hello.name: heard.hello.facts
-                for heard in state.hellos.values()
-                if heard.hello.facts is not None
-            },
+            members=tuple(member.name for member in state.members) if state.formed else (),
             configured=tuple(
                 address
                 for address, known in sorted(state.floating_ips.items())

@@ -2,6 +2,8 @@
 
 import asyncio
 from collections.abc import AsyncIterator
+from contextlib import suppress
+from dataclasses import replace
 
 from muster_api.constants import Work
 from muster_api.models import Event, Export, MemberStatus, Operation, Plan, Preflight
@@ -27,6 +29,8 @@ from musterd.status.metrics import metrics_of
 from musterd.status.public_status import config_of, preflight_of
 
 SURVEY_WITHIN = 10.0  # max. seconds preflight waits for a fresh survey (usually 0.5 s)
+PEER_SURVEY_WITHIN = 2.5  # the same when a peer asks, which has its own timeout
+HELLO_WITHIN = 0.2  # seconds for a hello with the new facts to arrive
 
 
 class Engine(Loop):
@@ -122,7 +126,9 @@ class Engine(Loop):
         began = self._now()
         await self._survey()
         examiner = self._tools.examiner
-        checks = await self._tools.examinations.ask(lambda: examiner.checks(self._state))
+        checks = await self._tools.examinations.ask(
+            lambda: examiner.checks(self._state, latest=lambda: self._state)
+        )
         return preflight_of(checks, self._now() - began)
 
     async def members(self) -> tuple[MemberStatus, ...]:
@@ -194,8 +200,22 @@ class Engine(Loop):
         return own
 
     async def probe(self, sender: str, probe: Probe) -> Probed:
-        """Try the ports of a member that asks for it."""
-        return await self._tools.examiner.answer(self._state, sender, probe)
+        """Try the ports of a member that asks for it.
+
+        In a formed cluster that is `muster doctor`, which compares the members' facts. They are
+        refreshed first, so that a hello with any change arrives before its checks end.
+        """
+        answering = self._tools.examiner.answer(self._state, sender, probe)
+        if not self._state.formed:
+            return await answering
+        probed, _ = await asyncio.gather(answering, self._survey_for_peer())
+        return replace(probed, answered_at=self._wall())
+
+    async def _survey_for_peer(self) -> None:
+        with suppress(TimeoutError):
+            async with asyncio.timeout(PEER_SURVEY_WITHIN):
+                await self._survey()
+                await self._ports.clock.sleep(HELLO_WITHIN)
 
     async def share_spec(self, peer: str, challenge: str) -> SharedSpec:
         """Return the spec as root has signed it for a newcomer."""

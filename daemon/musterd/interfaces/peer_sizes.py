@@ -21,6 +21,8 @@ def for_hello(facts: NodeFacts) -> NodeFacts:
     """Return the facts with only the first entries of the lists that grow with the resources."""
     return replace(
         facts,
+        host=(),  # only this node's own checks use these
+        monitor=(),
         held=_first(facts.held, repr),
         moves=_first(facts.moves, lambda problem: problem.sentence),
         missing=_first(facts.missing, lambda problem: problem.sentence),

@@ -17,7 +17,7 @@ from muster_common.messages.spec import ADDRESS_IN_SEVERAL_SUBNETS, SOURCE_DEST_
 from muster_common.model.node_facts import CorosyncConfig
 from muster_common.spec.editions import NEWEST
 from muster_common.spec.schema import Address, AddressKind, SecretSource, Spec
-from musterd.preflight import instance_checks, network_checks, workload_checks
+from musterd.preflight import host_checks, instance_checks, network_checks, workload_checks
 from musterd.preflight.observations import Check, Observations
 
 CHANGES_NAME = "route53:ChangeResourceRecordSets"
@@ -214,6 +214,7 @@ _CHECKS: tuple[tuple[str, Callable[[Observations], Iterator[Problem]]], ...] = (
     ("software", _software),
     ("preparation", _preparation),
     ("corosync", _corosync),
+    ("corosync", host_checks.corosync_conf),
     ("detection", _detection),
     ("edition", _edition),
     ("versions", _versions),
@@ -231,4 +232,7 @@ _CHECKS: tuple[tuple[str, Callable[[Observations], Iterator[Problem]]], ...] = (
     ("other-controllers", _controllers),
     ("source-dest-check", _source_dest),
     ("limits", _limits),
+    ("auto-recovery", host_checks.auto_recovery),
+    ("host", host_checks.host),
+    ("monitoring", host_checks.monitoring),
 )

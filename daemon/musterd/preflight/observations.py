@@ -67,6 +67,7 @@ class Observations:
         troubles: musterd's own problems.
         facts: the node's latest survey.
         peer_facts: name -> a peer's latest survey.
+        members: the names of the formed cluster's members; empty before it is formed.
         configured: floating addresses that this node's kernel has although no cluster runs here.
         instances: the founders, this node among them, as EC2 describes them.
         cloud: why EC2 did not answer, None when it did.
@@ -86,6 +87,7 @@ class Observations:
     troubles: tuple[Problem, ...] = ()
     facts: NodeFacts | None = None
     peer_facts: Mapping[str, NodeFacts] = field(default_factory=dict)
+    members: tuple[str, ...] = ()
     configured: tuple[str, ...] = ()
     instances: tuple[Instance, ...] = ()
     cloud: Problem | None = None

@@ -37,6 +37,9 @@ from musterd.status.addresses import addresses, names
 # Troubles of these actions are the phase's reason, not findings beside it.
 _SHOWN_AS_REASON = frozenset({"identity", "spec", "token", "store"})
 
+# Groups of checks that are reported elsewhere, or cannot hold up a founding.
+_NOT_FINDINGS = frozenset({"musterd", "monitoring", "host", "auto-recovery"})
+
 _MISTAKES = 10  # of the spec that are listed
 _MOVE = 60.0  # seconds until every node and EC2 have said where an address is, also on a busy node
 
@@ -119,11 +122,12 @@ def _troubles(state: NodeState) -> Iterator[Problem]:
                 yield problem
         for check in state.preflight:
             wrong = check.problem.severity in {Severity.ERROR, Severity.WARNING}
-            if wrong and check.name != "musterd" and not _has_started(state, check.problem):
+            if wrong and check.name not in _NOT_FINDINGS and not _has_started(state, check.problem):
                 yield check.problem
     if state.facts is not None:
         yield from state.facts.map_faults
         yield from state.facts.moves
+        yield from (one for one in state.facts.monitor if one.severity is not Severity.OK)
 
 
 def _has_started(state: NodeState, problem: Problem) -> bool:

@@ -42,6 +42,7 @@ def status_of(state: NodeState, wall: float) -> Status:
             address=node.address if node is not None else "",
             zone=node.zone if node is not None else "",
             conductor=next_step.conductor(state),
+            alerts=state.facts is not None and state.facts.alerts,
         ),
         cluster=_cluster(state),
         nodes=nodes(state, wall),

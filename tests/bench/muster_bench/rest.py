@@ -6,7 +6,12 @@ from typing import Self
 
 from muster_lab.layout import CGROUPS, Layout
 
-SERVICES = ("musterd.service", "muster-watch.service", "muster-supervisor.service")
+SERVICES = (
+    "musterd.service",
+    "muster-watch.service",
+    "muster-supervisor.service",
+    "muster-monitor.service",
+)
 
 
 @dataclass(frozen=True)

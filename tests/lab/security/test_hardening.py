@@ -39,6 +39,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 EXPOSURE = {
     "musterd.service": 1.6,
     "muster-helper@0.service": 2.8,
+    "muster-monitor.service": 1.6,
     "muster-rejoin.service": 1.6,
     "muster-supervisor.service": 1.8,
     "muster-watch.service": 1.6,

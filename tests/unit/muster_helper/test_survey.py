@@ -47,7 +47,7 @@ def test_nothing_changes_and_pcs_does_not_run(stock: FakeNode) -> None:
     survey(stock.host(), SurveyParams(IDENTITY))
     assert stock.snapshot() == before
     assert {call[0] for call in stock.calls} == {"systemctl", "corosync", "pacemakerd"}
-    assert len(stock.ran("systemctl")) == 2  # its units, and when it began
+    assert len(stock.ran("systemctl")) == 3  # the cluster's units, the host's, and its start
 
 
 def test_versions(node: FakeNode) -> None:

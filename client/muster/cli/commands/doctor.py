@@ -3,6 +3,7 @@
 import argparse
 import json
 
+from muster.cli import remote_options
 from muster.cli.context import Context
 from muster.display.layout import BAD, FAINT, GOOD, ODD, STRONG, Screen
 from muster_api.constants import Exit
@@ -25,11 +26,18 @@ def configure(parser: argparse.ArgumentParser) -> None:
     parser.epilog = EXAMPLE
     parser.add_argument("--json", action="store_true", help="print the document (schema 1)")
     parser.add_argument("--all", action="store_true", help="show passed checks too")
+    remote_options.declare(parser)
 
 
 def run(options: argparse.Namespace, context: Context) -> int:
     """Run the checks and print the result."""
-    document = context.client.preflight()
+    document: Document
+    if remote_options.is_remote(options):
+        from muster.workstation import reports  # late: it loads boto3
+
+        document = reports.fetch(options, context, "doctor")
+    else:
+        document = context.client.preflight()
     checks = rows(document, "checks")
     if options.json:
         context.say(json.dumps(document, indent=2))

@@ -3,6 +3,7 @@
 import argparse
 import json
 
+from muster.cli import remote_options
 from muster.cli.context import Context, require_root
 from muster.client import cluster_change
 from muster.cluster import names
@@ -31,10 +32,13 @@ def configure(parser: argparse.ArgumentParser) -> None:
         help="`muster status` no longer names the fences up to now; root only",
     )
     parser.add_argument("--json", action="store_true", help="print the document (schema 1)")
+    remote_options.declare(parser)
 
 
 def run(options: argparse.Namespace, context: Context) -> int:
     """Print the history, or note that it is known."""
+    if remote_options.is_remote(options, "acknowledge"):
+        return _remote(options, context)
     if options.acknowledge:
         return _acknowledge(context)
     history = sources.read(context.client, begin(options.since, context))
@@ -42,6 +46,19 @@ def run(options: argparse.Namespace, context: Context) -> int:
         context.say(json.dumps(document(history), indent=2))
     else:
         context.say(*text.draw(history, context.screen()))
+    return Exit.OK
+
+
+def _remote(options: argparse.Namespace, context: Context) -> int:
+    from muster.workstation import reports  # late: it loads boto3
+
+    since = begin(options.since, context)
+    stamp = f"{text.stamp(since).replace(' ', 'T')}Z" if since > 0 else ""
+    found = reports.fetch(options, context, "history", stamp)
+    if options.json:
+        context.say(json.dumps(found, indent=2))
+    else:
+        context.say(*text.draw_document(found, context.screen()))
     return Exit.OK
 
 

@@ -386,6 +386,7 @@ def parse_instance(described: "InstanceTypeDef") -> Instance:
         root_device=described.get("RootDeviceType", "ebs"),
         hibernates=described.get("HibernationOptions", {}).get("Configured", False),
         host_bound=described.get("Placement", {}).get("Affinity") == "host",
+        auto_recovery=described.get("MaintenanceOptions", {}).get("AutoRecovery") != "disabled",
     )
 
 

@@ -113,7 +113,7 @@ def test_where_nothing_is_wrong_every_group_of_checks_says_ok() -> None:
         *("other-controllers", "detection", "endpoints", "profile"),
         *("musterd", "software", "preparation", "corosync", "versions"),
         *("permissions", "metadata", "ports", "security-groups", "clock", "placement"),
-        *("source-dest-check", "limits", "edition"),
+        *("source-dest-check", "limits", "edition", "auto-recovery"),
     }
     ports = named(found, "ports")
     for source, target in ((NAMES[0], NAMES[1]), (NAMES[1], NAMES[0])):

@@ -1,0 +1,27 @@
+"""The options by which `status`, `history` and `doctor` ask a cluster from a workstation."""
+
+import argparse
+
+from muster.errors import UsageError
+
+
+def declare(parser: argparse.ArgumentParser) -> None:
+    """Add --cluster, --node and --region."""
+    parser.add_argument(
+        "--cluster", metavar="NAME", help="ask this cluster through AWS Systems Manager"
+    )
+    parser.add_argument(
+        "--node", metavar="INSTANCE", help="with --cluster: ask only this instance id or address"
+    )
+    parser.add_argument("--region", metavar="REGION", help="with --cluster; default: boto3's own")
+
+
+def is_remote(options: argparse.Namespace, *local_only: str) -> bool:
+    """Return True with --cluster. Raises UsageError for options that need or exclude it."""
+    remote = options.cluster is not None
+    for name in local_only if remote else ("node", "region"):
+        if getattr(options, name):
+            relation = "cannot be used with" if remote else "needs"
+            fix = "run it on a node, without --cluster" if remote else "add --cluster NAME"
+            raise UsageError(f"--{name} {relation} --cluster", fix=fix)
+    return remote

@@ -1,0 +1,1 @@
+"""`--cluster NAME`: status, history and checks from outside the cluster, through AWS."""

@@ -1,0 +1,212 @@
+"""Fetches a report through the document `muster-inspect-NAME` of Systems Manager.
+
+The document (packaging/aws/inspect-document.json) prints a header and one page of the gzipped,
+base64-encoded JSON: an invocation shows at most 24,000 characters.
+"""
+
+import base64
+import binascii
+import re
+import time
+import zlib
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from muster.client.transport import ANSWER_LIMIT
+from muster.errors import ClientError
+from muster.image.aws import Aws, RefusedByAwsError
+from muster_api.json_fields import Document, decode, flag, part, rows, text
+
+POLL = 0.5  # seconds
+DELIVERY = 30  # seconds for an agent to take a command; the least that Systems Manager allows
+# Seconds until further nodes are asked too. Systems Manager needs minutes to notice a dead agent.
+HEDGE = {"status": 5.0, "history": 5.0, "doctor": 15.0}
+PATIENCE = {"status": 45.0, "history": 45.0, "doctor": 75.0}  # seconds for one page
+_HEADER = re.compile(r"muster-inspect 1 (\d{1,3}) ([A-Za-z0-9]{8}) (\d{1,8})")
+_ENDED = {"Success", "Failed", "Cancelled", "TimedOut"}
+_LATE = "no answer in time"
+_NO_AGENT = (
+    "Systems Manager has no connection to it (is amazon-ssm-agent running, and does the role have"
+    " AmazonSSMManagedInstanceCore?)"
+)
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """The result of asking a cluster.
+
+    Attributes:
+        document: the best answer, None without any.
+        instance_id: who gave it.
+        failures: instance id -> why it gave none.
+        refusal: why Systems Manager would not ask any node.
+    """
+
+    document: Document | None = None
+    instance_id: str = ""
+    failures: Mapping[str, str] = field(default_factory=dict)
+    refusal: ClientError | None = None
+
+
+@dataclass
+class _Request:
+    """The pages that one node has sent, and the command for the next."""
+
+    instance_id: str
+    command: str = ""
+    sent: float = 0.0
+    received: str = ""
+
+
+def document_name(cluster: str) -> str:
+    """Return the name of a cluster's document."""
+    return f"muster-inspect-{cluster}"
+
+
+def _quality(status: Document) -> tuple[bool, bool, bool, int]:
+    """Rank statuses: a node that is cut off or starting knows little about the cluster."""
+    online = sum(flag(node, "online") for node in rows(status, "nodes"))
+    quorate = flag(part(status, "cluster"), "quorate")
+    return not flag(status, "stale"), quorate, text(status, "phase") == "formed", online
+
+
+class Inquiry:
+    """One request for a report, which goes to more nodes until one answers well.
+
+    Args:
+        aws: the account.
+        cluster: its name.
+        parameters: of the document; `report` is status, history or doctor.
+        clock: monotonic seconds.
+        sleep: waits for seconds.
+    """
+
+    def __init__(
+        self,
+        aws: Aws,
+        cluster: str,
+        parameters: Mapping[str, str],
+        clock: Callable[[], float] = time.monotonic,
+        sleep: Callable[[float], None] = time.sleep,
+    ) -> None:
+        self._aws, self._cluster, self._parameters = aws, cluster, parameters
+        self._report = parameters["report"]
+        self._clock, self._sleep = clock, sleep
+        self._pending: list[_Request] = []
+        self._answers: dict[str, Document] = {}
+        self._failures: dict[str, str] = {}
+
+    def ask(self, instance_ids: Sequence[str]) -> Outcome:
+        """Ask the instances in this order, and return the best answer."""
+        refusal = None
+        try:
+            self._run(list(instance_ids))
+        except ClientError as error:
+            refusal = self._explained(error)
+        self._failures |= {one.instance_id: _LATE for one in self._pending}
+        if not self._answers:
+            return Outcome(failures=self._failures, refusal=refusal)
+        best = max(self._answers, key=lambda name: _quality(self._answers[name]))
+        return Outcome(self._answers[best], best, self._failures)
+
+    def _run(self, waiting: list[str]) -> None:
+        hedge, batch, last = HEDGE[self._report], 1, self._clock()
+        while (waiting or self._pending) and not self._is_answered():
+            overdue = self._clock() - last >= hedge
+            if waiting and (overdue or not self._pending):
+                batch *= 2 if self._pending else 1
+                for instance_id in waiting[:batch]:
+                    self._send(_Request(instance_id), {})
+                del waiting[:batch]
+                last = self._clock()
+                continue
+            if overdue and self._answers and not any(one.received for one in self._pending):
+                return  # a poor answer now is worth more than a wait for dead nodes
+            self._sleep(POLL)
+            self._answers |= self._poll()
+
+    def _is_answered(self) -> bool:
+        answers = self._answers.values()
+        return any(self._report != "status" or all(_quality(one)) for one in answers)
+
+    def _send(self, request: _Request, page: Mapping[str, str]) -> None:
+        parameters = {name: [value] for name, value in {**self._parameters, **page}.items()}
+        try:
+            sent = self._aws.call(
+                "ssm",
+                "send_command",
+                InstanceIds=[request.instance_id],
+                DocumentName=document_name(self._cluster),
+                TimeoutSeconds=DELIVERY,
+                Parameters=parameters,
+            )
+        except RefusedByAwsError as refused:
+            if refused.code != "InvalidInstanceId":
+                raise
+            self._failures[request.instance_id] = _NO_AGENT
+            return
+        request.command, request.sent = str(sent["Command"]["CommandId"]), self._clock()
+        self._pending.append(request)
+
+    def _poll(self) -> Iterator[tuple[str, Document]]:
+        """Yield the answers that have become complete."""
+        for request in self._pending.copy():
+            found = self._invocation(request)
+            ended = text(found, "Status") in _ENDED
+            if not ended and self._clock() - request.sent < PATIENCE[self._report]:
+                continue
+            self._pending.remove(request)
+            if not ended:
+                self._failures[request.instance_id] = _LATE
+                continue
+            try:
+                if (document := self._take(request, found)) is not None:
+                    yield request.instance_id, document
+            except ValueError as error:
+                self._failures[request.instance_id] = str(error)
+
+    def _invocation(self, request: _Request) -> Document:
+        try:
+            return self._aws.call(
+                "ssm",
+                "get_command_invocation",
+                CommandId=request.command,
+                InstanceId=request.instance_id,
+            )
+        except RefusedByAwsError as refused:
+            if refused.code != "InvocationDoesNotExist":  # not yet
+                raise
+            return {}
+
+    def _take(self, request: _Request, found: Document) -> Document | None:
+        """Add a page; return the document after the last one. Raises ValueError with the reason."""
+        errors = " ".join(str(found.get("StandardErrorContent", "")).split())[:300]
+        if text(found, "Status") != "Success":
+            raise ValueError(errors or f"the command ended as {text(found, 'StatusDetails')}")
+        first, _, page = str(found.get("StandardOutputContent", "")).partition("\n")
+        header = _HEADER.fullmatch(first)
+        if header is None or not page.strip() or int(header[3]) > ANSWER_LIMIT:
+            raise ValueError(f"{document_name(self._cluster)} is not muster's document")
+        request.received += page.strip()
+        if len(request.received) < int(header[3]):
+            self._send(request, {"answer": header[2], "offset": str(len(request.received))})
+            return None
+        try:
+            packed = base64.b64decode(request.received, validate=True)
+            document = decode(zlib.decompressobj(wbits=31).decompress(packed, ANSWER_LIMIT))
+        except (binascii.Error, zlib.error):
+            document = None
+        if document is None:
+            raise ValueError(errors or f"the answer is not JSON (exit code {header[1]})")
+        return document
+
+    def _explained(self, error: ClientError) -> ClientError:
+        if not isinstance(error, RefusedByAwsError) or error.code != "InvalidDocument":
+            return error
+        name = document_name(self._cluster)
+        return ClientError(
+            f"Systems Manager has no document {name} in {self._aws.region}",
+            why="muster's Terraform module and CloudFormation template create it",
+            fix=f"aws ssm create-document --name {name} --document-type Command"
+            " --content file://packaging/aws/inspect-document.json",
+        )

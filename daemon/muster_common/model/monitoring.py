@@ -1,0 +1,22 @@
+"""What muster-monitor reports about its own work, in a file that exists while it has any."""
+
+from dataclasses import dataclass, field
+
+REPORT_FILE = "/run/muster-monitor/report.json"
+
+
+@dataclass(frozen=True)
+class MonitorReport:
+    """The report.
+
+    Attributes:
+        published: the latest call to CloudWatch succeeded.
+        unpublished: why it failed, "" if it did not.
+        alerts: the spec has an alert that the monitor sends to.
+        undelivered: alert id -> why its latest delivery failed.
+    """
+
+    published: bool = False
+    unpublished: str = ""
+    alerts: bool = False
+    undelivered: dict[str, str] = field(default_factory=dict)

@@ -1,0 +1,51 @@
+"""The health metrics of one minute, from the statuses that were sampled in it."""
+
+from collections.abc import Mapping, Sequence
+
+from muster_api.constants import ERROR
+from muster_api.json_fields import Document, flag, part, rows, text
+
+HEALTHY = "Healthy"
+_WORST = {HEALTHY: min, "Quorate": min, "NodesOnline": min, "ResourcesDown": max, "Errors": max}
+
+Sample = Mapping[str, int]
+
+
+def sample(status: Document | None) -> Sample:
+    """Return the metrics of a status; None means that musterd did not answer.
+
+    A metric whose value is unknown is left out: zero errors would look like good news.
+    """
+    if status is None:
+        return {HEALTHY: 0}
+    errors = sum(text(one, "severity") == ERROR for one in rows(status, "findings"))
+    found = {
+        HEALTHY: int(text(status, "phase") == "formed" and not errors),
+        "Quorate": int(flag(part(status, "cluster"), "quorate")),
+        "NodesOnline": sum(flag(node, "online") for node in rows(status, "nodes")),
+        "Errors": errors,
+    }
+    if resources := rows(status, "resources"):
+        wanted = {text(one, "id") for one in resources if not flag(one, "disabled")}
+        started = {text(one, "id") for one in resources if text(one, "state") == "Started"}
+        found["ResourcesDown"] = len(wanted - started)
+    return found
+
+
+def worst(samples: Sequence[Sample]) -> Sample:
+    """Return the worst value of each metric, so that an outage shorter than a minute shows."""
+    values = {name: [one[name] for one in samples if name in one] for name in _WORST}
+    return {name: _WORST[name](found) for name, found in values.items() if found}
+
+
+def is_outsider(status: Document) -> bool:
+    """Return True on a node that is joining or has left a running cluster.
+
+    It does not publish for the cluster: the members report an instance that cannot join.
+    """
+    nodes, own = rows(status, "nodes"), text(part(status, "self"), "instance_id")
+    belongs = any(text(node, "instance_id") == own and text(node, "role") for node in nodes)
+    phase = text(status, "phase")
+    return (phase in {"joining", "leaving"} or (phase != "formed" and not belongs)) and any(
+        text(node, "phase") == "formed" for node in nodes
+    )
