@@ -69,6 +69,6 @@ def _unless_another(context: Context, member: Trusted) -> None:
         cluster_change.run(cluster_change.take_back_standby(member), context.say)
         raise ClientError(
             f"standby {member} must wait",
-            why=f"{', '.join(away)} has gone away at the same moment",
+            why=f"{', '.join(away)} became unavailable at the same time",
             fix=f"muster status, then muster standby {member} again",
         )

@@ -34,7 +34,7 @@ def run(names: Collection[str], context: Context) -> int:
         context.say("the cluster has nothing that the spec does not name")
     if found and not names and not context.asks:
         context.complain(
-            "muster apply: --prune without an ID asks, and there is no terminal",
+            "muster apply: --prune without an ID needs a terminal for confirmation",
             f"  next: sudo muster apply --prune {' '.join(found)}",
         )
         return Exit.USAGE

@@ -33,7 +33,10 @@ _ROLLS = {
     "ssm:GetCommandInvocation",
     "ssm:SendCommand",
 }
-_ASK = "ask who manages the account to allow it in the {}: no policy of the user or role can"
+_ASK = (
+    "ask the account's administrator to allow it in the {}: no user or role policy can override"
+    " that"
+)
 # Words of AWS's message (IAM user guide, "Troubleshoot access denied error messages").
 _DENIED_BY = {
     "service control policy": _ASK.format("organization's service control policy"),
@@ -66,7 +69,7 @@ class _Answered(Answer):
     call = ""
 
     def __missing__(self, key: str) -> Any:
-        raise _strange(self.call, f"the answer lacks {key}")
+        raise _strange(self.call, f"the response lacks {key}")
 
 
 def _answered(value: Any, call: str) -> Any:
@@ -207,7 +210,7 @@ def _explained(service: str, operation: str, policy: str) -> Iterator[None]:
 
 def _strange(call: str, why: str) -> ClientError:
     return ClientError(
-        f"AWS's answer to {call} is not complete",
+        f"AWS's response to {call} is incomplete",
         why=why,
         fix="check that no proxy answers in place of AWS (HTTPS_PROXY), then this command again",
     )
@@ -250,7 +253,7 @@ def refusal(call: str, code: str, message: str, policy: str = "") -> RefusedByAw
         f"{call} was refused",
         code=code,
         why=f"{code}: {message}",
-        fix="correct the problem, then type this command again; it continues where it stopped",
+        fix="correct the problem, then run this command again; it resumes where it stopped",
     )
 
 
@@ -276,9 +279,9 @@ def _unmade(call: str, error: Exception) -> ClientError:
             f"an option is not valid for {call}", why=str(error), fix="muster image --help"
         )
     return ClientError(
-        f"no answer from AWS to {call}",
+        f"no response from AWS to {call}",
         why=str(error),
-        fix="check the network and the region, then type this command again",
+        fix="check the network and the region, then run this command again",
     )
 
 

@@ -49,9 +49,9 @@ def _images(aws: Aws, name: str) -> None:
         image_id = image["ImageId"]
         if tag(image, "image") != name:
             raise ClientError(
-                f"{image_id} is named {name}, but muster did not make it",
+                f"{image_id} is named {name}, but muster did not create it",
                 why="it does not have the tag muster:image",
-                fix=f"aws ec2 deregister-image --image-id {image_id}, if nobody needs it",
+                fix=f"aws ec2 deregister-image --image-id {image_id}, if it is no longer needed",
             )
         _refuse_used(aws, name, image_id)
         aws.change(f"deregister {image_id}", "ec2", "deregister_image", ImageId=image_id)

@@ -182,7 +182,7 @@ def _write(path: Path, text: str) -> bool:
                 return False
             raise ClientError(
                 f"{path} exists with other content; it was not changed",
-                why="it was made with other options, or edited",
+                why="it was generated with other options, or edited",
                 fix=f"mv {path} {path}.old, then this command again",
             )
         path.parent.mkdir(parents=True, exist_ok=True)

@@ -54,7 +54,7 @@ def run(
         if options.canary and old:
             context.say(
                 f"{len(old)} instances have another image still; nothing more is replaced now",
-                "  next: watch the new one, then type this command again without --canary",
+                "  next: watch the new one, then run this command again without --canary",
             )
             return Exit.OK
     context.say(f"every instance of cluster {options.cluster} has image {options.image}")

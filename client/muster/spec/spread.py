@@ -55,9 +55,9 @@ def push(content: bytes, show: cluster_change.Show, seen: str = "") -> list[str]
     new, packed = digest(content), b64encode(zlib.compress(content)).decode()
     if len(packed) > _LARGEST:
         raise ClientError(
-            "muster.toml is too large to be spread",
+            "muster.toml is too large to be distributed",
             why=f"packed it has {len(packed)} characters, and {_LARGEST} are possible",
-            fix="write it on every member yourself, then type: muster plan",
+            fix="copy it to every member yourself, then run: muster plan",
         )
     mark = ["crm_attribute", "--node", here, "--name", OFFER]
     try:
@@ -129,7 +129,7 @@ def _common(nodes: set[str], new: str) -> str:
         raise SpecConflictError(
             "the members have different muster.toml files",
             why=told,
-            fix="make them equal on all members but this one, then type this command again",
+            fix="make them identical on all members but this one, then run this command again",
         )
     return next(iter(others), new)
 
@@ -144,7 +144,7 @@ def _wait(nodes: set[str], seen: str, new: str) -> None:
             raise SpecConflictError(
                 f"{', '.join(others)} has another muster.toml than this node had",
                 why="somebody has changed it there; no member has taken the new one",
-                fix="make the files equal, then type this command again",
+                fix="make the files identical, then run this command again",
             )
         late = sorted(name for name in nodes if held.get(name) != new)
         if not late:
@@ -157,7 +157,7 @@ def _unless_late(late: list[str], deadline: float) -> None:
     if time.monotonic() > deadline:
         raise TimedOutError(
             f"{', '.join(late)} has not taken the new muster.toml",
-            why="musterd there does not answer, or refuses the file; it may still take it",
+            why="musterd there does not respond, or rejects the file; it may still install it",
             fix=f"type `muster status` on {late[0]}, then this command again here",
         )
     time.sleep(_POLL)

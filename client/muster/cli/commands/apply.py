@@ -12,15 +12,15 @@ from muster_api.json_fields import flag, rows, text
 POLL = 1.0  # seconds between requests for the progress
 
 EXAMPLE = """example, on the node that `muster status` calls the conductor:
-  muster plan --json | jq -r .plan      # the name of the plan you have read
+  muster plan --json | jq -r .plan      # the name of the plan you reviewed
   sudo muster apply NAME
 
-Without a name it shows the present plan and runs it. If the cluster or the spec
-has changed since the plan was made, nothing is run. Drift is not changed.
+Without a name it shows the current plan and runs it. If the cluster or the spec
+has changed since the plan was computed, nothing runs. Drift is not reverted.
 
-What you have taken out of the spec stays in the cluster until you delete it:
+Elements removed from the spec stay in the cluster until you delete them:
   sudo muster apply --prune             # asks for each
-  sudo muster apply --prune web db      # deletes these, and asks nothing"""
+  sudo muster apply --prune web db      # deletes these without asking"""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
@@ -37,7 +37,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
         "--prune",
         nargs="*",
         metavar="ID",
-        help="afterwards delete what only the cluster has; without an ID, ask for each",
+        help="then delete elements that are not in the spec; without an ID, confirm each",
     )
 
 

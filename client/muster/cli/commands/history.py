@@ -16,9 +16,9 @@ EXAMPLE = """examples:
   sudo muster history --since 12h
   sudo muster history --json | jq '.happenings[] | select(.kind == "failover")'
 
-It reads this node's journal, so it knows what happened before musterd or the
-node restarted, and Pacemaker's list of fences. An outage counts from a crashed
-node's last sign of life; other times from when the cluster noticed the loss."""
+It reads this node's journal, which survives restarts, and Pacemaker's fencing
+history. An outage is measured from the last contact with the crashed node;
+other times from the detection of its loss."""
 TIME = "30min, 12h, 2d, yesterday, or 2026-12-17T03:00 (UTC)"
 
 
@@ -92,5 +92,7 @@ def begin(words: str, context: Context) -> float:
         return 0.0
     found = moment(words, context.wall())
     if found is None:
-        raise ClientError(f"{words!r} is no time", why=f"a time is {TIME}", fix="use one of these")
+        raise ClientError(
+            f"{words!r} is not a valid time", why=f"a time is {TIME}", fix="use one of these"
+        )
     return found

@@ -22,7 +22,7 @@ STEPS = {
     "import": ("muster.image.import_snapshot", "upload a disk file and register it as an image"),
     "launch": ("muster.image.launch", "launch the nodes of a cluster"),
     "roll": ("muster.image.roll", "replace a running cluster's image"),
-    "cleanup": ("muster.image.cleanup", "remove what imports have left"),
+    "cleanup": ("muster.image.cleanup", "remove the leftovers of imports"),
 }
 
 EXAMPLE = """example, on a workstation with AWS credentials:
@@ -30,7 +30,7 @@ EXAMPLE = """example, on a workstation with AWS credentials:
   muster image import rhel9-muster.qcow2 --name rhel9-muster-1
   muster image launch --image ami-... --cluster web --count 3 --profile node
 
-An interrupted step continues when you type it again. It needs boto3 (`pipx
+An interrupted step resumes when you run it again. It needs boto3 (`pipx
 install .` in a checkout of muster, Python 3.11), and qemu-img for qcow2."""
 
 
@@ -90,7 +90,7 @@ def _blueprint(step: argparse.ArgumentParser) -> None:
         type=Path,
         default=Path(),
         metavar="DIR",
-        help="folder for the files (default: here)",
+        help="output directory (default: .)",
     )
 
 
@@ -127,7 +127,7 @@ def _import(step: argparse.ArgumentParser) -> None:
         type=Path,
         default=_workdir(),
         metavar="DIR",
-        help="folder for the converted disk (default: ~/.cache/muster)",
+        help="directory for the converted disk (default: ~/.cache/muster)",
     )
 
 
@@ -152,9 +152,7 @@ def _launch(step: argparse.ArgumentParser) -> None:
     )
     step.add_argument("--instance-type", default="t3.small", metavar="TYPE")
     step.add_argument("--subnet", metavar="ID")
-    step.add_argument(
-        "--security-group", action="append", metavar="ID", help="can be given several times"
-    )
+    step.add_argument("--security-group", action="append", metavar="ID", help="can be repeated")
     step.add_argument(
         "--profile", metavar="NAME", help="instance profile with the policy for nodes"
     )

@@ -12,9 +12,8 @@ EXAMPLE = """example, after muster.toml was changed on every node:
   muster plan && echo "nothing to do"
 
 It changes nothing. If the spec was changed, it shows the commands that `muster
-apply` would run. What somebody changed in the cluster by hand is drift: it is
-shown, and stays as it is. Exit code 0: no difference; 2: something to apply;
-6: only drift."""
+apply` would run. Manual changes to the cluster are drift: they are reported,
+not reverted. Exit code 0: no difference; 2: changes to apply; 6: only drift."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:

@@ -33,7 +33,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
 def run(options: argparse.Namespace, context: Context) -> int:
     """Mark the nodes; musterd on the members does the rest."""
     if bool(options.node) == options.all:
-        context.complain("muster reboot: give a node or --all", "  next: muster reboot --help")
+        context.complain("muster reboot: specify a node or --all", "  next: muster reboot --help")
         return Exit.USAGE
     if options.run and not _PROGRAM.fullmatch(options.run):
         context.complain("muster reboot: PROGRAM must be an absolute path without spaces")

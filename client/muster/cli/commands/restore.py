@@ -13,9 +13,9 @@ EXAMPLE = """examples, on any member:
   sudo muster restore --dry-run web.tar.gz
   sudo muster restore web.tar.gz
 
-Resources, constraints, properties and alerts become as they were; nodes and
-fencing devices stay. The backup may also be of a cluster that is gone: form a
-new one with its muster.toml first, and it gets what it lacks."""
+Restores resources, constraints, properties and alerts; nodes and fence devices
+are kept. If the cluster no longer exists, first form a new one from the
+backup's muster.toml; restore then adds the missing elements."""
 
 # crm_diff(8) exits 1 when the files differ, like diff(1).
 _DIFFER = frozenset({0, 1})

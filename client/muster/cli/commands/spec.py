@@ -15,18 +15,18 @@ EXAMPLE = """example, on any member of a formed cluster:
   sudo muster spec edit      # opens $EDITOR; then every member gets the file
   sudo muster spec push      # every member gets the file of this one
 
-muster checks the new file first. Then either every online member takes it, or
-none: a member whose file somebody has changed meanwhile keeps all others from
-it. Remote nodes follow the members. Nodes that are offline, or join later, get
-the file by themselves. The cluster changes only with `muster apply`."""
+The file is validated first. Then either every online member installs it or
+none does: a local change on one member blocks the push. Remote nodes follow
+the members. Nodes that are offline, or join later, fetch the file
+automatically. The cluster changes only with `muster apply`."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
     """Declare the verbs."""
     parser.epilog = EXAMPLE
     verbs = parser.add_subparsers(dest="verb", metavar="VERB", required=True)
-    verbs.add_parser("edit", help="edit muster.toml and spread it")
-    verbs.add_parser("push", help="spread this member's muster.toml")
+    verbs.add_parser("edit", help="edit muster.toml and distribute it")
+    verbs.add_parser("push", help="distribute this member's muster.toml")
 
 
 def run(options: argparse.Namespace, context: Context) -> int:

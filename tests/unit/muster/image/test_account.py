@@ -210,7 +210,7 @@ async def test_an_image_that_instances_run_from_stays(
 async def test_an_image_of_somebody_else_stays(muster: Any) -> None:
     said = await muster("cleanup", "--name", "muster-node", "--image")
     assert said.code == 1
-    assert "muster did not make it" in said.err
+    assert "muster did not create it" in said.err
 
 
 async def test_the_account_is_as_before(muster: Any, disk: Path, aws: Aws) -> None:
