@@ -1,1 +1,1 @@
-"""The on-node daemon: finds its peers, agrees with them, founds and keeps one cluster."""
+"""The node daemon: discovers peers, holds the election, then founds and maintains one cluster."""

@@ -1,4 +1,4 @@
-"""argv to boot; nothing else."""
+"""The entry point of musterd."""
 
 import argparse
 import gc

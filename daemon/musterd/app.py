@@ -1,4 +1,4 @@
-"""The composition root: adapters to ports, ports to the engine, the engine to its doors."""
+"""The composition root: connects adapters to ports, ports to the engine, the engine to the APIs."""
 
 import asyncio
 import os
@@ -44,7 +44,7 @@ log = structlog.get_logger("musterd")
 
 
 class _AwsClients:
-    """Makes the AWS side once the region is known, and keeps one session for all of it."""
+    """Creates the AWS adapters once the region is known; they share one session."""
 
     def __init__(self, clock: SystemClock, tls: Tls) -> None:
         self._clock = clock
@@ -56,7 +56,7 @@ class _AwsClients:
         return Ec2(self._aws(node.region), vpc_id=node.vpc_id)
 
     def provision(self, node: Node) -> Provision:
-        """Return what muster makes in the node's region."""
+        """Return the adapter that creates EC2 resources in the node's region."""
         return Ec2Provision(self._aws(node.region))
 
     def hosted_zones(self, node: Node) -> HostedZones:
@@ -86,7 +86,7 @@ class _AwsClients:
 
 
 class _Written:
-    """The status file, written when the status says something new."""
+    """The status file, rewritten when the status changes."""
 
     def __init__(self, file: StatusFile) -> None:
         self._file = file
@@ -161,7 +161,7 @@ def _compose(stack: AsyncExitStack) -> Engine:
 
 
 class _LateEngine:
-    """The peer port asks the engine, which needs the peers first: the knot is tied here."""
+    """Breaks the dependency cycle between the peer port and the engine."""
 
     engine: Engine
     listener: PeerListener
@@ -202,7 +202,7 @@ async def _release_memory() -> None:
 
 
 async def _watchdog(engine: Engine) -> None:
-    """Feed systemd's watchdog as long as the engine's loop really takes events."""
+    """Notify systemd's watchdog as long as the engine's loop processes events."""
     interval = systemd.watchdog_interval()
     if interval is None:
         await asyncio.Event().wait()

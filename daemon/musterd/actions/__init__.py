@@ -1,1 +1,1 @@
-"""Performs one action over the ports."""
+"""Actions: the daemon's I/O, performed through the ports."""

@@ -1,4 +1,4 @@
-"""The one record of a kind of action: when it is due, what it does, what is reported of it."""
+"""The definition of an action type: when it is due, how it runs and how it is reported."""
 
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass
@@ -16,7 +16,7 @@ Change = Callable[[NodeState], NodeState]
 
 
 class Needs(IntEnum):
-    """What must be known before an action can be due; each includes those before it."""
+    """The prerequisites of an action; each level includes the preceding ones."""
 
     NOTHING = 0
     NODE = 1
@@ -26,7 +26,7 @@ class Needs(IntEnum):
 
     @staticmethod
     def met_by(state: NodeState) -> "Needs":
-        """Return how much the node knows."""
+        """Return the highest level that the state satisfies."""
         if state.node is None:
             return Needs.NOTHING
         if state.settings is None:
@@ -38,21 +38,21 @@ class Needs(IntEnum):
 
 @dataclass(frozen=True, eq=False)
 class ActionSpec:
-    """A kind of action.
+    """An action type.
 
     Attributes:
         kind: its name in events and troubles.
-        when_due: yields each target there is now ("" for an action without one), with the seconds
+        when_due: yields each current target ("" for an action without one), with the seconds
             between two attempts.
-        run: performs it on one target and returns what happened; raises MusterError.
-        needs: what must be known before.
-        exclusive: muster-helper performs it, which does one thing at a time.
-        done: what the event log says when it has succeeded; it is given `action` and `seconds`.
+        run: performs it on one target and returns the resulting event; raises MusterError.
+        needs: its prerequisites.
+        exclusive: muster-helper performs it, which runs one verb at a time.
+        done: the event log message on success; it receives `action` and `seconds`.
         reports: how many of its successes are logged since the daemon's start, None for all.
-            Repetitions while a node waits would crowd out the rest.
+            Repetitions while a node waits would displace other events.
         from_end: the interval counts from its end, so that a slow one is not repeated at once.
-        on_start: what is known from its start on.
-        on_failure: what is known after it has failed.
+        on_start: the state change when it starts.
+        on_failure: the state change when it fails.
     """
 
     kind: str
@@ -68,7 +68,7 @@ class ActionSpec:
 
 
 class Action(NamedTuple):
-    """Something there is to do: its kind, its target, and the seconds between two attempts."""
+    """A pending action: its type, its target, and the retry interval in seconds."""
 
     spec: ActionSpec
     topic: Topic  # what its attempts and troubles are kept under
@@ -76,5 +76,5 @@ class Action(NamedTuple):
 
     @property
     def target(self) -> str:
-        """Return what it is done to, "" for an action without a target."""
+        """Return the target, "" for an action without one."""
         return self.topic.target

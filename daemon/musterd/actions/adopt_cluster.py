@@ -1,4 +1,4 @@
-"""Take over a cluster that somebody made by hand, and show any running cluster as a spec."""
+"""Adopt a manually configured cluster, and export any running cluster as a spec."""
 
 from collections.abc import Iterable
 
@@ -40,10 +40,10 @@ def _rows(parts: Iterable[Unsupported]) -> tuple[ExportUnsaid, ...]:
 
 
 async def adopt(tools: Tools, state: NodeState) -> ClusterAdopted:
-    """Have root take the cluster over, once it is sure that this node can fence the others.
+    """Have the helper adopt the cluster, after verifying that this node can fence the others.
 
     Raises:
-        MusterError: it cannot be taken over; the error names everything that is in the way.
+        MusterError: the cluster cannot be adopted; the error lists every obstacle.
     """
     if state.node is None:
         raise MusterError(NODE_UNKNOWN())

@@ -1,4 +1,4 @@
-"""Actions that prove fencing, without and with real fences, and start what was fenced again."""
+"""Actions that verify fencing, by dry run or real fence, and restart fenced instances."""
 
 from collections.abc import Iterator, Set
 
@@ -30,13 +30,13 @@ _SEEN = {"on", "off", "listed"}  # answers of a fence agent that can reach a mem
 
 
 async def rehearse(tools: Tools, state: NodeState) -> work.FencingRehearsed:
-    """Prove by EC2's DryRun and the agent's own status that this node can fence the others.
+    """Verify with EC2's DryRun and the agent's status action that this node can fence the others.
 
-    One node asks for the DryRun of all that have its role, and the agent is asked from every node.
-    An instance that is terminated stays off without being fenced.
+    One node runs the DryRun for all nodes with the same role; the agent is queried on every node. A
+    terminated instance stays off without being fenced.
 
     Raises:
-        MusterError: it cannot, or that is unknown.
+        MusterError: verification failed or was inconclusive.
     """
     cluster, node, spec = required.membership(state), required.node(state), queries.spec_of(state)
     spared = {node.instance_id, *state.candidates.gone}
@@ -72,12 +72,12 @@ async def rehearse(tools: Tools, state: NodeState) -> work.FencingRehearsed:
 async def _unless_unfenceable(
     tools: Tools, state: NodeState, others: Set[str], listed: tuple[Instance, ...]
 ) -> None:
-    """Make sure that EC2 would stop the others, which DryRun does not tell.
+    """Verify that EC2 can stop the other instances, which DryRun does not cover.
 
-    Founders were looked at before the founding, and members when they were proven before.
+    Founders were checked before the founding, and members during their earlier verification.
 
     Raises:
-        MusterError: it would not, or that is unknown.
+        MusterError: verification failed or was inconclusive.
     """
     known = {*state.limits.about, *fencing_proofs.rehearsed(state.proofs)}
     if queries.founding(state) and state.membership is not None:
@@ -95,7 +95,7 @@ def _fence_due(state: NodeState) -> Iterator[tuple[str, float]]:
 
 
 async def _fence(tools: Tools, state: NodeState, _target: str, progress: Progress) -> Event:
-    """Fence the node whose turn it is; that it came back is seen later."""
+    """Fence the next node; its return is detected later."""
     nodes, target = cluster_peers.everybody(state), fence_verification.target(state)
     received = state.hellos.get(target)
     facts = received.hello.facts if received is not None else None
@@ -140,8 +140,8 @@ def _start_due(state: NodeState) -> Iterator[tuple[str, float]]:
 async def _start(tools: Tools, state: NodeState, member: str, progress: Progress) -> Event:
     """Start a fenced instance again if EC2 shows it as stopped.
 
-    Whether that has worked is seen at the next look: StartInstances also succeeds for an instance
-    that EC2 stops again at once, as it does without access to the KMS key of a volume.
+    The next poll checks the result: StartInstances also succeeds for an instance that EC2 stops
+    again immediately, as happens without access to a volume's KMS key.
     """
     node, fence = required.node(state), state.fences[member]
     listed = await tools.cloud(node).described((member,))

@@ -1,7 +1,7 @@
 """Checks daily that EC2 would still stop and start every node.
 
-A role, a tag or stop protection can be changed at any time, and only the next fence would show it.
-An outage proves nothing either way: the check is repeated, and a finding stays as it is.
+A role, a tag or stop protection can change at any time, and only the next fence would reveal it. An
+EC2 outage is inconclusive: the check is retried, and an existing finding is kept.
 """
 
 from collections.abc import Iterator

@@ -1,4 +1,4 @@
-"""Actions that learn where the floating addresses are, and where the DNS names lead."""
+"""Actions that locate the floating addresses and resolve the DNS names."""
 
 from collections.abc import Iterator
 
@@ -31,7 +31,7 @@ REACH_MISSED = 5.0  # and of one that has not
 
 
 def _allocations_due(state: NodeState) -> Due:
-    """Yield the elastic addresses of the spec of which EC2 has yet to show that it has them."""
+    """Yield the spec's Elastic IPs whose allocation EC2 has not confirmed yet."""
     if state.membership is not None or not provisioned.reads_for_all(state):
         return
     for known in _known(state):
@@ -52,7 +52,7 @@ ALLOCATION = ActionSpec(
 
 
 def _reach_due(state: NodeState) -> Due:
-    """Yield the addresses on other nodes; in a formed cluster again and again."""
+    """Yield the addresses on other nodes; in a formed cluster periodically."""
     for known in _known(state):
         holder = queries.floating_node(state, str(known.address.private_ip))
         if not holder or holder == state.own_name:
@@ -66,7 +66,7 @@ def _reach_due(state: NodeState) -> Due:
 
 
 async def _reach(tools: Tools, state: NodeState, address: str, _: Progress) -> Event:
-    """Call the holder at its floating address; its certificate says who answered."""
+    """Connect to the floating address; the certificate identifies the node that responds."""
     name = queries.floating_node(state, address)
     holder = next((m.instance_id for m in state.members if m.name == name), "")
     try:
@@ -110,7 +110,7 @@ def _shows_resources(state: NodeState) -> bool:
 
 
 async def _read_holders(tools: Tools, state: NodeState, _target: str, _: Progress) -> HoldersRead:
-    """Read who has each floating address: in EC2, and in this node's kernel."""
+    """Read the holder of each floating address from EC2 and from this node's kernel."""
     spec, cloud = queries.spec_of(state), tools.cloud(required.node(state))
     wanted = spec.floating_ips
     secondary = tuple(str(a.private_ip) for a in wanted if a.kind is AddressKind.SECONDARY_IP)
@@ -144,7 +144,7 @@ def _known(state: NodeState) -> tuple[FloatingIp, ...]:
 
 
 def _has_moved(state: NodeState, known: FloatingIp) -> bool:
-    """Return True if EC2 last named another holder than Pacemaker does."""
+    """Return True if the holder last reported by EC2 differs from Pacemaker's."""
     ids = {member.name: member.instance_id for member in state.members}
     holder = ids.get(queries.floating_node(state, str(known.address.private_ip)), "")
     if not holder:
@@ -156,7 +156,7 @@ def _has_moved(state: NodeState, known: FloatingIp) -> bool:
 
 
 def _names_due(state: NodeState) -> Iterator[tuple[str, float]]:
-    """Yield it seldom: Route 53 answers five calls a second, to the whole account."""
+    """Yield a long interval: Route 53 allows five requests a second per account."""
     well = HOLDERS_EVERY * queries.sharing(state)
     if not state.dns_names:
         return
@@ -171,17 +171,17 @@ def _names_due(state: NodeState) -> Iterator[tuple[str, float]]:
 
 
 def _is_wrong(name: NameStatus) -> bool:
-    """Return True if a name leads elsewhere than Pacemaker says."""
+    """Return True if a name points to a different node than Pacemaker reports."""
     return bool(name.node) and not name.agrees
 
 
 async def _read_names(
     tools: Tools, state: NodeState, _target: str, progress: Progress
 ) -> NamesRead:
-    """Read where the names lead, by Route 53 and by this node's resolver.
+    """Resolve the names through Route 53 and through this node's resolver.
 
     The conductor creates a missing record before Pacemaker gets the resource. The agent's probe
-    would create it on every node, and say that the resource runs there.
+    would create it on every node, and report the resource as running there.
     """
     node = required.node(state)
     zones = tools.zones(node)

@@ -1,4 +1,4 @@
-"""Carries the members' spec from root on the conductor to root on a node that joins."""
+"""Transfers the members' spec from root on the conductor to root on a joining node."""
 
 import asyncio
 from collections.abc import Iterator
@@ -64,11 +64,11 @@ INHERIT_SPEC = ActionSpec(
 async def share(tools: Tools, state: NodeState, peer: str, boot: str) -> SharedSpec:
     """Have root sign this node's spec for a newcomer.
 
-    The helper may be busy for longer than a call between nodes may take, so the answer is kept for
-    the newcomer's next call.
+    The helper may be busy for longer than the timeout of a peer request, so the result is cached
+    for the newcomer's next request.
 
     Raises:
-        MusterError: this node is not the conductor, or root refuses or has not answered yet.
+        MusterError: this node is not the conductor, or root refuses or has not responded yet.
     """
     if not (state.formed and cluster_peers.conducts(state)):
         raise MusterError(SPEC_NOT_SHARED(node=state.own_name))

@@ -1,4 +1,4 @@
-"""Actions that read this node's identity, spec and token, and find and greet the other nodes."""
+"""Actions that read this node's identity, spec and token, and discover and greet its peers."""
 
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
@@ -89,7 +89,7 @@ def _spec_due(state: NodeState) -> Due:
 
 
 async def _read_spec(tools: Tools, _state: NodeState, _target: str, _: Progress) -> SpecRead:
-    """Read the sources; tags that cannot be read matter only if nothing else says the same."""
+    """Read the sources; unreadable tags matter only if no other source provides their values."""
     off: MetadataError | None = None
     tags = Tags()
     given: Mapping[str, str] = {}
@@ -144,7 +144,7 @@ def _survey_due(state: NodeState) -> Due:
 def _founds_well(state: NodeState) -> bool:
     """Return True while a cluster forms that has quorum and all its nodes.
 
-    A larger one takes longer from there, and to look for obstacles would only slow it down.
+    A larger one takes longer from there, and checking for obstacles would only slow it down.
     """
     cluster = state.cluster
     whole = cluster is not None and cluster.quorate and not cluster.offline
@@ -165,9 +165,9 @@ async def _survey(tools: Tools, state: NodeState, _target: str, _: Progress) -> 
 
 
 def _terminated(state: NodeState) -> tuple[str, ...]:
-    """Return the terminated nodes, for root to see before EC2 forgets them.
+    """Return the terminated nodes, so that root can verify them while EC2 still lists them.
 
-    None while EC2 does not answer: root would wait for it, and hold up other verbs.
+    None while EC2 is unreachable: the helper would wait for it and delay other verbs.
     """
     if not state.formed or Topic(INSTANCES.kind) in state.troubles:
         return ()
@@ -212,7 +212,7 @@ TOKEN = ActionSpec("token", _token_due, _read_token, Needs.SPEC, done=phases.TOK
 
 
 def _instances_due(state: NodeState) -> Due:
-    """Yield when EC2 is read.
+    """Yield the schedule for reading EC2.
 
     Instances of one launch boot together; reading together would make each wait `READ_EVERY` for
     the second read. The later ones wait a little instead, while they are being prepared.
@@ -232,7 +232,8 @@ def _instances_due(state: NodeState) -> Due:
 def _read_every(state: NodeState) -> float:
     """Return the seconds between two reads while a member or founder is missing.
 
-    Who is new makes itself known: a call of an unknown instance has EC2 read at once.
+    New instances announce themselves: a request from an unknown instance triggers an immediate
+    read.
     """
     unsure = bool(state.candidates.roster) and not (state.formed or state.confirmed_roster)
     roster = state.candidates.roster
@@ -265,9 +266,9 @@ async def _read_instances(
 
 
 def _limits_due(state: NodeState) -> Due:
-    """Yield while it is open whether this node founds or joins a cluster.
+    """Yield until it is settled whether this node founds or joins a cluster.
 
-    What keeps it from that may be changed at any time, so it is looked at again.
+    An obstacle can be removed at any time, so the check is repeated.
     """
     about = {one.instance_id for one in _applicants(state)}
     if about:
@@ -339,7 +340,7 @@ INSTANCES = ActionSpec(
 
 
 def _greetings_due(state: NodeState) -> Due:
-    """Yield the peers. A hello brings its answer, so one of two nodes greets the other."""
+    """Yield the peers to greet. The response is a hello too, so one node of each pair sends."""
     for peer in queries.greeted(state):
         topic, every = Topic("greet", peer), GREET_FORMED if state.formed else GREET_FORMING
         if topic in state.troubles:
@@ -358,7 +359,7 @@ def _since_greeted(state: NodeState, peer: str, topic: Topic) -> float:
 
 
 async def greet(tools: Tools, state: NodeState, peer: str, address: str = "") -> HelloReceived:
-    """Exchange hellos with a peer, at another address than its own if one is given."""
+    """Exchange hellos with a peer, at `address` instead of its own if one is given."""
     own = hello_of(state)
     if own is None:
         raise MusterError(phases.NODE_UNKNOWN())
@@ -394,7 +395,7 @@ async def _preflight(tools: Tools, state: NodeState, _target: str, _: Progress) 
 
 
 def _just_listed(state: NodeState) -> tuple[Instance, ...]:
-    """Return EC2's latest list while this node reads it all the time, else nothing."""
+    """Return EC2's latest list while this node polls it frequently, otherwise nothing."""
     static = queries.spec_of(state).discovery.source is DiscoverySource.STATIC
     failing = Topic(INSTANCES.kind) in state.troubles
     if static or failing or not membership_inputs.needs_frequent_reads(state):

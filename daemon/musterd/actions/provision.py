@@ -38,11 +38,11 @@ def _elastics_due(state: NodeState) -> Due:
 async def _find_elastics(
     tools: Tools, state: NodeState, _target: str, progress: Progress
 ) -> ElasticIpsFound:
-    """Find the elastic addresses by their tags, or allocate those that are not there.
+    """Find the Elastic IPs by their tags, and allocate the missing ones.
 
-    EC2 has no client token for this: two requests allocate two. So only the conductor asks, and
-    only after two reads some seconds apart found none: an address that an earlier conductor has
-    asked for is visible by then.
+    EC2 has no client token for this, so two requests allocate two addresses. Only the conductor
+    allocates, and only after two reads some seconds apart found none: by then an address requested
+    by an earlier conductor is visible.
     """
     spec, port = queries.spec_of(state), tools.ports.provision(required.node(state))
     found: dict[str, tuple[str, str]] = {}
@@ -96,7 +96,7 @@ async def _provide_disks(
     """Read the volumes; once that is safe, create missing ones and attach them to this node.
 
     Raises:
-        MusterError: EC2 did not answer, or refused.
+        MusterError: EC2 was unreachable or rejected the request.
     """
     spec, node, cluster = queries.spec_of(state), required.node(state), state.membership
     port = tools.ports.provision(node)
@@ -155,9 +155,9 @@ async def _made(
     cluster: Membership,
     volumes: Mapping[str, Volume],
 ) -> dict[str, Volume]:
-    """Create the missing volumes. The client token makes EC2 return the same one if asked again.
+    """Create the missing volumes; the client token makes the request idempotent.
 
-    It names what is asked for as well: EC2 refuses a known token with other parameters.
+    The token also covers the parameters: EC2 rejects a known token with different parameters.
     """
     return {
         shared_disks.key(disk): await port.create_volume(

@@ -1,4 +1,4 @@
-"""The action that has root apply the repair rules."""
+"""The action that has the root helper apply the repair rules."""
 
 import asyncio
 from collections.abc import Iterator
@@ -32,7 +32,7 @@ async def _repair(tools: Tools, state: NodeState, _target: str, progress: Progre
 
 
 async def _offer(tools: Tools, state: NodeState, spare: str) -> Offer | None:
-    """Return the token by which root can ask a newcomer's pcsd, None if it gives none."""
+    """Return the token with which root can query a newcomer's pcsd, None if it offers none."""
     try:
         token = await tools.ports.peers.offer(spare, state.hellos[spare].hello.address)
     except PeerError:

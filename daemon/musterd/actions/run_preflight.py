@@ -1,4 +1,4 @@
-"""Runs the probes of `preflight` and those that peers ask for: concurrently, with timeouts."""
+"""Runs preflight probes, local or requested by peers, concurrently and with timeouts."""
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator, Mapping
@@ -45,7 +45,7 @@ Found = TypeVar("Found")
 
 
 class Examiner:
-    """Observes what the cluster needs; `cloud` is EC2 in a node's region, `zones` Route 53."""
+    """Probes the cluster's prerequisites; `cloud` is EC2 in a node's region, `zones` Route 53."""
 
     def __init__(
         self, ports: Ports, cloud: Callable[[Node], Cloud], zones: Callable[[Node], HostedZones]
@@ -73,10 +73,10 @@ class Examiner:
         return preflight.checks(replace(seen, peer_facts=facts))
 
     async def answer(self, state: NodeState, sender: str, probe: Probe) -> Probed:
-        """Try the ports of the member that asks for it.
+        """Probe the ports of the requesting member.
 
         Raises:
-            PeerError: its address is unknown here. An empty one would be this node's own.
+            PeerError: its address is unknown here. An empty one would refer to this node.
         """
         asked_at = self._ports.clock.wall()
         address = queries.peers(state).get(sender)
@@ -142,7 +142,7 @@ class Examiner:
         Problem | None,
         Problem | None,
     ]:
-        """Return the founders, their groups' rules, and what became of asking for each."""
+        """Return the founders, their security group rules, and the outcome of each request."""
         if state.node is None:
             unknown = IDENTITY_UNKNOWN()
             return (), {}, unknown, unknown
@@ -158,7 +158,7 @@ class Examiner:
     async def _limits(
         self, state: NodeState, spec: Spec | None, instances: tuple[Instance, ...]
     ) -> tuple[Problems | None, Problem | None]:
-        """Return what EC2 does not let the founders do, or why it does not tell."""
+        """Return the founders' EC2 limits, or the reason why they could not be read."""
         if state.node is None or spec is None or not instances:
             return (), None
         cloud = self._cloud(state.node)
@@ -185,7 +185,7 @@ class Examiner:
         return (*limits, *found), unread
 
     async def _device(self, spec: Spec | None) -> Mapping[int, Contact]:
-        """Try the ports of the quorum device."""
+        """Probe the ports of the quorum device."""
         device = spec.quorum.device if spec is not None else None
         if device is None:
             return {}
@@ -204,7 +204,7 @@ class Examiner:
     async def _permissions(
         self, state: NodeState, spec: Spec | None, others: tuple[str, ...]
     ) -> dict[str, Problem | None]:
-        """Try every permission with DryRun; one after another, as EC2 limits the rate."""
+        """Test every permission with DryRun, sequentially because of EC2's rate limit."""
         if state.node is None or spec is None:
             return {}
         cloud = self._cloud(state.node)
@@ -275,7 +275,7 @@ class Examiner:
         )
 
     async def _ask(self, peer: str, address: str, nonce: str) -> tuple[Probed, float]:
-        """Return what the peer found, and how far its clock is ahead (RFC 5905, section 8)."""
+        """Return the peer's results and its clock offset (RFC 5905, section 8)."""
         sent = self._ports.clock.wall()
         probed = await self._ports.peers.probe(peer, address, Probe(nonce))
         came = self._ports.clock.wall()
@@ -300,7 +300,7 @@ class Examiner:
 
 
 async def limits_of(cloud: Cloud, spec: Spec, instances: tuple[Instance, ...]) -> Problems:
-    """Return what EC2 does not let instances do for this spec. Raises CloudError."""
+    """Return the EC2 limits of the instances that affect this spec. Raises CloudError."""
     types: Mapping[str, InstanceType] = {}
     attributes: Mapping[str, Attributes] = {}
     if any(address.kind is AddressKind.SECONDARY_IP for address in spec.floating_ips):
@@ -333,7 +333,7 @@ def _tag(spec: Spec) -> str:
 
 
 async def _of_each(cloud: Cloud, action: str, peers: tuple[str, ...]) -> dict[str, Problem | None]:
-    """Return why an action is denied for each peer; one call tells if it is for none."""
+    """Return why an action is denied for each peer; one call suffices if all are allowed."""
     found: dict[str, Problem | None] = {f"{action} of {peer}": None for peer in peers}
     _, denied = await _tried(cloud.rehearse(action, " ".join(peers)), action)
     for peer in peers if denied is not None else ():
@@ -344,7 +344,7 @@ async def _of_each(cloud: Cloud, action: str, peers: tuple[str, ...]) -> dict[st
 async def _allocations(cloud: Cloud, state: NodeState) -> list[str]:
     """Return the allocation ids of the spec's elastic addresses, without those EC2 does not have.
 
-    Founding asks for them on a few nodes only.
+    Founding reads them on a few nodes only.
     """
     found = []
     for known in state.floating_ips.values():
@@ -388,7 +388,7 @@ def _largest(state: NodeState, spec: Spec) -> NewVolume | None:
 
 
 async def _tried(asking: Awaitable[Found], what: str) -> tuple[Found | None, Problem | None]:
-    """Return the answer, or why there is none; wait no longer than `_LONGEST`."""
+    """Return the result, or the reason for the failure; time out after `_LONGEST`."""
     try:
         async with asyncio.timeout(_LONGEST):
             return await asking, None

@@ -71,7 +71,7 @@ async def _perform(tools: Tools, state: NodeState, _target: str, progress: Progr
 async def _step_and_rehearse(
     tools: Tools, state: NodeState, step: Step, progress: Progress
 ) -> Event:
-    """Run pcs, and prove fencing meanwhile: each needs one processor at most."""
+    """Run pcs, and verify fencing concurrently: each needs one processor at most."""
     rehearsal = asyncio.create_task(_rehearsed(tools, state))
     try:
         await tools.ports.helper.change(step.verb, _params(state, step, None), progress)
@@ -81,7 +81,7 @@ async def _step_and_rehearse(
 
 
 async def _rehearsed(tools: Tools, state: NodeState) -> work.FencingRehearsed | None:
-    """Return the proof; None if there is none: the next step tries again, and tells why."""
+    """Return the fencing proof, or None: the next step then retries and reports the error."""
     try:
         return await rehearse(tools, state)
     except MusterError:
@@ -89,13 +89,13 @@ async def _rehearsed(tools: Tools, state: NodeState) -> work.FencingRehearsed | 
 
 
 async def _offer(tools: Tools, state: NodeState, step: Step) -> str | None:
-    """Return the token by which a newcomer lets the conductor's pcs in, None where none is needed.
+    """Return the token with which the conductor's pcs authenticates to a newcomer, if needed.
 
-    The newcomer draws one and gives it to the conductor alone, which asks for it before it adds the
-    node. It is kept in the daemon's memory and, while it is valid, in pcsd's list.
+    The newcomer generates it and gives it only to the conductor, which requests it before adding
+    the node. It is kept in the daemon's memory and, while it is valid, in pcsd's token list.
 
     Raises:
-        PeerError: the newcomer does not give its token.
+        PeerError: the newcomer does not provide its token.
     """
     if step.verb is Verb.OFFER:
         return tools.ports.random.hexadecimal(_OFFER_DIGITS)
@@ -123,7 +123,7 @@ def _reboot_due(state: NodeState) -> Iterator[tuple[str, float]]:
 
 
 async def _reboot(tools: Tools, state: NodeState, _target: str, progress: Progress) -> Event:
-    """Perform this node's part of a planned reboot, or of what EC2 has scheduled."""
+    """Perform this node's part of a planned reboot, or of an EC2 scheduled event."""
     step = reboots.next_step_of(state).step
     if step is None:
         return work.NothingDone()
@@ -152,7 +152,7 @@ def _offer_due(state: NodeState) -> Iterator[tuple[str, float]]:
 
 
 async def _take_spec(tools: Tools, state: NodeState, _target: str, progress: Progress) -> Event:
-    """Have root take the muster.toml that root has offered on some member."""
+    """Have root install the muster.toml that root has pushed from another member."""
     params = TakeSpecParams(required.identity(state))
     done = await tools.ports.helper.change(Verb.TAKE_SPEC, params, progress)
     is_rewritten = spec_offer.is_rewritten(state)
@@ -222,7 +222,7 @@ def _remotes_after(state: NodeState, step: Step) -> tuple[Member, ...] | None:
     """Return the remote nodes after one was added or removed, None if none was.
 
     Raises:
-        MusterError: the one to be added has not said hello.
+        MusterError: the one to be added has not sent a hello.
     """
     if step.verb not in {Verb.ADD_REMOTE, Verb.REMOVE_REMOTE} or membership.only_confirms(step):
         return None

@@ -1,4 +1,4 @@
-"""What actions work with: the ports, and what is kept between two actions."""
+"""The context of actions: the ports, and the caches kept between actions."""
 
 import asyncio
 from collections.abc import Awaitable, Callable
@@ -17,9 +17,9 @@ Answer = TypeVar("Answer")
 
 
 class SharedRuns(Generic[Answer]):
-    """Runs few looks at a time. Callers that wait for a turn share the next one.
+    """Limits concurrent runs of a query. Queued callers share the next run.
 
-    Nobody joins a look that has begun: it may have missed what the caller has just changed.
+    A caller never joins a run in progress, which may have missed the caller's latest change.
     """
 
     _latest: Callable[[], Awaitable[Answer]]
@@ -30,7 +30,7 @@ class SharedRuns(Generic[Answer]):
         self._next: asyncio.Task[Answer] | None = None  # the run that waits for its turn
 
     async def ask(self, look: Callable[[], Awaitable[Answer]]) -> Answer:
-        """Return what this look finds, or that of a later caller; raise what it raises."""
+        """Return the result of this query, or of a later caller's; propagate its exception."""
         self._latest = look
         if self._next is None:
             self._next = asyncio.create_task(self._run())
@@ -39,7 +39,7 @@ class SharedRuns(Generic[Answer]):
         return await asyncio.shield(self._next)  # a caller that leaves ends it for nobody else
 
     def close(self) -> None:
-        """End all looks."""
+        """Cancel all runs."""
         for run in self._runs:
             run.cancel()
 
@@ -68,7 +68,7 @@ class Tools:
         self._zones: HostedZones | None = None
 
     def close(self) -> None:
-        """End the looks that are under way."""
+        """Cancel the queries in progress."""
         self.comparisons.close()
         self.examinations.close()
         for task in self.signing.values():

@@ -1,4 +1,4 @@
-"""Has the helper build the CIB on trial while the founders still look for each other."""
+"""Has the helper do a trial build of the CIB while the founders discover each other."""
 
 from collections.abc import Iterator
 
@@ -18,7 +18,7 @@ FAILED_AGAIN = 5.0  # seconds, after the helper gave no verdict
 
 
 def _due(state: NodeState) -> Iterator[tuple[str, float]]:
-    """Yield it only before a founding: a running cluster's spec is not a newcomer's to judge."""
+    """Yield only before a founding: a newcomer does not validate a running cluster's spec."""
     if state.membership is not None or state.formed or state.joining or state.conflict:
         return
     found = validation.result(state)

@@ -1,1 +1,1 @@
-"""All input and output: one port a file, named after what it reaches."""
+"""All input and output: one adapter per file, named after the system it accesses."""

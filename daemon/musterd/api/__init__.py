@@ -1,1 +1,1 @@
-"""The two doors: control sockets for people on this node, the peer port for other nodes."""
+"""The two APIs: control sockets for local users, and the peer port for other nodes."""

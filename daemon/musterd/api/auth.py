@@ -22,7 +22,7 @@ _PEER_CREDENTIALS = struct.Struct("3i")  # struct ucred: pid, uid, gid (unix(7))
 
 
 class Access(StrEnum):
-    """Which sockets have a route: `read` both, `admin` only the administrator's."""
+    """The sockets that serve a route: both for `read`, only the admin socket for `admin`."""
 
     READ = "read"
     ADMIN = "admin"
@@ -30,7 +30,7 @@ class Access(StrEnum):
 
 @dataclass(frozen=True)
 class Caller:
-    """A local process, as it was when it connected; never decide by the pid, it may be reused."""
+    """A local process at the time it connected. Never authorize by pid: pids are reused."""
 
     pid: int
     uid: int
@@ -78,7 +78,7 @@ async def admit(request: web.Request, door: PeerDoor) -> str:
 
 
 def check_envelope(envelope: Envelope, peer: str, door: PeerDoor) -> None:
-    """Compare an envelope with the connection it came on.
+    """Validate an envelope against the connection on which it arrived.
 
     Raises:
         PeerError: it names another sender, receiver or cluster.

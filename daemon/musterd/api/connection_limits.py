@@ -1,4 +1,4 @@
-"""Accepts an application's connections, a bounded number at once."""
+"""Accepts an application's connections and limits how many are open at once."""
 
 import asyncio
 import socket
@@ -25,11 +25,11 @@ log = structlog.get_logger("musterd.access")
 
 @dataclass(frozen=True)
 class Limits:
-    """How many connections may live at once.
+    """The maximum numbers of concurrent connections.
 
     Attributes:
-        connections: of everybody together, but for local callers that are root.
-        of_one_source: of one address, on a unix socket of one uid.
+        connections: in total, except for local callers that are root.
+        of_one_source: per address, or per uid on a unix socket.
     """
 
     connections: int
@@ -45,16 +45,16 @@ CONTROL_LIMITS = Limits(connections=256, of_one_source=256)
 class LimitedSite(web.BaseSite):
     """A listening socket of an application.
 
-    aiohttp's own sites hear of a connection only when its TLS handshake is over, so they cannot
-    bound silent ones. Here a source that has too many gets no more until others of it end. When all
-    places are taken, the source with the most connections loses its oldest.
+    aiohttp's own sites see a connection only after its TLS handshake, so they cannot limit idle
+    ones. Here a source at its limit is refused until one of its connections closes. At the total
+    limit, the oldest connection of the source with the most connections is closed.
 
     Args:
         runner: of the application, set up.
         listener: bound; taken over.
         limits: of its connections.
         refusals: logs sources that open too many, and unfinished handshakes.
-        context: None for plain HTTP. May be changed; it holds from the next handshake on.
+        context: None for plain HTTP. May be changed; it applies from the next handshake.
     """
 
     def __init__(
@@ -87,7 +87,7 @@ class LimitedSite(web.BaseSite):
         self._spawn(self._accept())
 
     async def stop(self) -> None:
-        """Close the port, and connections whose handshake is not over."""
+        """Close the port, and connections whose handshake is incomplete."""
         for task in self._tasks:
             task.cancel()
         await asyncio.gather(*self._tasks, return_exceptions=True)

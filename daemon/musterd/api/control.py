@@ -1,7 +1,7 @@
-"""The HTTP API for people and programs on this node: one table of routes, access on each row.
+"""The local HTTP API: one table of routes, each with its access level.
 
 Each of the two sockets gets an application of its own. File modes decide who may connect, and the
-routes that change something do not exist on the socket that many may read.
+routes that change something do not exist on the read-only socket.
 """
 
 import asyncio
@@ -38,7 +38,7 @@ log = structlog.get_logger("musterd.control")
 
 @dataclass(frozen=True)
 class Query:
-    """A parameter of a route's query: its name, JSON type, a sentence, and what it may be."""
+    """A query parameter of a route: its name, JSON type, description and allowed values."""
 
     name: str
     type: str
@@ -48,9 +48,10 @@ class Query:
 
 @dataclass(frozen=True)
 class Route:
-    """One row: what is asked, on which sockets, what answers, and how openapi.json describes it.
+    """A route: its request, sockets, handler and description in openapi.json.
 
-    `answer` is a public model, or a media type where the answer is no JSON document of ours.
+    `answer` is a public model, or a media type if the response is not one of muster's JSON
+    documents.
     """
 
     method: str
@@ -138,7 +139,7 @@ async def _stream(
 
 
 async def _beat(response: web.StreamResponse) -> None:
-    """Send an empty line now and then: not every follower sees that a connection has ended."""
+    """Send an empty line periodically: not every follower detects a closed connection."""
     with suppress(ConnectionResetError):
         while True:
             await response.write(b"\n")
@@ -159,7 +160,7 @@ async def _fence_test(door: ControlDoor, request: web.Request) -> web.StreamResp
 
 
 async def _has_body(request: web.Request) -> bool:
-    """Return True if the body says anything."""
+    """Return True if the request body has content."""
     try:
         async with asyncio.timeout(BODY_SECONDS):
             return (await request.read()).strip() not in (b"", b"{}")
@@ -168,7 +169,7 @@ async def _has_body(request: web.Request) -> bool:
 
 
 def _accepted(operation: Operation) -> web.StreamResponse:
-    """Answer that a change has begun, with the path that shows its progress."""
+    """Respond that a change has started, with the path that reports its progress."""
     headers = {"Location": f"/v1/operations/{operation.id}"}
     return _json(adapter(Operation).dump_json(operation), status=202, headers=headers)
 
@@ -387,7 +388,7 @@ ROUTES: tuple[Route, ...] = (
 
 
 def control_applications(door: ControlDoor) -> tuple[web.Application, web.Application]:
-    """Make the applications of the status socket and of the admin socket."""
+    """Create the applications of the status socket and of the admin socket."""
     return _application(door, {Access.READ}), _application(door, {Access.READ, Access.ADMIN})
 
 

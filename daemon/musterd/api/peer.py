@@ -23,7 +23,7 @@ _REFUSALS = web.AppKey("refusals", Refusals)
 
 
 def peer_application(door: PeerDoor, refusals: Refusals) -> web.Application:
-    """Make the application for the peer port."""
+    """Create the application for the peer port."""
     application = web.Application(
         client_max_size=BODY_LIMIT, middlewares=[_keep, as_problems, _refuse]
     )
@@ -40,7 +40,7 @@ def peer_application(door: PeerDoor, refusals: Refusals) -> web.Application:
 
 @web.middleware
 async def _keep(request: web.Request, handler: Handler) -> web.StreamResponse:
-    """Bound how long a connection is used, and refuse one that was made with another token.
+    """Limit a connection's lifetime, and refuse one established with another token.
 
     The caller is looked up in the members at each request (`admit`); the handshake is not repeated.
     """
@@ -58,7 +58,7 @@ async def _keep(request: web.Request, handler: Handler) -> web.StreamResponse:
 
 @web.middleware
 async def _refuse(request: web.Request, handler: Handler) -> web.StreamResponse:
-    """Answer 403 to callers that are not admitted and 400 to malformed requests, and log both."""
+    """Respond 403 to callers that are not admitted and 400 to malformed requests, and log both."""
     try:
         return await handler(request)
     except PeerError as error:
@@ -111,7 +111,7 @@ async def _spec(request: web.Request) -> web.Response:
 
 
 async def _status(request: web.Request) -> web.Response:
-    """Answer with what `muster status` shows here, for a report about the whole cluster."""
+    """Respond with this node's `muster status`, for a cluster-wide report."""
     door = request.app[_DOOR]
     peer, envelope = await _read(request, "status")
     if envelope.body:

@@ -1,4 +1,4 @@
-"""Every error leaves through here, once, as `application/problem+json` (RFC 9457)."""
+"""Converts every API error to `application/problem+json` (RFC 9457)."""
 
 from collections.abc import Awaitable, Callable
 
@@ -17,12 +17,12 @@ _CONFLICT, _UNAVAILABLE = 409, 503
 
 
 def problem_response(status: int, problem: Problem, kind: str) -> web.Response:
-    """Return a problem as an HTTP answer.
+    """Return a problem as an HTTP response.
 
     Args:
         status: HTTP status.
-        problem: what went wrong; its sentences are cut to `SENTENCE` characters.
-        kind: one word for programs.
+        problem: the error; its sentences are truncated to `SENTENCE` characters.
+        kind: a machine-readable error type.
     """
     document = models.Problem(
         type=f"muster:problem:{kind}",
@@ -41,7 +41,7 @@ def problem_response(status: int, problem: Problem, kind: str) -> web.Response:
 
 
 def _from_error(error: MusterError) -> web.Response:
-    """Return 409 for what a person must change, 503 for what may pass by itself."""
+    """Return 409 for errors that need an administrator, 503 for transient ones."""
     kind = type(error).__name__.removesuffix("Error").lower()
     lasting = isinstance(error, SettingsError) or (isinstance(error, HelperError) and error.refused)
     return problem_response(_CONFLICT if lasting else _UNAVAILABLE, error.problem, kind)

@@ -1,4 +1,4 @@
-"""Logs refused peers, each reason once a minute: a flood of them costs no disk."""
+"""Logs refused peers, at most once a minute per reason, so that a flood cannot fill the disk."""
 
 import asyncio
 import ssl
@@ -31,11 +31,11 @@ class Call:
     """One connection to the peer port.
 
     Attributes:
-        address: where from.
+        address: the source address.
         is_current: returns False once another token or cluster name is in use.
         since: when it was accepted (loop time).
-        judged: whether its handshake came to an end.
-        asked: whether a request came on it.
+        judged: whether its handshake has finished.
+        asked: whether a request arrived on it.
     """
 
     address: str
@@ -80,7 +80,7 @@ class Refusals:
         self.log(messages.HANDSHAKE_UNFINISHED(address=address))
 
     def crowded(self, address: str) -> None:
-        """Log an address that opened more connections than one may have."""
+        """Log an address that exceeded its connection limit."""
         self.log(messages.TOO_MANY_CONNECTIONS(address=address))
 
     def log(self, problem: Problem) -> None:
@@ -102,5 +102,5 @@ class Refusals:
 
 
 def _printable(text: str) -> str:
-    """Return a text without control characters, and cut: callers choose parts of it."""
+    """Strip control characters and truncate: callers control parts of the text."""
     return "".join(letter if letter.isprintable() else "?" for letter in text[:_SHOWN])

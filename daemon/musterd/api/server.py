@@ -22,7 +22,7 @@ class PeerListener:
     Args:
         application: from `peer_application`.
         refusals: logs callers that did not get past the handshake.
-        host: address to bind; every one by default, because a node's own may change its interface.
+        host: address to bind; all by default, because a node's address may change interface.
         port: TCP port; 0 for any (tests).
         limits: of its connections.
     """
@@ -45,7 +45,7 @@ class PeerListener:
         self.port = 0  # the bound one
 
     async def listen(self, context: ssl.SSLContext) -> None:
-        """Open the port with this context; or, where it is open, use this one from now on.
+        """Open the port with this context, or switch to it if the port is already open.
 
         Raises:
             OSError: it cannot be bound.
@@ -69,7 +69,7 @@ async def serve_control(application: web.Application, listener: socket.socket) -
 
     Args:
         application: from `control_applications`.
-        listener: made by systemd; taken over.
+        listener: created by systemd; taken over.
     """
     runner = _runner(application)
     await runner.setup()

@@ -1,1 +1,1 @@
-"""Who leads, and what is founded: a pure machine and its words."""
+"""Leader election and the founding decision: a pure state machine and its messages."""

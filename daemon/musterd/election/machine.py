@@ -1,19 +1,19 @@
 """All transitions of the election: `step(state, event) -> (state, effects)`.
 
-The theory, in the words of Paxos and raft:
+The theory, in the terms of Paxos and Raft:
 
 * A leader needs the votes of a **majority** of the roster; a proposal is **decided** when **every**
-  member of its roster has accepted it (Flexible Paxos: any two such quorums meet, because the
+  member of its roster has accepted it (Flexible Paxos: any two such quorums intersect, because the
   second is everybody). One vote a term, durable before it is sent.
 * A vote reports what the voter has accepted. A leader adopts the reported proposal of the highest
   term; only where nobody reports one it may propose a fresh uuid. So once a proposal is decided,
-  every later majority hears of it, and every later leader proposes the same uuid.
+  every later majority learns of it, and every later leader proposes the same uuid.
 * A vote is for a roster: only a node that sees the same roster gives it. Two nodes that read EC2 at
   different moments cannot lead each other.
 * The roster may change (a founder was terminated and replaced) before anything is decided. Then
-  majorities of the old and of the new roster need not meet, and two more rules close the gap:
-  a leader to whom a proposal unlike its own wish is reported **hears everybody who could know
-  it decided** (its own roster, and every member of the reported roster that EC2 does not call
+  majorities of the old and of the new roster need not intersect, and two more rules close the gap:
+  a leader to whom a proposal other than its own is reported **hears everybody who could know
+  it decided** (its own roster, and every member of the reported roster that EC2 does not list as
   terminated) before it proposes; and a node that holds a proposal of another roster refuses a
   different uuid from a leader that has not. Such a leader carries the old uuid on to the new
   roster, since it cannot know that nobody acted on it. A founder's new name counts as a new roster.
@@ -62,7 +62,7 @@ Result = tuple[State, list[Effect]]
 
 
 def start(own_id: str, durable: Durable) -> State:
-    """Return the state of a node that has just started, with its durable part."""
+    """Return the state of a node that has just started, from its durable part."""
     return State(own_id=own_id, durable=durable)
 
 
@@ -81,15 +81,15 @@ def leads(state: State) -> bool:
 def usurps(state: State, sender: str, message: Message) -> bool:
     """Return True if a member claims to lead a term of which this node knows another leader.
 
-    Votes make that impossible among members that follow these rules. A member that does it all the
-    same is broken or compromised, and its message must change nothing.
+    Votes make that impossible among members that follow these rules. A member that does so anyway
+    is faulty or compromised, and its message must have no effect.
     """
     claims = isinstance(message, Lead | Propose | Decided) and message.term == state.durable.term
     return claims and state.leader not in {"", sender}
 
 
 def unheard(state: State) -> tuple[str, ...]:
-    """Return the nodes that a leader must hear before it may propose; empty for a follower."""
+    """Return the nodes that a leader must hear from before proposing; empty for a follower."""
     waits = leads(state) and state.read_all and state.proposal is None
     if not waits or state.durable.decided is not None:
         return ()
@@ -107,7 +107,7 @@ def matters(before: State, after: State) -> bool:
 
 
 def next_tick(state: State) -> float | None:
-    """Return when (monotonic seconds) time alone makes this node act, None for never.
+    """Return the next deadline (monotonic seconds), None if there is none.
 
     A node without a deadline gets one at the next tick.
     """
@@ -117,7 +117,7 @@ def next_tick(state: State) -> float | None:
 
 
 def step(state: State, event: Event) -> tuple[State, tuple[Effect, ...]]:
-    """Take one event; return the new state and what to do, in order (persist before send)."""
+    """Process one event; return the new state and the effects in order (persist before send)."""
     match event:
         case Tick():
             new, effects = _tick(state, event)
@@ -216,7 +216,7 @@ def _votes_differ(before: View, after: View) -> bool:
 
 
 def _renamed(before: tuple[Member, ...], after: tuple[Member, ...]) -> bool:
-    """Return True if somebody has another name or address now; who is unknown in one has not."""
+    """Return True if a node's name or address has changed; nodes unknown in either are ignored."""
     known = {member.instance_id: member for member in before}
     return any(known.get(member.instance_id, member) != member for member in after)
 
@@ -266,7 +266,7 @@ def _vote_request(state: State, sender: str, request: VoteRequest, now: float) -
 
 
 def _no_vote(state: State, sender: str, request: VoteRequest) -> str:
-    """Return why this request can have no vote in any term, "" when it may."""
+    """Return why this request cannot get a vote in any term, "" if it can."""
     if sender not in request.roster:
         return "the candidate is not in the roster it names"
     if state.durable.decided is not None:
@@ -328,7 +328,7 @@ def _propose(state: State, sender: str, propose: Propose, now: float) -> Result:
 
 
 def _must_not_replace(held: Accepted, propose: Propose) -> bool:
-    """Return True if what is held must stay: only a leader that has heard all may replace it."""
+    """Return True if the held proposal must stay; replacing it requires votes from all nodes."""
     return (
         held.proposal.roster != propose.proposal.roster
         and held.proposal.uuid != propose.proposal.uuid
@@ -431,7 +431,7 @@ def _advance(state: State, now: float) -> Result:
 
 
 def _wish(state: State, view: View, best: Accepted | None) -> FoundingDecision:
-    """Return what to propose: the reported proposal, carried on where the world has changed."""
+    """Return the proposal to make: the reported one, carried over to the current roster."""
     if best is None:
         return FoundingDecision(state.fresh_uuid, view.members, view.spec_digest, state.fresh_seed)
     if not _unlike(best.proposal, view):
@@ -445,7 +445,7 @@ def _unlike(proposal: FoundingDecision, view: View) -> bool:
 
 
 def _to_hear(state: State) -> tuple[str, ...]:
-    """Return the nodes a leader asks: its electorate, and others that could know a decision."""
+    """Return the nodes a leader queries: its electorate, and others that could know a decision."""
     asked = [peer for peer in electorate(state) if peer != state.own_id]
     gone = state.view.gone if state.view is not None else frozenset()
     for _, accepted in state.votes:

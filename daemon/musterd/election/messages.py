@@ -25,9 +25,9 @@ class Accepted:
 
 @dataclass(frozen=True)
 class Durable:
-    """What must survive power loss before anything that follows from it is sent.
+    """The state that must be on disk before any message that depends on it is sent.
 
-    `term` never falls; at most one `voted_for` per term; `decided` is for good.
+    `term` never decreases; there is at most one `voted_for` per term; `decided` is permanent.
     """
 
     term: int = 0
@@ -38,10 +38,10 @@ class Durable:
 
 @dataclass(frozen=True)
 class View:
-    """The roster this node sees, once discovery calls it stable, and what it wants there.
+    """The roster that this node sees once discovery is stable, and its desired configuration.
 
-    `members` are known by name only when each has said hello; a leader proposes no sooner.
-    `gone` are the instances that EC2 lists as terminated: only these need not be asked.
+    The names of `members` are known only after each has sent a hello; a leader does not propose
+    earlier. `gone` are the instances that EC2 lists as terminated: only these need not be queried.
     """
 
     roster: tuple[str, ...]
@@ -51,7 +51,7 @@ class View:
 
 
 class Role(StrEnum):
-    """What a node does in its present term."""
+    """A node's role in its current term."""
 
     FOLLOWER = "follower"
     CANDIDATE = "candidate"
@@ -63,7 +63,7 @@ class Role(StrEnum):
 
 @dataclass(frozen=True)
 class VoteRequest:
-    """A candidate asks for the vote of `term`, for exactly this roster and spec."""
+    """A candidate requests a vote in `term`, for exactly this roster and spec."""
 
     term: Term
     roster: Many[InstanceId]
@@ -72,7 +72,7 @@ class VoteRequest:
 
 @dataclass(frozen=True)
 class VoteReply:
-    """The answer; a granted vote carries what the voter has accepted.
+    """The response to a vote request; a granted vote includes the voter's accepted proposal.
 
     `spent`: not granted because another node has the vote of this term.
     """
@@ -86,7 +86,7 @@ class VoteReply:
 
 @dataclass(frozen=True)
 class Propose:
-    """The leader of `term` asks every member to accept its proposal.
+    """The leader of `term` requests that every member accept its proposal.
 
     `read_all`: the leader has heard everybody who could know an earlier decision, not just a
     majority. Repeated, a proposal is the leader's heartbeat.
@@ -99,7 +99,7 @@ class Propose:
 
 @dataclass(frozen=True)
 class ProposeReply:
-    """Accepted, or refused with what the node holds instead."""
+    """Acceptance, or a refusal with the proposal that the node holds instead."""
 
     term: Term
     accepted: bool
@@ -108,7 +108,7 @@ class ProposeReply:
 
 @dataclass(frozen=True)
 class Lead:
-    """A leader that has not proposed yet says that it is there (it waits for votes or hellos)."""
+    """The heartbeat of a leader that has not proposed yet (it is waiting for votes or hellos)."""
 
     term: Term
 
@@ -129,7 +129,7 @@ Message = VoteRequest | VoteReply | Propose | ProposeReply | Lead | Decided
 
 @dataclass(frozen=True)
 class Tick:
-    """Time has come to `now` (seconds, monotonic); `jitter` in [0, 1) is this tick's chance."""
+    """A clock tick at `now` (monotonic seconds), with a random `jitter` in [0, 1)."""
 
     now: float
     jitter: float
@@ -137,7 +137,7 @@ class Tick:
 
 @dataclass(frozen=True)
 class PeerSaid:
-    """A message came in from an authenticated member at time `now`."""
+    """A message arrived from an authenticated member at time `now`."""
 
     sender: str
     message: Message
@@ -170,7 +170,7 @@ class Persist:
 
 @dataclass(frozen=True)
 class Send:
-    """Send a message; it may be lost, repeated, late."""
+    """Send a message; it may be lost, duplicated or delayed."""
 
     to: str
     message: Message
@@ -185,7 +185,7 @@ class Elected:
 
 @dataclass(frozen=True)
 class Deposed:
-    """This node leads no longer."""
+    """This node is no longer the leader."""
 
     term: int
 
@@ -202,7 +202,7 @@ Effect = Persist | Send | Elected | Deposed | Founded
 
 @dataclass(frozen=True)
 class State:
-    """Everything the machine knows. `own_id` never changes; the rest is replaced by `step`."""
+    """The state of the election. `own_id` never changes; the rest is replaced by `step`."""
 
     own_id: str
     durable: Durable = Durable()

@@ -17,16 +17,16 @@ RETRY = 2.0  # seconds between attempts to write a record that could not be writ
 
 
 class DurableRecord:
-    """The store, and whether it still works.
+    """The store and its health.
 
-    A vote, a decision and the cluster that a node belongs to are commitments: they count only once
-    they are on disk. Everything else a restarted daemon finds out again, so a node acts on it while
-    the write is retried.
+    A vote, a decision and the cluster that a node belongs to are commitments: they take effect only
+    once they are on disk. A restarted daemon rediscovers everything else, so a node acts on it
+    while the write is retried.
 
     Attributes:
         broken: why this node must not take part in anything, None while it may.
         unwritten: why the latest write has failed, None if it has succeeded.
-        retry_at: when the write is repeated (monotonic seconds).
+        retry_at: when the write is retried (monotonic seconds).
     """
 
     def __init__(self, store: Store) -> None:
@@ -40,7 +40,7 @@ class DurableRecord:
 
     @property
     def error(self) -> StoreError | None:
-        """Return why this node takes no part in an election now, None if it does."""
+        """Return why this node currently cannot take part in an election, None if it can."""
         return self.broken or self.unwritten
 
     def recall(self, *, phase_since: float, started: float) -> NodeState:
@@ -70,7 +70,7 @@ class DurableRecord:
         return state
 
     def keep(self, state: NodeState) -> bool:
-        """Make durable what must survive power loss. False: nothing may follow from this state."""
+        """Persist the durable part of a state. If this returns False, do not act on the state."""
         if self.broken is not None or not state.own_id:
             return True  # this node takes part in nothing (yet)
         part = _durable_part(state)
@@ -109,7 +109,7 @@ class DurableRecord:
 
 
 def _commitments(state: NodeState) -> object:
-    """Return what other nodes rely on, and no source but the record can tell after a restart."""
+    """Return the state that other nodes rely on and that only the record can restore."""
     uuid = state.membership.uuid if state.membership is not None else ""
     return state.election.durable, uuid, state.joining, state.formed
 
@@ -128,7 +128,7 @@ def _durable_part(state: NodeState) -> object:
 
 
 def record_of(state: NodeState) -> Record:
-    """Return what of a state must be durable."""
+    """Return the durable part of a state."""
     durable, proofs = state.election.durable, state.proofs
     present = _decision(state.membership) if state.membership is not None else None
     if state.formed:
@@ -150,12 +150,12 @@ def record_of(state: NodeState) -> Record:
 
 
 def _decision(cluster: Membership) -> FoundingDecision:
-    """Return a membership as the file has it: the keys that founding made are on disk already."""
+    """Return a membership in its stored form: the keys from the founding are already on disk."""
     return FoundingDecision(cluster.uuid, cluster.members, cluster.spec_digest, seed="")
 
 
 def _fences(record: Record, now: float) -> dict[str, Fence]:
-    """Return the fences; those after which nobody waits any more are long past."""
+    """Return the fences; those that are no longer awaited are dated far in the past."""
     return {
         member: Fence(at, -inf, started=True) if member in record.started else Fence(at, now)
         for member, at in record.fences.items()

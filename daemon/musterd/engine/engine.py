@@ -1,4 +1,4 @@
-"""The engine as the control sockets and the peer port see it (`interfaces.engine_api`)."""
+"""The engine's interface to the control sockets and the peer port (`interfaces.engine_api`)."""
 
 import asyncio
 from collections.abc import AsyncIterator
@@ -39,11 +39,11 @@ class Engine(Loop):
     # --- people -----------------------------------------------------------------------------
 
     def events(self, since: float) -> tuple[Event, ...]:
-        """Return the kept events later than `since` (seconds from the daemon's start)."""
+        """Return the retained events later than `since` (seconds from the daemon's start)."""
         return self.journal.events(since)
 
     def follow(self, since: float) -> AsyncIterator[Event]:
-        """Yield the kept events and then each new one."""
+        """Yield the retained events and then each new one."""
         return self.journal.follow(since)
 
     def config(self) -> dict[str, object]:
@@ -80,7 +80,7 @@ class Engine(Loop):
         return self._requests.leave(self._state, asked_by, name)
 
     async def fence_test(self, asked_by: str, node: str) -> Operation:
-        """Begin real fences, or return the operation that is under way."""
+        """Start a fence test, or return the operation in progress."""
         state, wall = self._state.at(self._now()), self._wall()
         operation, test = self._requests.fence_test(state, asked_by, node, wall)
         if test is not None:
@@ -98,7 +98,7 @@ class Engine(Loop):
         return await adopt_cluster.export(self._tools, adoption=adoption)
 
     async def adopt(self, asked_by: str) -> Operation:
-        """Take over the cluster that runs on this node. Idempotent."""
+        """Adopt the cluster that runs on this node. Idempotent."""
         name = self.cluster_name()
         if not self._state.formed:
             adopted = await adopt_cluster.adopt(self._tools, self._state)
@@ -108,13 +108,13 @@ class Engine(Loop):
         return self._requests.adopted(asked_by, ADOPTED(cluster=name))
 
     async def apply(self, asked_by: str, plan: str, *, restart: bool) -> Operation:
-        """Begin to carry out exactly this plan."""
+        """Start applying exactly this plan."""
         operation, request = self._requests.apply(self._state, asked_by, plan, restart=restart)
         await self._inbox.put(requests.ApplyChanged(request))
         return operation
 
     def maintain(self, asked_by: str, work: Work, target: str, to: str) -> Operation:
-        """Return the operation that follows maintenance work, which root begins in the cluster."""
+        """Return the operation that tracks maintenance work, which root starts in the cluster."""
         request = maintenance.Request(work, target, to)
         operation = self._requests.maintain(self._state.at(self._now()), asked_by, request)
         asked = WORK_ASKED(work=work, target=operation.member or "the cluster")
@@ -122,7 +122,7 @@ class Engine(Loop):
         return operation
 
     async def preflight(self) -> Preflight:
-        """Check everything that the cluster needs, now."""
+        """Run all preflight checks now."""
         began = self._now()
         await self._survey()
         examiner = self._tools.examiner
@@ -132,7 +132,7 @@ class Engine(Loop):
         return preflight_of(checks, self._now() - began)
 
     async def members(self) -> tuple[MemberStatus, ...]:
-        """Ask every other member for its own status."""
+        """Request the status of every other member."""
         others = [one for one in self._state.members if one.instance_id != self._state.own_id]
         return tuple(await asyncio.gather(*map(self._status_of, others)))
 
@@ -159,7 +159,7 @@ class Engine(Loop):
             await self.ping()
 
     async def ping(self) -> None:
-        """Return once the loop has taken an event: it is alive."""
+        """Return once the loop has processed an event, as a liveness check."""
         taken = asyncio.Event()
         await self._inbox.put(taken)
         await taken.wait()
@@ -222,7 +222,7 @@ class Engine(Loop):
         return await inherit_spec.share(self._tools, self._state, peer, challenge)
 
     def offer(self, peer: str) -> str:
-        """Return the token by which this node's pcsd lets the cluster's conductor in."""
+        """Return the token with which the conductor authenticates to this node's pcsd."""
         return membership_inputs.offer_to(self._state.at(self._now()), peer)
 
     async def receive(self, sender: str, message: Message) -> None:
@@ -230,7 +230,7 @@ class Engine(Loop):
         await self._inbox.put(Received(sender, message))
 
     def election(self) -> State:
-        """Return what this node knows of the election."""
+        """Return this node's election state."""
         return self._state.election
 
     def formed(self) -> bool:

@@ -1,4 +1,4 @@
-"""Public events: the latest are kept, new ones are streamed to followers."""
+"""Public events: the latest are retained, new ones are streamed to followers."""
 
 import asyncio
 from collections import Counter, deque
@@ -62,11 +62,11 @@ class Journal:
         self._closed = False
 
     def stamp(self) -> str:
-        """Return the present wall-clock time."""
+        """Return the current wall-clock time."""
         return rfc3339(self._clock.wall())
 
     def add(self, kind: str, message: str, phase: Phase, **fields: str) -> None:
-        """Record an event, log it, wake the followers, unless its rate limit is reached."""
+        """Record and log an event and wake the followers, unless its rate limit is reached."""
         self._counts[kind] += 1
         now = self._clock.monotonic()
         about = fields.get("instance_id") or fields.get("topic", "")
@@ -108,15 +108,15 @@ class Journal:
         return dict(self._counts)
 
     def last(self, kind: str) -> Event | None:
-        """Return the latest kept event of a kind."""
+        """Return the latest retained event of a kind."""
         return next((event for event in reversed(self._events) if event.kind == kind), None)
 
     def events(self, since: float) -> tuple[Event, ...]:
-        """Return the kept events later than `since` seconds from the start."""
+        """Return the retained events later than `since` seconds from the start."""
         return tuple(event for event in self._events if event.seconds > since)
 
     async def follow(self, since: float) -> AsyncIterator[Event]:
-        """Yield the kept events later than `since`, then each new one, until `close`."""
+        """Yield the retained events later than `since`, then each new one, until `close`."""
         told = self._added - len(self.events(since))
         while True:
             news, added, kept = self._news, self._added, tuple(self._events)

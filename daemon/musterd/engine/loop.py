@@ -1,8 +1,8 @@
-"""The only loop: take events, step the election, begin due actions.
+"""The main loop: process events, step the election, start due actions.
 
-Everything slow (IMDS, EC2, peers, the helper) runs beside it as an action, which gets the state it
-was begun with and returns an event. The durable part of a new state is written first, and only then
-anything that follows from it is sent (`durable_record` says what goes on while a write fails).
+Everything slow (IMDS, EC2, peers, the helper) runs concurrently as an action, which receives the
+state at its start and returns an event. The durable part of a new state is written before any
+message that depends on it is sent (see `durable_record` for what continues while a write fails).
 """
 
 import asyncio
@@ -70,7 +70,7 @@ class Received:
 
 @dataclass(frozen=True)
 class Ended:
-    """An action has ended; `result` is what happened, or why it failed."""
+    """An action has ended; `result` is its event or its error."""
 
     action: Action
     result: Event | MusterError
@@ -81,7 +81,7 @@ Incoming = Event | Received | Ended | asyncio.Event  # the last one is set: the 
 
 
 class Loop:
-    """Holds the present state of one node, and is the only one that does."""
+    """The sole owner of a node's current state."""
 
     def __init__(
         self,
@@ -110,7 +110,7 @@ class Loop:
         self._report_store()
 
     async def run(self) -> None:
-        """Take events until cancelled."""
+        """Process events until cancelled."""
         watch = asyncio.create_task(self._watch())
         try:
             self._turn()
@@ -127,7 +127,7 @@ class Loop:
     # --- the state --------------------------------------------------------------------------
 
     def _become(self, state: NodeState) -> bool:
-        """Adopt a state once it is durable; False: nothing that follows from it may be sent."""
+        """Adopt a state once it is durable; if this returns False, send nothing based on it."""
         if state == self._state and state.moment is self._state.moment:
             return True  # the present one has answers cached
         state = self._record.forget_captured(state)
@@ -163,7 +163,7 @@ class Loop:
     # --- waiting ----------------------------------------------------------------------------
 
     async def _take_events(self) -> bool:
-        """Wait for events or a deadline, and take them; return True if anything can follow."""
+        """Wait for events or a deadline and process them; return True if a turn is needed."""
         now = self._now()
         due = self._wakes_at(now) - now
         write = self._published + PUBLISH_EVERY - now if self._unpublished else due
@@ -180,7 +180,7 @@ class Loop:
         return follows or self._now() - now >= due
 
     def _wakes_at(self, now: float) -> float:
-        """Return when (monotonic seconds) time alone changes something."""
+        """Return the next deadline (monotonic seconds)."""
         moments = [now + LONGEST]
         if self._record.broken is None:
             begin, next_at = scheduler.due(self._agenda, self._state, self._under_way, now)
@@ -239,7 +239,7 @@ class Loop:
             self._say("members", change)
 
     def _form(self) -> None:
-        """Remember for good that the cluster is formed."""
+        """Record permanently that the cluster is formed."""
         if self._become(follow_cluster.form(self._state)) and self._state.membership is not None:
             self._say("election", phases.FORMED(uuid=self._state.membership.uuid))
 
@@ -258,7 +258,7 @@ class Loop:
             self._under_way[action] = asyncio.create_task(self._perform(action, self._state))
 
     def _describe(self, begun: set[Topic]) -> None:
-        """Work out the phase and its reason; send peers at once what has changed.
+        """Compute the phase and its reason, and send changes to the peers immediately.
 
         Args:
             begun: actions that begin with this state anyway.
@@ -288,14 +288,14 @@ class Loop:
         self._changes_at = min(self._changes_at, self._state.moment.changes_at)
 
     def _write_when_due(self) -> None:
-        """Write the status if something happened, at once on a new phase and else not too often."""
+        """Write a changed status: immediately on a new phase, otherwise rate-limited."""
         now = self._now()
         if self._unpublished and now - self._published >= PUBLISH_EVERY:
             self._unpublished, self._published = False, now
             self._publish_status(self.status())
 
     def status(self) -> Status:
-        """Return what is known now."""
+        """Return the current status."""
         return status_of(self._state.at(self._now()), self._wall())
 
     # --- actions ----------------------------------------------------------------------------
@@ -358,7 +358,7 @@ class Loop:
         return state.token is not None and not state.formed and self._record.error is None
 
     def _elect(self) -> None:
-        """Give the election the present view and the time."""
+        """Pass the current view and time to the election."""
         if not self._elects():
             return
         self._become(readiness.confirm(self._state))

@@ -1,4 +1,4 @@
-"""What there is to do, what of it is due, and when the next thing will be."""
+"""Schedules actions: which are pending, which are due, and when the next one is."""
 
 from collections.abc import Collection
 from math import inf
@@ -38,7 +38,7 @@ BACK_OFF = (0.0, 1.0, 2.0, 4.0, 8.0, 15.0)  # seconds, by failures in a row; the
 
 
 def agenda(state: NodeState) -> tuple[Action, ...]:
-    """Return everything there is to do by now, due or not."""
+    """Return all pending actions, due or not."""
     known = Needs.met_by(state)
     return tuple(
         Action(spec, Topic(spec.kind, target), every)
@@ -56,8 +56,8 @@ def due(
     An action that cannot begin because it, or the helper, is busy is due when that ends.
 
     Args:
-        actions: what there is to do.
-        state: knows when each was last begun.
+        actions: the pending actions.
+        state: records when each was last started.
         under_way: actions that have not ended.
         now: monotonic seconds.
     """

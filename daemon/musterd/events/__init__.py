@@ -1,1 +1,1 @@
-"""What happens to a node, as frozen events; each one says what the state is after it."""
+"""Immutable events; each one computes the node's next state."""

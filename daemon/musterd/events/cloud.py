@@ -1,4 +1,4 @@
-"""What EC2 answers: instances, floating addresses, shared disks."""
+"""Events from EC2: instances, floating addresses, shared disks."""
 
 from collections.abc import Mapping, Set
 from dataclasses import dataclass, field, replace
@@ -17,12 +17,12 @@ KEPT_READS = 8
 
 @dataclass(frozen=True)
 class InstancesRead(Event):
-    """EC2 has listed the instances that this spec asks for.
+    """EC2 has listed the instances that this spec selects.
 
     Attributes:
         spec: for which spec.
         instances: those with the tag, and former ones that are terminated.
-        untagged: members that were asked for by their ids, because the list left them out.
+        untagged: members that were requested by id, because the list omitted them.
     """
 
     spec: Spec
@@ -40,7 +40,7 @@ class InstancesRead(Event):
 
 
 def _without_terminated(state: NodeState) -> NodeState:
-    """Forget the hellos of terminated instances outside the cluster: they would count for ever.
+    """Forget the hellos of terminated instances outside the cluster: they would never expire.
 
     Not before the cluster is formed: then such a hello may be all that shows that there was one.
     """
@@ -51,7 +51,7 @@ def _without_terminated(state: NodeState) -> NodeState:
 
 @dataclass(frozen=True)
 class AllocationRead(Event):
-    """EC2 has named the allocation id of an elastic address."""
+    """EC2 has returned the allocation id of an Elastic IP."""
 
     elastic_ip: str
     allocation: str
@@ -70,7 +70,7 @@ class AllocationRead(Event):
 
 @dataclass(frozen=True)
 class ElasticIpsFound(Event):
-    """The elastic addresses that muster allocates were looked for.
+    """The Elastic IPs that muster allocates were looked up.
 
     Attributes:
         spec: for which spec.
@@ -101,7 +101,7 @@ class ElasticIpsFound(Event):
 
 @dataclass(frozen=True)
 class HoldersRead(Event):
-    """EC2 and the kernel have shown who holds the floating addresses.
+    """The holders of the floating addresses were read from EC2 and the kernel.
 
     Attributes:
         holders: floating address -> instance, "" for nobody.
@@ -133,7 +133,7 @@ class HoldersRead(Event):
 
 @dataclass(frozen=True)
 class NamesRead(Event):
-    """Route 53 and this node's resolver have shown where the DNS names lead.
+    """The DNS names were looked up in Route 53 and through this node's resolver.
 
     Attributes:
         records: name -> address, "" for no record.
@@ -157,7 +157,7 @@ class NamesRead(Event):
 
 @dataclass(frozen=True)
 class LimitsRead(Event):
-    """EC2 has told what it does not let instances do for this spec."""
+    """The EC2 instance limits that affect this spec were read."""
 
     spec: Spec
     limits: Limits
@@ -170,7 +170,7 @@ class LimitsRead(Event):
 
 @dataclass(frozen=True)
 class DisksRead(Event):
-    """EC2 and the kernel have shown the shared disks of this spec."""
+    """The shared disks of this spec were read from EC2 and the kernel."""
 
     spec: Spec
     disks: SharedDisks

@@ -1,4 +1,4 @@
-"""What happened in the running cluster between two looks at it, for people who read the journal."""
+"""Derives journal events from the changes between two states of the running cluster."""
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
@@ -20,7 +20,7 @@ _OLD = 120.0  # seconds after which a fence is no news
 
 @dataclass(frozen=True)
 class News:
-    """One public event: its kind, its sentence, and its fields."""
+    """One public event: its kind, its message, and its fields."""
 
     kind: str
     problem: Problem
@@ -28,7 +28,7 @@ class News:
 
 
 def news(before: NodeState, after: NodeState, wall: float) -> Iterator[News]:
-    """Yield what has happened since the state before; `wall` is now, in seconds since 1970."""
+    """Yield the events since the previous state; `wall` is the current Unix time."""
     yield from _repairs(before, after)
     earlier_ones = {**before.floating_ips, **before.dns_names}
     for address, known in {**after.floating_ips, **after.dns_names}.items():
@@ -107,7 +107,7 @@ def _of_nodes(before: NodeState, after: NodeState, wall: float) -> Iterator[News
 def _moved(
     address: str, earlier: Moving, known: Moving, before: NodeState, after: NodeState
 ) -> News:
-    """Return the news of an address on another node: a failover if the first one was lost."""
+    """Return the event for an address that moved: a failover if its previous node was lost."""
     source, target, deserted = earlier.runs_on, known.runs_on, earlier.is_deserted
     down = f"{after.now - earlier.down_since:.1f}" if earlier.down_since is not None else ""
     moved = messages.ADDRESS_FAILED_OVER if deserted else messages.ADDRESS_MOVED

@@ -1,4 +1,4 @@
-"""What every event can do."""
+"""The base class of events."""
 
 from abc import ABC, abstractmethod
 
@@ -6,7 +6,7 @@ from musterd.state.node_state import NodeState
 
 
 class Event(ABC):
-    """Something that happened. Events are frozen, and the only way from one state to the next."""
+    """An immutable event. Events are the only way to change the state."""
 
     def reduce(self, state: NodeState, now: float) -> NodeState:
         """Return the state after this event, which came at `now` (monotonic seconds)."""
@@ -14,9 +14,9 @@ class Event(ABC):
 
     @abstractmethod
     def _after(self, state: NodeState) -> NodeState:
-        """Return the state after this event; `state.now` is when it came."""
+        """Return the state after this event; `state.now` is its arrival time."""
 
     def is_news(self, before: NodeState, now: float) -> bool:
-        """Return False if nothing can follow from this event."""
+        """Return False if this event cannot trigger any action."""
         del before, now
         return True

@@ -26,7 +26,7 @@ class FencingRechecked(Event):
 
 @dataclass(frozen=True)
 class FencingInDoubt(Event):
-    """EC2 did not answer, or has refused for the first time."""
+    """EC2 did not respond, or has refused for the first time."""
 
     refused: bool
 

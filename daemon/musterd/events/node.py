@@ -1,4 +1,4 @@
-"""What this node learns about itself: identity, spec, token, its own survey."""
+"""Events about this node: identity, spec, token and survey."""
 
 from collections.abc import Set
 from dataclasses import dataclass, field, replace
@@ -27,7 +27,7 @@ from musterd.state.node_state import (
 
 @dataclass(frozen=True)
 class IdentityRead(Event):
-    """The metadata service has answered."""
+    """The node's identity was read from the metadata service."""
 
     node: Node
 
@@ -128,7 +128,7 @@ class SurveyDone(Event):
 
 
 def _with_terminated(state: NodeState, facts: NodeFacts) -> NodeState:
-    """Return the state that knows what root remembers, and EC2 may have forgotten."""
+    """Return the state with the terminations that root has recorded and EC2 may no longer list."""
     known = state.candidates
     if known.gone.issuperset(facts.terminated):
         return state
@@ -149,7 +149,7 @@ def _with_remotes(state: NodeState) -> NodeState:
 
 @dataclass(frozen=True)
 class FactsOutdated(Event):
-    """An administrator asks for this node's present condition."""
+    """An administrator has requested a fresh survey of this node."""
 
     def _after(self, state: NodeState) -> NodeState:
         return evolve(state, facts_stale=True)
@@ -157,7 +157,7 @@ class FactsOutdated(Event):
 
 @dataclass(frozen=True)
 class TokenRead(Event):
-    """The token's source has answered, and the peer port is open."""
+    """The token was read from its source, and the peer port is open."""
 
     text: str = field(repr=False)
     names: tuple[str, ...] = ()  # of all that are trusted, this one's first
@@ -182,7 +182,7 @@ class TokenDoubted(Event):
 
 @dataclass(frozen=True)
 class PreflightDone(Event):
-    """Everything that a founding needs was looked at."""
+    """The preflight checks for a founding have completed."""
 
     checks: tuple[Check, ...]
 

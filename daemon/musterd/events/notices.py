@@ -1,4 +1,4 @@
-"""What EC2 says that it will do to this instance, as people read it."""
+"""Converts EC2's scheduled events for this instance to notices."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
@@ -13,11 +13,11 @@ from musterd.state.node_state import NodeState
 
 @dataclass(frozen=True)
 class NoticesRead(Event):
-    """The metadata service was asked what is planned for this instance.
+    """The instance's scheduled events were read from the metadata service.
 
     Attributes:
-        notices: all of it.
-        interruption: the id of what is imminent, "" for nothing.
+        notices: one for each event.
+        interruption: the id of the imminent event, "" for none.
     """
 
     notices: Problems
@@ -30,12 +30,12 @@ class NoticesRead(Event):
 def notices_from(
     interruptions: Iterable[Interruption], node: str, *, automatic: bool = False
 ) -> Problems:
-    """Return what people should know of the interruptions of the node of this name.
+    """Return the notices for the interruptions of the named node.
 
     Args:
-        interruptions: what EC2 has announced.
+        interruptions: the events that EC2 has announced.
         node: the node's name.
-        automatic: whether muster moves the resources away; then there is nothing to type.
+        automatic: whether muster moves the resources off the node; then no command is suggested.
     """
     found = tuple(_notice(one, node) for one in interruptions)
     return tuple(replace(one, fix="") for one in found) if automatic else found

@@ -1,7 +1,7 @@
 """Outages as a client sees them: from a crashed node's last sign of life until its service runs.
 
 musterd sees both ends up to three seconds late, since crm_mon delays a burst of changes. So the
-times come from those who were there: the supervisor's for the loss, Pacemaker's for the starts.
+times come from the source: the supervisor for the loss, Pacemaker for the starts.
 """
 
 from dataclasses import replace
@@ -43,7 +43,7 @@ def followed(before: NodeState, after: NodeState) -> NodeState:
 
 
 def _crashed(before: NodeState, after: NodeState, cluster: ClusterState) -> set[str]:
-    """Return the nodes that are unclean, or away after a fence that this node has not seen yet.
+    """Return the nodes that are unclean, or offline after a fence that this node has not seen yet.
 
     A Pacemaker that has just started shows all nodes as unclean until it knows the DC.
     """
@@ -54,7 +54,7 @@ def _crashed(before: NodeState, after: NodeState, cluster: ClusterState) -> set[
 
 
 def departure(state: NodeState, node: str) -> Departure | None:
-    """Return when Corosync gave up a node that is still away, None if that is not known."""
+    """Return when Corosync lost a node that is still offline, None if unknown."""
     return state.supervision.departures.get(node) if state.supervision is not None else None
 
 

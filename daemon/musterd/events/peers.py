@@ -1,4 +1,4 @@
-"""What other nodes say, and what the running cluster shows."""
+"""Events from peers and from the running cluster."""
 
 from collections.abc import Set
 from dataclasses import dataclass, replace
@@ -51,7 +51,7 @@ class HelloReceived(Event):
 
 @dataclass(frozen=True)
 class AddressReached(HelloReceived):
-    """The node that Pacemaker names has answered at a floating address."""
+    """The node that Pacemaker names has responded at a floating address."""
 
     address: str
     node: str
@@ -67,12 +67,12 @@ class AddressReached(HelloReceived):
 
 @dataclass(frozen=True)
 class AddressMissed(Event):
-    """Nobody has answered at a floating address.
+    """A floating address is unreachable.
 
     Attributes:
         address: the floating address.
         node: where Pacemaker runs it.
-        node_answers: at its own address. Otherwise only its musterd may be down.
+        node_answers: whether it responds at its own address. If not, only its musterd may be down.
     """
 
     address: str
@@ -89,7 +89,7 @@ class AddressMissed(Event):
 
 @dataclass(frozen=True)
 class StrangerCalled(Event):
-    """An instance has called with the token that EC2 does not list for this node."""
+    """An instance that EC2 does not list for this node has connected with the cluster token."""
 
     instance_id: str
 

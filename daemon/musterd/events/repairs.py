@@ -16,7 +16,7 @@ class Repaired(Event):
     """An action has repaired something. The action returns this around its usual result.
 
     Attributes:
-        repair: `what` says what was done, `why` gives the reason.
+        repair: `what` describes the repair, `why` gives the reason.
         node: the name of the node that it concerns, "" for the whole cluster.
         result: the action's usual result, if it has one.
     """
@@ -39,8 +39,8 @@ class RepairsChecked(Event):
     """Root has applied the repair rules.
 
     Attributes:
-        result: its answer.
-        situation: `state.repairs.situation` when it was asked.
+        result: the helper's result.
+        situation: `state.repairs.situation` at the time of the request.
     """
 
     result: RepairResult

@@ -1,4 +1,4 @@
-"""What administrators ask for."""
+"""Events for administrators' requests."""
 
 from collections.abc import Collection, Set
 from dataclasses import dataclass, replace
@@ -34,7 +34,7 @@ class InstancesWanted(Event):
 
 @dataclass(frozen=True)
 class JoinAsked(Event):
-    """Try everything again at once: an administrator may have fixed something."""
+    """Retry everything immediately: an administrator may have fixed a problem."""
 
     def _after(self, state: NodeState) -> NodeState:
         if state.removed:
@@ -54,7 +54,7 @@ class JoinAsked(Event):
 
 @dataclass(frozen=True)
 class FenceTestAsked(Event):
-    """An administrator asks for real fences; the failure of an earlier test no longer counts."""
+    """An administrator has requested a fence test; this clears the failure of an earlier one."""
 
     test: FenceTest
 
@@ -65,7 +65,7 @@ class FenceTestAsked(Event):
 
 @dataclass(frozen=True)
 class ApplyChanged(Event):
-    """A plan is to be carried out, or has failed: then it is not tried again."""
+    """A plan is to be applied, or has failed and is not retried."""
 
     request: ApplyRequest
 
@@ -75,7 +75,7 @@ class ApplyChanged(Event):
 
 @dataclass(frozen=True)
 class ClusterAdopted(Event):
-    """A cluster that was made by hand is muster's now.
+    """A manually configured cluster was adopted.
 
     Attributes:
         settings: the spec that describes it.
@@ -101,7 +101,7 @@ class SpecCompared(Event):
         settings: that spec.
         unfollowed: its keys in which the cluster still follows an earlier one.
         here: its floating addresses that this node's kernel has.
-        request: the plan that was carried out before, if any.
+        request: the plan that was applied beforehand, if any.
     """
 
     settings: Settings

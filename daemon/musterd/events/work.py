@@ -64,7 +64,7 @@ def reported(state: NodeState, topic: Topic, trouble: Trouble) -> Trouble:
 
 
 def troubled(state: NodeState, topic: Topic, trouble: Trouble) -> NodeState:
-    """Return the state with a trouble, which stays until its topic works again."""
+    """Return the state with a trouble, which stays until its topic succeeds."""
     return evolve(state, troubles={**state.troubles, topic: trouble})
 
 
@@ -75,7 +75,7 @@ def mended(state: NodeState, topics: Set[Topic]) -> NodeState:
 
 
 def at_once(state: NodeState, topics: Set[Topic]) -> NodeState:
-    """Return the state in which actions are due at once, whatever their back-off."""
+    """Return the state in which actions are due immediately, regardless of their back-off."""
     again = Attempt(began=float("-inf"))
     attempts = {one: again if one in topics else known for one, known in state.attempts.items()}
     return evolve(state, attempts=attempts)
@@ -100,7 +100,7 @@ def helper_failed(state: NodeState) -> NodeState:
 
 
 def spec_unreadable(state: NodeState) -> NodeState:
-    """Return the state without a spec, since the one on disk is no longer the one that was read."""
+    """Return the state without a spec, because the one on disk has changed since it was read."""
     return state if state.formed else evolve(state, settings=None, conflict=())
 
 
@@ -119,10 +119,10 @@ class StepDone(Event):
     """The helper has performed a step.
 
     Attributes:
-        step: what it has done.
+        step: the completed step.
         members: those after an admission or a departure.
         remotes: the remote nodes after one was added or removed.
-        offer: the token by which this node's pcsd lets the conductor in, after `offer`.
+        offer: the token with which the conductor authenticates to this node's pcsd, after `offer`.
         proof: of fencing, if it was rehearsed meanwhile.
     """
 
@@ -168,7 +168,7 @@ class RebootStepDone(Event):
 
 @dataclass(frozen=True)
 class SpecTaken(Event):
-    """Root may have written another spec; with `survey`, what it has found no longer holds."""
+    """Root may have written a new spec; with `survey`, the node facts are outdated."""
 
     survey: bool = True
 
@@ -208,7 +208,7 @@ class MemberFenced(Event):
 
 @dataclass(frozen=True)
 class ReturnConfirmed(Event):
-    """A fenced member is back, and EC2 did start it again: a proof."""
+    """A fenced member is back and EC2 confirms its restart, which proves the fence."""
 
     member: str
     at: float  # seconds since 1970
@@ -220,7 +220,7 @@ class ReturnConfirmed(Event):
 
 @dataclass(frozen=True)
 class ReturnDenied(Event):
-    """A fenced member has booted, but EC2 says that it was not started again."""
+    """A fenced member has booted, but EC2 reports that it was not started again."""
 
     member: str
 
@@ -234,7 +234,7 @@ class ReturnDenied(Event):
 
 @dataclass(frozen=True)
 class FencedSeen(Event):
-    """EC2 has shown whether a member's instance was started again after a fence."""
+    """EC2 has reported whether a member's instance was started again after a fence."""
 
     member: str
     fence: Fence
@@ -253,7 +253,7 @@ class FencedSeen(Event):
 
 @dataclass(frozen=True)
 class NothingDone(Event):
-    """What an action was begun for was over by then."""
+    """The action was no longer needed when it ran."""
 
     def _after(self, state: NodeState) -> NodeState:
         return evolve(state, step=None)

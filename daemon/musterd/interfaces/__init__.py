@@ -1,1 +1,1 @@
-"""What the engine needs of the world, what it offers, and the messages between peers."""
+"""The engine's ports and API, and the peer protocol."""

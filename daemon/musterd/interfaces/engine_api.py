@@ -1,4 +1,4 @@
-"""What the control sockets and the peer port may ask of the engine, and nothing more."""
+"""The engine methods available to the control sockets and the peer port."""
 
 from collections.abc import AsyncIterator
 from typing import Protocol
@@ -11,10 +11,10 @@ from musterd.interfaces.peer_protocol import Hello, Probe, Probed
 
 
 class ControlDoor(Protocol):
-    """The engine, as people see it. Reads answer at once from memory and never raise."""
+    """The engine's interface for local users. Reads are served from memory and never raise."""
 
     def status(self) -> Status:
-        """Return what is known now."""
+        """Return the current status."""
 
     def config(self) -> dict[str, object]:
         """Return the effective spec: "spec" (nested), "origins" (dotted key -> source), "digest".
@@ -29,96 +29,96 @@ class ControlDoor(Protocol):
         """Yield the same events and then each new one; ends when the engine stops."""
 
     async def join(self, asked_by: str) -> Operation:
-        """Begin (or find already begun) joining the cluster the spec names.
+        """Start joining the cluster that the spec names, unless a join is in progress.
 
         Args:
-            asked_by: who asked, for the record: "uid 0".
+            asked_by: the requester, for the log: "uid 0".
 
         Raises:
-            MusterError: the node cannot join; the error says why and what to do.
+            MusterError: the node cannot join; the error gives the cause and the fix.
         """
 
     async def leave(self, name: str, asked_by: str) -> Operation:
-        """Begin to follow a departure, which starts once root has marked the member.
+        """Start tracking a departure, which begins once root has marked the member.
 
         Args:
             name: of the member, "" for this node.
-            asked_by: who asked, for the record: "uid 0".
+            asked_by: the requester, for the log: "uid 0".
 
         Raises:
             MusterError: this node is in no formed cluster, or it has no such member.
         """
 
     async def preflight(self) -> Preflight:
-        """Look at everything the cluster needs of this node and its surroundings, now.
+        """Check the cluster's prerequisites on this node and in its environment.
 
         It takes some seconds, at most `muster_api.constants.PREFLIGHT_SECONDS`; never raises.
         """
 
     async def members(self) -> tuple[MemberStatus, ...]:
-        """Ask every other member for its own status, at the same time; never raises."""
+        """Request the status of every other member concurrently; never raises."""
 
     async def fence_test(self, asked_by: str, node: str) -> Operation:
-        """Begin to fence a member for real, or all of them one after another.
+        """Start a real fence of one member, or of all members in turn.
 
         Args:
-            asked_by: who asked, for the record: "uid 0".
+            asked_by: the requester, for the log: "uid 0".
             node: a member's name or instance id, "" for every one.
 
         Raises:
-            MusterError: it cannot be begun; the error says why and what to do.
+            MusterError: it cannot start; the error gives the cause and the fix.
         """
 
     async def plan(self) -> Plan:
-        """Compare the running cluster with the spec on disk, now; touches nothing.
+        """Compare the running cluster with the spec on disk; changes nothing.
 
         Raises:
             MusterError: there is no running cluster, or the spec cannot be used.
         """
 
     async def export(self, *, adoption: bool) -> Export:
-        """Return the running cluster as a spec; touches nothing.
+        """Return the running cluster as a spec; changes nothing.
 
         Args:
-            adoption: whether to say also what keeps muster from taking it over.
+            adoption: whether to also report the obstacles to adoption.
 
         Raises:
             MusterError: no cluster runs here, or no spec can describe it.
         """
 
     async def adopt(self, asked_by: str) -> Operation:
-        """Take over the running cluster, which somebody made by hand.
+        """Adopt the running, manually configured cluster.
 
         Args:
-            asked_by: who asked, for the record: "uid 0".
+            asked_by: the requester, for the log: "uid 0".
 
         Raises:
-            MusterError: it cannot be taken over; the error says why and what to do.
+            MusterError: it cannot be adopted; the error gives the cause and the fix.
         """
 
     async def apply(self, asked_by: str, plan: str, *, restart: bool) -> Operation:
-        """Begin to carry out exactly this plan.
+        """Start applying exactly this plan.
 
         Args:
-            asked_by: who asked, for the record: "uid 0".
-            plan: the plan's name, as `plan()` gave it.
+            asked_by: the requester, for the log: "uid 0".
+            plan: the plan's name, as `plan()` returned it.
             restart: whether the whole cluster may be stopped for it.
 
         Raises:
-            MusterError: it cannot be begun; the error says why and what to do.
+            MusterError: it cannot start; the error gives the cause and the fix.
         """
 
     def maintain(self, asked_by: str, work: Work, target: str, to: str) -> Operation:
-        """Check that maintenance work is safe now, and follow it: root begins it in the cluster.
+        """Check that maintenance work is safe now, and track it; root starts it in the cluster.
 
         Args:
-            asked_by: who asked, for the record: "uid 0".
-            work: what is to be done.
+            asked_by: the requester, for the log: "uid 0".
+            work: the type of work.
             target: a member or, to move, a resource or group; "" for the whole cluster.
             to: the member that a resource is to move to, "" for any other.
 
         Raises:
-            MusterError: it is not safe now, or what it names does not exist.
+            MusterError: it is not safe now, or its target does not exist.
         """
 
     def operation(self, operation_id: str) -> Operation | None:
@@ -129,13 +129,13 @@ class ControlDoor(Protocol):
 
 
 class PeerDoor(Protocol):
-    """The engine, as other nodes see it."""
+    """The engine's interface for other nodes."""
 
     def cluster_name(self) -> str:
         """Return the name of the cluster in the spec; "" before the spec is known."""
 
     def own_id(self) -> str:
-        """Return this node's instance id; "" before metadata has answered."""
+        """Return this node's instance id; "" until the metadata has been read."""
 
     def member_addresses(self, instance_id: str) -> frozenset[str] | None:
         """Return the private addresses of a member.
@@ -147,7 +147,7 @@ class PeerDoor(Protocol):
     async def refresh_members(self, stranger: str) -> None:
         """Read the member set again for an instance that is not in it; never raises.
 
-        Its calls do not make the node read EC2 more often than it otherwise may.
+        These calls do not raise the rate at which the node reads EC2.
 
         Args:
             stranger: the instance id that a certificate of this cluster names.
@@ -157,20 +157,20 @@ class PeerDoor(Protocol):
         """Process a member's hello and return our own."""
 
     async def probe(self, sender: str, probe: Probe) -> Probed:
-        """Try the ports of a member that asks for it."""
+        """Probe the ports of the requesting member."""
 
     async def share_spec(self, peer: str, challenge: str) -> SharedSpec:
         """Return the spec as root has signed it for a newcomer. Raises MusterError."""
 
     def offer(self, peer: str) -> str:
-        """Return the token by which this node's pcsd lets the cluster's conductor in.
+        """Return the token with which the conductor authenticates to this node's pcsd.
 
         Raises:
-            PeerError: the peer is not the conductor, or nobody is let in.
+            PeerError: the peer is not the conductor, or no token is on offer.
         """
 
     def status(self) -> Status:
-        """Return what this node shows its own users."""
+        """Return the status that this node shows to local users."""
 
     async def receive(self, sender: str, message: Message) -> None:
         """Process an election message of an authenticated member."""

@@ -1,4 +1,4 @@
-"""The private protocol between nodes, versioned: hellos and election messages.
+"""The private, versioned protocol between nodes: hellos and election messages.
 
 No node commands another. The founders agree on one decision and nothing else; each member derives
 its own steps from it, and reports its progress in its hello.
@@ -53,7 +53,7 @@ Shape = TypeVar("Shape")
 
 @dataclass(frozen=True)
 class Hello:
-    """What a node reports of itself; the answer to a hello is the other's hello.
+    """A node's report on itself; the response to a hello is the peer's hello.
 
     `roster` and `roster_age` (seconds) are the sender's latest read of EC2, so that two nodes'
     reads confirm each other; `spec_keys` maps each key of the spec to a short hash, so that a
@@ -107,7 +107,7 @@ def differ(one: Hello, other: Hello, but: tuple[str, ...]) -> bool:
 
 @dataclass(frozen=True)
 class Probe:
-    """Asks the peer to try the sender's ports: both send this to each other's UDP 5405."""
+    """A request to probe the sender's ports; both nodes send it to each other's UDP 5405."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     nonce: Hexadecimal32
@@ -115,7 +115,7 @@ class Probe:
 
 @dataclass(frozen=True)
 class Probed:
-    """What the peer found when it tried the sender's ports, and its clock."""
+    """The peer's results from probing the sender's ports, and its clock."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     tcp: ByWord[Contact]  # port -> what became of its attempt
@@ -134,7 +134,7 @@ class Offered:
 
 @dataclass(frozen=True)
 class SpecWanted:
-    """A newcomer asks the conductor for the spec, signed for this boot (`spec_offer.challenge`)."""
+    """A newcomer's request for the spec, signed for this boot (`spec_offer.challenge`)."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     challenge: Digest
@@ -191,28 +191,28 @@ def probe_body(probe: Probe) -> dict[str, object]:
 
 
 def probed_body(probed: Probed) -> dict[str, object]:
-    """Return the body of the answer to a probe."""
+    """Return the body of a probe response."""
     return cast("dict[str, object]", adapter(Probed).dump_python(probed, mode="json"))
 
 
 def offered_body(offered: Offered) -> dict[str, object]:
-    """Return the body of the answer to the conductor."""
+    """Return the body of the response to the conductor's token request."""
     return cast("dict[str, object]", adapter(Offered).dump_python(offered, mode="json"))
 
 
 def spec_body(said: SpecWanted | SharedSpec) -> dict[str, object]:
-    """Return the body of a question for the spec, or of its answer."""
+    """Return the body of a spec request or response."""
     return dict(vars(said))
 
 
 def message_body(message: Message) -> dict[str, object]:
-    """Return the body of a message's envelope: one key, the word, with what it says."""
+    """Return the body of a message's envelope: the message type as the only key, and its fields."""
     (word,) = (word for word, shape in MESSAGES.items() if type(message) is shape)
     return {word: adapter(type(message)).dump_python(message, mode="json", by_alias=True)}
 
 
 def status_body(status: Status) -> dict[str, object]:
-    """Return the body of the answer to a member that asks for this node's status."""
+    """Return the body of a status response."""
     return cast("dict[str, object]", adapter(Status).dump_python(status, mode="json"))
 
 
@@ -225,7 +225,7 @@ def decode(data: bytes) -> Envelope:
     """Read an envelope.
 
     Raises:
-        ValueError: it is not one; the text says where, and shows no value.
+        ValueError: it is malformed; the message gives the location but no values.
     """
     return _validated(Envelope, _plain(data))
 
@@ -259,22 +259,22 @@ def read_probe(body: dict[str, object]) -> Probe:
 
 
 def read_probed(body: dict[str, object]) -> Probed:
-    """Read the answer to a probe. Raises ValueError as `decode`."""
+    """Read a probe response. Raises ValueError as `decode`."""
     return _validated(Probed, body)
 
 
 def read_offered(body: dict[str, object]) -> Offered:
-    """Read the answer to the conductor. Raises ValueError as `decode`."""
+    """Read the response to a token request. Raises ValueError as `decode`."""
     return _validated(Offered, body)
 
 
 def read_spec_wanted(body: dict[str, object]) -> SpecWanted:
-    """Read a question for the spec. Raises ValueError as `decode`."""
+    """Read a spec request. Raises ValueError as `decode`."""
     return _validated(SpecWanted, body)
 
 
 def read_shared_spec(body: dict[str, object]) -> SharedSpec:
-    """Read the answer to it. Raises ValueError as `decode`."""
+    """Read a spec response. Raises ValueError as `decode`."""
     return _validated(SharedSpec, body)
 
 
@@ -302,7 +302,7 @@ def _check_decisions(said: object) -> None:
 
 
 def problem_detail(content: bytes) -> str:
-    """Return the sentence in a problem document; "" when there is none."""
+    """Return the detail of a problem document, "" if there is none."""
     try:
         document = _plain(content)
     except ValueError:
@@ -320,7 +320,7 @@ def _plain(data: bytes) -> object:
 
 
 def _validated(shape: type[Shape], value: object) -> Shape:
-    """Validate, and demand the one form in which we would say the same.
+    """Validate a value, and require its canonical form.
 
     The election's shapes are plain dataclasses, for which pydantic drops unknown keys and turns
     "1" into 1; a peer must send the exact form.

@@ -1,4 +1,4 @@
-"""Keeps hellos and status answers within the 64 KiB that peers of every release accept."""
+"""Keeps hellos and status responses within the 64 KiB that peers of every release accept."""
 
 from collections.abc import Callable, Iterable
 from dataclasses import replace
@@ -40,7 +40,7 @@ def _first(items: Iterable[Item], text: Callable[[Item], str]) -> tuple[Item, ..
 
 
 def for_peer(status: Status) -> Status:
-    """Return a status that fits into one answer; a warning in it says what was omitted.
+    """Return a status that fits into one response; a warning in it lists the omissions.
 
     Resources that are not started, and errors, are the last to be omitted.
     """

@@ -1,4 +1,4 @@
-"""What the engine needs from outside: one Protocol for each port, one adapter for each Protocol."""
+"""The engine's external dependencies: one Protocol per port, one adapter per Protocol."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
@@ -34,26 +34,26 @@ from musterd.interfaces.peer_protocol import Hello, Probe, Probed
 
 
 class Clock(Protocol):
-    """Time. Code compares `monotonic`; `wall` is for people."""
+    """Time. Code compares `monotonic`; `wall` is for display."""
 
     def monotonic(self) -> float:
-        """Return seconds that never go back."""
+        """Return monotonic seconds."""
 
     def wall(self) -> float:
-        """Return seconds since 1970, as good as the host's clock."""
+        """Return seconds since 1970, from the host's clock."""
 
     async def sleep(self, seconds: float) -> None:
         """Wait."""
 
 
 class Random(Protocol):
-    """Chance: jitter, identifiers, seeds."""
+    """Randomness for jitter, identifiers and seeds."""
 
     def fraction(self) -> float:
         """Return a number in [0, 1)."""
 
     def hexadecimal(self, length: int) -> str:
-        """Return `length` hexadecimal digits, fit for secrets."""
+        """Return `length` hexadecimal digits, suitable for secrets."""
 
 
 class Metadata(Protocol):
@@ -70,7 +70,7 @@ class Metadata(Protocol):
 
         Raises:
             TagsOffError: tags in metadata are off.
-            MetadataError: it is not known.
+            MetadataError: the tags could not be read.
         """
 
 
@@ -100,12 +100,12 @@ class Cloud(Protocol):
         """
 
     async def elastic_holders(self, addresses: tuple[str, ...]) -> Mapping[str, str]:
-        """Return elastic address -> instance or interface it leads to, for those that lead."""
+        """Return Elastic IP -> its instance or interface, for those that are associated."""
 
     async def routed(
         self, tables: tuple[str, ...], addresses: tuple[str, ...], role: str = ""
     ) -> Mapping[tuple[str, str], str]:
-        """Return (route table, address) -> what its /32 route leads to.
+        """Return (route table, address) -> the target of its /32 route.
 
         That is an instance, an interface without one, a gateway, or `NO_TABLE`. `role` is the ARN
         of a role that reads the tables, "" for this node's own.
@@ -115,14 +115,14 @@ class Cloud(Protocol):
         """Prove by DryRun that this node may stop the instances, and start them again.
 
         Raises:
-            CloudError: it may not, or EC2 did not answer.
+            CloudError: it may not, or EC2 did not respond.
         """
 
     async def described(self, instance_ids: tuple[str, ...]) -> tuple[Instance, ...]:
         """Return these instances, whatever their tags; unknown ones are left out."""
 
     async def group_rules(self, group_ids: tuple[str, ...]) -> Mapping[str, tuple[GroupRule, ...]]:
-        """Return security group -> its permissions, in both directions."""
+        """Return security group -> its ingress and egress rules."""
 
     async def rehearse(
         self,
@@ -141,7 +141,7 @@ class Cloud(Protocol):
         """
 
     async def types(self, names: tuple[str, ...]) -> Mapping[str, InstanceType]:
-        """Return instance type -> what its instances can have; unknown ones are left out."""
+        """Return instance type -> its capabilities; unknown ones are left out."""
 
     async def attributes(self, instances: tuple[Instance, ...]) -> Mapping[str, Attributes]:
         """Return instance id -> what decides whether it can be stopped and started again."""
@@ -155,14 +155,14 @@ class Cloud(Protocol):
     async def elastic_room(self, wanted: tuple[Mapping[str, str], ...]) -> tuple[int, int]:
         """Return how many Elastic IPs are to be allocated, and how many the account still can.
 
-        `wanted` has the tags of each; one that has them already is there.
+        `wanted` has the tags of each; an address with those tags counts as allocated.
         """
 
 
 class Provision(Protocol):
-    """What muster changes in EC2. Bounded in time, raises CloudError.
+    """muster's changes in EC2. Each call has a timeout and raises CloudError.
 
-    Everything that it creates has its tags from the start, and is found by them.
+    Every resource is tagged at creation and looked up by its tags.
     """
 
     async def elastics(self, tags: Mapping[str, str]) -> tuple[tuple[str, str], ...]:
@@ -190,20 +190,20 @@ class Provision(Protocol):
 
 
 class HostedZones(Protocol):
-    """Route 53. Bounded in time, raises CloudError."""
+    """Route 53. Each call has a timeout and raises CloudError."""
 
     async def record_of(self, name: DnsName) -> str:
         """Return the address in the name's record, "" without a record; several with commas."""
 
     async def create_record(self, name: DnsName, address: str) -> None:
-        """Create the name's record; nothing happens if it is there.
+        """Create the name's record; nothing happens if it exists.
 
         So a second call proves that this node may change records.
         """
 
 
 class Disks(Protocol):
-    """The NVMe disks this node's kernel has."""
+    """The NVMe disks that this node's kernel has detected."""
 
     def serials(self) -> Mapping[str, str]:
         """Return serial number -> kernel's name of the disk, such as `nvme1n1`."""
@@ -220,7 +220,7 @@ class Peers(Protocol):
     """Other nodes' musterd, over mutual TLS. Each call is bounded in time, raises PeerError."""
 
     async def open(self, token: str, cluster: str, own_id: str) -> tuple[str, ...]:
-        """Take the cluster token: open the peer port, and be able to call. Idempotent.
+        """Load the cluster token, open the peer port and enable outgoing calls. Idempotent.
 
         Returns the names of all tokens that the source trusts now, this one's first.
         """
@@ -232,7 +232,7 @@ class Peers(Protocol):
         """Deliver one election message."""
 
     async def probe(self, instance_id: str, address: str, probe: Probe) -> Probed:
-        """Ask the peer to try this node's ports, and return what it found."""
+        """Have the peer probe this node's ports, and return its results."""
 
     async def offer(self, instance_id: str, address: str) -> str:
         """Return the token by which a newcomer's pcsd accepts this node, the conductor."""
@@ -241,14 +241,14 @@ class Peers(Protocol):
         """Return the conductor's spec, as its root has signed it for this node."""
 
     async def ask_status(self, instance_id: str, address: str) -> dict[str, object]:
-        """Return what the peer shows its own users; its version may have other keys."""
+        """Return the peer's public status; another version may have different keys."""
 
 
 class Network(Protocol):
-    """Connections to another node, tried from this one. Failures are returned, not raised."""
+    """Network probes from this node to another. Failures are returned, not raised."""
 
     async def connect(self, address: str, port: int) -> Contact:
-        """Try a TCP port; two seconds at most."""
+        """Probe a TCP port, with a timeout of two seconds."""
 
     async def exchange(
         self, nonce: str, own_address: str, peer_address: str, seconds: float
@@ -262,7 +262,7 @@ class Network(Protocol):
         """Return the IPv4 address that this node's resolver has for a name, "" for none."""
 
     def close(self) -> None:
-        """Give the port up for good: Corosync is about to need it."""
+        """Release the port permanently: Corosync is about to bind it."""
 
 
 class Helper(Protocol):
@@ -272,13 +272,13 @@ class Helper(Protocol):
         """Survey this node."""
 
     async def change(self, verb: Verb, params: Params, progress: Callable[[str], None]) -> Done:
-        """Perform a verb that changes the node; `progress` gets each of its sentences."""
+        """Perform a verb that changes the node; `progress` receives each progress message."""
 
     async def validate(self, params: Params) -> ValidateResult:
-        """Build the spec's CIB on trial; other verbs do not wait for it."""
+        """Do a trial build of the spec's CIB; other verbs do not wait for it."""
 
     async def probe(self, params: Params) -> ProbeResult:
-        """Ask the fencing agent for each member's status."""
+        """Query the fence agent for each member's status."""
 
     async def repair(self, params: Params, progress: Callable[[str], None]) -> RepairResult:
         """Have root apply the repair rules."""
@@ -313,8 +313,8 @@ class Cluster(Protocol):
 class Record:
     """Everything durable: the election's part, whether the cluster was formed, fencing proofs.
 
-    `joining` is the formed cluster that this node has asked to join; with `left` the members have
-    removed this node, so that it joins again only when asked to.
+    `joining` is the formed cluster that this node has requested to join; `left` means that the
+    members have removed this node, so it rejoins only on request.
     """
 
     durable: Durable
@@ -332,7 +332,7 @@ class Record:
 
 
 class Store(Protocol):
-    """Durable memory (temp file, fsync, rename, fsync of the folder)."""
+    """Durable storage (temporary file, fsync, rename, fsync of the directory)."""
 
     def load(self) -> Record | None:
         """Return the record, None when never written. Raises StoreError when it is broken."""

@@ -288,7 +288,7 @@ def _holder(interface: "NetworkInterfaceTypeDef") -> str:
 
 
 def _attempt(client: "EC2Client", action: str, about: str, where: str, volume: NewVolume) -> None:
-    """Call an action with DryRun; EC2 always answers with an error that names the outcome."""
+    """Call an action with DryRun; EC2 always responds with an error that names the outcome."""
     key, _, value = about.partition("=")
     match action:
         case "ec2:StopInstances":
@@ -340,7 +340,7 @@ def parse_instance(described: "InstanceTypeDef") -> Instance:
     """Turn one entry of DescribeInstances into an Instance.
 
     Raises:
-        CloudError: WRONG, when a living instance has no primary interface: the answer is partial,
+        CloudError: WRONG, when a live instance has no primary interface: the response is partial,
             and no roster can be ordered by it.
     """
     instance_id = described["InstanceId"]
@@ -393,7 +393,7 @@ def parse_instance(described: "InstanceTypeDef") -> Instance:
 def _primary(
     interfaces: Iterable["InstanceNetworkInterfaceTypeDef"],
 ) -> "InstanceNetworkInterfaceTypeDef":
-    """Return the interface with index 0, an empty one while EC2 does not show when it came."""
+    """Return the interface with index 0, an empty one until EC2 reports its attachment time."""
     for interface in interfaces:
         attachment = interface.get("Attachment", {})
         if attachment.get("DeviceIndex") == 0 and "AttachTime" in attachment:

@@ -1,4 +1,4 @@
-"""Reads what EC2 does not let instances do, whatever their role may.
+"""Reads the limits that EC2 imposes on instances regardless of their IAM role.
 
 Sources: EC2 API reference, DescribeInstanceTypes, DescribeInstanceAttribute (one instance and one
 attribute a call), DescribeSpotInstanceRequests and DescribeAccountAttributes.
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 def types(client: "EC2Client", names: tuple[str, ...]) -> dict[str, InstanceType]:
-    """Return instance type -> what its instances can have."""
+    """Return instance type -> its capabilities."""
     answer = client.describe_instance_types(
         Filters=[{"Name": "instance-type", "Values": list(names)}]
     )
@@ -63,8 +63,9 @@ def ending(client: "EC2Client", instance_ids: tuple[str, ...]) -> frozenset[str]
 def volume_keys(client: "EC2Client", instance_ids: tuple[str, ...]) -> dict[str, str]:
     """Return instance id -> the key of an encrypted volume that it has.
 
-    EC2 does not say whose key it is. With a customer managed one, who starts the instance needs
-    rights on the key, and a dry run does not try them (EBS user guide, "Amazon EBS encryption").
+    EC2 does not report who manages the key. With a customer managed key, the role that starts the
+    instance needs permissions on it, which a dry run does not test (EBS user guide, "Amazon EBS
+    encryption").
     """
     pages = client.get_paginator("describe_volumes").paginate(
         Filters=[{"Name": "attachment.instance-id", "Values": list(instance_ids)}]
@@ -95,7 +96,7 @@ def elastic_room(client: "EC2Client", wanted: tuple[Mapping[str, str], ...]) -> 
 
 
 def _lasts(request: "SpotInstanceRequestTypeDef | None") -> bool:
-    """Return True if EC2 stops and starts the instance of this Spot request when asked to."""
+    """Return True if the instance of this Spot request can be stopped and started."""
     if request is None:
         return False
     return request.get("Type") == "persistent" and request.get("State") != "cancelled"

@@ -26,7 +26,7 @@ _ATTEMPTS = 20  # with tokens of deleted volumes, before it reports the error
 
 
 class Ec2Provision(Provision):
-    """EC2's API for what muster creates.
+    """The EC2 API for the resources that muster creates.
 
     Args:
         aws: the shared session.

@@ -1,8 +1,8 @@
 """Reads the instance metadata service, version 2 only.
 
 Status codes and paths: EC2 User Guide, "Use the Instance Metadata Service to access instance
-metadata". With too small a hop limit the service seems silent: the answer to the token request
-is dropped on its way.
+metadata". With too small a hop limit the service appears unreachable: the response to the token
+request is dropped in transit.
 """
 
 from collections.abc import AsyncIterator, Mapping
@@ -34,9 +34,9 @@ class Imds(Metadata):
 
     Args:
         clock: paces retries.
-        random: spreads them, so that instances that boot together do not all ask at the same time.
+        random: adds jitter, so that instances that boot together do not retry simultaneously.
         endpoint: base URL.
-        budget: seconds after which a call gives up; early boots see refused connections.
+        budget: the timeout of a call in seconds; early boots see refused connections.
     """
 
     def __init__(
@@ -81,7 +81,7 @@ class _AbsentError(MetadataError):
 
 
 class _TryAgainError(Exception):
-    """This attempt failed, and another one may succeed; the text says why."""
+    """A retryable failure; the message gives the reason."""
 
 
 class _Visit:
@@ -103,7 +103,7 @@ class _Visit:
         self._token = ""
 
     async def get(self, path: str) -> str:
-        """Return the text of one item below `/latest/`, trying until the deadline."""
+        """Return the text of one item below `/latest/`, retrying until the deadline."""
         pause = _FIRST_PAUSE
         while True:
             try:
@@ -144,7 +144,7 @@ class _Visit:
 
 
 def _judge(status: int) -> None:
-    """Return for 200; raise `_TryAgainError` for what passes by itself, else MetadataError."""
+    """Return for 200; raise `_TryAgainError` for transient errors, else MetadataError."""
     if status == HTTPStatus.OK:
         return
     if status == HTTPStatus.FORBIDDEN:

@@ -1,4 +1,4 @@
-"""Records of Route 53: where the names of `[[address]]` lead."""
+"""Reads and creates the Route 53 records for the names of `[[address]]`."""
 
 from typing import TYPE_CHECKING, Any
 

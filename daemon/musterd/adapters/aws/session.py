@@ -85,7 +85,7 @@ _NAMES = {"ec2": "EC2", "route53": "Route 53", "secretsmanager": "Secrets Manage
 
 
 class _LeanModels(JSONFileLoader):
-    """Keeps botocore's descriptions of services in less memory: plain dicts, each word once."""
+    """Stores botocore's service models compactly, as plain dicts with interned strings."""
 
     @override
     def load_file(self, file_path: str) -> Any:
@@ -96,11 +96,11 @@ class _LeanModels(JSONFileLoader):
 
 
 class Aws:
-    """A session of one region. Calls run in threads of their own and are bounded in time.
+    """A session for one region. Calls run in worker threads and have a deadline.
 
     Args:
         region: such as "eu-west-1".
-        deadline: seconds after which a call is given up, whatever its thread does. A thread
+        deadline: seconds after which a call is abandoned, even if its thread still runs. A thread
             itself ends after at most two attempts of connect (3 s) and read (8 s).
     """
 
@@ -124,14 +124,14 @@ class Aws:
         )
 
     def ec2(self, role: str = "") -> "EC2Client":
-        """Return the EC2 client of a role (the first time tenths of a second: in a thread).
+        """Return the EC2 client of a role. Call it in a thread: creation takes over 0.1 s.
 
         Args:
             role: ARN of a role whose credentials it uses, "" for the instance's own.
 
         Raises:
             ClientError: the instance's role may not assume that one.
-            NoCredentialsError: there are none yet. A client made now would never have any.
+            NoCredentialsError: there are none yet. A client created now would never have any.
         """
         # Two threads may both make one: the second wins, which does no harm.
         made = self._ec2.get(role)
@@ -163,14 +163,14 @@ class Aws:
         return given["AccessKeyId"], given["SecretAccessKey"], given["SessionToken"]
 
     def route53(self) -> "BaseClient":
-        """Make a client of Route 53, which is one service for all regions of a partition."""
+        """Create a client for Route 53, which is one service for all regions of a partition."""
         with self._making:
             return self._session.create_client(
                 "route53", region_name=self._region, config=self._config
             )
 
     def secrets_manager(self) -> "SecretsManagerClient":
-        """Make a Secrets Manager client."""
+        """Create a Secrets Manager client."""
         with self._making:
             client = self._session.create_client(
                 "secretsmanager", region_name=self._region, config=self._config
@@ -185,7 +185,7 @@ class Aws:
             doing: the main API action, "service:Action", for errors that do not name theirs.
 
         Raises:
-            CloudError: every failure; `kind` says which sort.
+            CloudError: every failure; `kind` classifies it.
         """
         loop = asyncio.get_running_loop()
         try:
@@ -202,17 +202,17 @@ class Aws:
             ) from error
 
     def close(self) -> None:
-        """Let the threads end; a call that hangs ends by its own time-outs."""
+        """Shut down the threads; a hung call ends at its own timeout."""
         self._executor.shutdown(wait=False, cancel_futures=True)
 
 
 def error_code(error: ClientError) -> str:
-    """Return AWS's code of an error answer."""
+    """Return the error code of an AWS error response."""
     return str(error.response.get("Error", {}).get("Code", ""))
 
 
 def cloud_error(error: ClientError | BotoCoreError | ResponseParserError, doing: str) -> CloudError:
-    """Return botocore's error as ours, with a fix that follows its cause."""
+    """Convert a botocore error to a CloudError, with a fix that matches its cause."""
     if isinstance(error, ClientError):
         return _answered(error, f"{doing.partition(':')[0]}:{error.operation_name}")
     if isinstance(error, NoCredentialsError | PartialCredentialsError | CredentialRetrievalError):
@@ -251,6 +251,6 @@ def _unreachable(action: str, why: str) -> CloudError:
 
 
 def _name(action: str) -> str:
-    """Return the name of an action's service, as people know it."""
+    """Return the display name of an action's service."""
     service = action.partition(":")[0]
     return _NAMES.get(service, service)

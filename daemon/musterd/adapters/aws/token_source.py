@@ -45,11 +45,11 @@ _KINDS = {stat.S_IFDIR: "a folder", stat.S_IFIFO: "a named pipe"}
 
 
 class TokenSource(Secrets):
-    """Reads the source at every call and keeps nothing.
+    """Reads the source at every call and caches nothing.
 
     Args:
         read: returns the value as stored.
-        heard: called with all tokens of each read: while one replaces another, two are trusted.
+        heard: called with all tokens of each read: during a rotation, two are trusted.
     """
 
     def __init__(self, read: Callable[[], Awaitable[str]], heard: Callable[[Tokens], None]) -> None:
@@ -77,11 +77,11 @@ def token_source(
     Args:
         secret: the section of the spec.
         cluster: the cluster's name.
-        aws: makes or returns the session; called for Secrets Manager only.
+        aws: creates or returns the session; called for Secrets Manager only.
         clock: paces reads of a secret that another node is creating.
         heard: called with all tokens of each read (`Tls.hear`).
         may_create: whether to create a secret that does not exist. False once a token is known: the
-            secret was then deleted by a person, or the answer is wrong, and another token would
+            secret was then deleted by a person, or the response is wrong, and another token would
             help with neither.
     """
     match secret.source:
@@ -156,7 +156,7 @@ def _may_be_missing(error: ClientError, name: str) -> bool:
     """Return True if a secret that could not be read may not exist.
 
     A role that may read it by its ARN is denied one that does not exist: it has no ARN yet. AWS's
-    text then names it as the request did, without the six characters at the ARN's end.
+    message then names it as the request did, without the six characters at the ARN's end.
     """
     if error_code(error) == "ResourceNotFoundException":
         return True
@@ -187,12 +187,12 @@ def _unreadable(name: str, error: CloudError) -> SecretError:
 
 
 def read_token_file(path: Path, *, group: str = GROUP) -> str:
-    """Return the content of a file that nobody but root, and the group of musterd, can touch.
+    """Return the content of a file that only root and musterd's group can access.
 
     musterd reads it as its own user, so a file that only root may read is of no use to it.
 
     Raises:
-        SecretError: it is missing, too open, owned by another user, or not a regular file.
+        SecretError: it is missing, too permissive, owned by another user, or not a regular file.
     """
     try:
         # Not through a link: what is checked and what is read must be one file.
@@ -221,7 +221,7 @@ def read_token_file(path: Path, *, group: str = GROUP) -> str:
 
 
 def _unsafe(status: os.stat_result, group: str) -> str:
-    """Return who else than root and the group can touch the file, "" when nobody can."""
+    """Return who besides root and the group can access the file, "" if nobody can."""
     if status.st_uid != 0:
         return f"its owner is uid {status.st_uid}, not root"
     mode = stat.S_IMODE(status.st_mode)

@@ -1,4 +1,4 @@
-"""Time as the host tells it."""
+"""The host's clocks and random number generator."""
 
 import asyncio
 import secrets
@@ -26,7 +26,7 @@ class SystemClock(Clock):
 
 
 class SystemRandom(Random):
-    """Every draw is fit for secrets; none can be replayed."""
+    """Cryptographically secure randomness; not reproducible."""
 
     @override
     def fraction(self) -> float:

@@ -1,7 +1,7 @@
 """The running cluster, read from the file that crm_mon keeps (muster-watch.service).
 
 crm_mon writes only on a change, so the file of a hung Pacemaker looks like that of a quiet cluster.
-The supervisor's report tells them apart.
+The supervisor's report distinguishes them.
 """
 
 import asyncio

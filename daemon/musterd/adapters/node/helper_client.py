@@ -87,7 +87,7 @@ class _Connection:
     made: float  # seconds, by the loop's clock
 
     async def end(self) -> None:
-        """Wait until the helper has exited, so that the next connection is not one too many."""
+        """Wait until the helper has exited, so that the next connection stays within the limit."""
         try:
             self.writer.write_eof()
             async with asyncio.timeout(_FAREWELL):
@@ -100,11 +100,10 @@ class _Connection:
 
 
 class SocketHelper(Helper):
-    """Sends one verb after another, and beside them those that probe fencing or validate.
+    """Sends verbs sequentially; fencing probes and validation run in parallel with them.
 
-    Comparisons have a queue of their own.
-
-    Everybody in group muster may ask for a comparison, so a change waits for one of them at most.
+    Comparisons have a separate queue. Any member of group muster can request one, so a change waits
+    for at most one comparison.
 
     Args:
         path: of the helper's socket.
@@ -184,7 +183,7 @@ class SocketHelper(Helper):
     async def _persist(
         self, verb: Verb, params: Params, progress: Callable[[str], None], *, keeps: bool
     ) -> object:
-        """Converse, and try again if the connection is reset before an answer."""
+        """Run the exchange, and retry if the connection is reset before a response."""
         for pause in _PAUSES:
             try:
                 return await self._converse(verb, params, progress, keeps=keeps)

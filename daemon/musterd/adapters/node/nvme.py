@@ -11,7 +11,7 @@ NVME = Path("/sys/class/nvme")
 
 
 class SysfsDisks(Disks):
-    """The disks this kernel has.
+    """The disks that the kernel has detected.
 
     An EBS volume's serial is its id without the dash (EC2 user guide, "Map Amazon EBS volumes to
     NVMe device names").

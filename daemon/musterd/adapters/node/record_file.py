@@ -1,4 +1,4 @@
-"""The node's memory: one small JSON file, replaced as a whole."""
+"""The node's persistent state: one small JSON file, replaced atomically."""
 
 from dataclasses import dataclass
 from pathlib import Path
@@ -22,7 +22,7 @@ class _File:
 
 
 class FileStore:
-    """The record in a file that only musterd may read: it holds the cluster's seed until formed."""
+    """Stores the record in a file private to musterd: it holds the cluster's seed until formed."""
 
     def __init__(self, path: Path = RECORD_FILE) -> None:
         self._path = path
@@ -54,7 +54,7 @@ class FileStore:
         """Make the record durable before returning.
 
         Raises:
-            StoreError: it may not be durable; nothing that follows from it may be sent.
+            StoreError: it may not be durable; no message that depends on it may be sent.
         """
         content = adapter(_File).dump_json(_File(1, record), indent=1, by_alias=True) + b"\n"
         try:

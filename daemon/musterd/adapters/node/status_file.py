@@ -16,7 +16,7 @@ class StatusFile:
         self._path = path
 
     def read(self) -> Status | None:
-        """Return what was written last in this boot, None when it is not there or not readable."""
+        """Return the last status written since boot, None if it is missing or unreadable."""
         try:
             return adapter(Status).validate_json(self._path.read_bytes())
         except (OSError, ValidationError):

@@ -1,8 +1,8 @@
-"""What systemd gives and wants to hear: sockets by name, READY=1, the watchdog, log entries.
+"""The systemd interface: named sockets, readiness notification, watchdog and journal.
 
-python3-systemd is the distribution's own binding and no wheel exists of it, so it is imported
-only where systemd has asked for something; without systemd the daemon runs all the same. It is the
-only library that musterd takes from the distribution's folders, which are not on its path.
+python3-systemd is the distribution's own binding and has no wheel, so it is imported only when
+systemd requires it; the daemon also runs without systemd. It is the only library that musterd loads
+from the distribution's directories, which are not on its path.
 """
 
 import os
@@ -22,7 +22,7 @@ from muster_common.messages.phases import SYSTEMD_BINDING_MISSING
 def listeners() -> dict[str, socket.socket]:
     """Return the sockets systemd passed, by FileDescriptorName; none when it passed none.
 
-    Call it once: the variables are unset, so that no child takes the sockets for its own.
+    Call it once: the variables are unset, so that no child process claims the sockets.
 
     Raises:
         MusterError: there are sockets, but python3-systemd is missing.
@@ -56,7 +56,7 @@ def watchdog_interval() -> float | None:
 
 
 def journal() -> Callable[..., object] | None:
-    """Return what sends an entry to the journal; None if systemd did not start this process."""
+    """Return the function that writes a journal entry; None if not started by systemd."""
     if not os.environ.get("JOURNAL_STREAM"):
         return None
     try:

@@ -1,1 +1,1 @@
-"""Other nodes: their musterd, and the network between."""
+"""Adapters for other nodes: their musterd, and the network path to them."""

@@ -39,16 +39,16 @@ log = structlog.get_logger("musterd.peers")
 
 
 class _OutdatedError(aiohttp.ClientConnectionError):
-    """The connection was made with another token than the peer uses now."""
+    """The connection was established with a token that the peer no longer uses."""
 
 
 class HttpPeers(Peers):
     """Calls over mutual TLS.
 
     Args:
-        tls: makes the credentials; calls raise PeerError before `open`.
-        clock: dates the leaves.
-        random: names requests.
+        tls: creates the credentials; calls raise PeerError before `open`.
+        clock: dates the leaf certificates.
+        random: generates request ids.
         listen: opens the peer port with the server's context; called again with another one
             when the token or the cluster's name changes.
         port: TCP port that every peer listens on.
@@ -140,11 +140,11 @@ class HttpPeers(Peers):
     async def _ask(
         self, instance_id: str, address: str, kind: peer_protocol.Kind, body: dict[str, object]
     ) -> dict[str, object]:
-        """Return the body of the answer, which must be from this peer to this node.
+        """Return the body of the response, which must be from this peer to this node.
 
         Raises:
             PeerError: as for `hello`.
-            ValueError: the answer is no envelope.
+            ValueError: the response is not an envelope.
         """
         credentials = self._tls.credentials()
         envelope = self._envelope(credentials, instance_id, kind, body, term=0)
@@ -172,7 +172,7 @@ class HttpPeers(Peers):
     async def _renew_when_due(self) -> None:
         """Renew the leaf daily, and when peers may refuse its dates.
 
-        The dates are wrong if the wall clock was wrong when the leaf was made. A member calls its
+        The dates are wrong if the wall clock was wrong when the leaf was issued. A member calls its
         peers all the time, so this needs no timer.
         """
         async with self._renewing:
@@ -275,7 +275,7 @@ class HttpPeers(Peers):
 
 
 def _has_ended(error: Exception) -> bool:
-    """Return True if the peer closed the connection instead of answering."""
+    """Return True if the peer closed the connection instead of responding."""
     if isinstance(error, OSError) and error.errno in {errno.ECONNRESET, errno.EPIPE}:
         return True
     ended = (_OutdatedError, aiohttp.ServerDisconnectedError, ConnectionResetError)

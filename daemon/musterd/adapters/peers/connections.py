@@ -1,12 +1,12 @@
-"""Connections to other nodes, used again for a while: a handshake costs ten times a request.
+"""Pooled connections to other nodes: a handshake costs ten times as much as a request.
 
-Each peer has its own, because EC2 gives addresses to other instances: a connection proves one
-identity, and only that peer is asked on it.
+Each peer has its own pool, because EC2 reassigns addresses to other instances: a connection
+authenticates one identity and carries requests to that peer only.
 
-An exchange that ends early takes its connection along, and the next one needs a handshake. Sixteen
-nodes without a processor to spare never came out of that: no handshake ended in time. So a caller
-stops waiting, but its exchange goes on, and leaves the connection to the next one. If it has sent
-nothing by then, it never does: the peer would learn what was true a while ago.
+Cancelling an exchange closes its connection, so the next one needs a handshake. Sixteen CPU-bound
+nodes never recovered from that: every handshake timed out. So when a caller times out, its exchange
+continues and leaves the connection to the next one. If it has not sent its request by then, it
+never does, because the content would be stale.
 """
 
 import asyncio
@@ -40,11 +40,11 @@ class _Kept:
 
 
 class _Connector(aiohttp.TCPConnector):
-    """Keeps a connection for the next exchange if nobody waits for this one any more.
+    """Keeps the connection of an abandoned exchange for the next one.
 
     Args:
-        given_up: the exchanges that nobody waits for.
-        handshakes: the turns to shake hands with a peer. Many at once would all end late.
+        given_up: the abandoned exchanges.
+        handshakes: limits concurrent handshakes, which would otherwise all time out.
         limits: as for aiohttp's own connector.
     """
 
@@ -85,10 +85,10 @@ class Connections:
         self._handshakes = asyncio.Semaphore(_HANDSHAKES)
 
     async def run(self, instance_id: str, address: str, exchange: _Exchange) -> bytes:
-        """Return what an exchange with a peer brings; it may find an open connection.
+        """Return the result of an exchange with a peer, reusing an open connection if possible.
 
         Raises:
-            TimeoutError: it brought nothing within `PATIENCE`.
+            TimeoutError: there was no result within `PATIENCE`.
         """
         kept = await self._to(instance_id, address)
         async with asyncio.timeout(PATIENCE):
@@ -110,7 +110,7 @@ class Connections:
         return self._single
 
     async def close(self) -> None:
-        """End all exchanges and connections."""
+        """Cancel all exchanges and close all connections."""
         for task in self._under_way:
             task.cancel()
         await asyncio.gather(*self._under_way, return_exceptions=True)

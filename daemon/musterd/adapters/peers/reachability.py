@@ -1,7 +1,7 @@
-"""Tries the network between this node and a peer: TCP ports, and one datagram each way.
+"""Probes the network between this node and a peer: TCP ports, and one datagram each way.
 
-Datagrams leave from a port of their own and arrive at 5405. Were both the same port, a security
-group would take what the peer sends for the answer to ours and let it in whatever its rules say.
+Datagrams are sent from a separate port to port 5405. If both ports were the same, a security group
+would treat the peer's datagram as a reply to ours and admit it regardless of its rules.
 """
 
 import asyncio
@@ -23,7 +23,7 @@ _AFTERWARDS = 0.5  # seconds to go on once heard, so that the peer hears us too
 def _got_icmp_error(probe: socket.socket) -> bool:
     """Return True if a firewall rejected the connection: a port without a listener sends a reset.
 
-    Both give ECONNREFUSED. Older kernels do not queue the ICMP error, and the answer is False.
+    Both give ECONNREFUSED. Older kernels do not queue the ICMP error, and the result is False.
     """
     try:
         probe.recvmsg(0, 0, socket.MSG_ERRQUEUE)
@@ -128,7 +128,7 @@ class Reachability(Network):
     async def _talk(
         self, word: bytes, peer: tuple[str, int], heard: asyncio.Event, seconds: float
     ) -> bool:
-        """Repeat the word until the peer's has come and it has had time to hear ours."""
+        """Resend the nonce until the peer's has arrived and the peer has had time to get ours."""
         loop = asyncio.get_running_loop()
         end = loop.time() + seconds
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM | socket.SOCK_CLOEXEC) as mouth:
