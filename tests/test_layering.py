@@ -22,7 +22,7 @@ FOLDERS = ("daemon", "client", "packaging", "tests", "tools")
 # not those in its own line; the modules of one package may import each other.
 LAYERS = {
     "muster_common": """
-        redaction shapes root_paths saved_text durations
+        redaction shapes transition root_paths saved_text durations
         messages toml_text
         errors atomic_files corosync_timeouts interruption
         spec
@@ -121,6 +121,7 @@ OTHERS = {  # what a project package may import beside itself
 SHARED = {
     "muster": {
         "muster_common.redaction",
+        "muster_common.transition",
         "muster_common.root_paths",
         "muster_common.saved_text",
         "muster_common.toml_text",

@@ -330,6 +330,21 @@ class PlanDifference:
 
 
 @dataclass(frozen=True)
+class PlanAction:
+    """Something that Pacemaker would do once the plan is applied, as crm_simulate predicts it.
+
+    `action` is start, stop, restart, reload, move, migrate, promote, demote or fence. `node` is
+    where it happens; a move goes from there to `to`. `resource` is empty for a fence.
+    """
+
+    action: str
+    resource: str
+    node: str
+    to: str = ""
+    why: str = ""
+
+
+@dataclass(frozen=True)
 class Plan:
     """`GET /v1/plan`: every difference, and the commands of `muster apply`; `plan` is its name."""
 
@@ -337,6 +352,8 @@ class Plan:
     commands: tuple[PlanCommand, ...] = ()
     differences: tuple[PlanDifference, ...] = ()
     schema: int = SCHEMA
+    effects: tuple[PlanAction, ...] = ()
+    effects_unknown: str = ""  # why the effects could not be predicted; empty if they were
 
 
 @dataclass(frozen=True)

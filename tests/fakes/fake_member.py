@@ -3,6 +3,7 @@
 import json
 from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address
+from pathlib import Path
 from xml.etree import ElementTree
 
 from fake_node import EMPTY_CIB, MEMBERS, FakeNode
@@ -113,6 +114,11 @@ class FakeMember(FakeNode):
             case ["node", "standby" | "unstandby" as wanted, name]:
                 if name in self.nodes:
                     self.nodes[name]["standby"] = str(wanted == "standby").lower()
+            case ["-f", file, "stonith", "update", *rest]:
+                live, self.live = self.live, Path(file).read_text()
+                self._pcs(["stonith", "update", *rest], stdin)
+                Path(file).write_text(self.live)
+                self.live = live
             case ["stonith", "update", device, *pairs]:
                 assert device == DEVICE
                 self._update_device(dict(pair.split("=", 1) for pair in pairs))

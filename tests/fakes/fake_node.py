@@ -209,6 +209,9 @@ class FakeNode:
         played = getattr(self, f"_{program}")(list(argv[1:]), stdin)
         return played if isinstance(played, Ran) else Ran(0, played or "", "")
 
+    def _crm_simulate(self, *_: object) -> str:
+        return '<pacemaker-result><status code="0"/></pacemaker-result>'
+
     def _systemctl(self, words: list[str], _: bytes) -> str:
         verb, names = words[0], [word for word in words[1:] if not word.startswith("-")]
         if verb == "daemon-reload":

@@ -2,6 +2,7 @@
 
 import { type Follower, muster } from "./daemon";
 import type { Plan } from "./documents";
+import { effects } from "./effects";
 
 const _ = cockpit.gettext;
 const format = cockpit.format;
@@ -154,6 +155,7 @@ export function apply(follower: Follower, plan: Plan): Action {
       ...(restart ? [_("This stops the whole cluster, changes it, and starts it again.")] : []),
       _("These commands run, and nothing else:"),
       ...plan.commands.map((each) => `\`${each.command}\``),
+      ...effects(plan),
     ],
     typed: `sudo muster apply ${restart ? "--allow-restart " : ""}${plan.plan}`,
     danger: restart,

@@ -5,6 +5,7 @@ import { type ReactNode, useContext, useState } from "react";
 import { apply } from "./actions";
 import { type Follower, Refusal, plan, preflight } from "./daemon";
 import type { Plan, Preflight } from "./documents";
+import { effects } from "./effects";
 import { Asking, Refused, Section, Sentence, State } from "./parts";
 import type { Mood } from "./words";
 
@@ -119,6 +120,11 @@ export function PlanAndDrift({ follower }: { follower: Follower }) {
             <pre className="muster-output">
               {found.commands.map((each) => each.command).join("\n")}
             </pre>
+            <List>
+              {effects(found).map((each, place) => (
+                <ListItem key={place}>{each}</ListItem>
+              ))}
+            </List>
             <Button isDisabled={!allowed} onClick={() => ask(apply(follower, found))}>
               {_("Apply")}
             </Button>

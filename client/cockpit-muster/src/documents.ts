@@ -145,11 +145,21 @@ export interface PlanDifference {
   id: string;
 }
 
+export interface PlanAction {
+  action: string;
+  resource: string;
+  node: string;
+  to: string;
+  why: string;
+}
+
 export interface Plan {
   plan: string;
   commands: PlanCommand[];
   differences: PlanDifference[];
   schema: number;
+  effects: PlanAction[];
+  effects_unknown: string;
 }
 
 export interface Event {

@@ -5,6 +5,8 @@ from dataclasses import dataclass
 from enum import Enum, IntEnum, StrEnum, auto
 from typing import NamedTuple
 
+from muster_common.transition import Action
+
 
 class Part(StrEnum):
     """The part of an element that holds a value."""
@@ -149,6 +151,8 @@ class Comparison:
     commands: tuple[PlannedCommand, ...] = ()
     differences: tuple[Difference, ...] = ()
     unfollowed: tuple[str, ...] = ()
+    effects: tuple[Action, ...] = ()  # what Pacemaker would do after the commands
+    effects_unknown: str = ""  # why that could not be predicted
 
 
 class Stage(IntEnum):

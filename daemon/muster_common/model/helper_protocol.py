@@ -20,9 +20,8 @@ from muster_common.spec.editions import NEWEST
 from muster_common.spec.schema import CLUSTER_NAME, HOST_NAME, INSTANCE_ID, STRICT, Edition, Tags
 
 LINE_LIMIT = 65_536  # bytes of a request
-# Bytes of a whole answer line. A comparison takes some 400 for each resource that differs, and
-# Pacemaker manages a few thousand.
-ANSWER_LIMIT = 2 * 1024 * 1024
+# Bytes of a whole answer line. A comparison takes about 400 for each value that differs.
+ANSWER_LIMIT = 6 * 1024 * 1024
 
 SHARED_SPEC_LIMIT = 58_000  # characters; a request and a message between nodes have room for it
 

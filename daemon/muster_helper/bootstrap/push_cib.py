@@ -5,7 +5,6 @@ undone.
 """
 
 from collections.abc import Iterator
-from pathlib import Path
 
 from muster_common.cib import corosync_conf, reader
 from muster_common.errors import HelperError
@@ -58,7 +57,7 @@ def configure(host: Host, params: ConfigureParams) -> Done:
     changed += tuple(node_attributes.apply(host, spec, members))
     host.say("the configuration is pushed into the cluster")
     host.reach("configure:middle-compared")
-    _push(host, file)
+    push(host, cib.seed(host), file.read_bytes())
     host.reach("configure:middle-pushed")
     difference = lacking(whole, found.again().cib)
     if difference:
@@ -93,17 +92,18 @@ def _words(difference: tuple[str, ...]) -> str:
     return "; ".join(difference[:5])
 
 
-def _push(host: Host, file: Path) -> None:
-    """Apply the difference between seed and built CIB as one patch.
+def push(host: Host, before: bytes, after: bytes) -> None:
+    """Apply the difference between two CIBs to the running cluster, as one patch.
 
     A patch leaves alone what Pacemaker itself has added since (nodes, its version, ...), and the
     cluster applies all of it or nothing.
     """
     with host.scratch() as folder:
-        seed = folder / "seed.xml"
-        seed.write_bytes(cib.seed(host))
+        old, new = folder / "before.xml", folder / "after.xml"
+        old.write_bytes(before)
+        new.write_bytes(after)
         difference = host.run(
-            ["crm_diff", "--no-version", "--original", str(seed), "--new", str(file)],
+            ["crm_diff", "--no-version", "--original", str(old), "--new", str(new)],
             timeout=_CIB_TIMEOUT,
         )
     # crm_diff(8) exits 1 when the files differ, like diff(1)

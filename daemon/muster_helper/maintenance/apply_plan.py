@@ -12,11 +12,12 @@ from muster_common.messages.cluster.running import (
 from muster_common.model.config_diff import PlannedCommand
 from muster_common.model.helper_protocol import ApplyParams, Done
 from muster_common.redaction import command_line
-from muster_helper.bootstrap import full_restart
+from muster_helper.bootstrap import full_restart, push_cib
 from muster_helper.checks import preconditions
 from muster_helper.checks.guards import own_spec, refuse
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import agent_swap, pcs_tokens
+from muster_helper.cluster import agent_swap, offline, pcs_tokens
+from muster_helper.maintenance import prediction
 from muster_helper.maintenance.diff_config import compared
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
@@ -40,8 +41,11 @@ def apply(host: Host, params: ApplyParams) -> Done:
         if device is not None:
             pcs_tokens.authorize_device(host, device)
     while_running = [command for command in plan.commands if not command.restart]
-    for command in while_running:
-        _run(host, command, after)
+    if len(while_running) > offline.MANY and all(map(prediction.changes_cib, while_running)):
+        _run_as_one(found, while_running)
+    else:
+        for command in while_running:
+            _run(host, command, after)
     while_stopped = plan.commands[len(while_running) : -1]  # the last one starts it again
     if while_stopped:
         with full_restart.around(found.again()) as deaf:
@@ -51,6 +55,16 @@ def apply(host: Host, params: ApplyParams) -> Done:
     if left:
         raise HelperError(PLAN_INCOMPLETE(why="; ".join(each.why for each in left)), refused=False)
     return Done(tuple(command_line(command.line) for command in plan.commands))
+
+
+def _run_as_one(found: Snapshot, commands: list[PlannedCommand]) -> None:
+    """Run the commands on a copy, and load the result: one by one they would take too long."""
+    host = found.host
+    changed = prediction.applied(
+        host, found.cib, commands, lambda words: host.say(command_line(("pcs", *words)))
+    )
+    push_cib.push(host, ElementTree.tostring(found.cib), ElementTree.tostring(changed))
+    host.reach("apply:middle")
 
 
 def _run(host: Host, command: PlannedCommand, after: ElementTree.Element) -> None:

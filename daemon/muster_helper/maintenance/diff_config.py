@@ -17,12 +17,18 @@ from muster_helper.checks import members
 from muster_helper.checks.guards import unless_of_cluster, unless_running
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_swap, cib, stonith_device
+from muster_helper.maintenance import prediction
 from muster_helper.system.node import Host
 
 
 def compare(host: Host, params: CompareParams) -> Comparison:
     """Build the spec offline, and compare the cluster with the result."""
-    return compared(Snapshot(host, params.configure.identity), params)[0]
+    found = Snapshot(host, params.configure.identity)
+    plan, swapped = compared(found, params)
+    if not plan.commands:
+        return plan
+    effects, unknown = prediction.effects(found, swapped, plan.commands)
+    return replace(plan, effects=effects, effects_unknown=unknown)
 
 
 def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Element]:

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from muster_api.models import Plan, PlanCommand, PlanDifference
+from muster_api.models import Plan, PlanAction, PlanCommand, PlanDifference
 from muster_common.errors import MusterError
 from muster_common.messages.cluster import running as messages
 from muster_common.model.config_diff import Comparison, PlannedCommand
@@ -104,4 +104,6 @@ def _public(found: Comparison) -> Plan:
         PlanDifference(each.what, each.live, each.wanted, each.drift, each.cure, each.kind, each.id)
         for each in found.differences
     )
-    return Plan(found.digest, commands, differences)
+    effects = tuple(PlanAction(**vars(each)) for each in found.effects)
+    unknown = found.effects_unknown
+    return Plan(found.digest, commands, differences, effects=effects, effects_unknown=unknown)

@@ -134,6 +134,13 @@ def test_many_plans_at_once_share_comparisons(pair: Pair) -> None:
     assert 1 <= after - before <= 10
 
 
+def test_a_plan_predicts_a_restart(pair: Pair) -> None:
+    pair.write(BEFORE.replace('fake = "a"', 'fake = "a", state = "/run/idle"'))
+    found = pair.plan(pair.conductor, 2)
+    effects = [(each["action"], each["resource"]) for each in found["effects"]]
+    assert (effects, found["effects_unknown"]) == ([("restart", "idle")], "")
+
+
 def test_exactly_the_plan_is_applied_and_a_second_one_is_empty(pair: Pair) -> None:
     pair.write(SPEC.format(fake="b", token=10000) + ADDED)
     here = pair.conductor

@@ -4,6 +4,7 @@ import argparse
 import json
 
 from muster.cli.context import Context
+from muster.display import predictions
 from muster.display.layout import FAINT, ODD, STRONG, Screen
 from muster_api.constants import Exit
 from muster_api.json_fields import Document, flag, rows, text
@@ -12,8 +13,9 @@ EXAMPLE = """example, after muster.toml was changed on every node:
   muster plan && echo "nothing to do"
 
 It changes nothing. If the spec was changed, it shows the commands that `muster
-apply` would run. Manual changes to the cluster are drift: they are reported,
-not reverted. Exit code 0: no difference; 2: changes to apply; 6: only drift."""
+apply` would run, and which resources would stop, restart, move or be promoted.
+Manual changes are drift: they are shown, and stay. Exit code 0: no difference;
+2: something to apply; 6: only drift."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
@@ -35,7 +37,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
 
 
 def draw(document: Document, screen: Screen) -> list[str]:
-    """Return the lines: differences, then commands with their reasons."""
+    """Return the lines: differences, commands, and their effects on the resources."""
     differences, commands = rows(document, "differences"), rows(document, "commands")
     if not differences:
         return ["the cluster matches the spec"]
@@ -50,6 +52,9 @@ def draw(document: Document, screen: Screen) -> list[str]:
     for command in commands:
         restart = "  (stops the whole cluster)" if flag(command, "restart") else ""
         lines.append(f"{screen.paint('run', STRONG)}     {text(command, 'command')}{restart}")
+    if commands and "effects" in document:  # musterd of 0.1.0 predicts nothing
+        effects, unknown = rows(document, "effects"), text(document, "effects_unknown")
+        lines += predictions.draw(effects, unknown, screen)
     if commands:
         lines.append(f"plan {text(document, 'plan')[:12]}: sudo muster apply")
     return lines

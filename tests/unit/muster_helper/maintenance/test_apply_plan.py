@@ -11,10 +11,12 @@ from muster_common.messages.cluster.files import CLUSTER_DIFFERS, SPEC_CHANGED
 from muster_common.messages.cluster.running import PLAN_OUTDATED, RESTART_NOT_ALLOWED
 from muster_common.model.config_diff import Place
 from muster_common.model.helper_protocol import ApplyParams, CompareParams
+from muster_common.transition import Action
 from muster_helper.bootstrap.build_cib import build
 from muster_helper.bootstrap.write_cluster_files import lay
 from muster_helper.maintenance.apply_plan import apply
 from muster_helper.maintenance.diff_config import compare
+from muster_helper.system.subprocesses import Ran
 from refused import refused
 
 
@@ -118,3 +120,21 @@ def test_another_cluster_is_not_compared(member: FakeMember) -> None:
     other = replace(params(member).configure, identity=replace(IDENTITY, uuid="f" * 32))
     with refused(CLUSTER_DIFFERS):
         compare(member.host(), CompareParams(other, ()))
+
+
+def test_a_plan_has_the_effects_that_pacemaker_predicts_for_the_changed_cib(member):
+    change_spec(member, '[[resource]]\nid = "more"\nagent = "ocf:pacemaker:Dummy"')
+
+    def simulate(_words):
+        start = '<rsc_action action="start" resource="more" node="a"/>'
+        actions = start if b'id="more"' in member.stdins[-1] else ""
+        return Ran(0, f'<x><actions>{actions}</actions><status code="0"/></x>', "")
+
+    member.answers["crm_simulate"] = simulate
+    assert compare(member.host(), params(member, "resource")).effects == (
+        Action("start", "more", "a"),
+    )
+    member.answers["crm_simulate"] = Ran(78, "", "invalid configuration")
+    found = compare(member.host(), params(member, "resource"))
+    assert found.commands
+    assert "invalid configuration" in found.effects_unknown
