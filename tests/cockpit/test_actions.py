@@ -11,6 +11,7 @@ from muster_api.models import (
     FindingStatus,
     Operation,
     Plan,
+    PlanAction,
     PlanCommand,
     PlanDifference,
     Preflight,
@@ -153,10 +154,8 @@ def test_move_asks_where_to(client: Host, visit: Open) -> None:
     seen.confirm("Move")
     seen.shows("Done")
     asked = (client.commands / "asked").read_text("utf-8").splitlines()
-    assert asked == [
-        f"--move --resource networking-group --node {NODE} --lifetime PT10M",
-        "--clear --resource networking-group",
-    ]
+    assert asked == [f"--move --resource networking-group --node {NODE} --lifetime PT10M"]
+    seen.shows("cli-prefer-networking-group")
 
 
 def test_plan_is_applied_as_it_was_seen(host: Host, visit: Open) -> None:
@@ -174,12 +173,13 @@ def test_plan_is_applied_as_it_was_seen(host: Host, visit: Open) -> None:
                 "stonith-enabled", "false", "true", drift=True, cure="type `pcs property`"
             ),
         ),
+        effects=(PlanAction("restart", "web-server", NODE),),
     )
     host.musterd.raw["/v1/plan"] = counted(asdict(plan))
     host.musterd.raw["/v1/apply"] = counted(operation("done", "applied", "apply"), "202 Accepted")
     seen = visit(host.page)
     seen.page.get_by_role("button", name="Compare").click()
-    seen.shows("changed by hand", "new in muster.toml")
+    seen.shows("changed by hand", "new in muster.toml", f"web-server restarts on {NODE}.")
     seen.capture("plan")
     seen.page.get_by_role("button", name="Apply").click()
     seen.confirm("Apply")

@@ -46,7 +46,9 @@ def pacemaker(folder: Path, monkeypatch) -> Path:
         fails = f'[ ! -e {log}.broken ] || {{ echo "no quorum" >&2; exit 1; }}'
         program(folder, name, f'echo {name} "$@" >> {log}\n{fails}')
     prints(folder, "crm_mon", SHOWN)
-    prints(folder, "cibadmin", CIB)
+    (folder / "cibadmin.out").write_text(CIB)
+    changes = f'echo cibadmin "$@" >> {log}'
+    program(folder, "cibadmin", f'[ "$1" = --query ] && cat {folder}/cibadmin.out || {changes}')
     helper(folder, monkeypatch, {})
     monkeypatch.setenv("PATH", str(folder), prepend=":")
     return log

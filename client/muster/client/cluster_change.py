@@ -137,9 +137,13 @@ def user() -> Trusted:
     return Trusted(re.sub(r"[^A-Za-z0-9._-]", "_", name)[:32])
 
 
-def clear_move(resource: Trusted) -> Command:
-    """Return the command that removes the constraint by which a resource was moved."""
-    return Command(["crm_resource", "--clear", "--resource", resource])
+def clear_move(constraint: Trusted) -> Command:
+    """Return the command that deletes the constraint of a move, if it exists.
+
+    `crm_resource --clear` would delete an administrator's bans too.
+    """
+    element = f'<rsc_location id="{constraint}"/>'
+    return Command(["cibadmin", "--delete", "--scope", "constraints", "--xml-text", element])
 
 
 def ask_reboot(member: Trusted, by: Trusted, since: float, program: Trusted) -> Command:

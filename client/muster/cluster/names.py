@@ -14,7 +14,7 @@ from muster.errors import ClientError
 HOSTS = "/etc/hosts"  # root writes the address of every node into it
 _REMOTES = "resources//primitive[@class='ocf'][@provider='pacemaker'][@type='remote']"
 _MAPS = "resources//primitive[@class='stonith']/instance_attributes/nvpair[@name='pcmk_host_map']"
-_RESOURCES = frozenset({"primitive", "group", "clone", "master", "bundle"})
+RESOURCES = frozenset({"primitive", "group", "clone", "master", "bundle"})
 _INSTANCE_ID = re.compile(r"i-[0-9a-f]+")
 
 
@@ -26,10 +26,10 @@ def node(typed: Trusted) -> Trusted:
     Raises:
         ClientError: the cluster has no such node, or does not show its configuration.
     """
-    wanted, cib = typed.strip() or os.uname().nodename, _configuration()
-    known = {each.get("uname", "") for each in cib.iterfind("nodes/node")}
-    known |= {each.get("id", "") for each in cib.iterfind(_REMOTES)}
-    found = {wanted} & known or _mapped(cib, wanted) & known or _aliased(cib, wanted, known)
+    wanted, held = typed.strip() or os.uname().nodename, _configuration()
+    known = {each.get("uname", "") for each in held.iterfind("nodes/node")}
+    known |= {each.get("id", "") for each in held.iterfind(_REMOTES)}
+    found = {wanted} & known or _mapped(held, wanted) & known or _aliased(held, wanted, known)
     if not found and _INSTANCE_ID.fullmatch(wanted):  # only agents for EC2 map instance ids
         found = known.intersection(root_helper.nodes_of(Trusted(wanted)))
     if len(found) != 1:
@@ -44,7 +44,7 @@ def node(typed: Trusted) -> Trusted:
 def resource(typed: Trusted) -> Trusted:
     """Return the resource, group, clone or bundle with this id. Raises ClientError."""
     parts = _configuration().iterfind("resources//*")
-    if not any(each.tag in _RESOURCES and each.get("id") == typed for each in parts):
+    if not any(each.tag in RESOURCES and each.get("id") == typed for each in parts):
         raise ClientError(
             f"{typed} is not a resource of the cluster",
             why="the CIB has no resource, group or clone with this id",
@@ -74,15 +74,7 @@ def is_dc(name: Trusted) -> bool:
     return dc is not None and dc.get("name") == name
 
 
-def is_promoted(name: Trusted) -> bool:
-    """Return True if an instance of this resource is promoted. Raises ClientError."""
-    return any(
-        each.get("id", "").partition(":")[0] == name and each.get("role") in {"Promoted", "Master"}
-        for each in crm_mon.shown().iterfind("resources//resource")
-    )
-
-
-def _aliased(cib: Element, typed: str, known: set[str]) -> set[str]:
+def _aliased(held: Element, typed: str, known: set[str]) -> set[str]:
     """Return the nodes with this address, or this name in another case, with or without domain."""
     typed = typed.lower().removesuffix(".")
     if not re.fullmatch(r"[0-9.]+", typed):
@@ -94,7 +86,7 @@ def _aliased(cib: Element, typed: str, known: set[str]) -> set[str]:
         }
     found = {
         each.get("id", "")
-        for each in cib.iterfind(_REMOTES)
+        for each in held.iterfind(_REMOTES)
         if each.find(f"instance_attributes/nvpair[@name='server'][@value='{typed}']") is not None
     }
     with suppress(OSError), open(HOSTS, encoding="utf-8", errors="replace") as hosts:
@@ -103,18 +95,22 @@ def _aliased(cib: Element, typed: str, known: set[str]) -> set[str]:
     return found & known
 
 
-def _mapped(cib: Element, instance_id: str) -> set[str]:
+def _mapped(held: Element, instance_id: str) -> set[str]:
     """Return the names that the fence devices map to an instance."""
     pairs = (
-        pair for each in cib.iterfind(_MAPS) for pair in re.split(r"[;\s]", each.get("value", ""))
+        pair for each in held.iterfind(_MAPS) for pair in re.split(r"[;\s]", each.get("value", ""))
     )
     return {parts[0] for pair in pairs if (parts := re.split("[:=]", pair))[1:] == [instance_id]}
 
 
-def _configuration() -> Element:
+def cib() -> Element:
+    """Return the running CIB. Raises ClientError."""
     try:
-        cib = ElementTree.fromstring(output("cibadmin", "--query"))  # noqa: S314 (Pacemaker's own)
+        return ElementTree.fromstring(output("cibadmin", "--query"))  # noqa: S314 (Pacemaker's own)
     except ElementTree.ParseError as error:
         raise ClientError("cannot read the CIB", why=str(error), fix="sudo pcs status") from error
-    found = cib.find("configuration")
+
+
+def _configuration() -> Element:
+    found = cib().find("configuration")
     return Element("configuration") if found is None else found

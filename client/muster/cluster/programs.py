@@ -14,7 +14,11 @@ def environment() -> dict[str, str]:
 
 
 def output(
-    *words: str, said: str = "", codes: frozenset[int] = frozenset({0}), seconds: float = SECONDS
+    *words: str,
+    said: str = "",
+    codes: frozenset[int] = frozenset({0}),
+    seconds: float = SECONDS,
+    folder: str | None = None,
 ) -> str:
     """Return what a program prints.
 
@@ -23,6 +27,7 @@ def output(
         said: its standard input.
         codes: the exit codes of success.
         seconds: its time limit.
+        folder: its working directory.
 
     Raises:
         ClientError: it ended otherwise.
@@ -36,6 +41,7 @@ def output(
             check=False,
             timeout=seconds,
             env=environment(),
+            cwd=folder,
         )
     except (OSError, subprocess.TimeoutExpired) as error:
         late = isinstance(error, subprocess.TimeoutExpired)

@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from dataclasses import replace
 
+from muster_api.constants import Work
 from muster_api.models import Operation
 from muster_common.errors import MusterError
 from muster_common.messages.cluster.running import NOT_DC, PLAN_APPLYING, PLAN_UNDER_WAY
@@ -84,6 +85,8 @@ class Requests:
         request = maintenance.checked(state, request)
         running = self.operations.running(request.work, request.target)
         if running is not None:
+            if request.work is Work.MOVE:  # root may have refused the earlier destination
+                self._maintenance[running.id] = request
             return running
         operation = self._new(request.work, asked_by, "running", member=request.target)
         self._maintenance[operation.id] = request

@@ -6,7 +6,7 @@ from muster.cli import maintenance
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
 from muster.client import cluster_change
-from muster.cluster import names
+from muster.cluster import moves, names
 from muster.cluster.trusted import NOTHING
 from muster_api.constants import Work
 from muster_api.json_fields import Document, rows, text
@@ -17,7 +17,8 @@ EXAMPLE = """example, on any member:
   sudo muster move vip-10-0-0-100-group ip-10-0-0-12
 
 Without NODE, Pacemaker chooses. The constraint that moves the resource is
-removed afterwards, so the resource may move again when a node fails."""
+removed afterwards; all others stay. A move is refused if a constraint would
+keep the resource from NODE, or bring it back."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
@@ -34,7 +35,8 @@ def run(options: argparse.Namespace, context: Context) -> int:
     operation = context.client.maintain(Work.MOVE, options.resource, options.node)
     resource, status = names.resource(options.resource), context.client.status()
     to = names.node(options.node) if options.node else NOTHING
-    promoted, before = names.is_promoted(resource), _parts(status, resource)
+    move = moves.prepare(resource, to, context.wall(), context.complain)
+    before = _parts(status, resource)
     left = {text(one, "node") for one in before}
 
     def again() -> Document:
@@ -46,11 +48,11 @@ def run(options: argparse.Namespace, context: Context) -> int:
         return {**operation, "state": "done" if started else "running"}
 
     try:
-        for words in cluster_change.commands(Work.MOVE, resource, to, promoted=promoted):
+        for words in cluster_change.commands(Work.MOVE, move.resource, to, promoted=move.promoted):
             cluster_change.run(words, context.say)
         return follow(operation, context, options.timeout, again if before else None)
     finally:
-        cluster_change.run(cluster_change.clear_move(resource), context.say)
+        cluster_change.run(cluster_change.clear_move(move.constraint), context.say)
 
 
 def _parts(status: Document, resource: str) -> list[Document]:

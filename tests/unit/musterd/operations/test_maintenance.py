@@ -262,3 +262,11 @@ def test_a_node_does_not_leave_with_an_unmanaged_resource():
 
 def test_an_unmanaged_resource_elsewhere_does_not_stop_a_reboot():
     assert checked(seeing(**holding(unmanaged="web")), Request(Work.REBOOT, THIRD)).target == THIRD
+
+
+def test_a_move_that_root_refused_does_not_decide_when_the_next_one_is_done():
+    taken = requests.Requests(SystemRandom(), lambda: "now")
+    taken.maintain(seeing(), "uid 0", Request(Work.MOVE, "web", THIRD))
+    taken.maintain(seeing(), "uid 0", Request(Work.MOVE, "web"))
+    taken.settle(seeing(resources=running_on(FIRST).resources))
+    assert taken.operations.running(Work.MOVE, "web") is None

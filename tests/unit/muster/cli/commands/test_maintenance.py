@@ -70,7 +70,7 @@ def test_root_runs_what_is_shown_once_musterd_has_checked_it(
         ("maintenance on", "pcs property set maintenance-mode=true"),
         ("reboot i-09", "crm_attribute --node db9 "),
         ("reboot --cancel i-01", "crm_attribute --node db1 "),
-        ("move pg i-02", "crm_resource --move --resource pg --node db2 --promoted "),
+        ("move pg i-02", "crm_resource --move --resource pg-clone --node db2 --promoted "),
     ],
 )
 def test_root_acts_on_the_typed_name_whatever_musterd_answers(
@@ -183,7 +183,7 @@ def test_the_constraint_of_a_move_is_removed_even_if_it_fails(
 ) -> None:
     accept(musterd, state="done", member="web")
     move = "crm_resource --move --resource web --node db3 --lifetime PT10M"
-    clear = "crm_resource --clear --resource web"
+    clear = 'cibadmin --delete --scope constraints --xml-text <rsc_location id="cli-prefer-web"/>'
     assert cli.main(["move", "web", "db3"], context) == 0
     assert ran.read_text().splitlines() == [move, clear]
     Path(f"{ran}.broken").touch()

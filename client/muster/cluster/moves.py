@@ -1,0 +1,259 @@
+"""Checks a move before it is made: it must arrive, stay, and remove nobody else's constraint.
+
+`crm_resource --move` adds one constraint. With a destination, it also deletes a ban from that node
+and the constraint of an earlier move.
+"""
+
+import re
+from collections.abc import Callable, Iterator
+from copy import deepcopy
+from dataclasses import dataclass
+from datetime import datetime
+from xml.etree.ElementTree import Element, SubElement
+
+from muster.cluster import crm_mon, names, simulation
+from muster.cluster.trusted import Trusted
+from muster.errors import ClientError
+from muster_common.transition import Action
+
+_PROMOTED = frozenset({"Promoted", "Master"})
+_MOVES = frozenset({"move", "migrate"})
+_SCORE = "master-"  # prefix of the node attributes in which agents keep promotion scores
+
+
+@dataclass(frozen=True)
+class Move:
+    """One move, resolved against the running cluster.
+
+    Attributes:
+        resource: the id that the constraint names; for a promoted instance, its clone.
+        to: the destination; "" lets Pacemaker choose.
+        source: the node that it leaves.
+        promoted: whether the promoted role moves.
+        primitives: the resources that must arrive.
+    """
+
+    resource: Trusted
+    to: Trusted
+    source: str
+    promoted: bool
+    primitives: frozenset[str]
+
+    @property
+    def constraint(self) -> Trusted:
+        """Return the id that crm_resource gives the constraint."""
+        if self.to:
+            return Trusted(f"cli-prefer-{self.resource}")
+        return Trusted(f"cli-ban-{self.resource}-on-{self.source}")
+
+
+def prepare(resource: Trusted, to: Trusted, now: float, warn: Callable[[str], object]) -> Move:
+    """Return the move, once a simulation has shown that it works.
+
+    Args:
+        resource: a resource, group, clone or bundle.
+        to: a node, or "".
+        now: seconds since 1970.
+        warn: is told if crm_simulate fails; the move then goes ahead.
+
+    Raises:
+        ClientError: it would not arrive, move back, or delete a constraint.
+    """
+    cib = names.cib()
+    move = _resolved(cib, crm_mon.shown(), resource, to)
+    moving = deepcopy(cib)
+    _make_way(moving, move, now)
+    try:
+        problem = _simulated(moving, move)
+    except ClientError as error:
+        warn(f"cannot predict the move: {error.why}")
+        return move
+    if problem is not None:
+        raise problem
+    return move
+
+
+def _resolved(cib: Element, shown: Element, resource: Trusted, to: Trusted) -> Move:
+    found = [
+        (top, each)
+        for top in cib.iterfind("configuration/resources/*")
+        for each in top.iter()
+        if each.get("id") == resource
+    ]
+    if not found:  # deleted meanwhile: crm_resource reports it
+        return Move(resource, to, "", False, frozenset())
+    top, element = found[0]
+    primitives = frozenset(each.get("id", "") for each in element.iter("primitive"))
+    instances = [
+        each
+        for each in shown.iterfind("resources//resource")
+        if each.get("id", "").partition(":")[0] in primitives
+    ]
+    promoted = [each for each in instances if each.get("role") in _PROMOTED]
+    if top.tag == "bundle" and not promoted:  # the containers move, and the rest with them
+        instances = shown.findall(f"resources/bundle[@id='{top.get('id')}']/replica/resource")
+        instances = [each for each in instances if each.get("id") not in primitives]
+        primitives = frozenset(each.get("id", "") for each in instances)
+    elif top.tag == "bundle":  # a role moves between guest nodes, which is not simulated
+        return Move(resource, to, _first_node(promoted), True, frozenset())
+    named = Trusted(top.get("id", "")) if promoted else resource
+    return Move(named, to, _first_node(promoted or instances), bool(promoted), primitives)
+
+
+def _first_node(instances: list[Element]) -> str:
+    nodes = (node.get("name", "") for each in instances for node in each.iter("node"))
+    return min(nodes, default="")
+
+
+def _make_way(cib: Element, move: Move, now: float) -> None:
+    """Remove the expired constraints that crm_resource replaces; refuse if one is in force."""
+    replaced = {move.constraint, f"cli-ban-{move.resource}-on-{move.to}"}
+    for section in cib.iterfind("configuration/constraints"):
+        for each in [one for one in section if one.get("id") in replaced]:
+            if not _has_expired(each, now):
+                name = each.get("id")
+                raise ClientError(
+                    f"{move.resource} was not moved",
+                    why=f"the move would delete the constraint {name}",
+                    fix=f"sudo pcs constraint delete {name}, if it is no longer needed",
+                )
+            section.remove(each)
+
+
+def _has_expired(constraint: Element, now: float) -> bool:
+    lifetime = constraint.find("rule/date_expression[@operation='lt']")
+    date, _, rest = (lifetime.get("end", "") if lifetime is not None else "").partition(" ")
+    try:
+        return datetime.fromisoformat(f"{date}T{rest.replace(' ', '')}").timestamp() < now
+    except ValueError:
+        return False
+
+
+def _simulated(cib: Element, move: Move) -> ClientError | None:
+    """Return why the move is pointless, None if it is not. Raises ClientError."""
+    section = cib.find("configuration/constraints")
+    if section is None or not (move.source and move.primitives):
+        return None
+    node, score = (move.to, "INFINITY") if move.to else (move.source, "-INFINITY")
+    role = {"role": "Promoted"} if move.promoted else {}
+    SubElement(
+        section, "rsc_location", role, id=move.constraint, rsc=move.resource, node=node, score=score
+    )
+    actions, moved = simulation.settled(cib)
+    if move.promoted:  # a promotion may take a second transition
+        more, moved = simulation.settled(moved)
+        actions += more
+    arrived = _destination(actions, move)
+    if not arrived or move.to not in {"", arrived}:
+        where = move.to or "another node"
+        why = f"Pacemaker would not run it on {where}"
+        return _refusal(why, cib, move, move.to, move.source, arrives=False)
+    for constraints in moved.iterfind("configuration/constraints"):
+        constraints[:] = [each for each in constraints if each.get("id") != move.constraint]
+    if move.promoted:
+        _swap_scores(moved, move, arrived)
+    if back := _destination(simulation.settled(moved)[0], move):
+        way = "back" if back == move.source else "on"
+        why = f"it would move {way} to {back} as soon as the move's constraint is removed"
+        return _refusal(why, moved, move, arrived, back, arrives=True)
+    return None
+
+
+def _destination(actions: tuple[Action, ...], move: Move) -> str:
+    """Return the node to which these actions take the resource, "" for none."""
+    own = [each for each in actions if each.resource in move.primitives]
+    if move.promoted:
+        return next((each.to or each.node for each in own if each.action == "promote"), "")
+    return next((each.to for each in own if each.action in _MOVES), "")
+
+
+def _swap_scores(cib: Element, move: Move, arrived: str) -> None:
+    """Give the new primary the promotion score of the old one, as its agent would."""
+    nodes = (*cib.iterfind("configuration/nodes/node"), *cib.iterfind("status/node_state"))
+    for primitive in move.primitives:
+        old, new = (
+            [
+                pair
+                for node in nodes
+                if node.get("uname") == name
+                for pair in node.iterfind(f".//nvpair[@name='{_SCORE}{primitive}']")
+            ]
+            for name in (move.source, arrived)
+        )
+        for one, other in zip(old, new, strict=False):
+            score = one.get("value", "")
+            one.set("value", other.get("value", ""))
+            other.set("value", score)
+
+
+def _refusal(
+    why: str, cib: Element, move: Move, shunned: str, preferred: str, *, arrives: bool
+) -> ClientError:
+    """Name the constraints that keep the resource from one node, or draw it to another."""
+    related, colocations = _related(cib, move)
+    causes = [*_locations(cib, move, related, shunned, preferred)] or colocations
+    if causes:
+        why += f", because of the constraint {', '.join(causes)}"
+        fix = f"change it in the spec, or: sudo pcs constraint delete {' '.join(causes)}"
+    elif arrives:
+        why += ", because its resource-stickiness is too low"
+        fix = f"sudo pcs resource meta {move.resource} resource-stickiness=100"
+    else:
+        fix = "sudo crm_simulate -L --show-scores; look for failures and promotion scores"
+    return ClientError(f"{move.resource} was not moved", why=why, fix=fix)
+
+
+def _related(cib: Element, move: Move) -> tuple[set[str], list[str]]:
+    """Return the ids that are placed together with the resource, and the colocations among them."""
+    links = [
+        ("", {each.get("id", "") for each in top.iter() if each.tag in names.RESOURCES})
+        for top in cib.iterfind("configuration/resources/*")
+    ]
+    for each in cib.iterfind("configuration/constraints/rsc_colocation"):
+        ends = {each.get("rsc", ""), each.get("with-rsc", "")} - {""}
+        ends |= {ref.get("id", "") for ref in each.iter("resource_ref")}
+        links.append((each.get("id", ""), ends))
+    related = {str(move.resource)}
+    while more := {name for _, ends in links if ends & related for name in ends} - related:
+        related |= more
+    return related, [name for name, ends in links if name and ends & related]
+
+
+def _locations(
+    cib: Element, move: Move, related: set[str], shunned: str, preferred: str
+) -> Iterator[str]:
+    for each in cib.iterfind("configuration/constraints/rsc_location"):
+        named = {each.get("rsc", ""), *(ref.get("id", "") for ref in each.iter("resource_ref"))}
+        applies = named & related or _matches(each.get("rsc-pattern"), related)
+        if not applies or each.get("id") == move.constraint:
+            continue
+        if _is_for_failures(each):
+            continue
+        node = each.get("node") or _only_node(each)
+        scores = (one.get("score", "") for one in each.iter())
+        against = any(score.startswith("-") for score in scores)
+        if not node or (against and shunned in {"", node}) or (not against and node == preferred):
+            yield each.get("id", "")
+
+
+def _only_node(location: Element) -> str:
+    """Return the node of a rule such as crm_resource writes, "" for any other rule."""
+    terms = location.findall(".//expression")
+    named = location.find("rule/expression[@attribute='#uname'][@operation='eq']")
+    return named.get("value", "") if named is not None and len(terms) == 1 else ""
+
+
+def _is_for_failures(location: Element) -> bool:
+    """Return True for muster's own bans after a failed start."""
+    terms = location.iter("expression")
+    return any(each.get("attribute", "").startswith("fail-count-") for each in terms)
+
+
+def _matches(pattern: str | None, ids: set[str]) -> bool:
+    if pattern is None:
+        return False
+    try:
+        expression = re.compile(pattern.removeprefix("!"))
+    except re.error:
+        return True
+    return any(bool(expression.search(name)) != pattern.startswith("!") for name in ids)

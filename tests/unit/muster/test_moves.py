@@ -1,0 +1,62 @@
+"""A move is refused if it would not arrive, not stay, or delete somebody's constraint."""
+
+import re
+from xml.etree.ElementTree import fromstring
+
+import pytest
+
+from muster.cluster import moves
+from muster.errors import ClientError
+from muster_common.transition import Action
+
+NOW = 1_767_225_600  # 2026-01-01
+SHOWN = '<x><resources><resource id="app"><node name="a"/></resource></resources></x>'
+THERE, BACK = (Action("move", "app", "a", "b"),), (Action("move", "app", "b", "a"),)
+
+
+def location(name, node, score, resource="app"):
+    return f'<rsc_location id="{name}" rsc="{resource}" node="{node}" score="{score}"/>'
+
+
+@pytest.fixture
+def prepare(monkeypatch):
+    """Prepare a move of `app` in a cluster with these constraints and simulated transitions."""
+
+    def run(constraints, *transitions, to="b"):
+        resources = '<resources><group id="g"><primitive id="app"/></group></resources>'
+        parts = f"{resources}<constraints>{constraints}</constraints>"
+        cib = fromstring(f"<cib><configuration>{parts}</configuration></cib>")
+        ahead = iter(transitions)
+        monkeypatch.setattr(moves.names, "cib", lambda: cib)
+        monkeypatch.setattr(moves.crm_mon, "shown", lambda: fromstring(SHOWN))
+        monkeypatch.setattr(moves.simulation, "settled", lambda given: (next(ahead), given))
+        return moves.prepare("app", to, NOW, pytest.fail)
+
+    return run
+
+
+def test_only_the_constraint_of_the_move_is_its_own(prepare):
+    ban = location("cli-ban-app-on-c", "c", "-INFINITY")
+    assert prepare(ban, THERE, ()).constraint == "cli-prefer-app"
+    assert prepare(ban, THERE, (), to="").constraint == "cli-ban-app-on-a"
+
+
+@pytest.mark.parametrize(
+    ("constraint", "transitions", "said"),
+    [
+        (location("cli-ban-app-on-b", "b", "-INFINITY"), (), "delete the constraint cli-ban-app"),
+        (location("cli-prefer-app", "a", "INFINITY"), (), "delete the constraint cli-prefer-app"),
+        (location("home", "a", "500", "g"), (THERE, BACK), "back to a .* constraint home$"),
+        (location("never", "b", "-INFINITY"), ((),), "not run it on b, .* constraint never$"),
+        ("", (THERE, BACK), "resource-stickiness"),
+    ],
+)
+def test_a_pointless_or_destructive_move_is_refused(prepare, constraint, transitions, said):
+    with pytest.raises(ClientError) as refusal:
+        prepare(location("unrelated", "c", "-5") + constraint, *transitions)
+    assert re.search(said, refusal.value.why)
+
+
+def test_the_expired_constraint_of_a_killed_move_is_replaced(prepare):
+    rule = '<rule><date_expression operation="lt" end="2025-12-31 23:00:00 +01:00"/></rule>'
+    assert prepare(f'<rsc_location id="cli-prefer-app">{rule}</rsc_location>', THERE, ()).to == "b"
