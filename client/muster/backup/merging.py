@@ -1,14 +1,15 @@
-"""Puts the configuration of a backup into that of the running cluster. Pure.
+"""Merges the configuration of a backup into that of the running cluster. Pure.
 
-In the cluster that the backup is of, all becomes as it was but nodes, fencing devices and what
-Pacemaker itself notes. A cluster that was formed in its place has other nodes, and in another
-region other addresses: what it has stays, and only what it lacks is added.
+In the cluster that the backup was made of, everything is restored except nodes, remote nodes, fence
+devices and the properties that Pacemaker sets. A new cluster has other nodes, and in another region
+other addresses: it keeps what it has and gets what it lacks. `left_out` names the rest.
 """
 
 from collections.abc import Iterator
 from copy import deepcopy
 from xml.etree.ElementTree import Element, SubElement
 
+from muster.backup import differences as diff
 from muster.errors import ClientError
 from muster_common.redaction import shown
 
@@ -16,35 +17,37 @@ SECTIONS = (
     *("crm_config", "resources", "constraints", "rsc_defaults", "op_defaults"),
     *("fencing-topology", "alerts", "acls", "tags"),
 )
-# Written by Pacemaker and pcs, and true only for the cluster they were written for.
+# Written by Pacemaker and pcs, and valid only in the cluster they were written for.
 OWN_OPTIONS = frozenset(
     {"cluster-infrastructure", "cluster-name", "dc-version", "have-watchdog", "last-lrm-refresh"}
 )
 # The spec of a new cluster has its addresses; in another region those of the old one do not exist.
 _ADDRESS_AGENTS = frozenset({"IPaddr2", "awsaddress", "awsvip", "awseip", "aws-vpc-move-ip"})
 _SETS = frozenset({"cluster_property_set", "meta_attributes"})
-_REFERENCES = ("rsc", "with-rsc", "first", "then")
+_CONTAINERS = frozenset({"group", "clone", "master"})
+_REFERENCES = ("rsc", "with-rsc", "first", "then", "reference")
+_NO_ID = frozenset({"resource_ref", "obj_ref", "role"})  # their `id` is a reference
+_NODE_STATE = ("standby", "maintenance", "master-", "muster-")  # prefixes of node attributes
 
 
 def merged(running: Element, kept: Element) -> Element:
-    """Return the running CIB with the sections of a backup.
+    """Return the running CIB with the sections of a backup of the same cluster.
 
     Raises:
-        ClientError: one of them is no CIB.
+        ClientError: one of them is not a CIB.
     """
-    wanted = deepcopy(running)
-    here, there = (_configuration(cib) for cib in (wanted, kept))
+    wanted, live = deepcopy(running), _configuration(running)
+    here, there = _configuration(wanted), deepcopy(_configuration(kept))
     for name in SECTIONS:
         old, new = here.find(name), there.find(name)
         if old is None and new is None:
             continue
         section = SubElement(here, name) if old is None else old
-        before, after = list(section), list(new) if new is not None else []
-        if name == "resources":
-            before, after = _with_own_devices(before, after)
-        if name == "crm_config":
-            after = _with_own_options(before, after)
-        section[:] = [deepcopy(one) for one in after]
+        after = list(new) if new is not None else []
+        section[:] = _with_own_options(list(section), after) if name == "crm_config" else after
+    joined = _keep_nodes_and_devices(here, live)
+    _keep_references(here, live, joined | (_node_names(live) - _node_names(there)))
+    _drop_dangling(here, set())
     return wanted
 
 
@@ -52,75 +55,185 @@ def added(running: Element, kept: Element) -> Element:
     """Return the CIB of a new cluster with what only the backup of the old one has.
 
     Raises:
-        ClientError: one of them is no CIB.
+        ClientError: one of them is not a CIB.
     """
     wanted = deepcopy(running)
-    here, there = _configuration(wanted), _without_places(_configuration(kept))
+    here, there = _configuration(wanted), deepcopy(_configuration(kept))
+    own = _ids(here)
+    _remove(there, {one.get("id", "") for one in _primitives(there) if _is_local(one)} - own)
     for name in SECTIONS:
         old, new = here.find(name), there.find(name)
         if new is not None and name != "fencing-topology":  # it names the old nodes
-            _add(SubElement(here, name) if old is None else old, new)
-    known = {one.get("id", "") for one in here.iterfind("resources//*")}
-    for section in (*here.iterfind("constraints"), *here.iterfind("tags")):
-        section[:] = [one for one in section if _named(one) <= known]
+            _add(SubElement(here, name) if old is None else old, new, own)
+    _drop_dangling(here, own)
     return wanted
 
 
 def differences(running: Element, wanted: Element) -> list[str]:
-    """Return a line for each part that is added (+), removed (-) or changed (~); no secrets."""
-    before, after = (dict(_parts(_configuration(cib))) for cib in (running, wanted))
-    lines = []
-    for key in dict.fromkeys((*before, *after)):
-        old, new = before.get(key), after.get(key)
-        if old != new:
-            sign = "+" if old is None else "-" if new is None else "~"
-            said = " ".join(_shown(key[1], *pair) for pair in (old if new is None else new) or ())
-            lines.append(" ".join(filter(None, (sign, *key, said))))
+    """Return a line for each element that is added (+), removed (-) or changed (~); no secrets."""
+    return diff.between(_configuration(running), _configuration(wanted))
+
+
+def left_out(wanted: Element, kept: Element) -> list[str]:
+    """Return a line for everything in the backup that the restored cluster will not have."""
+    here, there = _configuration(wanted), _configuration(kept)
+    lines = [line for key, line in diff.lacking(here, there) if key[-1] not in OWN_OPTIONS]
+    has = set(_node_values(here))
+    lines += (
+        f"node {node} {kind} {name} = {shown(name, value)}"
+        for node, kind, name, value in _node_values(there)
+        if (node, kind, name, value) not in has and (node in _node_names(here) or name != "zone")
+    )
     return lines
-
-
-def _shown(part: str, attribute: str, value: str) -> str:
-    """Return an attribute of a part without secrets; "" stands for the value of an nvpair."""
-    return f"{attribute}={shown(attribute, value)}" if attribute else f"= {shown(part, value)}"
 
 
 def strangers(running: Element, wanted: Element) -> list[str]:
     """Return the names of nodes in constraints that the running cluster does not have."""
-    nodes = {node.get("uname") for node in _configuration(running).iterfind("nodes/node")}
-    places = _configuration(wanted).iterfind("constraints/rsc_location[@node]")
-    return sorted({place.get("node", "") for place in places} - nodes)
+    here = _configuration(wanted)
+    places = here.iterfind("constraints/rsc_location[@node]")
+    terms = here.iterfind("constraints//expression[@attribute='#uname'][@value]")
+    named = {one.get("node", "") for one in places} | {one.get("value", "") for one in terms}
+    guests = {one.get("value", "") for one in here.iterfind(".//nvpair[@name='remote-node']")}
+    return sorted(named - guests - _node_names(_configuration(running)))
 
 
 def _configuration(cib: Element) -> Element:
     found = cib.find("configuration")
     if cib.tag != "cib" or found is None:
-        raise ClientError("this is no configuration of Pacemaker", fix="muster backup makes one")
+        raise ClientError("this is not a Pacemaker configuration", fix="muster backup makes one")
     return found
 
 
-def _without_places(configuration: Element) -> Element:
-    """Return a copy without the resources that belong to the old nodes, or to their region."""
-    copied = deepcopy(configuration)
-    for parent in (*copied.iterfind("resources"), *copied.iterfind("resources//group")):
-        parent[:] = [
-            one
-            for one in parent
-            if one.get("class") != "stonith" and one.get("type") not in _ADDRESS_AGENTS
-        ]
-    for section in copied.iterfind("resources"):
-        section[:] = [one for one in section if one.tag != "group" or len(one)]
-    return copied
+def _primitives(configuration: Element) -> list[Element]:
+    return configuration.findall("resources//primitive")
 
 
-def _add(here: Element, there: Element) -> None:
-    """Add what one part of the configuration lacks; what both have stays as it is here."""
+def _is_remote(primitive: Element) -> bool:
+    return (primitive.get("provider"), primitive.get("type")) == ("pacemaker", "remote")
+
+
+def _is_local(primitive: Element) -> bool:
+    """Return True for a resource that is tied to particular instances or to their region."""
+    fences = primitive.get("class") == "stonith"
+    return fences or _is_remote(primitive) or primitive.get("type") in _ADDRESS_AGENTS
+
+
+def _ids(within: Element) -> set[str]:
+    parts = (one for section in within if section.tag != "nodes" for one in section.iter())
+    return {one.get("id", "") for one in parts if one.tag not in _NO_ID} - {""}
+
+
+def _node_names(configuration: Element) -> set[str]:
+    members = {node.get("uname", "") for node in configuration.iterfind("nodes/node")}
+    return members | {one.get("id", "") for one in _primitives(configuration) if _is_remote(one)}
+
+
+def _node_values(configuration: Element) -> Iterator[tuple[str, str, str, str]]:
+    """Yield node, kind, name and value of the node attributes that are not runtime state."""
+    for node in configuration.iterfind("nodes/node"):
+        for held in node:
+            kind = "utilization" if held.tag == "utilization" else "attribute"
+            for pair in held.iterfind("nvpair"):
+                if not pair.get("name", "").startswith(_NODE_STATE):
+                    yield node.get("uname", ""), kind, pair.get("name", ""), pair.get("value", "")
+
+
+def _remove(configuration: Element, ids: set[str]) -> None:
+    """Remove these primitives, and the groups and clones that become empty."""
+    for section in configuration.iterfind("resources"):
+        _prune(section, ids)
+
+
+def _prune(parent: Element, ids: set[str]) -> None:
+    for one in list(parent):
+        if one.tag in _CONTAINERS or one.tag == "bundle":
+            _prune(one, ids)
+        is_empty = one.tag in _CONTAINERS and one.find(".//primitive") is None
+        if is_empty or (one.tag == "primitive" and one.get("id") in ids):
+            parent.remove(one)
+
+
+def _keep_nodes_and_devices(here: Element, live: Element) -> set[str]:
+    """Keep the running fence devices and remote nodes: they name instances that exist.
+
+    Returns:
+        The ids of those that the backup does not have.
+    """
+    own = {
+        one.get("id", ""): one
+        for one in _primitives(live)
+        if one.get("class") == "stonith" or _is_remote(one)
+    }
+    left = {one.get("id", "") for one in _primitives(here) if _is_remote(one)} - own.keys()
+    _remove(here, left)
+    joined = own.keys() - {one.get("id", "") for one in _primitives(here)}
+    for parent in list(here.iterfind("resources//primitive/..")):
+        parent[:] = [deepcopy(own.get(one.get("id", ""), one)) for one in parent]
+    rest, taken = deepcopy(live), _ids(here)
+    _remove(rest, {one.get("id", "") for one in _primitives(live)} - joined)
+    for section in here.iterfind("resources"):
+        for top in rest.iterfind("resources/*"):
+            inside = [one for one in top.iter("primitive") if one.get("id") in joined]
+            if inside:
+                section.extend(inside if top.get("id") in taken else [top])
+    return joined | (_ids(here) - taken)
+
+
+def _keep_references(here: Element, live: Element, joined: set[str]) -> None:
+    """Keep the constraints and fencing levels of nodes and devices that the backup lacks."""
+    taken = _ids(here)
+    for name in ("constraints", "fencing-topology"):
+        for section in here.iterfind(name):
+            section.extend(
+                deepcopy(one)
+                for one in live.iterfind(f"{name}/*")
+                if one.get("id") not in taken
+                and {*_named(one), one.get("node", ""), one.get("target", "")} & joined
+            )
+
+
+def _drop_dangling(here: Element, own: set[str]) -> None:
+    """Remove what refers to a missing id, unless the cluster has it already (`own`)."""
+    parents = [*here.iterfind("tags"), *here.iterfind("constraints"), *here.iterfind("acls/*")]
+    for parent in parents:
+        known = _ids(here) | {node.get("id", "") for node in here.iterfind("nodes/node")}
+        parent[:] = [one for one in parent if one.get("id") in own or _named(one) <= known]
+
+
+def _add(here: Element, there: Element, own: set[str]) -> None:
+    """Add the children that an element lacks; those that both have stay as they are here."""
     known = {_key(one): one for one in here}
+    position = None  # behind the previous resource of the backup's group
     for one in there:
-        own = known.get(_key(one))
-        if own is None and (here.tag != "group" or one.tag == "primitive"):
-            here.append(deepcopy(one))
-        elif own is not None and (own.tag in _SETS or own.tag == "group"):
-            _add(own, one)
+        found = known.get(_key(one))
+        if found is not None:
+            if found.tag in _SETS or found.tag in _CONTAINERS:
+                _add(found, one, own)
+            position = list(here).index(found) + 1 if here.tag == "group" else None
+        elif (new := _without(one, own)) is not None and _fits(here, new):
+            position = _first_position(here, there) if position is None else position
+            here.insert(position, new)
+            position = position + 1 if here.tag == "group" else None
+
+
+def _first_position(here: Element, there: Element) -> int:
+    """Return where a new child goes: in a group, before the first one that the backup has too."""
+    keys = {_key(one) for one in there if one.tag == "primitive"}
+    shared = (n for n, one in enumerate(here) if here.tag == "group" and _key(one) in keys)
+    return next(shared, len(here))
+
+
+def _fits(parent: Element, child: Element) -> bool:
+    """Return False for options of a group or clone of the spec, and a clone's second resource."""
+    return parent.tag not in _CONTAINERS or (parent.tag, child.tag) == ("group", "primitive")
+
+
+def _without(one: Element, own: set[str]) -> Element | None:
+    """Return a copy without the primitives that exist already; None if an id is still taken."""
+    holder = Element("resources")
+    holder.append(deepcopy(one))
+    _prune(holder, own)
+    return holder[0] if len(holder) and not _ids(holder) & own else None
 
 
 def _key(one: Element) -> tuple[str, str]:
@@ -128,42 +241,18 @@ def _key(one: Element) -> tuple[str, str]:
 
 
 def _named(one: Element) -> set[str]:
-    """Return the resources that a constraint or a tag names."""
+    """Return the ids that a constraint, tag or ACL permission refers to."""
     parts = (*one.iter("resource_ref"), *one.iter("obj_ref"))
     direct = (one.get(key, "") for key in _REFERENCES)
     return {name for name in (*direct, *(part.get("id", "") for part in parts)) if name}
 
 
-def _with_own_devices(
-    before: list[Element], after: list[Element]
-) -> tuple[list[Element], list[Element]]:
-    """Keep the running cluster's fencing devices: theirs name instances that exist."""
-    own = [one for one in before if one.get("class") == "stonith"]
-    names = {one.get("id") for one in own}
-    return before, [*own, *(one for one in after if one.get("id") not in names)]
-
-
 def _with_own_options(before: list[Element], after: list[Element]) -> list[Element]:
-    """Keep what Pacemaker has noted of itself."""
+    """Keep the properties that Pacemaker sets itself."""
     own = [pair for group in before for pair in group if pair.get("name") in OWN_OPTIONS]
-    groups = [deepcopy(one) for one in after] or [Element("cluster_property_set", id="cib-options")]
+    groups = after or [Element("cluster_property_set", id="cib-options")]
     for group in groups:
         group[:] = [pair for pair in group if pair.get("name") not in OWN_OPTIONS]
-    groups[0].extend(own)
+    home = next((one.get("id") for one in before if any(pair in own for pair in one)), None)
+    next((one for one in groups if one.get("id") == home), groups[0]).extend(own)
     return groups
-
-
-def _parts(
-    within: Element, around: str = ""
-) -> Iterator[tuple[tuple[str, str], list[tuple[str, str]]]]:
-    """Yield every part with an id: its kind and name, and what it says."""
-    for one in within:
-        if one.tag in {"nodes", "status"}:
-            continue
-        name = one.get("id", "")
-        if one.tag == "nvpair":
-            yield (around, one.get("name", "")), [("", one.get("value", ""))]
-            continue
-        if name:
-            yield (one.tag, name), [pair for pair in sorted(one.items()) if pair[0] != "id"]
-        yield from _parts(one, name or around)

@@ -1,10 +1,12 @@
 """Standby, moves, maintenance and rolling reboots on a running cluster, under a client."""
 
+import re
 from collections.abc import Iterator
 
 import pytest
 
 from grown import Grown, assert_one_cluster, founded, place, until_rebooted
+from muster_common.model.reboot_mark import REBOOTS
 from observe import (
     said,
     spec_as_user_data,
@@ -82,7 +84,59 @@ def test_in_maintenance_nothing_moves(grown: Grown) -> None:
     lab, node = grown.lab, grown.nodes[0].instance_id
     said(lab, node, "muster", "maintenance", "on", "--wait")
     assert "muster maintenance off" in refused(grown, "muster", "move", "net")
+    for work in (("reboot", holder(grown)), ("reboot", "--all"), ("standby", holder(grown))):
+        assert "muster maintenance off" in refused(grown, "muster", *work)
     said(lab, node, "muster", "maintenance", "off", "--wait")
+    assert REBOOTS not in said(lab, node, "cibadmin", "--query", "--scope", "nodes")
+
+
+def test_a_node_with_an_unmanaged_resource_is_not_rebooted(grown: Grown) -> None:
+    lab, node, held = grown.lab, grown.nodes[0].instance_id, holder(grown)
+    said(lab, node, "pcs", "resource", "unmanage", "net")
+    until(lab, node, lambda now: not all(each["managed"] for each in now["resources"]))
+    assert "pcs resource manage" in refused(grown, "muster", "reboot", held)
+    said(lab, node, "pcs", "resource", "manage", "net")
+    until(lab, node, lambda now: not now["findings"])
+
+
+def constraints(grown: Grown) -> list[str]:
+    """The ids of the location constraints."""
+    shown = said(grown.lab, grown.nodes[0].instance_id, "cibadmin", "--query")
+    return re.findall(r'<rsc_location [^>]*?\bid="([^"]+)"', shown)
+
+
+def test_a_move_keeps_an_administrators_ban(grown: Grown) -> None:
+    lab, node = grown.lab, grown.nodes[0].instance_id
+    held, banned = holder(grown), other(grown)
+    said(lab, node, "pcs", "resource", "ban", "net", banned)
+    assert f"cli-ban-net-on-{banned}" in refused(grown, "muster", "move", "net", banned)
+    assert not lab.run(node, "muster", "move", "net").stderr
+    assert holder(grown) not in {held, banned}
+    assert constraints(grown) == [f"cli-ban-net-on-{banned}"]
+    said(lab, node, "pcs", "resource", "clear", "net")
+
+
+def test_a_move_that_would_bounce_back_is_refused(grown: Grown) -> None:
+    lab, node, held = grown.lab, grown.nodes[0].instance_id, holder(grown)
+    said(lab, node, "pcs", "constraint", "location", "add", "home", "net", held, "INFINITY")
+    assert "constraint home" in refused(grown, "muster", "move", "net")
+    assert (holder(grown), constraints(grown)) == (held, ["home"])
+    said(lab, node, "pcs", "constraint", "delete", "home")
+
+
+def test_a_restore_shows_and_restores_the_order_of_a_group(grown: Grown) -> None:
+    lab, node = grown.lab, grown.nodes[0].instance_id
+    for name in ("disk", "app"):
+        said(lab, node, "pcs", "resource", "create", name, "ocf:pacemaker:Dummy", "--group", "g")
+    said(lab, node, "muster", "backup", "--output", "/root/kept.tar.gz")
+    said(lab, node, "pcs", "resource", "group", "add", "g", "app", "--before", "disk")
+    said(lab, node, "pcs", "resource", "update", "app", "state=/run/other", "--wait")
+    shown = said(lab, node, "muster", "restore", "/root/kept.tar.gz")
+    assert "group g has the order disk app, was app disk" in shown
+    assert "effect  restart app on" in shown
+    again = said(lab, node, "muster", "restore", "/root/kept.tar.gz")
+    assert again == "the cluster is configured like the backup"
+    said(lab, node, "pcs", "resource", "delete", "g")
 
 
 def test_all_nodes_are_patched_and_rebooted_one_after_another(grown: Grown) -> None:

@@ -1,11 +1,13 @@
 """`muster restore`: gives the running cluster the configuration of a backup."""
 
 import argparse
+from dataclasses import asdict
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from muster.cli.context import Context, require_root
 from muster.cluster.programs import output
+from muster.display import predictions
 from muster.errors import ClientError
 from muster_api.constants import Exit
 
@@ -13,9 +15,10 @@ EXAMPLE = """examples, on any member:
   sudo muster restore --dry-run web.tar.gz
   sudo muster restore web.tar.gz
 
-Restores resources, constraints, properties and alerts; nodes and fence devices
-are kept. If the cluster no longer exists, first form a new one from the
-backup's muster.toml; restore then adds the missing elements."""
+Resources, constraints, properties and alerts are restored; nodes, remote nodes
+and fence devices stay. For a cluster that is gone, form a new one with the
+backup's muster.toml first: it then gets what it lacks. The output lists each
+change, its effect on the resources, and everything that is not restored."""
 
 # crm_diff(8) exits 1 when the files differ, like diff(1).
 _DIFFER = frozenset({0, 1})
@@ -33,6 +36,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     from xml.etree import ElementTree  # late: it takes 10 ms
 
     from muster.backup import contents, merging
+    from muster.cluster import simulation
 
     require_root("change the cluster")
     text, backup = output("cibadmin", "--query"), contents.read(Path(options.file))
@@ -43,9 +47,20 @@ def run(options: argparse.Namespace, context: Context) -> int:
         raise ClientError(f"{options.file} is broken", why=str(error)) from error
     another = contents.is_of_another_cluster(backup)
     wanted = merging.added(running, kept) if another else merging.merged(running, kept)
-    lines = merging.differences(running, wanted)
+    lines, left_out = merging.differences(running, wanted), merging.left_out(wanted, kept)
     same = "lacks nothing of the backup" if another else "is configured like the backup"
-    context.say(*(lines or [f"the cluster {same}"]))
+    context.say(*(lines or ["nothing is restored" if left_out else f"the cluster {same}"]))
+    if lines:
+        try:
+            actions, unknown = [*map(asdict, simulation.caused(running, wanted))], ""
+        except ClientError as error:
+            actions, unknown = [], f"{error.what}: {error.why}"
+        context.say(*predictions.draw(actions, unknown, context.screen()))
+    if left_out:
+        context.say(
+            *(f"left out: {line}" for line in left_out),
+            "add what you need to the spec, or with pcs; cib.xml in the backup has the definitions",
+        )
     if missing := merging.strangers(running, wanted):
         context.say(f"constraints name nodes that this cluster does not have: {', '.join(missing)}")
     if not lines or options.dry_run:
