@@ -3,17 +3,33 @@
 from collections.abc import Iterator
 
 from muster_common.messages import spec as messages
+from muster_common.messages.limits import TOO_MANY_ENTRIES
 from muster_common.messages.message import Problem
 from muster_common.spec.schema import Spec
 from muster_common.tables.checks import at
 from muster_common.tables.facts import NO_FACTS, Facts
 from muster_common.tables.registry import TABLES
 
+# Up to these sizes, commands stay within their time limits and messages within their sizes.
+MOST_RESOURCES, MOST_CONSTRAINTS = 500, 1000
+
 
 def validate(spec: Spec, facts: Facts = NO_FACTS) -> tuple[Problem, ...]:
     """Return every problem of a spec, each with its dotted spec key in `params["key"]`."""
+    if too_large := tuple(_too_large(spec)):
+        return too_large
     found = (problem for each in TABLES for problem in each.validate(spec, facts))
     return (*found, *_duplicate_ids(spec))
+
+
+def _too_large(spec: Spec) -> Iterator[Problem]:
+    sizes = (
+        ("resource", len(spec.resource), MOST_RESOURCES),
+        ("constraint", len(spec.constraint), MOST_CONSTRAINTS),
+    )
+    for table, count, most in sizes:
+        if count > most:
+            yield from at(f"{table}.{most}", TOO_MANY_ENTRIES(table=table, count=count, most=most))
 
 
 def _duplicate_ids(spec: Spec) -> Iterator[Problem]:
