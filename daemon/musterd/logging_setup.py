@@ -1,4 +1,4 @@
-"""The log: one line an entry, logfmt after a sentence; in the journal each key is a field too.
+"""Logging: one line per entry, a message followed by logfmt; each key is also a journal field.
 
 So `journalctl MUSTER_PHASE=founding` finds an entry (docs/journal.md). Outside systemd the lines go
 to standard error.
@@ -28,7 +28,7 @@ Send = Callable[..., object]
 
 
 def to_stderr(line: str, **_fields: object) -> None:
-    """Write the line of an entry where no journal is."""
+    """Write an entry's line to standard error, for use without a journal."""
     sys.stderr.write(f"{line}\n")
 
 
@@ -91,7 +91,7 @@ class _Sender(logging.Handler):
 
 
 def _entry(record: logging.LogRecord) -> EventDict:
-    """Return what a record says, by name; structlog's have a dict as their message."""
+    """Return a record's fields by name; structlog's records have a dict as their message."""
     entry: EventDict = (
         {**record.msg}
         if isinstance(record.msg, dict)
@@ -103,7 +103,7 @@ def _entry(record: logging.LogRecord) -> EventDict:
 
 
 def _shown(name: str, text: str) -> str:
-    """Hide what must not be logged: a net under code that never passes any."""
+    """Redact secrets, as a safety net: no code should pass any."""
     # JSON can hold half a letter ("\ud800"), for which python3-systemd raises.
     text = text.encode("utf-8", "replace").decode()
     return HIDDEN if _TOKEN_PREFIX in text else logged(name, text)

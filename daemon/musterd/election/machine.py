@@ -328,7 +328,7 @@ def _propose(state: State, sender: str, propose: Propose, now: float) -> Result:
 
 
 def _must_not_replace(held: Accepted, propose: Propose) -> bool:
-    """Return True if the held proposal must stay; replacing it requires votes from all nodes."""
+    """Return True if the held proposal must stay: the leader has not heard from every node."""
     return (
         held.proposal.roster != propose.proposal.roster
         and held.proposal.uuid != propose.proposal.uuid

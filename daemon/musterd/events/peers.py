@@ -176,7 +176,7 @@ class ClusterSeen(Event):
         return shown != set(queries.names(state)) or remotes != known
 
     def _was_moved(self, state: NodeState) -> bool:
-        """Return True if a resource left a node that is still there: a constraint may be why."""
+        """Return True if a resource left a node that is still online, e.g. due to a constraint."""
         if self.cluster is None or state.cluster is None:
             return False
         before = {one.id: one.node for one in state.cluster.resources if not one.clone}

@@ -23,7 +23,7 @@ class ControlDoor(Protocol):
         """
 
     def events(self, since: float) -> tuple[Event, ...]:
-        """Return the kept events with `seconds` greater than `since`, oldest first (-1: all)."""
+        """Return the retained events with `seconds` above `since`, oldest first (-1: all)."""
 
     def follow(self, since: float) -> AsyncIterator[Event]:
         """Yield the same events and then each new one; ends when the engine stops."""

@@ -144,7 +144,7 @@ class Cloud(Protocol):
         """Return instance type -> its capabilities; unknown ones are left out."""
 
     async def attributes(self, instances: tuple[Instance, ...]) -> Mapping[str, Attributes]:
-        """Return instance id -> what decides whether it can be stopped and started again."""
+        """Return instance id -> the attributes that affect stopping and starting it."""
 
     async def ending(self, instance_ids: tuple[str, ...]) -> frozenset[str]:
         """Return those of the instances that are terminated when their system shuts down."""
@@ -213,7 +213,7 @@ class Secrets(Protocol):
     """The one configured source of the cluster token."""
 
     async def token(self) -> str:
-        """Return the token text (created by the first node to ask). Raises SecretError."""
+        """Return the token text, which the first node creates. Raises SecretError."""
 
 
 class Peers(Protocol):

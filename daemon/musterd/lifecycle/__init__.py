@@ -1,1 +1,1 @@
-"""Pure: what a node does next, from blank to member and out again."""
+"""Pure logic for a node's next step: founding, joining and leaving a cluster."""

@@ -1,8 +1,8 @@
-"""Facts against the founding decision -> what this node does next. Called again after every change.
+"""Derives this node's next step from its facts and the founding decision, after every change.
 
-Every member does its own part from the decision; nobody commands anybody. The order on one node is
-prepare, lay, start, (conductor: build, configure), trust, probe; each step's `done` is read off
-the node itself, so a restart costs a survey and nothing else.
+Every member derives its own part from the decision; no node commands another. The order on one node
+is prepare, lay, start, (conductor: build, configure), trust, probe. Each step's `done` is read from
+the node itself, so a restart costs only a survey.
 """
 
 from collections.abc import Mapping
@@ -29,7 +29,7 @@ STRAGGLER_PATIENCE = 45.0  # seconds the conductor waits for the last member bef
 
 @dataclass(frozen=True)
 class Founding:
-    """Everything that decides this node's next step."""
+    """The inputs that determine this node's next step."""
 
     membership: Membership | None
     own_id: str
@@ -49,7 +49,7 @@ class Founding:
 
 
 def admission(facts: NodeFacts | None) -> NextStep:
-    """Return what keeps this node from an election, or is left to do first; else an empty one."""
+    """Return the obstacle or step that precedes an election; an empty step if there is none."""
     if facts is None:
         return NextStep(waiting_for=(phases.SURVEY_AWAITED(),))
     if facts.corosync is CorosyncConfig.FOREIGN:
@@ -66,9 +66,9 @@ def admission(facts: NodeFacts | None) -> NextStep:
 
 
 def after(verb: Verb, facts: NodeFacts) -> NodeFacts:
-    """Return the facts as a verb's success leaves them, until the next look at the node.
+    """Return the predicted facts after a verb succeeds, valid until the next survey.
 
-    A look costs a third of a second of a small machine; between two steps nothing else changes.
+    A survey takes a third of a second on a small machine; nothing else changes between two steps.
     """
     match verb:
         case Verb.PREPARE:
@@ -93,7 +93,7 @@ def after(verb: Verb, facts: NodeFacts) -> NodeFacts:
 
 
 def next_step(now: Founding) -> NextStep:
-    """Return what this node does next; an empty one when its part is done and verified."""
+    """Return this node's next step; an empty one when its part is done and verified."""
     first = admission(now.facts)
     if first != NextStep() or now.facts is None or now.membership is None:
         return first
@@ -115,7 +115,7 @@ def next_step(now: Founding) -> NextStep:
 
 
 def configured(cluster: ClusterState | None, wanted: tuple[str, ...]) -> bool:
-    """Return True if the running cluster has every resource that the spec asks for."""
+    """Return True if the running cluster has every resource that the spec defines."""
     if cluster is None:
         return False
     return set(wanted) <= {resource.id for resource in cluster.resources}
@@ -140,10 +140,10 @@ def settled(
     *,
     started: bool = True,
 ) -> Problems:
-    """Return what the cluster still has to do; empty when everything wanted is started.
+    """Return the cluster's outstanding work; empty when all wanted resources are started.
 
     Args:
-        cluster: what Pacemaker says.
+        cluster: Pacemaker's state.
         wanted: resource ids.
         needs: resource id -> the resources without which it does not start.
         started: False where it is enough that Pacemaker has them.
@@ -167,7 +167,7 @@ def settled(
 
 
 def resting(cluster: ClusterState, needs: Mapping[str, frozenset[str]]) -> frozenset[str]:
-    """Return the resources that nobody is to start, and those that cannot start without them."""
+    """Return the resources that are stopped on purpose, and those that depend on them."""
     states: dict[str, set[bool]] = {}
     for one in cluster.resources:
         idle = one.is_held and one.state is ResourceState.STOPPED
@@ -181,7 +181,7 @@ def resting(cluster: ClusterState, needs: Mapping[str, frozenset[str]]) -> froze
 def not_running(
     cluster: ClusterState, needs: Mapping[str, frozenset[str]]
 ) -> dict[str, tuple[ResourceState, ...]]:
-    """Return the resources that are to run and do not, with the states of their instances.
+    """Return the resources that should run but do not, with the states of their instances.
 
     A clone has an instance for each node, also for one that is offline, on standby, or where it
     may not run.
@@ -222,7 +222,7 @@ def _start(now: Founding, founded: Membership) -> NextStep:
 
 
 def _conduct(now: Founding, facts: NodeFacts, founded: Membership) -> NextStep:
-    """What only the conductor does: the configuration, once everybody is there."""
+    """Return the conductor's own step: the configuration, once all members are online."""
     if configured(now.cluster, now.wanted):
         return NextStep()
     if now.pushed:
@@ -245,7 +245,7 @@ def _conduct(now: Founding, facts: NodeFacts, founded: Membership) -> NextStep:
 
 
 def own_rest(facts: NodeFacts, *, need_proof: bool) -> NextStep | None:
-    """Return what every member still owes once Corosync runs, None when nothing."""
+    """Return a member's remaining step once Corosync runs, None if there is none."""
     if not facts.trusted:
         return NextStep(Step(Verb.TRUST, phases.PCS_UNAUTHENTICATED()))
     if need_proof:

@@ -1,4 +1,4 @@
-"""When the founding is complete, and what is still missing."""
+"""Determines whether the founding is complete, and lists the unmet conditions."""
 
 from muster_common.messages import phases
 from muster_common.messages.message import Problems
@@ -13,7 +13,7 @@ from musterd.state.node_state import NodeState, once
 
 
 def unverified(state: NodeState) -> Problems:
-    """Return what is still to be seen before the conductor may say `formed`."""
+    """Return the unmet conditions for the conductor to report `formed`."""
     waiting, cluster = unready(state), state.membership
     if waiting or cluster is None:
         return waiting
@@ -23,7 +23,7 @@ def unverified(state: NodeState) -> Problems:
 
 @once
 def unready(state: NodeState) -> Problems:
-    """Return what is still to be seen before a real fence proves anything."""
+    """Return the unmet conditions for a meaningful fence test."""
     waiting = next_step.of(state).waiting_for
     if waiting or state.cluster is None:
         return waiting or (phases.PACEMAKER_AWAITED(),)
@@ -64,8 +64,8 @@ def _unreached(state: NodeState) -> Problems:
 def may_say_formed(state: NodeState) -> bool:
     """Return True if the founding is complete as far as this node can know.
 
-    The conductor must have verified everything; others follow a member that says so, once their
-    own part is done.
+    The conductor must have verified everything; others follow a member that reports `formed`, once
+    their own part is done.
     """
     if state.membership is None or state.formed or state.settings is None or state.facts is None:
         return False

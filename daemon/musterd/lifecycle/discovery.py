@@ -1,8 +1,8 @@
-"""What EC2 answers -> candidates and the roster, and whether that view can be trusted yet.
+"""Derives the candidates and the roster from EC2's responses, and confirms that view.
 
-Three answers are three things: an error (keep what was known, say so), an empty list (EC2 knows
-no such instance, not even this one: it lags), a list. None of them shrinks the roster; only an
-instance that EC2 explicitly calls terminated leaves it.
+There are three kinds of response: an error (keep the known state and report it), an empty list (EC2
+lists no such instance, not even this one, so it is stale), and a list. None of them shrinks the
+roster; only an instance that EC2 explicitly reports as terminated leaves it.
 """
 
 from collections.abc import Iterable, Mapping
@@ -29,9 +29,9 @@ def candidates(
     Args:
         instances: everything EC2 lists with the tag, terminated ones included.
         spec: the wanted cluster.
-        own_id: this node; a list without it is a lagging answer.
-        before: what was known: an answer that leaves an instance out does not take it away, and
-            one that lags does not bring a terminated instance back.
+        own_id: this node; a list without it is a stale response.
+        before: the previous candidates: a response that omits an instance does not remove it, and a
+            stale one does not restore a terminated instance.
     """
     listed = {item.instance_id: item for item in (*before.instances, *instances)}
     gone = before.gone | {
@@ -61,9 +61,9 @@ def candidates(
 def unlisted(
     listed: Iterable[Instance], before: Candidates, members: Iterable[str], own_id: str
 ) -> tuple[str, ...]:
-    """Return the ids of members and other known instances that EC2's list leaves out.
+    """Return the ids of members and other known instances that EC2's list omits.
 
-    An instance that lost its tag is in no list: EC2 is asked by its id. It may be terminated, and
+    An instance that lost its tag is in no list: it is requested by id. It may be terminated, and
     the role of a member matters for fencing, this node's too.
     """
     others = {item.instance_id for item in before.instances} - {own_id}
@@ -96,7 +96,7 @@ def from_static(peers: Iterable[StaticPeer], own: Instance) -> tuple[Instance, .
 def too_close(own: Iterable[Read], peers: Mapping[str, Read], roster: tuple[str, ...]) -> bool:
     """Return True if every founder has read the roster, and this one has made only its first read.
 
-    If it is not confirmed by then, their reads were too close together, and only another one helps.
+    If it is not confirmed by then, their reads were too close together, and another read is needed.
     """
     others = sum(peer in roster and read.roster == roster for peer, read in peers.items())
     return others == len(roster) - 1 and [read.roster for read in own] == [roster]

@@ -1,4 +1,4 @@
-"""Follow the running cluster: its members, and whether this node belongs to them."""
+"""Tracks the running cluster's members, and whether this node is one of them."""
 
 from dataclasses import replace
 
@@ -32,7 +32,7 @@ def with_election(state: NodeState, election: State) -> NodeState:
 
 
 def follow(state: NodeState) -> tuple[NodeState, Problem | None]:
-    """Return the state as the cluster's members have it, and what changed."""
+    """Return the state updated to the cluster's current members, and the changes."""
     files = state.joining and state.facts is not None and state.facts.laid
     listed = cluster_peers.lists_this_node(state) or cluster_peers.lists_as_remote(state)
     mismatch = (
@@ -60,7 +60,7 @@ def follow(state: NodeState) -> tuple[NodeState, Problem | None]:
 
 
 def form(state: NodeState) -> NodeState:
-    """Return the state of a member of a complete cluster; what only founding needed is erased."""
+    """Return the state of a member of a formed cluster, without the founding-only data."""
     before, cluster = state.election.durable, state.membership
     if cluster is None:
         return state
@@ -70,7 +70,7 @@ def form(state: NodeState) -> NodeState:
 
 
 def leave_behind(state: NodeState) -> NodeState:
-    """Forget, because an administrator asked for it, the cluster that took this node out."""
+    """Forget the cluster that removed this node, at an administrator's request."""
     durable = replace(state.election.durable, decided=None)
     return evolve(
         state,
@@ -88,7 +88,7 @@ def _since(state: NodeState, before: float | None) -> float:
 def _extinct(state: NodeState) -> str:
     """Return the uuid of the cluster that this newcomer waits for, if nothing is left of it.
 
-    Every member that it has heard of is terminated, and every other instance says that it has no
+    Every member that it has heard of is terminated, and every other instance reports that it has no
     cluster files. Without that cluster the node knows as much as one that was launched just now.
     """
     gone = state.candidates.gone
@@ -118,7 +118,7 @@ def _forgotten(state: NodeState) -> NodeState:
 
 
 def _joined(state: NodeState) -> tuple[NodeState, Problem | None]:
-    """Ask to join the formed cluster that others report, if there is one.
+    """Request to join the formed cluster that others report, if there is one.
 
     A founder whose cluster was formed without it knows the decision, and completes its own part.
     """
@@ -138,7 +138,7 @@ def _joined(state: NodeState) -> tuple[NodeState, Problem | None]:
 
 
 def _followed(state: NodeState) -> tuple[NodeState, Problem | None]:
-    """Take over the members that this node's own files list."""
+    """Adopt the members that this node's own files list."""
     if cluster_peers.is_remote(state):
         return _followed_from_outside(state)
     if state.membership is None or state.facts is None or state.facts_stale:
@@ -155,9 +155,9 @@ def _followed(state: NodeState) -> tuple[NodeState, Problem | None]:
 
 
 def _followed_from_outside(state: NodeState) -> tuple[NodeState, Problem | None]:
-    """Take over what the members report: a remote node has no files that list them.
+    """Adopt the member list that the members report: a remote node has no files that list them.
 
-    One that they leave out for long was removed.
+    A remote node that they omit for long has been removed.
     """
     reported, present = cluster_peers.reported_membership(state), state.membership
     if reported is None or present is None or reported.uuid != present.uuid:

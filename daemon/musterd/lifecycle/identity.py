@@ -1,4 +1,4 @@
-"""The metadata documents -> this node, and whether it still has the name that was read.
+"""Derives this node's identity from instance metadata, and tracks changes of its host name.
 
 Values come from IMDSv2 (AWS documentation, "Instance metadata categories"); the name is the
 host's own, because Pacemaker knows a node by `uname -n`.
@@ -80,7 +80,7 @@ def captured(written_by: str, own_id: str) -> StoreError | None:
     """Return why a record that this instance did not write must not be used, None when it may be.
 
     Args:
-        written_by: the instance that wrote it, "" when the record does not say.
+        written_by: the instance that wrote it, "" if the record names none.
         own_id: this instance.
     """
     if written_by in {"", own_id}:

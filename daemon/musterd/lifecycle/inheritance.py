@@ -1,4 +1,4 @@
-"""Whether a node that joins has the members' spec, and from whom it gets it (ADR 41)."""
+"""Determines whether a joining node has the members' spec, and where it gets it (ADR 41)."""
 
 from muster_common.messages.cluster.membership import JOINS_WITH_OTHER_SPEC
 from muster_common.messages.cluster.spreading import SPEC_INHERITING
@@ -14,10 +14,10 @@ ATTEMPTS = 10  # some two minutes; then a node whose spec says the same joins wi
 
 
 def source(state: NodeState) -> Hello | None:
-    """Return the hello of the conductor, if this node has to take its spec before it joins.
+    """Return the hello of the conductor, if this node must fetch its spec before it joins.
 
-    That is also so if only the files differ: the next `muster spec push` wants them equal. A
-    conductor of an older release names no sources, and cannot share them.
+    This also applies if only the files differ: the next `muster spec push` requires them to be
+    equal. A conductor of an older release names no sources, and cannot share them.
     """
     hello = cluster_peers.speaker(state)
     if not _is_outside(state) or state.settings is None or hello is None or not hello.conductor:
@@ -34,7 +34,7 @@ def differing_keys(state: NodeState) -> tuple[str, ...]:
 
 
 def obstacle(state: NodeState) -> Problems:
-    """Return why this node does not join with the spec that it has; nothing if it may."""
+    """Return why this node cannot join with its current spec; empty if it can."""
     if not _is_outside(state):
         return ()
     keys, giver, failed = differing_keys(state), source(state), state.troubles.get(TOPIC)

@@ -1,9 +1,9 @@
-"""Who joins a formed cluster, who leaves it, and what a newcomer does itself.
+"""Membership changes of a formed cluster: joins, departures, and a newcomer's own steps.
 
 The running cluster is the register: corosync.conf lists names and addresses, the fencing device's
-map says which instance each name is, and both change with quorum only. Pacemaker's DC alone
-changes them, one node at a time. The next DC completes what the last one left unfinished, since
-every verb looks first.
+map assigns an instance to each name, and both change with quorum only. Pacemaker's DC alone changes
+them, one node at a time. The next DC completes what the last one left unfinished, since every verb
+checks the current state first.
 """
 
 from collections.abc import Collection, Iterator, Set
@@ -35,7 +35,7 @@ UNLISTED_PATIENCE = 60.0  # seconds an admitted node waits for the cluster to na
 
 @dataclass(frozen=True)
 class Newcomer:
-    """A node that has said hello and is no member, as far as membership matters."""
+    """The membership data of a non-member that has sent a hello."""
 
     instance_id: str
     name: str
@@ -65,7 +65,7 @@ NO_REMOTES = Remotes()
 
 @dataclass(frozen=True)
 class Register:
-    """Everything that decides the conductor's next change to the list of members."""
+    """The inputs that determine the conductor's next membership change."""
 
     membership: Membership
     own_id: str
@@ -87,7 +87,7 @@ class Register:
 
 
 def next_change(now: Register) -> NextStep:
-    """Return what the conductor does to the list of members; an empty one when it is right.
+    """Return the conductor's next membership change; an empty step if none is needed.
 
     A failover comes first: each change makes Pacemaker cancel it and plan it again.
     """
@@ -102,7 +102,7 @@ def next_change(now: Register) -> NextStep:
 def confirmation(now: Register) -> Step | None:
     """Return the step that ends the fence of a terminated node, None if no such fence is open.
 
-    No agent can stop its instance, and until the fence ends nothing that it ran starts elsewhere.
+    No agent can stop its instance, and until the fence ends its resources cannot start elsewhere.
     """
     for node in (*now.membership.members, *now.remotes.nodes):
         if node.instance_id in now.gone - now.confirmed and node.name in now.cluster.unclean:
@@ -113,7 +113,7 @@ def confirmation(now: Register) -> Step | None:
 
 
 def only_confirms(step: Step) -> bool:
-    """Return True if the step ends a fence, and removes nobody."""
+    """Return True if the step confirms a fence without removing a node."""
     return step.why.code == messages.CONFIRMS_TERMINATED.code
 
 
@@ -156,7 +156,7 @@ def changed(cluster: Membership, newcomer: Member | None, leaving: str) -> Membe
 
 
 def adopted(cluster: Membership, own_id: str, facts: NodeFacts | None) -> Membership | None:
-    """Return the members that this node's own files list, None while they say nothing new.
+    """Return the members that this node's own files list, None if they are unchanged.
 
     A file without this node, or with a name of an unknown instance, is not followed.
     """
@@ -180,18 +180,18 @@ def newcomer_step(
     barred: Problems = (),
     unattached: Problems = (),
 ) -> NextStep:
-    """Return what a node that joins does next; an empty one when its part is done.
+    """Return a joining node's next step; an empty one when its part is done.
 
     It is prepared already: that is every node's first step.
 
     Args:
         own_id: this node.
         reported: the cluster as its members report it, without this node until they add it.
-        facts: the last look at this node.
+        facts: this node's latest survey.
         given_up: whether its files have been the cluster's for too long without being listed.
         need_proof: whether it has yet to prove that it can fence the others.
         barred: why it could not have the shared disks.
-        unattached: which shared disk it does not show yet.
+        unattached: the shared disk that it has not detected yet.
     """
     listed = own_id in reported.roster
     if not facts.laid:
@@ -210,7 +210,7 @@ def newcomer_step(
 
 
 def member_step(facts: NodeFacts | None, *, need_proof: bool) -> NextStep:
-    """Return what a member of a formed cluster owes after its members changed."""
+    """Return the step that a member of a formed cluster needs after a membership change."""
     if facts is None or facts.corosync is not CorosyncConfig.OURS:
         return NextStep()
     if facts.start_owed:
@@ -251,7 +251,7 @@ def _offers(one: Newcomer) -> bool:
 
 
 def _refused(now: Register) -> NextStep:
-    """Return why a node that asks to join is not added; an empty one when none is refused."""
+    """Return why a join request is refused; an empty step if none is."""
     joining = (one for one in now.newcomers if one.phase is Phase.JOINING)
     refusals = (_refusal(now, one) for one in joining)
     refusal = next((refusal for refusal in refusals if refusal is not None), None)
@@ -276,7 +276,7 @@ def _refusal(now: Register, one: Newcomer) -> Problem | None:
 
 
 def _unfinished(now: Register) -> Problems:
-    """Return what is waited for before one more node is added."""
+    """Return the conditions to wait for before another node is added."""
     absent = [m.name for m in now.membership.members if m.name not in now.cluster.online]
     if absent:
         return (phases.MEMBERS_AWAITED(members=", ".join(absent)),)
@@ -289,7 +289,7 @@ def _start_over(now: Register, member: Member) -> NextStep:
 
 
 def _admit(now: Register) -> NextStep:
-    """Add the first node that asks and may join, once every member is online and done.
+    """Add the first node that has requested to join and may, once every member is online and done.
 
     A cluster that has its members adds a remote node, which no member has to know from a file.
     """
@@ -309,7 +309,7 @@ def _admit(now: Register) -> NextStep:
 
 
 def _finish(now: Register) -> NextStep:
-    """Complete an interrupted change: a member was away, or only the fencing map lists one."""
+    """Complete an interrupted change: a member was offline, or only the fencing map lists one."""
     if now.outdated:
         instance = now.outdated[0]
         return NextStep(Step(Verb.ADMIT, messages.ADDS_MISSED_CHANGE(instance=instance), instance))
@@ -337,7 +337,7 @@ def departure(
     gone: Set[str],
     device: DeviceVote = NO_DEVICE,
 ) -> Problem | None:
-    """Return why a member cannot be asked to leave, None when it can.
+    """Return why a member cannot leave, None if it can.
 
     A terminated one may be removed from a cluster of two.
     """
@@ -360,10 +360,11 @@ def departure(
 def _would_miss_it(
     cluster: Membership, leaver: Member, online: Collection[str], gone: Set[str]
 ) -> tuple[str, ...]:
-    """Return the members that are away and would not learn that a running member left.
+    """Return the offline members that would not learn that a running member has left.
 
-    Corosync ignores nodes that it does not list: if the conductor is lost then, those that are left
-    are no majority by the older list. A member that is off may leave: no vote that counts is lost.
+    Corosync ignores nodes that it does not list: if the conductor then fails, the remaining nodes
+    have no majority under the older list. A member that is off may leave: no effective vote is
+    lost.
     """
     if leaver.name not in online:
         return ()
@@ -399,7 +400,7 @@ def _expel(now: Register, member: Member, why: Problem) -> NextStep:
 
 
 def remote_step(facts: NodeFacts, *, online: bool) -> NextStep:
-    """Return what a node does that the cluster has added as a remote one; nothing when it serves.
+    """Return the next step of a newly added remote node; an empty one once it is in service.
 
     The conductor's pcs has done its part: it has sent the key and started Pacemaker Remote.
     """
@@ -409,7 +410,7 @@ def remote_step(facts: NodeFacts, *, online: bool) -> NextStep:
 
 
 def serving_step(facts: NodeFacts | None, *, removed: bool) -> NextStep:
-    """Return what a remote node of a formed cluster owes: to end its joining token, or to stop."""
+    """Return a remote node's pending step in a formed cluster: revoke its join token, or stop."""
     if facts is None or not facts.is_remote:
         return NextStep()
     if removed:
@@ -435,7 +436,7 @@ def _no_room(now: Register, name: str, instance: str) -> Problem | None:
 
 
 def _remote_departures(now: Register) -> Iterator[NextStep]:
-    """Yield what the conductor does about each remote node that is to leave."""
+    """Yield the conductor's step for each remote node that is to leave."""
     for one in now.remotes.nodes:
         if one.instance_id in now.gone:
             yield _replace_remote(now, one)

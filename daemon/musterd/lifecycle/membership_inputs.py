@@ -20,7 +20,7 @@ from musterd.state.node_state import NodeState, once
 
 
 def newcomer_next(state: NodeState) -> NextStep:
-    """Return what this node does next to join; an empty one when its part is done."""
+    """Return this node's next step to join; an empty one when its part is done."""
     cluster, facts = cluster_peers.reported_membership(state), state.facts
     if not state.joining or facts is None or state.settings is None:
         return NextStep(waiting_for=(SURVEY_AWAITED(),))
@@ -52,7 +52,7 @@ def newcomer_next(state: NodeState) -> NextStep:
 def _unfit(state: NodeState, cluster: Membership) -> Problems:
     """Return why Pacemaker would reject this node, it could not be fenced, or not have an address.
 
-    Founders are held to the same (`readiness.obstacle`).
+    The same checks apply to founders (`readiness.obstacle`).
     """
     dc = cluster_peers.conductor_hello(state)
     if dc is not None and dc.facts is not None and state.facts is not None:
@@ -71,7 +71,7 @@ def _unfit(state: NodeState, cluster: Membership) -> Problems:
 
 
 def member_next(state: NodeState) -> NextStep:
-    """Return what a formed member does next: end a fence, its own part, the conductor's."""
+    """Return a formed member's next step: confirm a fence, its own part, then the conductor's."""
     if cluster_peers.is_remote(state):
         return membership.serving_step(state.facts, removed=state.removed)
     if state.removed:
@@ -84,7 +84,7 @@ def member_next(state: NodeState) -> NextStep:
 
 
 def register_of(state: NodeState) -> Register | None:
-    """Return what decides the next change of members, None unless this node is the conductor."""
+    """Return the inputs for the next membership change, None unless this is the conductor."""
     if not state.formed or not cluster_peers.conducts(state):
         return None
     if state.membership is None or state.cluster is None or state.settings is None:
@@ -120,7 +120,7 @@ def register_of(state: NodeState) -> Register | None:
 
 
 def target(state: NodeState, instance_id: str) -> Member | None:
-    """Return the node that a change is about: one of the cluster, or one that has said hello."""
+    """Return the node that a change concerns: a cluster node, or one that has sent a hello."""
     for member in cluster_peers.everybody(state):
         if member.instance_id == instance_id:
             return member
@@ -132,11 +132,11 @@ def leaver(state: NodeState, name: str) -> Member:
     """Return the node that is to leave. No vote is lost with a remote one.
 
     Args:
-        state: what this node knows.
+        state: the node's state.
         name: the node's name or instance id, "" for this node.
 
     Raises:
-        MusterError: there is no formed cluster here, no such node in it, or it cannot do without.
+        MusterError: there is no formed cluster here, no such node in it, or the cluster needs it.
     """
     cluster = state.membership
     if not state.formed or state.removed or cluster is None:
@@ -159,13 +159,13 @@ def leaver(state: NodeState, name: str) -> Member:
 
 
 def offer_to(state: NodeState, peer: str) -> str:
-    """Return the token by which this node's pcsd lets the cluster's conductor in.
+    """Return the token with which the conductor authenticates to this node's pcsd.
 
     A cluster without quorum has no conductor. Then a member gets the token, so that its root can
     verify that this node has no cluster files.
 
     Raises:
-        PeerError: another one asks, or there is none (yet).
+        PeerError: the peer is not entitled to it, or there is no token (yet).
     """
     conductors, hello = cluster_peers.recent_conductors(state), state.recent(peer)
     is_member = hello is not None and hello.phase is Phase.FORMED and peer in _roster(state)
@@ -207,9 +207,9 @@ def need_proof(state: NodeState) -> bool:
 def may_attach(state: NodeState) -> bool:
     """Return True if shared disks may be attached to this node: fencing is proven.
 
-    Of a node that joins, every member heard lately has proven that it can fence it. One that is
-    silent may be down, and the cluster short of the vote that this node brings once it has its
-    disks.
+    For a joining node, every recently heard member must have proven that it can fence it. An
+    unresponsive member may be down, and the cluster may need the vote that this node adds once it
+    has its disks.
     """
     if not state.joining:
         return not need_proof(state)
@@ -222,12 +222,12 @@ def may_attach(state: NodeState) -> bool:
 
 
 def needs_frequent_reads(state: NodeState) -> bool:
-    """Return True if EC2 is worth reading often: a node is missing, or one asks to join.
+    """Return True if EC2 should be read often: a node is missing, or one requests to join.
 
-    So it is until EC2 has described every founder: who has the same role as another decides who
-    proves that the members can be fenced, and the founding waits for that proof. Afterwards a read
-    during the founding can only tell that a silent founder is terminated. Remote nodes are many,
-    share EC2's limits with the members, and change nothing by what they see.
+    This also holds until EC2 has described every founder: shared roles determine which nodes verify
+    fencing, and the founding waits for that proof. After that, a read during the founding can only
+    reveal that an unresponsive founder is terminated. Remote nodes are numerous, share EC2's rate
+    limits with the members, and do not act on what they read.
     """
     if not state.reads:
         return True

@@ -1,4 +1,4 @@
-"""What this node does next, and whether it is the conductor."""
+"""Selects this node's next step, and determines whether it is the conductor."""
 
 from muster_common.messages.cluster.quorum import PCS_AWAITED
 from muster_common.messages.message import Problems
@@ -14,14 +14,14 @@ from musterd.state.queries import digest_of, member_facts, spec_of
 
 
 def conductor(state: NodeState) -> bool:
-    """Return True if this node acts: the leader of the founding, afterwards Pacemaker's DC."""
+    """Return True if this node is the conductor: the founding's leader, later Pacemaker's DC."""
     if state.formed:
         return cluster_peers.conducts(state)
     return not state.joining and state.membership is not None and leads(state.election)
 
 
 def configured(state: NodeState) -> bool:
-    """Return True if the running cluster holds what the spec asks for."""
+    """Return True if the running cluster has the resources that the spec defines."""
     return bootstrap.configured(state.cluster, resource_ids.wanted_ids(spec_of(state)))
 
 
@@ -46,7 +46,7 @@ def _without_pcs(state: NodeState) -> Problems:
 
 @once
 def of(state: NodeState) -> NextStep:
-    """Return what this node's helper does next."""
+    """Return the next step for this node's helper."""
     if state.formed:
         return membership_inputs.member_next(state)
     if state.joining:

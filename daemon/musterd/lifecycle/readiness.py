@@ -1,4 +1,4 @@
-"""Whether the founders agree: the view this node votes for, or what keeps it from having one."""
+"""Determines whether the founders agree: the view that this node votes for, or the obstacle."""
 
 from collections import Counter
 from collections.abc import Iterable, Iterator
@@ -38,10 +38,10 @@ CLIMB_EVERY = 1.0  # seconds
 
 
 def view(state: NodeState) -> View | None:
-    """Return the roster this node would vote for, None while it cannot be sure of it.
+    """Return the roster this node would vote for, None until it is confirmed.
 
-    Sure means: this node itself may take part, EC2 was read twice alike, and every founder lately
-    said hello with the same roster and the same spec.
+    Confirmed means: this node may take part, two reads of EC2 agree, and every founder has recently
+    sent a hello with the same roster and the same spec.
     """
     if (
         state.settings is None
@@ -70,8 +70,8 @@ def within_reach(state: NodeState, message: Message) -> tuple[NodeState, Message
     """Return the message for the election, or a step towards its term where that is far ahead.
 
     Terms rise by one an election and are bounded on the wire: a member that claims the last one
-    would leave none for the next election, for good. With one step a second a node still catches
-    up with a founder that stood alone for months, and the last term is centuries away.
+    would leave none for the next election, permanently. With one step a second a node still catches
+    up with a founder that campaigned alone for months, and the last term is centuries away.
     """
     farthest = state.election.durable.term + REACH
     if message.term <= farthest:
@@ -84,7 +84,7 @@ def within_reach(state: NodeState, message: Message) -> tuple[NodeState, Message
 
 @once
 def formed_elsewhere(state: NodeState) -> Hello | None:
-    """Return the hello of a node that once said a cluster of this name is formed."""
+    """Return the hello of a node that has reported a formed cluster of this name."""
     said = (state.hellos[peer].hello for peer in sorted(state.hellos))
     return next((hello for hello in said if hello.phase is Phase.FORMED and hello.uuid), None)
 
@@ -99,10 +99,10 @@ def confirm(state: NodeState) -> NodeState:
 
 
 def decided_elsewhere(state: NodeState) -> Hello | None:
-    """Return the hello of a founder that knows a decision this node has not been told of.
+    """Return the hello of a founder that knows a decision which this node has not received.
 
-    For a moment that is how news travels; for good when the decision is for founders of whom one
-    was terminated, and this node has taken its place too late.
+    This is normally transient, while the decision propagates. It is permanent if one of the decided
+    founders was terminated and this node replaced it too late.
     """
     said = (state.hellos[peer].hello for peer in state.candidates.roster if peer in state.hellos)
     return next((hello for hello in said if hello.uuid), None)
@@ -114,7 +114,7 @@ def peer_reads(state: NodeState) -> dict[str, Read]:
 
 
 def conflict(spec: Spec, node: Node) -> Problems:
-    """Return why the spec cannot be carried out on the node's network; empty when it can."""
+    """Return why the spec does not fit the node's network; empty if it does."""
     blocks = tuple(IPv4Network(block) for block in node.vpc_cidrs.split())
     facts = Facts(subnet=IPv4Network(node.subnet_cidr), vpc=blocks)
     return tuple(
@@ -125,7 +125,7 @@ def conflict(spec: Spec, node: Node) -> Problems:
 
 @once
 def disagreement(state: NodeState) -> Problems:
-    """Return the first thing that keeps the founders from an election; empty when nothing does."""
+    """Return the first obstacle to an election among the founders; empty if there is none."""
     if state.node_stale or _renamed(state):
         return (phases.HOST_NAME_CHANGED(),)
     if mistaken := _mistakes(state):
@@ -173,9 +173,9 @@ def _mistakes(state: NodeState) -> Problems:
 
 @once
 def obstacle(state: NodeState) -> Problems:
-    """Return why the wanted addresses and disks cannot be as EC2 stands now; empty when they can.
+    """Return why EC2's current state rules out the spec's addresses or disks; empty if not.
 
-    Another read of EC2 may show that it is solved.
+    A later read of EC2 may show that the obstacle is gone.
     """
     if (
         state.settings is None
@@ -240,7 +240,7 @@ def _unlinked(spec: Spec, founders: Iterable[Instance]) -> Iterator[Problem]:
 def _unlisted_callers(state: NodeState) -> Problems:
     """Name the instances that call with the token and that EC2 does not list for this node.
 
-    A list without this very node lags behind, and says nothing about others.
+    A list that lacks this node is stale and proves nothing about other instances.
     """
     if any(found.code == phases.OWN_INSTANCE_UNLISTED.code for found in state.candidates.trouble):
         return ()
@@ -264,7 +264,7 @@ def _unlisted_callers(state: NodeState) -> Problems:
 
 
 def _silence(state: NodeState, others: Iterable[str]) -> Problems:
-    """Name every silent peer, and why the first one is: other founders may wait for one of them."""
+    """Name every unresponsive peer, with the cause for the first: founders may wait for any."""
     silent = [peer for peer in others if state.recent(peer) is None]
     if not silent:
         return ()
@@ -280,13 +280,13 @@ def _named(state: NodeState, peer: str) -> str:
 
 
 def _renamed(state: NodeState) -> bool:
-    """Return True while root's look at this node finds another host name than musterd's."""
+    """Return True while the helper's survey reports a different host name than musterd has."""
     node, facts = state.node, state.facts
     return node is not None and facts is not None and facts.name != node.name
 
 
 def _unlike_pacemakers(state: NodeState, others: Iterable[str]) -> Problems:
-    """Return that the founders' Pacemakers have different feature sets.
+    """Return a problem if the founders' Pacemakers have different feature sets.
 
     The cluster would work until its DC is a newer node: then no older one can come back.
     """
@@ -323,7 +323,7 @@ def _unfit_name(state: NodeState, others: Iterable[str]) -> Problem | None:
 
 
 def _odds(state: NodeState, hello: Hello) -> Problem | None:
-    """Return what this node and a founder that answers disagree about."""
+    """Return the disagreements between this node and a responding founder."""
     settings, node = state.settings, hello.name
     if settings is not None and hello.spec_digest not in {"", settings.digest}:
         keys = ", ".join(differing(settings.keys, hello.spec_keys))

@@ -1,4 +1,4 @@
-"""Whether pcs accepts the spec. That is checked before the founding, which is final."""
+"""Tracks whether pcs accepts the spec. This is checked before the founding, which is final."""
 
 from muster_common.messages.check import VALIDATION_AWAITED
 from muster_common.messages.message import Problems
@@ -25,7 +25,7 @@ def subject(settings: Settings) -> str:
 
 
 def result(state: NodeState) -> Validation | None:
-    """Return the result for the present spec, None until there is one.
+    """Return the result for the current spec, None until there is one.
 
     Only the first founder validates: the decision needs every founder.
     """

@@ -1,1 +1,1 @@
-"""What administrators ask for: progress, fence verification, the applied spec."""
+"""Administrative operations: progress tracking, fence verification, the applied spec."""

@@ -1,8 +1,8 @@
-"""Which spec the cluster follows, and when a member reads its own spec again.
+"""Tracks which spec the cluster follows, and when a member rereads its own spec.
 
 Cluster and spec differ between an edit of the spec and `muster apply`, and after a manual change.
 What was applied distinguishes the two cases (ADR 17): a short hash for each dotted key, in every
-member's record. The conductor compares, and every other member believes the conductor alone.
+member's record. The conductor compares, and every other member trusts only the conductor.
 """
 
 from collections.abc import Collection, Mapping
@@ -21,7 +21,7 @@ _DEVICE = (editions.KEY, "fencing.agent", "fencing.options", "fencing.level", "s
 def follow(state: NodeState) -> NodeState:
     """Return the state that knows which spec the cluster follows.
 
-    The node's own spec is read again when it may be old.
+    The node's own spec is read again when it may be outdated.
     """
     state = _in_edition(state)
     settings = state.settings
@@ -49,10 +49,10 @@ def _in_edition(state: NodeState) -> NodeState:
 
 
 def compared(state: NodeState, settings: Settings, unfollowed: Collection[str]) -> NodeState:
-    """Return the conductor's state after it saw that the cluster follows a spec but for some keys.
+    """Return the conductor's state after comparing the cluster with a spec.
 
     Args:
-        state: what the node knows.
+        state: the node's state.
         settings: the spec that the cluster was compared with.
         unfollowed: the keys in which the cluster still follows an earlier spec.
     """
@@ -64,7 +64,7 @@ def compared(state: NodeState, settings: Settings, unfollowed: Collection[str]) 
 
 
 def may_be_outdated(state: NodeState) -> bool:
-    """Return True if a node that asks to join has another spec than the conductor.
+    """Return True if a node that requests to join has a different spec than the conductor.
 
     To let the cluster grow, an administrator writes the new spec on every node and has nothing to
     apply.

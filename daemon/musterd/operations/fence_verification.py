@@ -1,9 +1,10 @@
-"""Real fences, one after another: which member this node fences next, and when it is back.
+"""Sequential real fences: selects the member to fence next, and detects its return.
 
 With `prove = "real"` the conductor of the founding fences the other members, and each node that
-joins is fenced before it is formed. `muster fence-test` does it from the node on which it is typed.
-That node comes last: it asks in its hello, and the first other member fences it. Nothing is fenced
-while anything else is wrong, so resources are never down for longer than one fail-over.
+joins is fenced before it is formed. `muster fence-test` does it from the node on which it is run.
+That node comes last: it requests the fence in its hello, and the first other member fences it.
+Nothing is fenced while anything else is wrong, so resources are never down for longer than one
+failover.
 """
 
 from collections.abc import Iterator, Sequence
@@ -42,7 +43,7 @@ def target(state: NodeState) -> str:
 
 
 def asks(state: NodeState) -> bool:
-    """Return True if this node asks the others to fence it: it has fenced all of them."""
+    """Return True if this node requests to be fenced, having fenced all other members."""
     return _unfenced(state) == (state.own_id,) and not disturbance(state)
 
 
@@ -55,8 +56,8 @@ def awaited(state: NodeState) -> tuple[str, ...]:
 def returned(state: NodeState) -> str:
     """Return a fenced member that has rebooted and is online again, "" for none.
 
-    It must say itself that it is online: a node can boot before Corosync has noticed the loss, and
-    then the others still count it as online.
+    The member itself must report that it is online: a node can boot before Corosync has noticed the
+    loss, and then the others still count it as online.
     """
     names = {member.instance_id: member.name for member in _nodes(state)}
     online = state.cluster.usable if state.cluster is not None else ()
@@ -74,7 +75,7 @@ def returned(state: NodeState) -> str:
 
 @once
 def disturbance(state: NodeState) -> Problems:
-    """Return what must be solved before anything is fenced; empty when all is well."""
+    """Return the problems that must be resolved before a fence; empty if there are none."""
     if fenced := sorted({*state.fenced, *_awaited_by_others(state)}):
         names = {member.instance_id: member.name for member in _nodes(state)}
         gone = ", ".join(names.get(instance_id, instance_id) for instance_id in fenced)
@@ -95,10 +96,10 @@ def disturbance(state: NodeState) -> Problems:
 
 
 def begin(state: NodeState, node: str, wall: float) -> FenceTest:
-    """Return the test that an administrator asks for.
+    """Return the test that an administrator requests.
 
     Args:
-        state: what the node knows.
+        state: the node's state.
         node: a name or instance id, "" for every member and remote node.
         wall: seconds since 1970; later proofs are the test's.
 
@@ -211,9 +212,10 @@ def _left(state: NodeState, test: FenceTest) -> tuple[str, ...]:
 
 
 def _askers(state: NodeState) -> Iterator[str]:
-    """Yield the members that ask to be fenced, if this node is the first other one online.
+    """Yield the members that request a fence, if this node is the first other one online.
 
-    A member that was fenced asks until it hears of the proof: it is not fenced again.
+    A member that was fenced repeats the request until it learns of the proof: it is not fenced
+    again.
     """
     online = state.cluster.online if state.cluster is not None else ()
     proven = fencing_proofs.fenced(state)

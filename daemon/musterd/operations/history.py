@@ -1,4 +1,4 @@
-"""The changes that administrators asked for, and the progress of each."""
+"""The history of requested operations, and the progress of each."""
 
 from collections import deque
 from dataclasses import replace
@@ -10,18 +10,18 @@ KEPT = 64  # operations
 
 
 class Operations:
-    """The latest operations. One of each verb runs at a time: asking again returns it."""
+    """The latest operations. One of each verb runs at a time: a repeated request returns it."""
 
     def __init__(self) -> None:
         self._all: deque[Operation] = deque(maxlen=KEPT)
 
     def running(self, verb: str, member: str = "") -> Operation | None:
-        """Return the operation of this verb (for this member) that is under way."""
+        """Return the operation of this verb (for this member) that is in progress."""
         wanted = ("running", verb, member)
         return next((one for one in self._all if (one.state, one.verb, one.member) == wanted), None)
 
     def add(self, operation: Operation) -> Operation:
-        """Keep a new operation."""
+        """Record a new operation."""
         self._all.append(operation)
         return operation
 
@@ -37,12 +37,12 @@ class Operations:
         self.advance(joining.id, "done" if phase is Phase.FORMED else "failed", reason)
 
     def departures(self) -> tuple[Operation, ...]:
-        """Return the departures that are under way."""
+        """Return the departures that are in progress."""
         wanted = ("running", "leave")
         return tuple(one for one in self._all if (one.state, one.verb) == wanted)
 
     def advance(self, operation_id: str, state: str, detail: str) -> None:
-        """Note the progress of a running operation."""
+        """Record the progress of a running operation."""
         for number, one in enumerate(self._all):
             if one.id == operation_id and one.state == "running":
                 self._all[number] = replace(one, state=state, detail=detail)

@@ -1,7 +1,7 @@
-"""Standby, maintenance mode, moves, reboots, departures: when they are safe, and when done.
+"""Safety checks and progress for standby, maintenance mode, moves, reboots and departures.
 
-musterd decides only that. The command line then changes the cluster as root, with a pcs command or
-a mark that the conductor follows (`reboots`), so any member can take the request.
+musterd only checks and tracks them. The CLI then changes the cluster as root, with a pcs command or
+a mark that the conductor acts on (`reboots`), so any member can accept the request.
 """
 
 from collections.abc import Collection, Sequence
@@ -25,15 +25,15 @@ MARKED = 60.0  # seconds within which Pacemaker shows that root has asked for a 
 
 @dataclass(frozen=True)
 class Request:
-    """One request.
+    """A maintenance request.
 
     Attributes:
-        work: what is to be done.
+        work: the type of work.
         target: a member's name or, to move, a resource or group; "" for the whole cluster.
         to: the member that a resource is to move to, "" for any other.
-        left: where the resource ran when it was asked to move.
-        at: when musterd agreed to it (monotonic seconds).
-        marked: True once Pacemaker has shown that a reboot is asked for.
+        left: where the resource ran when the move was requested.
+        at: when musterd accepted it (monotonic seconds).
+        marked: True once Pacemaker has shown that a reboot is requested.
     """
 
     work: Work
@@ -48,7 +48,7 @@ def checked(state: NodeState, request: Request) -> Request:
     """Return the request with the members' names, if it is safe now.
 
     Raises:
-        MusterError: it is not, or what it names does not exist.
+        MusterError: it is unsafe, or its target does not exist.
     """
     cluster = state.cluster
     if not state.formed or state.removed or cluster is None or not cluster.quorate:
@@ -89,14 +89,14 @@ def unless_drainable(state: NodeState, node: str, what: str) -> None:
 
 
 def noticed(state: NodeState, request: Request) -> Request:
-    """Return the request with what Pacemaker has shown of it."""
+    """Return the request, updated from Pacemaker's state."""
     reboots = state.cluster.reboots if state.cluster is not None else {}
     marked = request.marked or any(request.target in {"", node} for node in reboots)
     return replace(request, marked=marked)
 
 
 def progress(state: NodeState, request: Request) -> tuple[str, Problems]:
-    """Return the request's state (running, done, failed), and what is waited for."""
+    """Return the request's state (running, done, failed), and what it is waiting for."""
     cluster = state.cluster
     if cluster is None:
         return "running", (messages.PACEMAKER_TO_FOLLOW(),)
@@ -120,7 +120,7 @@ def progress(state: NodeState, request: Request) -> tuple[str, Problems]:
 
 
 def departure(state: NodeState, node: str) -> tuple[str, Problems]:
-    """Return the state (running, done) of a node's departure, and what is waited for."""
+    """Return the state (running, done) of a node's departure, and what it is waiting for."""
     cluster = state.cluster
     if state.removed or node not in {one.name for one in cluster_peers.everybody(state)}:
         return "done", (HAS_LEFT(node=node),)
@@ -161,7 +161,7 @@ def _unless_safe(state: NodeState, cluster: ClusterState, request: Request, but:
     """Refuse while another member runs no resources, or is being rebooted.
 
     Raises:
-        MusterError: it names the members that are away.
+        MusterError: it names the members that are unavailable.
     """
     what = f"{request.work} {request.target}".strip()
     rebooting = sorted(

@@ -1,9 +1,9 @@
-"""Planned interruptions, one node at a time: what this node does next.
+"""Rolling reboots and other planned interruptions: selects this node's next step.
 
-Root marks the nodes (`muster reboot`). The conductor moves the resources away from one, that node
-reboots and takes resources again, then the next one follows: remote nodes first, those with
-floating addresses late, the conductor last. Every step reads its state from the running cluster, so
-the next conductor continues what the last one began.
+Root marks the nodes (`muster reboot`). The conductor moves the resources off one, that node reboots
+and takes resources again, then the next one follows: remote nodes first, those with floating
+addresses late, the conductor last. Every step reads its state from the running cluster, so the next
+conductor continues what the last one began.
 
 A node that EC2 is about to interrupt has itself marked (`[scheduled-events] mode = "standby"`). Its
 turn comes first; EC2 does the rest, and afterwards the node takes resources again.
@@ -43,7 +43,7 @@ def next_step_of(state: NodeState) -> NextStep:
 
 
 def check(state: NodeState) -> NodeState:
-    """Return the state without what is left of a reboot that is over, cancelled or failed."""
+    """Return the state without the remains of a completed, cancelled or failed reboot."""
     mark = state.cluster.reboots.get(state.own_name) if state.cluster is not None else None
     if state.reboot_begun and mark is not None and mark.stage in {Stage.ASKED, Stage.FAILED}:
         state = evolve(state, reboot_begun=False)  # the next one is another
@@ -55,7 +55,7 @@ def check(state: NodeState) -> NodeState:
 
 
 def _own(state: NodeState, cluster: ClusterState) -> Step | None:
-    """Return what this node does for its own reboot, or for an interruption by EC2."""
+    """Return this node's step for its own reboot, or for an interruption by EC2."""
     mark, name = cluster.reboots.get(state.own_name), state.own_name
     if mark is None:
         return _avoided(state, cluster)
@@ -73,9 +73,9 @@ def _own(state: NodeState, cluster: ClusterState) -> Step | None:
 
 
 def _avoided(state: NodeState, cluster: ClusterState) -> Step | None:
-    """Return the step that has resources leave before EC2 interrupts this node.
+    """Return the step that moves resources off this node before EC2 interrupts it.
 
-    Once for each event: somebody may have cancelled it.
+    Only once per event: an administrator may have cancelled it.
     """
     name, event = state.own_name, state.interruption
     allowed = queries.spec_of(state).scheduled_events.mode is ScheduledEventsMode.STANDBY

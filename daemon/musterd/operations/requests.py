@@ -1,4 +1,4 @@
-"""The changes that administrators ask for. Each is an operation that the engine carries out."""
+"""Turns administrators' requests into operations that the engine performs."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -16,11 +16,11 @@ from musterd.state.node_state import ApplyRequest, FenceTest, NodeState
 
 
 class Requests:
-    """Takes requests, and knows the progress of each.
+    """Accepts requests and tracks their progress.
 
     Args:
-        random: names operations.
-        stamp: the present, as events have it.
+        random: generates operation ids.
+        stamp: returns the current time in the events' format.
     """
 
     def __init__(self, random: Random, stamp: Callable[[], str]) -> None:
@@ -30,12 +30,12 @@ class Requests:
         self._maintenance: dict[str, maintenance.Request] = {}  # by operation id, under way
 
     def join(self, state: NodeState, asked_by: str) -> Operation:
-        """Return the operation that joins, new or under way."""
+        """Return the join operation, new or in progress."""
         begins = "done" if state.formed and not state.removed else "running"
         return self.operations.running("join") or self._new("join", asked_by, begins)
 
     def leave(self, state: NodeState, asked_by: str, name: str) -> Operation:
-        """Return the operation that follows a departure. Raises MusterError."""
+        """Return the operation that tracks a departure. Raises MusterError."""
         member = membership_inputs.leaver(state, name)
         running = self.operations.running("leave", member.name)
         if running is None:
@@ -47,7 +47,7 @@ class Requests:
     def fence_test(
         self, state: NodeState, asked_by: str, node: str, wall: float
     ) -> tuple[Operation, FenceTest | None]:
-        """Return the operation, and the test unless one is under way. Raises MusterError."""
+        """Return the operation, and the test unless one is in progress. Raises MusterError."""
         running = self.operations.running("fence-test")
         if running is not None:
             return running, None
@@ -58,10 +58,10 @@ class Requests:
     def apply(
         self, state: NodeState, asked_by: str, plan: str, *, restart: bool
     ) -> tuple[Operation, ApplyRequest]:
-        """Return the operation that carries out exactly this plan, and what it is asked.
+        """Return the operation that applies exactly this plan, and its request.
 
         Raises:
-            MusterError: another one is under way, or another node acts for the cluster.
+            MusterError: another apply is in progress, or another node is the conductor.
         """
         if self.operations.running("apply") is not None:
             raise MusterError(PLAN_UNDER_WAY())
@@ -73,11 +73,11 @@ class Requests:
         return operation, ApplyRequest(operation.id, plan, restart)
 
     def adopted(self, asked_by: str, done: Problem) -> Operation:
-        """Return the operation that has taken a cluster over."""
+        """Return the operation that records an adoption."""
         return self._new("adopt", asked_by, "done", done.sentence)
 
     def maintain(self, state: NodeState, asked_by: str, request: maintenance.Request) -> Operation:
-        """Return the operation that follows a change which root makes in the cluster.
+        """Return the operation that tracks a change which root makes in the cluster.
 
         Raises:
             MusterError: it is not safe now.
@@ -93,7 +93,7 @@ class Requests:
         return operation
 
     def settle(self, state: NodeState) -> None:
-        """Note the progress of each operation."""
+        """Update the progress of each operation."""
         self.operations.reached(state.outlook.phase, state.outlook.reason)
         for leaving in self.operations.departures():
             stands, problems = maintenance.departure(state, leaving.member)

@@ -1,4 +1,4 @@
-"""The muster.toml that root spreads over the members: whether this node has yet to take it."""
+"""Tracks whether this node has yet to install a muster.toml that root pushed to the members."""
 
 from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState, Topic
@@ -7,7 +7,7 @@ TOPIC = Topic("take-spec")
 
 
 def is_open(state: NodeState) -> bool:
-    """Return True if the cluster has an offer that this node has not taken, or had one."""
+    """Return True if this node has yet to take a spec that the cluster offers or has offered."""
     cluster = state.cluster
     if is_rewritten(state):
         return True
@@ -17,7 +17,7 @@ def is_open(state: NodeState) -> bool:
 
 
 def is_missed(state: NodeState) -> bool:
-    """Return True if this node was away during a push."""
+    """Return True if this node was offline during a push."""
     return state.cluster is not None and state.own_name in state.cluster.missed_spec
 
 
@@ -28,7 +28,7 @@ def is_rewritten(state: NodeState) -> bool:
 
 
 def check(state: NodeState) -> NodeState:
-    """Return the state without the trouble of an offer that is over."""
+    """Return the state without the trouble of an offer that has ended."""
     if TOPIC not in state.troubles or is_open(state):
         return state
     left = {topic: trouble for topic, trouble in state.troubles.items() if topic != TOPIC}

@@ -1,1 +1,1 @@
-"""Pure: observations of the node and its surroundings -> checks."""
+"""Pure logic that turns observations of the node and its environment into checks."""

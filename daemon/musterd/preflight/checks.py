@@ -1,7 +1,8 @@
-"""Turns observations into checks of everything the cluster needs of a node and its surroundings.
+"""Turns observations into checks of the cluster's prerequisites on a node and around it.
 
-Every problem at once, each with its cause and its fix. `run_preflight` makes the observations. What
-could not be observed is `unproven`, with the reason: silence never counts as success.
+All problems are reported at once, each with its cause and fix. `run_preflight` collects the
+observations. Anything that could not be observed is `unproven`, with the reason; it never counts as
+success.
 """
 
 from collections import Counter
@@ -70,7 +71,7 @@ def _corosync(seen: Observations) -> Iterator[Problem]:
 
 
 def loss_noticed(spec: Spec) -> Problem:
-    """Return what Corosync's token time means."""
+    """Return the failure detection time that results from Corosync's token timeout."""
     token, given = spec.corosync.token_ms, str(spec.corosync.totem.get("consensus", ""))
     consensus = int(given) if given.isdecimal() else 0
     seconds = corosync_timeouts.noticed_after(token, consensus)
@@ -189,7 +190,7 @@ def _source_dest(seen: Observations) -> Iterator[Problem]:
 
 
 def _limits(seen: Observations) -> Iterator[Problem]:
-    """Yield what EC2 does not let the founders do, beyond what their role may."""
+    """Yield the founders' EC2 limits, which apply regardless of their IAM role."""
     if seen.unread is not None:
         yield seen.unread.having(Severity.UNPROVEN)
     yield from seen.limits

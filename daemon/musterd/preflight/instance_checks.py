@@ -1,7 +1,7 @@
-"""Finds what EC2 does not let instances do, whatever their role may.
+"""Checks the limits that EC2 imposes on instances regardless of their IAM role.
 
-They may be impossible to stop, so that nobody can fence them, or have room for too few addresses.
-DryRun tells neither: it tries permissions only. Volumes have checks of their own (`shared_disks`).
+An instance may be impossible to stop, and so to fence, or may support too few addresses. DryRun
+reveals neither: it tests only permissions. Volumes have their own checks (`shared_disks`).
 """
 
 from collections.abc import Collection, Iterator, Mapping
@@ -23,12 +23,12 @@ def limits(
     types: Mapping[str, InstanceType],
     attributes: Mapping[str, Attributes],
 ) -> Problems:
-    """Return what the instances cannot do for this spec, and what they do that surprises.
+    """Return the instances' limitations and unexpected behaviours that affect this spec.
 
     Args:
         spec: the wanted cluster.
         instances: founders or members, as EC2 describes them.
-        types: instance type -> what its instances can have, as far as known.
+        types: instance type -> its capabilities, as far as known.
         attributes: instance id -> its attributes, as far as known.
     """
     found = list(unfenceable(instances, attributes) if fences(spec) else ())
@@ -88,12 +88,12 @@ def fences(spec: Spec) -> bool:
 
 
 def errors(problems: Problems) -> Problems:
-    """Return those that keep a cluster from working."""
+    """Return the problems that prevent a cluster from working."""
     return tuple(problem for problem in problems if problem.severity is Severity.ERROR)
 
 
 def _unfenceable(one: Instance, attributes: Attributes) -> Iterator[Problem]:
-    """Yield it of one instance.
+    """Yield the reasons why one instance cannot be fenced.
 
     Sources: EC2 user guide, "Stop and start Amazon EC2 instances", "Enable stop protection",
     "Manage your Spot Instances", "Dedicated Host auto-placement and affinity".
@@ -115,7 +115,7 @@ def _unfenceable(one: Instance, attributes: Attributes) -> Iterator[Problem]:
 
 
 def _overfull(spec: Spec, one: Instance, kind: InstanceType) -> Iterator[Problem]:
-    """Yield that the primary interface has no room for every floating address at once."""
+    """Yield a problem if the primary interface cannot hold all floating addresses at once."""
     floating = {
         str(each.private_ip) for each in spec.floating_ips if each.kind is AddressKind.SECONDARY_IP
     }

@@ -21,7 +21,7 @@ CLOCK_ERROR = 240.0  # seconds; AWS refuses requests signed 300 s away from its 
 
 
 def ports(seen: Observations) -> Iterator[Problem]:
-    """Yield the result of each port in both directions, tried by the node at the source."""
+    """Yield the result of each port in both directions, as probed from the source node."""
     for peer in seen.connectivity:
         for port, service in TCP_PORTS.items():
             yield from _tcp(seen.own_name, peer.name, port, service, peer.there.get(port))

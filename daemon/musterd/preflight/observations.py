@@ -1,4 +1,4 @@
-"""What preflight observed around the node, and the shape of the checks that follow from it."""
+"""The observations of preflight, and the type of the checks derived from them."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -16,11 +16,11 @@ DEVICE_PORTS = {2224: "pcsd", 5403: "corosync-qnetd"}  # of a quorum device
 
 @dataclass(frozen=True)
 class Check:
-    """One thing that was checked.
+    """The result of one check.
 
     Attributes:
         name: the group it belongs to, such as `ports`.
-        problem: what was found; its severity is OK where nothing is wrong.
+        problem: the finding; its severity is OK where nothing is wrong.
     """
 
     name: str
@@ -35,7 +35,7 @@ class Connectivity:
         instance_id: the peer's.
         name: the peer's.
         address: the peer's.
-        trouble: why the peer did not try its side, "" when it did.
+        trouble: why the peer did not probe its side, "" when it did.
         there: TCP port -> result of this node's attempt.
         back: TCP port -> result of the peer's attempt; empty with `trouble`.
         udp_there: whether the peer heard this node; None when its port was taken.

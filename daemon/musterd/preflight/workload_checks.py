@@ -24,7 +24,7 @@ def needed(spec: Spec | None, facts: NodeFacts | None) -> tuple[Port, ...]:
 def ports(seen: Observations) -> Iterator[Problem]:
     """Yield the result of each port in both directions.
 
-    A refused connection passes: the host answered, and the service may not have started yet.
+    A refused connection passes: the host responded, and the service may not have started yet.
     """
     for port in needed(seen.spec, seen.facts) if seen.connectivity else ():
         contacts = [

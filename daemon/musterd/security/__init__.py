@@ -1,1 +1,1 @@
-"""The cluster token and what is derived from it: keys, certificates, TLS."""
+"""The cluster token and the keys, certificates and TLS contexts derived from it."""

@@ -1,10 +1,10 @@
 """Derives a node's TLS certificates from the cluster token: the shared authority, and its own leaf.
 
 Also a program: musterd runs it as a child (`issue_in_child`) at start and once a day, because
-`cryptography` takes 14 MiB of memory and a daemon at rest has no use for it. One JSON object comes
-in on standard input, one goes out on standard output.
+`cryptography` takes 14 MiB of memory and an idle daemon does not need it. One JSON object comes in
+on standard input, one goes out on standard output.
 
-Pure but for `main`: time and keys come in as arguments.
+Pure except for `main`: time and keys come in as arguments.
 """
 
 import json
@@ -48,7 +48,7 @@ class Authority:
     key: EllipticCurvePrivateKey = field(repr=False)
 
     def name(self) -> str:
-        """Return "musterd CLUSTER KEY-ID", which every node derives alike."""
+        """Return "musterd CLUSTER KEY-ID", which every node derives identically."""
         return str(self.certificate.subject.rfc4514_string()).removeprefix("CN=")
 
     def pem(self) -> str:
@@ -72,7 +72,7 @@ def authority(token: Token, cluster: str) -> Authority:
     """Derive the certificate authority of a cluster.
 
     The key is the same on every node; the certificates differ in their (random) signatures, which
-    chain building does not look at: subject, key and key id decide.
+    chain building ignores: subject, key and key id decide.
     """
     material = derive(token, b"ca-p256\0" + cluster.encode("ascii"), 48)
     # 48 bytes, not 32: reduced to the group's order their bias is below 2^-128.
@@ -99,10 +99,11 @@ def authority(token: Token, cluster: str) -> Authority:
 
 
 def leaf(issuer: Authority, instance_id: str, key: EllipticCurvePrivateKey, now: float) -> Leaf:
-    """Mint this node's certificate for `key`, valid around `now` (seconds since 1970).
+    """Issue this node's certificate for `key`, valid around `now` (seconds since 1970).
 
-    The host name to verify is the instance id; the URI also names the cluster. Its lifetime is no
-    boundary (with the token anybody can issue another), so it is wide enough for wrong clocks.
+    The host name to verify is the instance id; the URI also names the cluster. Its lifetime is not
+    a security boundary (with the token anybody can issue another), so it is wide enough for wrong
+    clocks.
     """
     at = datetime.fromtimestamp(int(now), UTC)
     names = [
@@ -143,7 +144,7 @@ def leaf(issuer: Authority, instance_id: str, key: EllipticCurvePrivateKey, now:
 
 
 def main() -> None:
-    """Read an order, write authorities and a leaf.
+    """Read a request, and write the authorities and a leaf certificate.
 
     In: `issue` and `trust` (text forms of tokens), `cluster`, `own_id`, `now`. Out: `authority`
     (the issuer's name), `authorities` (one PEM text), `leaf` (key and certificate, one PEM text).

@@ -9,14 +9,14 @@ _KEY_BYTES = 256  # both authkeys: what `pcs cluster setup` makes
 
 @dataclass(frozen=True)
 class ClusterKeys:
-    """What all members of one cluster share; 256 bytes each as hexadecimal."""
+    """The keys that all members of a cluster share; 256 bytes each, in hexadecimal."""
 
     corosync: str = field(repr=False)
     pacemaker: str = field(repr=False)
 
 
 def cluster_keys(token: Token, seed: str, uuid: str) -> ClusterKeys:
-    """Derive what the members of one cluster share.
+    """Derive the keys that the members of a cluster share.
 
     Args:
         token: the cluster token.

@@ -1,4 +1,4 @@
-"""The cluster token: its text forms, and the keys and identities that follow from it.
+"""The cluster token: its text forms, and the keys and identities derived from it.
 
 Every node derives the same certificate authority from the 256-bit token and issues itself a leaf
 with its instance id. So it can prove its membership, and no certificate is ever handed out. The
@@ -46,9 +46,9 @@ class Token:
 
 @dataclass(frozen=True)
 class Tokens:
-    """What the source holds: the token that issues leaves, and all whose leaves are accepted.
+    """The source's tokens: the one that issues leaves, and all whose leaves are accepted.
 
-    Two are trusted only while one replaces the other. `trust` always contains `issue`.
+    Two are trusted only during a rotation. `trust` always contains `issue`.
     """
 
     issue: Token
@@ -56,14 +56,14 @@ class Tokens:
 
 
 def make_token(random: bytes) -> Token:
-    """Make a token of `random`: 32 bytes from the system's generator for secrets."""
+    """Create a token from `random`: 32 bytes from the system's secure random generator."""
     if len(random) != TOKEN_BYTES:
         raise ValueError(f"a token is made of {TOKEN_BYTES} bytes, not {len(random)}")
     return Token(random)
 
 
 def parse_token(text: str) -> Token:
-    """Read a token's text form; exactly that form, nothing around it.
+    """Parse a token's text form strictly, with no surrounding text.
 
     Raises:
         SecretError: it is anything else. The error never repeats the text.
@@ -134,8 +134,8 @@ def peer_id(alternative_names: Iterable[tuple[str, str]], cluster: str) -> str:
 def derive(token: Token, info: bytes, length: int) -> bytes:
     """Derive `length` bytes for the purpose `info`: HKDF with SHA-256 (RFC 5869).
 
-    By hand, because all of `cryptography` would stay loaded for these few lines; tests compare it
-    with that library's.
+    Implemented here because all of `cryptography` would stay loaded for these few lines; tests
+    compare it with that library's.
     """
     secret = hmac.digest(_SALT, token.value, "sha256")
     block = made = b""
@@ -146,7 +146,7 @@ def derive(token: Token, info: bytes, length: int) -> bytes:
 
 
 def token_name(token: Token) -> str:
-    """Return what names a token in public: it is derived from it, and says nothing about it."""
+    """Return a token's public name, which is derived from it but reveals nothing about it."""
     return derive(token, b"name", 6).hex()
 
 

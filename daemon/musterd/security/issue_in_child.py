@@ -36,7 +36,7 @@ async def mint(
 
     Args:
         issue: the token whose authority signs.
-        trusted: those whose authorities are believed.
+        trusted: those whose authorities are trusted.
         cluster: the cluster's name.
         own_id: this node's instance id.
         now: seconds since 1970.

@@ -1,6 +1,7 @@
-"""This node's TLS contexts, made from the token; no key is ever written to a disk.
+"""This node's TLS contexts, derived from the token; no key is ever written to disk.
 
-TLS 1.3 only, certificates demanded on both sides, our own authorities the only trusted ones.
+TLS 1.3 only, with certificates required on both sides; only the cluster's own authorities are
+trusted.
 """
 
 import os
@@ -17,7 +18,7 @@ from musterd.security.issue_in_child import mint
 
 @dataclass(frozen=True)
 class Credentials:
-    """This node's identity towards its peers, and the contexts that prove it and demand theirs."""
+    """This node's identity, and the TLS contexts for mutual authentication with peers."""
 
     cluster: str
     own_id: str
@@ -50,7 +51,7 @@ class Tls:
         self._credentials: Credentials | None = None
 
     def hear(self, tokens: Tokens) -> None:
-        """Trust, from the next `load` on, also what the secret names beside its issuing token."""
+        """From the next `load` on, also trust the other tokens that the secret lists."""
         self._trusted = tokens.trust
 
     def has_heard(self) -> bool:
@@ -60,7 +61,7 @@ class Tls:
     async def load(
         self, token: Token, cluster: str, own_id: str, now: float
     ) -> tuple[Credentials, bool]:
-        """Make credentials; the same contexts again unless anything they are made of changed.
+        """Create credentials, reusing the contexts unless one of their inputs has changed.
 
         Args:
             token: the one that issues.
@@ -72,7 +73,7 @@ class Tls:
             The credentials, and whether they are new, so that a listener must be opened with them.
 
         Raises:
-            PeerError: the certificate cannot be made.
+            PeerError: the certificate cannot be issued.
         """
         trusted = dict.fromkeys((token, *self._trusted))
         made_of = (tuple(trusted), cluster, own_id)
@@ -98,13 +99,13 @@ class Tls:
         return self._credentials, True
 
     async def renew(self, now: float) -> None:
-        """Mint a new leaf with a new key; it holds from the next handshake, on open listeners too.
+        """Issue a leaf with a new key; all listeners use it from the next handshake.
 
         Args:
             now: seconds since 1970.
 
         Raises:
-            PeerError: it cannot be made; the old one stays in use.
+            PeerError: it cannot be issued; the old one stays in use.
         """
         mine = self.credentials()
         minted = await mint(mine.issuer, (mine.issuer,), mine.cluster, mine.own_id, now)
@@ -140,7 +141,7 @@ def _context(protocol: int) -> ssl.SSLContext:
 
 
 def _present(context: ssl.SSLContext, leaf: str) -> None:
-    """Show a leaf in handshakes; `load_cert_chain` takes nothing but a path."""
+    """Load a leaf for handshakes; `load_cert_chain` accepts only a path."""
     descriptor = os.memfd_create("leaf", os.MFD_CLOEXEC)
     with os.fdopen(descriptor, "w", encoding="ascii") as file:
         file.write(leaf)

@@ -1,1 +1,1 @@
-"""What one node knows, and questions about it."""
+"""The state of a node, and queries on it."""

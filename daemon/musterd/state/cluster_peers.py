@@ -1,4 +1,4 @@
-"""What other nodes say of the formed cluster, and where this one stands to it."""
+"""Queries on the peers' reports of the formed cluster, and on this node's relation to it."""
 
 from muster_common.model.cluster import Member, Membership, NodeCondition, Phase
 from muster_common.model.node_facts import CorosyncConfig
@@ -8,7 +8,7 @@ from musterd.state.node_state import NodeState, ReceivedHello, Topic, once
 
 @once
 def formed_peers(state: NodeState) -> tuple[ReceivedHello, ...]:
-    """Return the last hellos of those that say they are formed and are not terminated."""
+    """Return the latest hellos of the peers that report `formed` and are not terminated."""
     return tuple(
         received
         for peer, received in state.hellos.items()
@@ -20,7 +20,7 @@ def formed_peers(state: NodeState) -> tuple[ReceivedHello, ...]:
 def speaker(state: NodeState) -> Hello | None:
     """Return the last hello of a member of the formed cluster, the conductor's before all others.
 
-    None if no member has said anything.
+    None if no member has sent a hello.
     """
     formed = [one for one in formed_peers(state) if one.hello.uuid and one.hello.members]
     latest = max(formed, key=lambda one: (one.hello.conductor, one.at), default=None)
@@ -46,7 +46,7 @@ def lists_this_node(state: NodeState) -> bool:
 def conductor_hello(state: NodeState) -> Hello | None:
     """Return the last hello of a conductor that is not terminated, None when there was none.
 
-    If two peers claim to conduct, the latest hello counts.
+    If two peers claim to be the conductor, the latest hello counts.
     """
     received = (
         one
@@ -60,7 +60,7 @@ def conductor_hello(state: NodeState) -> Hello | None:
 def dc_hello(state: NodeState) -> Hello | None:
     """Return the last hello of the member that acts for the cluster, None when that is this node.
 
-    Pacemaker on this node says which one it is: no other member is believed, whatever it claims.
+    The local Pacemaker identifies that member; claims by other members are ignored.
     """
     if state.cluster is None or state.membership is None or conducts(state):
         return None
@@ -72,13 +72,13 @@ def dc_hello(state: NodeState) -> Hello | None:
 
 
 def recent_conductors(state: NodeState) -> set[str]:
-    """Return who has said lately that it conducts: two while one takes over, or if one lies."""
+    """Return the peers that recently claimed to be conductor: two in a handover, or if one lies."""
     hellos = {peer: state.recent(peer) for peer in state.hellos}
     return {peer for peer, hello in hellos.items() if hello is not None and hello.conductor}
 
 
 def is_removed_while_away(state: NodeState) -> bool:
-    """Return True if the cluster has gone on without this node, which has no quorum itself.
+    """Return True if the cluster has removed this node while it was offline, and it has no quorum.
 
     Its files alone do not show it: nobody could change them while it was off.
     """
@@ -107,7 +107,7 @@ def is_behind(state: NodeState) -> bool:
 def outdated_members(state: NodeState) -> tuple[str, ...]:
     """Return the formed members that list other members than this node: they missed a change.
 
-    Not those that do not answer: their last hello is old, and nobody can reach them anyway.
+    Unresponsive members are excluded: their last hello is stale, and they are unreachable anyway.
     """
     roster = _formed_roster(state)
     return tuple(
@@ -120,7 +120,7 @@ def outdated_members(state: NodeState) -> tuple[str, ...]:
 
 
 def blank_members(state: NodeState) -> tuple[str, ...]:
-    """Return the members that run nothing, have no corosync.conf and ask to join."""
+    """Return the members that run nothing, have no corosync.conf and request to join."""
     roster = _formed_roster(state)
     online = state.cluster.online if state.cluster is not None else ()
     return tuple(
@@ -135,7 +135,7 @@ def blank_members(state: NodeState) -> tuple[str, ...]:
 
 @once
 def callers(state: NodeState) -> tuple[str, ...]:
-    """Return the instances that have said hello and are no members, or have not joined yet."""
+    """Return the instances that have sent a hello but are not members or are still joining."""
     roster = state.membership.roster if state.membership is not None else ()
     return tuple(
         peer
@@ -149,8 +149,8 @@ def callers(state: NodeState) -> tuple[str, ...]:
 def leaving_members(state: NodeState) -> frozenset[str]:
     """Return the nodes that are to leave: root has marked them so in the cluster itself.
 
-    No peer's hello counts: any holder of the cluster's token could say it. Pacemaker's state shows
-    the marks of those that are online, the last survey of this node all.
+    No peer's hello counts: any holder of the cluster's token could claim it. Pacemaker's state
+    shows the marks of those that are online, the last survey of this node all.
     """
     marked = {
         *(state.cluster.leaving if state.cluster is not None else ()),
@@ -218,7 +218,7 @@ def blank_remotes(state: NodeState) -> tuple[str, ...]:
 
 
 def has_odd_remotes(state: NodeState) -> bool:
-    """Return True if a remote node asks to join again, or the members leave out this one."""
+    """Return True if a remote node requests to rejoin, or the members omit this one."""
     if is_remote(state):
         return speaker(state) is not None and not lists_as_remote(state)
     return bool(blank_remotes(state))

@@ -1,7 +1,7 @@
 """`dataclasses.replace` in a tenth of its time, for a state of some forty fields.
 
-`replace` looks at every field and sets each one again. Events and turns ask for it some dozen times
-a second while a cluster forms, and a simulation of a hundred thousand foundings all the time.
+`replace` inspects and reassigns every field. Events and turns call it dozens of times a second
+while a cluster forms, and a simulation of a hundred thousand foundings calls it constantly.
 """
 
 from typing import TYPE_CHECKING
@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 else:
 
     def evolve(value, /, **changes):
-        """Return a frozen dataclass with some fields changed, without answers it has kept."""
+        """Return a copy of a frozen dataclass with some fields changed and no cached results."""
         after, fields = object.__new__(type(value)), value.__dict__ | changes
         if "answers" in fields:
             fields["answers"] = {}

@@ -1,11 +1,11 @@
-"""Which fenced members have to be started again, and by whom.
+"""Determines which fenced members must be restarted, and by which node.
 
 A fence is done once the member's instance is stopped: resources need not wait for its boot. The
-instance is started afterwards by musterd on Pacemaker's DC, or on any other member if that does
-not happen. Every member knows of the fence from Pacemaker's history, and keeps it on disk: the one
-that would start the instance may be the next one to go. So may the one that fences, as soon as EC2
-has stopped the instance. If no quorum remains then, nobody fences again, and the cluster would wait
-for the instance for good: the members start it without knowing that the fence was done.
+instance is started afterwards by musterd on Pacemaker's DC, or on any other member if that does not
+happen. Every member knows of the fence from Pacemaker's history, and keeps it on disk: the one that
+would start the instance may be the next to fail. So may the one that fences, as soon as EC2 has
+stopped the instance. If no quorum remains then, nobody fences again, and the cluster would wait for
+the instance indefinitely: the members start it without knowing that the fence was done.
 """
 
 from collections.abc import Iterator
@@ -40,7 +40,7 @@ _OFF = {InstanceState.STOPPING, InstanceState.STOPPED}
 
 
 def noted(state: NodeState, before: ClusterState | None) -> NodeState:
-    """Return the state that knows of the fences that the running cluster shows.
+    """Return the state updated with the fences that the running cluster reports.
 
     Args:
         state: knows the running cluster already.
@@ -64,7 +64,7 @@ def noted(state: NodeState, before: ClusterState | None) -> NodeState:
 
 
 def to_start(state: NodeState) -> Iterator[str]:
-    """Yield the nodes (instance ids) that this one has to see started after their fence.
+    """Yield the instance ids of the fenced nodes whose restart this node must ensure.
 
     Not those that are to leave or are terminated: nobody waits for them. Members start them.
     """
@@ -89,7 +89,7 @@ def to_start(state: NodeState) -> Iterator[str]:
 
 
 def with_confirmation(state: NodeState, instance_id: str) -> NodeState:
-    """Return the state after this node has told Pacemaker that a terminated node is off."""
+    """Return the state after this node has confirmed to Pacemaker that a terminated node is off."""
     recent = {one: state.confirmed[one] for one in just_confirmed(state)}
     return evolve(state, confirmed={**recent, instance_id: state.now})
 
@@ -101,7 +101,7 @@ def just_confirmed(state: NodeState) -> frozenset[str]:
 
 
 def recovering(state: NodeState) -> bool:
-    """Return True while Pacemaker starts what a fenced node ran, for at most `RECOVERED` seconds.
+    """Return True while Pacemaker recovers a fenced node's resources, up to `RECOVERED` seconds.
 
     Without quorum it starts nothing, and only the removal of a member may bring quorum back.
     """
@@ -134,9 +134,9 @@ def was_started(fence: Fence, instance: Instance | None, now: float) -> bool:
 
 
 def awaited(state: NodeState, member: Member) -> Fence | None:
-    """Return the fence from which a member is not back yet, None if it is away for another reason.
+    """Return the fence from which a member has not returned, None if it is offline otherwise.
 
-    One that was started and stays away for long has a trouble of its own.
+    A member that was started and stays offline for long has a different problem.
     """
     fence = state.fences.get(member.instance_id)
     if member.instance_id in state.repair.spared:

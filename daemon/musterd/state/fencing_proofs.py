@@ -1,4 +1,4 @@
-"""Which proofs that members can be fenced are still valid.
+"""Tracks which fencing proofs are still valid.
 
 A real fence proves something for one agent, its options and one map from names to instances. When
 any of these changes it proves nothing any more, so every proof carries the fingerprint of its
@@ -21,7 +21,7 @@ _AHEAD = 300.0  # seconds by which a member's clock may be ahead; AWS refuses wh
 
 @once
 def fingerprint(state: NodeState) -> str:
-    """Return the fingerprint of the present fencing device, "" before the cluster is decided."""
+    """Return the fingerprint of the current fencing device, "" before the cluster is decided."""
     if state.membership is None or state.settings is None:
         return ""
     return stonith.fingerprint(state.settings.spec, state.membership.members)
@@ -52,12 +52,13 @@ def with_fence(state: NodeState, instance_id: str, at: float) -> NodeState:
 
 
 def adopt(state: NodeState, wall: float) -> NodeState:
-    """Take over what members have proven: the one that fenced a node may be fenced next.
+    """Adopt the members' proofs: the node that fenced another may itself be fenced next.
 
-    A proof of the future is none: it would count for good, whatever is fenced later.
+    A proof dated in the future is ignored: it would stay valid permanently, regardless of later
+    fences.
 
     Args:
-        state: what the node knows.
+        state: the node's state.
         wall: seconds since 1970.
     """
     nodes = {node.instance_id for node in cluster_peers.everybody(state)}
@@ -83,10 +84,10 @@ def rehearsed(proofs: Mapping[str, FencingProof]) -> dict[str, tuple[str, float]
 
 
 def tries(state: NodeState) -> bool:
-    """Return True if this node asks EC2 by DryRun whether the members may be stopped.
+    """Return True if this node runs the EC2 DryRun that verifies that members may be stopped.
 
-    IAM decides by the role, so of all members with one instance profile the first that is there
-    asks. An account may make five such requests a second (EC2 API, request throttling).
+    IAM decides by role, so among the members with one instance profile only the first available one
+    runs it. An account may make five such requests a second (EC2 API, request throttling).
     """
     there = (one for one in _alike(state, state.own_id) if _is_there(state, one))
     return next(there, "") == state.own_id
@@ -105,7 +106,7 @@ def _is_there(state: NodeState, member: str) -> bool:
 
 
 def tried(state: NodeState, member: str) -> frozenset[str]:
-    """Return the members that a member's role may stop, by a DryRun of its own or of its like."""
+    """Return the members that a member's role may stop, by any DryRun with that role."""
     found: set[str] = set()
     for one in _alike(state, member):
         heard = state.hellos.get(one)
@@ -139,7 +140,7 @@ def latest(state: NodeState) -> dict[str, tuple[str, float]]:
 
 @once
 def missing(state: NodeState) -> tuple[str, ...]:
-    """Return the members that the spec wants really fenced and that were not, in roster order."""
+    """Return the members that still need the real fence that the spec requires, in roster order."""
     if state.membership is None or state.settings is None:
         return ()
     if state.settings.spec.fencing.prove is not Proof.REAL:

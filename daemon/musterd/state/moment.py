@@ -1,17 +1,17 @@
-"""The present moment, which remembers when time alone will change an answer given at it."""
+"""The current time, which also records the next deadline of the rules evaluated against it."""
 
 from math import inf
 
 
 class Moment:
-    """A point in time; everything that depends on time asks it.
+    """A point in time that every time-dependent rule queries.
 
-    Each rule about time stands once, where it is asked. An answer changes first when the earliest
-    wait that was found unfinished ends, so the engine sleeps until then and misses nothing.
+    Each such rule is written once, where it is evaluated. No result changes before the earliest
+    pending wait ends, so the engine can sleep until then without missing anything.
 
     Attributes:
         now: monotonic seconds.
-        changes_at: when the first answer changes by itself (monotonic seconds); infinite for never.
+        changes_at: the earliest pending deadline (monotonic seconds); infinite for never.
     """
 
     def __init__(self, now: float) -> None:

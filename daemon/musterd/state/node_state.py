@@ -1,6 +1,7 @@
-"""Everything one node knows at one moment: a frozen value, replaced by each event.
+"""The complete state of a node: an immutable value, replaced by each event.
 
-Pure code asks it; `musterd.events` makes the next one; the engine alone holds the present one.
+Pure code queries it, `musterd.events` computes the next one, and only the engine holds the current
+one.
 """
 
 from collections.abc import Callable, Mapping
@@ -41,26 +42,26 @@ Answer = TypeVar("Answer")
 
 
 class Topic(NamedTuple):
-    """What attempts and troubles are about: a kind of action, and its target ("" for none)."""
+    """The key of attempts and troubles: an action type and its target ("" for none)."""
 
     kind: str
     target: str = ""
 
     def __str__(self) -> str:
-        """Return it as events show it."""
+        """Return the form used in events."""
         return f"{self.kind}:{self.target}" if self.target else self.kind
 
 
 @dataclass(frozen=True)
 class Trouble:
-    """Something that did not work; `fatal` needs a person."""
+    """A failure; a `fatal` one needs an administrator."""
 
     problem: Problem
     fatal: bool = False
 
     @classmethod
     def of(cls, error: MusterError) -> "Trouble":
-        """Return what an error reports."""
+        """Return the trouble that describes an error."""
         broken = isinstance(error, SettingsError | StoreError | UnfitError)
         wrong = broken and not isinstance(error, NoClusterError)
         refused = isinstance(error, HelperError) and error.refused
@@ -69,7 +70,7 @@ class Trouble:
 
 @dataclass(frozen=True)
 class ReceivedHello:
-    """A peer's latest hello and when it came (monotonic seconds)."""
+    """A peer's latest hello and its arrival time (monotonic seconds)."""
 
     hello: Hello
     at: float
@@ -92,7 +93,7 @@ class Token:
 
 @dataclass(frozen=True)
 class FencingProof:
-    """What shows that a member can be fenced. Times are seconds since 1970, None for never."""
+    """Evidence that a member can be fenced. Times are seconds since 1970, None for never."""
 
     rehearsed_at: float | None = None  # from this node: EC2's DryRun and the agent's own status
     fenced_at: float | None = None  # it was really fenced, by any member
@@ -121,7 +122,7 @@ class Fence:
 
 @dataclass(frozen=True)
 class FenceTest:
-    """Real fences that somebody asked for on this node."""
+    """A fence test that was requested on this node."""
 
     operation: str
     targets: tuple[str, ...]  # instance ids, this node's own last
@@ -132,7 +133,7 @@ class FenceTest:
 
 @dataclass(frozen=True)
 class ApplyRequest:
-    """A plan that somebody asked to be applied, and how that stands."""
+    """A request to apply a plan, and its status."""
 
     operation: str
     plan: str  # its digest
@@ -143,7 +144,7 @@ class ApplyRequest:
 
 @dataclass(frozen=True, kw_only=True)
 class Moving:
-    """Something that Pacemaker moves between nodes."""
+    """An address or name that Pacemaker moves between nodes."""
 
     # The node where Pacemaker last had it started and since when, since when it is not (monotonic),
     # and whether that node was lost.
@@ -165,7 +166,7 @@ class Outage:
 
 @dataclass(frozen=True)
 class NameRecord(Moving):
-    """One DNS name of the spec, and the addresses that it leads to."""
+    """One DNS name of the spec, and the addresses that it resolves to."""
 
     name: DnsName
     record: str | None = None  # in Route 53, "" for no record; None: not read
@@ -174,7 +175,7 @@ class NameRecord(Moving):
 
 @dataclass(frozen=True)
 class FloatingIp(Moving):
-    """One floating address of the spec, as far as EC2 and this node's kernel tell."""
+    """One floating address of the spec, as EC2 and this node's kernel report it."""
 
     address: Address
     elastic_ip: str = ""  # "" for none, or none yet
@@ -213,7 +214,7 @@ class SharedDisks:
 
 @dataclass(frozen=True)
 class Limits:
-    """What EC2 does not let instances do, whatever their role may."""
+    """The limits that EC2 imposes on instances regardless of their IAM role."""
 
     about: frozenset[str] = frozenset()  # the instances that were looked at
     errors: Problems = ()  # what keeps them from founding or joining a cluster
@@ -230,7 +231,7 @@ class Validation:
 
 @dataclass(frozen=True)
 class Attempt:
-    """How an action has fared: when it last began, and failures in a row."""
+    """The history of an action: its last start, and its consecutive failures."""
 
     began: float
     failures: int = 0
@@ -238,7 +239,7 @@ class Attempt:
 
 @dataclass(frozen=True)
 class Outlook:
-    """Where the node stands: the phase, and why."""
+    """The node's phase and the reason for it."""
 
     phase: Phase
     problems: Problems
@@ -251,19 +252,19 @@ class Outlook:
 
     @property
     def next(self) -> str:
-        """Return what a person should do, "" for nothing."""
+        """Return the recommended action for an administrator, "" if there is none."""
         return next((problem.fix for problem in self.problems if problem.fix), "")
 
     @property
     def code(self) -> str:
-        """Return the code of what matters most: what is wrong, else what is said last."""
+        """Return the code of the first warning or error, otherwise of the last message."""
         wrong = [one for one in self.problems if one.severity is not Severity.OK]
         return (wrong or self.problems[-1:])[0].code
 
 
 @dataclass(frozen=True)
 class NodeState:
-    """What the node knows. Absent values are None or empty, never guesses."""
+    """The state of the node. Absent values are None or empty, never guesses."""
 
     election: State
     moment: Moment = field(default_factory=lambda: Moment(0.0), compare=False)
@@ -354,17 +355,17 @@ class NodeState:
 
     @property
     def now(self) -> float:
-        """Return the moment (monotonic seconds) this is about."""
+        """Return the time of this state (monotonic seconds)."""
         return self.moment.now
 
     @property
     def own_id(self) -> str:
-        """Return this node's instance id, "" before metadata has answered."""
+        """Return this node's instance id, "" until the metadata has been read."""
         return self.node.instance_id if self.node is not None else ""
 
     @property
     def own_name(self) -> str:
-        """Return this node's name in the cluster, "" before metadata has answered."""
+        """Return this node's name in the cluster, "" until the metadata has been read."""
         return self.node.name if self.node is not None else ""
 
     @property
@@ -373,11 +374,11 @@ class NodeState:
         return self.membership.members if self.membership is not None else ()
 
     def at(self, now: float) -> "NodeState":
-        """Return the same knowledge at another moment (monotonic seconds)."""
+        """Return the same state at another time (monotonic seconds)."""
         return evolve(self, moment=Moment(now))
 
     def recent(self, peer: str) -> Hello | None:
-        """Return a peer's hello if it came lately."""
+        """Return a peer's hello if it is recent."""
         received = self.hellos.get(peer)
         if received is None or self.moment.passed(received.at, RECENT):
             return None
@@ -385,7 +386,7 @@ class NodeState:
 
 
 def once(question: Callable[[NodeState], Answer]) -> Callable[[NodeState], Answer]:
-    """Work out the answer to a question about a state once, however often it is asked."""
+    """Cache the result of a query for each state."""
 
     @wraps(question)
     def answer(state: NodeState) -> Answer:

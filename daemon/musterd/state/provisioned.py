@@ -1,7 +1,7 @@
-"""What is to be made in EC2 for the spec, and what of it is still missing.
+"""Queries on the EC2 resources that the spec requires, and on those still missing.
 
-Elastic addresses and volumes are made once the founding is decided, by its conductor alone, and
-found by everybody else by their tags. A node attaches disks to itself and to no other.
+Elastic IPs and volumes are created once the founding is decided, by its conductor only; the other
+nodes find them by their tags. A node attaches disks only to itself.
 """
 
 from collections.abc import Collection
@@ -29,7 +29,7 @@ def unallocated(state: NodeState, spec: Spec) -> tuple[Address, ...]:
 
 
 def floating_ip(state: NodeState, address: Address) -> FloatingIp:
-    """Return what is known of an address of the spec."""
+    """Return the known state of an address of the spec."""
     return state.floating_ips.get(str(address.private_ip)) or FloatingIp.of(address)
 
 
@@ -39,7 +39,7 @@ def unrecorded(state: NodeState) -> tuple[str, ...]:
 
 
 def unmade(state: NodeState) -> Problems:
-    """Return what must be known before the configuration can be built; empty when all is."""
+    """Return the missing prerequisites for building the configuration; empty if there are none."""
     if state.settings is None:
         return ()
     spec = state.settings.spec
@@ -55,7 +55,7 @@ def unmade(state: NodeState) -> Problems:
 
 
 def unseen(state: NodeState) -> Problems:
-    """Return which online member does not show a shared disk yet; empty when every one shows all.
+    """Return which online member has not detected a shared disk yet; empty if all have.
 
     The configuration is pushed only then: a resource that needs a disk would fail to start. A
     member that is not online in Pacemaker is waited for as long as any founder, and then no more.
@@ -68,7 +68,7 @@ def unseen(state: NodeState) -> Problems:
 
 
 def unattached(state: NodeState) -> Problems:
-    """Return which shared disk this node does not show yet; empty when it shows all.
+    """Return which shared disk this node has not detected yet; empty if it has all.
 
     A node that joins starts Pacemaker only then: a clone would start at once, without its disk.
     """
@@ -87,7 +87,7 @@ def barred(state: NodeState) -> Problems:
 def watched(state: NodeState) -> tuple[str, ...]:
     """Return the founders whose limits this one reads.
 
-    EC2 answers for one instance a call, so 16 founders would make 256. The decision needs every
+    EC2 needs one call per instance, so 16 founders would make 256 calls. The decision needs every
     founder, and one that cannot be fenced does not take part.
     """
     roster = state.candidates.roster
@@ -95,7 +95,7 @@ def watched(state: NodeState) -> tuple[str, ...]:
 
 
 def reads_for_all(state: NodeState) -> bool:
-    """Return True if this founder asks EC2 what it answers to all alike.
+    """Return True if this founder makes the EC2 queries whose results are the same for all.
 
     The decision needs every founder, and one that knows of an obstacle does not take part.
     """
@@ -103,14 +103,14 @@ def reads_for_all(state: NodeState) -> bool:
 
 
 def limited(state: NodeState, instances: Collection[str]) -> Problems:
-    """Return what EC2 does not let these instances do; empty when the cluster can have them."""
+    """Return the EC2 limit that rules out these instances; empty if there is none."""
     if not state.limits.about.issuperset(instances):
         return (phases.LIMITS_AWAITED(), *_trouble(state, "limits"))
     return state.limits.errors[:1]
 
 
 def _unshown_by(state: NodeState, node: Member | Node) -> Problems:
-    """Return which shared disk a node's kernel does not show; empty when it shows all."""
+    """Return which shared disk a node's kernel has not detected; empty if it has all."""
     heard = state.hellos.get(node.instance_id)
     own = node.instance_id == state.own_id
     shown = state.disks.visible if own else heard.hello.disks if heard is not None else ()
@@ -130,7 +130,7 @@ def _unshown_by(state: NodeState, node: Member | Node) -> Problems:
 
 
 def _trouble(state: NodeState, kind: str) -> Problems:
-    """Return why what is waited for may not come."""
+    """Return the failure that may prevent the awaited result."""
     if state.disks.faults and kind == "disks":
         return state.disks.faults[:1]
     trouble = state.troubles.get(Topic(kind))

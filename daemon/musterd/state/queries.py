@@ -1,4 +1,4 @@
-"""Questions about a node's state that several packages ask."""
+"""Queries on a node's state that several packages share."""
 
 from collections.abc import Iterable, Mapping
 
@@ -50,7 +50,7 @@ def sharing(state: NodeState) -> float:
 
 @once
 def peers(state: NodeState) -> dict[str, str]:
-    """Return every other instance to talk to, with its address: listed ones and members."""
+    """Return every other instance to contact, with its address: listed ones and members."""
     known = {item.instance_id: item.address for item in state.candidates.instances if item.address}
     if state.membership is not None:
         known |= {
@@ -64,10 +64,10 @@ def peers(state: NodeState) -> dict[str, str]:
 
 @once
 def greeted(state: NodeState) -> tuple[str, ...]:
-    """Return the peers that this node greets by itself: members, founders, and the next in order.
+    """Return the peers that this node greets unprompted: members, founders, and the next in order.
 
-    Thousands may carry the tag by mistake. One of the next that does not answer makes room for
-    another, and those beyond them greet this node. Remote nodes greet the members alone.
+    Thousands may carry the tag by mistake. One of the next that does not respond makes room for
+    another, and those beyond them greet this node. Remote nodes greet only the members.
     """
     members = {member.instance_id for member in state.members}
     if state.formed and members and state.own_id not in members:
@@ -81,7 +81,7 @@ def greeted(state: NodeState) -> tuple[str, ...]:
 
 
 def floating_node(state: NodeState, address: str) -> str:
-    """Return the node on which Pacemaker says the address is started, "" for none."""
+    """Return the node on which Pacemaker reports the address as started, "" for none."""
     wanted = resource_ids.address_ids(spec_of(state)).get(address, "")
     found = [r.node for r in (state.cluster.resources if state.cluster else ()) if r.id == wanted]
     return found[0] if found else ""
@@ -95,7 +95,7 @@ def started_on(state: NodeState, address: str) -> str:
 
 
 def held(cluster: ClusterState | None) -> frozenset[tuple[str, str]]:
-    """Return what somebody does to the cluster for a while: `HeldState`'s kind and name of each."""
+    """Return the temporary administrative states, each as `HeldState`'s kind and name."""
     if cluster is None:
         return frozenset()
     return frozenset(
@@ -117,18 +117,18 @@ def where_it_leads(state: NodeState, address: str) -> str:
 
 @once
 def quorum_device(state: NodeState) -> DeviceVote:
-    """Return what this node lately saw of the cluster's quorum device."""
+    """Return this node's recent observation of the cluster's quorum device."""
     return state.facts.device if state.facts is not None else NO_DEVICE
 
 
 def member_facts(state: NodeState) -> Mapping[str, NodeFacts]:
-    """Return what the other members lately said of themselves."""
+    """Return the facts that the other members have recently reported."""
     said = {peer: state.recent(peer) for peer in state.hellos}
     return {peer: hello.facts for peer, hello in said.items() if hello and hello.facts}
 
 
 def unlike_interfaces(state: NodeState, others: Iterable[str]) -> Problems:
-    """Return that this node and others name their interfaces differently, where that matters."""
+    """Return a problem if interface names differ between this node and others, and that matters."""
     if state.settings is None or state.facts is None:
         return ()
     heard = member_facts(state)

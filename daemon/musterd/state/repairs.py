@@ -1,6 +1,7 @@
-"""When root is asked to look at the cluster for repairs, and what it last answered.
+"""Schedules the root helper's repair checks, and interprets its latest result.
 
-Root decides. musterd only asks after each change that can matter, and holds back during a failover.
+The helper decides. musterd only requests a check after each relevant change, and defers it during a
+failover.
 """
 
 from muster_common.messages.message import Problems
@@ -39,7 +40,7 @@ def situation(state: NodeState) -> tuple[object, ...]:
 
 
 def spares(state: NodeState) -> tuple[str, ...]:
-    """Return the instances that ask to join, while this node is the DC and misses a member."""
+    """Return the instances that request to join, while this node is the DC and misses a member."""
     cluster = state.cluster
     if cluster is None or cluster.dc != state.own_name or not cluster.offline:
         return ()
@@ -54,7 +55,7 @@ def spares(state: NodeState) -> tuple[str, ...]:
 
 
 def interval(state: NodeState) -> float | None:
-    """Return the seconds between two looks, None while root is not to look."""
+    """Return the seconds between two repair checks, None while none should run."""
     cluster = state.cluster
     if not state.formed or state.removed or cluster_peers.is_remote(state):
         return None
@@ -74,12 +75,12 @@ def interval(state: NodeState) -> float | None:
 
 
 def is_unasked(state: NodeState) -> bool:
-    """Return True for a while after the daemon's start, until root has said whom not to start."""
+    """Return True briefly after startup, until root has reported which nodes not to start."""
     is_due = not state.repair_asked and interval(state) is not None
     return is_due and not all(state.moment.passed(f.noticed, ABSENT) for f in state.fences.values())
 
 
 def waiting(state: NodeState) -> Problems:
-    """Return what root waits for, unless quorum or the members have changed since it said so."""
+    """Return what root waits for, unless quorum or the members have changed since its report."""
     wait, asked = state.repair.waiting, state.repair_asked
     return (wait,) if wait is not None and asked[:4] == situation(state)[:4] else ()

@@ -1,4 +1,4 @@
-"""What an action needs to be known already; an error while it is not."""
+"""Accessors for an action's prerequisites; each raises while its value is unknown."""
 
 from muster_common.errors import MusterError
 from muster_common.messages.phases import NODE_UNKNOWN, UNDECIDED
@@ -10,7 +10,7 @@ from musterd.state.node_state import NodeState
 
 
 def node(state: NodeState) -> Node:
-    """Return who this node is. Raises MusterError."""
+    """Return this node's identity. Raises MusterError."""
     if state.node is None:
         raise MusterError(NODE_UNKNOWN())
     return state.node

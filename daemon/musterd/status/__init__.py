@@ -1,1 +1,1 @@
-"""State -> what people, peers and Prometheus see."""
+"""Renders the state for users, peers and Prometheus."""

@@ -1,4 +1,4 @@
-"""Where each floating address and DNS name is, as every part that knows it sees it."""
+"""The location of each floating address and DNS name, according to each source."""
 
 from muster_api.models import AddressStatus, NameStatus
 from musterd.state import provisioned, queries
@@ -6,7 +6,7 @@ from musterd.state.node_state import GREET_FORMED, RECENT, NodeState
 
 
 def addresses(state: NodeState) -> tuple[AddressStatus, ...]:
-    """Return each floating address with the node that has it, by every view."""
+    """Return each floating address with the node that has it, according to each source."""
     if state.settings is None:
         return ()
     names = {member.instance_id: member.name for member in state.members}
@@ -32,7 +32,7 @@ def addresses(state: NodeState) -> tuple[AddressStatus, ...]:
 
 
 def names(state: NodeState) -> tuple[NameStatus, ...]:
-    """Return each DNS name with the node that it leads to, by every view."""
+    """Return each DNS name with the node that it points to, according to each source."""
     found = []
     for name, known in state.dns_names.items():
         pacemaker = queries.floating_node(state, name)

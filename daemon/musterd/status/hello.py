@@ -1,4 +1,4 @@
-"""The hello: what this node reports to its peers."""
+"""Builds the hello, this node's report to its peers."""
 
 from functools import lru_cache
 
@@ -19,7 +19,7 @@ _CAN_WAIT = ("roster_age", "reason", "code", "online")  # for the next regular h
 
 @once
 def hello_of(state: NodeState) -> Hello | None:
-    """Return what this node reports to its peers, None before identity and spec are read."""
+    """Return this node's hello, None until its identity and spec have been read."""
     if state.node is None or state.settings is None:
         return None
     latest = state.reads[-1] if state.reads else None
@@ -62,7 +62,7 @@ def hello_of(state: NodeState) -> Hello | None:
 
 
 def hello_at(state: NodeState, now: float) -> Hello | None:
-    """Return the same as long as no event has come; only the read of EC2 is older by now."""
+    """Return the hello at a later time with no new event; only the age of the EC2 read changes."""
     hello = hello_of(state)
     if hello is None or not state.reads:
         return hello
@@ -70,9 +70,9 @@ def hello_at(state: NodeState, now: float) -> Hello | None:
 
 
 def is_urgent(last: Hello, hello: Hello) -> bool:
-    """Return True if the peers are to hear at once what has changed since the last hello.
+    """Return True if the changes since the last hello must be sent to the peers immediately.
 
-    Each sees for itself who else is online: n nodes that start would tell each other n³ times.
+    Each node sees which others are online; reporting that would cost n³ hellos when n nodes start.
     """
     was, now = ((bool(one.online), one.name in one.online) for one in (last, hello))
     return was != now or differ(last, hello, _CAN_WAIT)

@@ -36,8 +36,8 @@ def metrics_of(
     """Return the text of `GET /metrics`.
 
     Args:
-        status: what `GET /v1/status` would answer now.
-        term: the election's present term.
+        status: the current response of `GET /v1/status`.
+        term: the election's current term.
         events: how many events of each kind there were since the start.
         last_failover: seconds for which the address was down that failed over last.
         last_outage: seconds from a crashed node's last sign of life until its service ran again.

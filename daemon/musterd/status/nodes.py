@@ -34,7 +34,7 @@ def nodes(state: NodeState, wall: float) -> tuple[NodeStatus, ...]:
 
 
 def _seen_by_pacemaker(state: NodeState) -> dict[str, ClusterNode]:
-    """Return what Pacemaker says of each of its nodes, by name."""
+    """Return Pacemaker's state of each of its nodes, by name."""
     cluster = state.cluster
     if cluster is None:
         return {}
@@ -43,7 +43,7 @@ def _seen_by_pacemaker(state: NodeState) -> dict[str, ClusterNode]:
 
 
 def _in_cluster(node: NodeStatus, seen: ClusterNode | None, role: str) -> NodeStatus:
-    """Add what a node is in the formed cluster; most of thousands are nothing there."""
+    """Add a node's state and role in the formed cluster; most of thousands have neither."""
     if seen is not None:
         node = evolve(node, state=seen.state, standby=seen.standby, maintenance=seen.maintenance)
     return evolve(node, role=role) if role else node

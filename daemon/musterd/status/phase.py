@@ -1,4 +1,4 @@
-"""Where the node stands: its phase, why, and since when."""
+"""Computes the node's phase, its reason and its start time."""
 
 from collections.abc import Iterable
 from dataclasses import replace
@@ -28,7 +28,7 @@ PAIR = 2  # members
 
 
 def outlook(state: NodeState) -> Outlook:
-    """Return the phase and its reason: the first thing in the order that is not done."""
+    """Return the phase and its reason: the first incomplete stage."""
     if state.formed and state.node is None and Topic("identity") not in state.troubles:
         # The record may be another instance's, until this one is known.
         return Outlook(Phase.STARTING, (phases.READING_METADATA(),))
@@ -49,7 +49,7 @@ def outlook(state: NodeState) -> Outlook:
 
 
 def _first_trouble(state: NodeState) -> Trouble | None:
-    """Return what keeps the node from reading who it is and what is wanted."""
+    """Return the failure that prevents the node from reading its identity or spec."""
     kinds = ["store", "identity", "spec"]
     if state.token is None:  # else it could not be read again, and the known one stays in use
         kinds.append("token")
@@ -58,7 +58,7 @@ def _first_trouble(state: NodeState) -> Trouble | None:
 
 
 def _joining(state: NodeState, cluster: Membership) -> Outlook:
-    """Return how far this node has come in joining a formed cluster."""
+    """Return this node's progress in joining a formed cluster."""
     ahead, gone = next_step.of(state), state.candidates.gone
     if ahead.blocked:
         return Outlook(Phase.FAILED, ahead.blocked)
@@ -82,7 +82,7 @@ def _joining(state: NodeState, cluster: Membership) -> Outlook:
 
 
 def _unheard(state: NodeState, cluster: Membership, others: list[Member]) -> Problems:
-    """Return what a member says of the wait, and which members cannot say anything."""
+    """Return a member's reason for the wait, and the members that are unlisted or unresponsive."""
     found: Problems = ()
     formed = [h.hello for h in state.hellos.values() if h.hello.phase is Phase.FORMED]
     said = max(formed, key=lambda hello: hello.conductor, default=None)
@@ -109,7 +109,7 @@ def _doing(state: NodeState, step: Step) -> Problem:
 
 
 def _before_founding(state: NodeState) -> Outlook:
-    """Return what keeps the founders from an election, or how it goes."""
+    """Return the obstacle to an election, or its progress."""
     spec, roster = queries.spec_of(state), state.candidates.roster
     founded = formed_elsewhere(state)
     if founded is not None:
@@ -141,7 +141,7 @@ def _before_founding(state: NodeState) -> Outlook:
 
 
 def _electing(state: NodeState) -> Problem:
-    """Return how the election goes, or which nodes its leader has to hear first."""
+    """Return the election's progress, or the nodes that its leader is waiting for."""
     missing = machine.unheard(state.election)
     if missing:
         return phases.ELECTION_VOICES_AWAITED(nodes=", ".join(missing))
@@ -158,7 +158,7 @@ def _electing(state: NodeState) -> Problem:
 
 
 def _founding(state: NodeState) -> Outlook:
-    """Return how far this node has come in founding the cluster."""
+    """Return this node's progress in founding the cluster."""
     ahead = next_step.of(state)
     if ahead.blocked:
         return Outlook(Phase.FAILED, _for_good(state, ahead.blocked))
@@ -177,7 +177,7 @@ def _founding(state: NodeState) -> Outlook:
 
 
 def _for_good(state: NodeState, problems: Problems) -> Problems:
-    """Return what holds up a decided founding, with the way out if it cannot be mended."""
+    """Return the obstacles to a decided founding, with the recovery if they cannot be fixed."""
     uuid = state.membership.uuid[:8] if state.membership is not None else ""
     instances = " ".join(member.instance_id for member in state.members)
     final = phases.FOUNDING_FINAL(uuid=uuid, instances=instances)
@@ -186,7 +186,7 @@ def _for_good(state: NodeState, problems: Problems) -> Problems:
 
 
 def _silent(state: NodeState, members: Iterable[Member]) -> Problems:
-    """Name the members whose daemon has not been heard lately, once all could have been."""
+    """Name the members whose daemon has sent no recent hello, once all have had time to."""
     if not state.moment.passed(state.started, RECENT):
         return ()
     others = (member for member in members if member.instance_id != state.own_id)
@@ -220,7 +220,7 @@ def _formed(state: NodeState) -> Outlook:
 
 
 def _of_cluster(state: NodeState, cluster: ClusterState) -> Problems:
-    """Return what a formed cluster lacks or changes; empty when it is healthy."""
+    """Return a formed cluster's deficiencies and pending changes; empty when it is healthy."""
     if not cluster.quorate:
         return _without_quorum(state, cluster)
     change = _change(state)
@@ -236,7 +236,7 @@ def _of_cluster(state: NodeState, cluster: ClusterState) -> Problems:
 
 
 def _without_quorum(state: NodeState, cluster: ClusterState) -> Problems:
-    """Return what root waits for; until it has looked, name the missing members.
+    """Return what root waits for; until its first check, name the missing members.
 
     Of two, the one that restarts waits for the other, dead or not.
 
@@ -277,7 +277,7 @@ def _terminated(state: NodeState) -> tuple[Member, ...]:
 
 
 def _change(state: NodeState) -> Problems:
-    """Return what changes in the cluster's members, or keeps them from it."""
+    """Return the membership change in progress, or its obstacle."""
     failed = state.troubles.get(Topic("step"))
     if failed is not None:
         return (failed.problem,)

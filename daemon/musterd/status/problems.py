@@ -1,4 +1,4 @@
-"""What is wrong now, as findings of the public status: each said once, with what to type."""
+"""Current problems as findings of the public status, each reported once and with its fix."""
 
 from collections.abc import Iterator, Set
 from dataclasses import replace
@@ -58,7 +58,7 @@ def _is_shown_as_reason(state: NodeState, topic: Topic) -> bool:
 
 
 def findings(state: NodeState, wall: float) -> tuple[FindingStatus, ...]:
-    """Return what is wrong now, as the public status lists it: errors first."""
+    """Return the current problems as the public status lists them, errors first."""
     problems = (*_troubles(state), *_of_cluster(state, wall), *_awaited_stopped(state))
     known = {(one.code, *sorted(one.params.items())): one for one in problems}
     found = [_with_its_beginning(state, one) for one in known.values()]
@@ -91,7 +91,7 @@ _HELD = {
 
 
 def _with_its_beginning(state: NodeState, problem: Problem) -> Problem:
-    """Add since when something is held and by whom, as far as Pacemaker knows it."""
+    """Add the start time and the user of an administrative state, if Pacemaker knows them."""
     kind, parameter = _HELD.get(problem.code, ("", ""))
     name = problem.params.get(parameter, "")
     held = state.facts.held if state.facts is not None else ()
@@ -103,14 +103,14 @@ def _with_its_beginning(state: NodeState, problem: Problem) -> Problem:
 
 
 def unseen(state: NodeState) -> tuple[FindingStatus, ...]:
-    """Return what has happened in the cluster and nobody has acknowledged, the latest first."""
+    """Return the cluster's unacknowledged incidents, the latest first."""
     fences = state.cluster.unseen if state.cluster is not None else ()
     found = [NODE_FENCED_UNSEEN(node=fence.node, at=fence.at) for fence in fences]
     return tuple(FindingStatus(p.severity, p.sentence, p.fix, p.code) for p in found)
 
 
 def _troubles(state: NodeState) -> Iterator[Problem]:
-    """Yield what did not work, or stands in the way of a founding."""
+    """Yield the failed actions and the obstacles to a founding."""
     for topic, trouble in sorted(state.troubles.items()):
         if topic.kind == "greet" or _is_over(state, topic):
             continue
@@ -131,10 +131,10 @@ def _troubles(state: NodeState) -> Iterator[Problem]:
 
 
 def _has_started(state: NodeState, problem: Problem) -> bool:
-    """Return True if pcsd did not listen when its port was tried, and runs there now.
+    """Return True if pcsd did not listen when its port was probed, and runs there now.
 
-    Ports are tried once a minute, and less often once the founding is decided. A node says at once
-    that it is prepared.
+    Ports are probed once a minute, and less often once the founding is decided. A node reports
+    immediately that it is prepared.
     """
     if (problem.code, problem.params.get("service")) != (PORT_NOT_SERVED.code, TCP_PORTS[2224]):
         return False
@@ -144,7 +144,7 @@ def _has_started(state: NodeState, problem: Problem) -> bool:
 
 
 def _of_cluster(state: NodeState, wall: float) -> Iterator[Problem]:
-    """Yield what is wrong with a formed cluster, from what this node sees of it."""
+    """Yield the problems of a formed cluster, as seen from this node."""
     if state.formed and not state.removed:
         if not cluster_peers.is_remote(state):
             yield from stack.findings(state)
@@ -206,7 +206,7 @@ _CONDITIONS = {
 
 
 def absence(state: NodeState, member: Member) -> Problem:
-    """Return why a member is not online, as far as Pacemaker, its fences and EC2 tell."""
+    """Return why a member is not online, according to Pacemaker, its fences and EC2."""
     condition = state.cluster.node(member.name).state if state.cluster is not None else None
     fence = fences.awaited(state, member)
     states = {one.instance_id: one.state for one in state.candidates.known}
@@ -223,7 +223,7 @@ def absence(state: NodeState, member: Member) -> Problem:
 
 
 def _resources(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
-    """Yield what the spec asks for and does not run. Without quorum nothing does."""
+    """Yield the spec's resources that are not running. Without quorum none is."""
     if state.settings is None or not cluster.quorate:
         return
     if cluster.unfenced:
@@ -248,9 +248,9 @@ def _resources(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
 
 
 def _misplaced(state: NodeState, running: Set[str]) -> Iterator[Problem]:
-    """Yield the running addresses and names that are not everywhere where Pacemaker has them.
+    """Yield the running addresses and names for which some source disagrees with Pacemaker.
 
-    After a move, EC2 and the other nodes are asked one after another.
+    After a move, EC2 and the other nodes are queried one after another.
     """
     ids = resource_ids.address_ids(queries.spec_of(state))
     for address in addresses(state):
@@ -278,7 +278,7 @@ def _has_moved(state: NodeState, known: Moving | None) -> bool:
 
 
 def _held(cluster: ClusterState) -> Iterator[Problem]:
-    """Yield what somebody has disabled, or taken from Pacemaker, each once."""
+    """Yield the disabled and the unmanaged resources, each once."""
     for name in dict.fromkeys(one.disabled for one in cluster.resources if one.disabled):
         yield RESOURCE_DISABLED(resource=name)
     if cluster.maintained:  # which is said already, and leaves nothing managed
@@ -304,7 +304,7 @@ def _unpromoted(cluster: ClusterState, running: Set[str]) -> Iterator[Problem]:
 
 
 def _unproven(state: NodeState) -> Iterator[Problem]:
-    """Yield the nodes that nobody has shown to be fenceable."""
+    """Yield the nodes without a fencing proof."""
     proven, everybody = fencing_proofs.latest(state), cluster_peers.everybody(state)
     names = [node.name for node in everybody if node.instance_id not in proven]
     if names:

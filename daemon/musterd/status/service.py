@@ -1,4 +1,4 @@
-"""Findings on a service that does not answer, although no resource is simply stopped or failed."""
+"""Findings on a service that is unreachable although no resource is simply stopped or failed."""
 
 from collections.abc import Iterator
 
@@ -40,7 +40,7 @@ def _unmanaged(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
 
 
 def _missed_by(state: NodeState, address: str, known: FloatingIp) -> str:
-    """Return who cannot reach an address. Its holder cannot try, and has the peers' word."""
+    """Return the nodes that cannot reach an address. Its holder relies on the peers' reports."""
     if queries.floating_node(state, address) != state.own_name:
         return "this node" if known.unreachable else ""
     online = state.cluster.online if state.cluster is not None else ()

@@ -38,7 +38,7 @@ def hung_peers(state: NodeState) -> tuple[Problem, ...]:
 
 
 def findings(state: NodeState) -> Iterator[Problem]:
-    """Yield what is wrong with the cluster stack, on this member and on the others."""
+    """Yield the problems of the cluster stack, on this member and on the others."""
     report = state.supervision
     if state.cluster is None:
         yield no_view(state)

@@ -17,7 +17,7 @@ _ENDING = {InstanceState.STOPPING, InstanceState.SHUTTING_DOWN}
 
 
 def fences(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
-    """Yield what the fence of each unclean node waits for."""
+    """Yield the reason why each unclean node's fence is pending."""
     states = {one.instance_id: one.state for one in state.candidates.known}
     for node in cluster_peers.everybody(state):
         name, instance = node.name, node.instance_id
