@@ -245,6 +245,11 @@ kill-matrix: venv lab-deps deb
 upgrade-from: venv lab-deps deb
 	$(ON_LAB) tests/lab/support/upgrade_from.py $(OLDER)
 
+# CPU time of a drift check for 100 and 1,000 resources; fails if it is slow or not linear.
+.PHONY: bench-drift
+bench-drift: venv
+	PYTHONPATH=daemon:client:tests/fakes $(BIN)/python tests/bench/drift.py
+
 .PHONY: bench-cli
 bench-cli: venv lab-deps deb
 	$(ON_LAB) tests/bench/cli.py $(BENCH)

@@ -39,7 +39,7 @@ from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_metadata, cib, stonith_device
 from muster_helper.host_setup import aws_cli_profile, firewalld
 from muster_helper.membership.join_token import offered, serves
-from muster_helper.system import spec_file, systemd, terminated
+from muster_helper.system import spec_file, spec_history, systemd, terminated
 from muster_helper.system.node import Host
 
 _VERSION_TIMEOUT = 10.0  # seconds; each takes about 10 ms
@@ -53,6 +53,8 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
     host.reach("survey:middle")
     edition = host.edition()
     settings, complaint = _settings(host, params, edition)
+    if settings is not None:
+        spec_history.remember(host, settings)
     missing = tuple(requirements.missing(host, settings.spec if settings else None))
     unsuitable = () if missing or settings is None else _unsuitable(host, settings.spec)
     spec = settings.spec if settings else None

@@ -27,7 +27,13 @@ _ASSUMED = {
     "resource-discovery": "always",
     "boolean-op": "and",
 }
-_UNORDERED = frozenset({"alert", "recipient", "instance_attributes", "meta_attributes"})
+_UNORDERED = frozenset(
+    {
+        *("alert", "recipient", "instance_attributes", "meta_attributes"),
+        *("acl_target", "acl_group", "tag"),
+    }
+)
+_REFERENCES = frozenset({"resource_ref", "obj_ref", "role"})  # their id is their content
 
 
 def describe(element: Element, within: str = "") -> str:
@@ -38,13 +44,15 @@ def describe(element: Element, within: str = "") -> str:
     ignored = {"id"} if element.tag != "rule" or within == "rsc_location" else {"id", "score"}
     ignored |= {"description"} if element.tag != "acl_role" else set()  # only a role has the key
     given = sorted(element.items())
+    if (first := element.get("first-action")) and "then-action" not in element.attrib:
+        given = sorted([*given, ("then-action", first)])  # Pacemaker's default
     if element.tag == "nvpair":  # somebody may have written a password there
         given = [("value", shown(element.get("name", ""), element.get("value", "")))]
         given.insert(0, ("name", element.get("name", "")))
     # pcs 0.10 writes the former names.
     given = [(k, FORMER_ROLES.get(v, v) if k.endswith("role") else v) for k, v in given]
     words = [f"{k}={v}" for k, v in given if k not in ignored and _ASSUMED.get(k) != v]
-    if element.tag == "resource_ref":
+    if element.tag in _REFERENCES:
         return element.get("id", "")
     inside = [describe(child, element.tag) for child in element]
     if element.tag in _UNORDERED:

@@ -4,7 +4,7 @@ Every function takes the values of one primitive.
 """
 
 from collections import Counter
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from itertools import groupby
 
@@ -76,12 +76,22 @@ def updates(
         elif operation.interval is not None or not options_of(operation, wanted):
             separate += _replacing(owner, operation, wanted, live)
         else:
-            words += ["op", *_arguments(operation, options_of(operation, wanted))]
+            words += ["op", *_arguments(operation, _updated(operation, held, wanted, live))]
     changed = {place.operation for place in places if place.operation is not None}
     yield from making_way(owner, changed, wanted, live)
     if words:
         yield (kind, "update", name, *words)
     yield from separate
+
+
+def _updated(
+    operation: Operation, places: Iterable[Place], wanted: Values, live: Values
+) -> dict[str, str]:
+    """Return an operation's live options, with the wanted values at these places only."""
+    options = {"interval": options_of(operation, wanted).get("interval", "")}
+    options |= options_of(operation, live)
+    options |= {place.name: wanted.get(place, "") for place in places}
+    return {name: value for name, value in sorted(options.items()) if value}
 
 
 def _arguments(operation: Operation, options: Mapping[str, str]) -> Argv:

@@ -19,6 +19,7 @@ class Part(StrEnum):
     WHOLE = "agent (whole)"  # the canonical text of an element that is compared as a whole
     # Of a resource or a node.
     GROUP = "group"
+    MEMBERS = "members"  # of a group, in their order
     BUNDLE = "bundle"
     OPTION = "option"
     META = "meta"
@@ -160,6 +161,7 @@ class Stage(IntEnum):
 
     BUNDLE = auto()
     ELEMENT = auto()  # primitives, and everything that refers to no other element
+    ORDER = auto()  # of a group's members
     CLONE = auto()
     META = auto()  # of groups and clones
     REFERENCE = auto()  # constraints, fencing levels, ACL roles, tags

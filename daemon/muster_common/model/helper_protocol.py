@@ -226,18 +226,21 @@ class WithdrawParams:
 
 _SPEC_KEY = r"^[a-z][a-z0-9_-]{0,63}(\.[A-Za-z_][A-Za-z0-9_-]{0,99}){0,9}$"
 SpecKey = Annotated[str, Field(pattern=_SPEC_KEY)]
+_KeyHash = tuple[SpecKey, Annotated[str, Field(pattern=r"^[0-9a-f]{0,64}$")]]
 
 
 @dataclass(frozen=True)
 class CompareParams:
     """`compare`: what of the running cluster is not as the root-owned spec says. Only looks.
 
-    `changed` are the dotted keys of the spec that changed since it was applied last.
+    `changed` are the dotted keys of the spec that changed since it was applied last, and
+    `applied` their former hashes. These can only reduce what a plan writes.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     configure: ConfigureParams
     changed: Annotated[tuple[SpecKey, ...], Field(max_length=1000)]
+    applied: Annotated[tuple[_KeyHash, ...], Field(max_length=1000)] = ()
 
 
 @dataclass(frozen=True)

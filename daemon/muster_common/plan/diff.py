@@ -9,7 +9,7 @@ says what to type. Temporary states (`cib.states`) are not differences.
 import hashlib
 import json
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import accumulate
 from xml.etree.ElementTree import Element
 
@@ -52,10 +52,15 @@ class Change:
         keys: the dotted keys that changed.
         editions: the spec's values in the other editions. A change of edition explains a
             difference only where the cluster has one of these values.
+        former: the values of the spec as it was last applied, if root still has that.
+        known: the changed keys that `former` covers. They explain only the values that differ
+            from `former`; any other changed key explains every value that depends on it.
     """
 
     keys: Collection[str] = ()
     editions: Iterable[Values] = ()
+    former: Values = field(default_factory=dict)
+    known: Collection[str] = ()
 
 
 def compare(
@@ -82,7 +87,7 @@ def compare(
     for command in creating:
         commands.setdefault(command.owner, []).append(command)
     sides = Sides(spec, *_aligned(wanted, found), by_owner(states), commands, cib)
-    causes = _Causes(change.keys, [_aligned(each, found) for each in change.editions])
+    causes = _Causes(change, found)
     differences: list[Difference] = []
     planned: list[PcsCommand] = []
     pending: set[str] = set()
@@ -94,11 +99,11 @@ def compare(
             differences += own
             planned += one.commands([each for each in own if not each.drift])
             pending.update(key for each in own if each.place for key in one.causes(each.place))
-    postponed = {command for each in TABLES for command in each.postponed(planned, sides)}
+    for table in TABLES:
+        planned = list(table.arrange(planned, sides))
     ordered = tuple(
         PlannedCommand(each.argv, each.why, restart=each.stage is Stage.RESTART)
         for each in sorted(planned, key=lambda each: each.stage)
-        if each not in postponed
     )
     return Comparison(digest(ordered), ordered, tuple(differences), tuple(sorted(pending)))
 
@@ -119,10 +124,11 @@ def _aligned(wanted: Values, live: Configuration) -> tuple[Configuration, Config
 class _Causes:
     """Finds the changed keys of the spec that explain a difference."""
 
-    def __init__(
-        self, keys: Collection[str], others: Sequence[tuple[Configuration, Configuration]]
-    ) -> None:
-        self._editions = others if editions.KEY in keys else ()
+    def __init__(self, change: Change, live: Configuration) -> None:
+        keys = change.keys
+        self._editions = [_aligned(each, live) for each in change.editions if editions.KEY in keys]
+        self._known = {*change.known}
+        self._former = _aligned(change.former, live) if change.known else ({}, {})
         self._below: dict[str, list[str]] = {}  # a key or a table -> the changed keys in it
         for key in keys:
             for prefix in accumulate(key.split("."), lambda table, name: f"{table}.{name}"):
@@ -130,7 +136,19 @@ class _Causes:
 
     def of(self, place: Place, table: Table, sides: Sides) -> set[str]:
         found = {key for each in table.sources(place, sides) for key in self._below.get(each, ())}
+        if found & self._known and not self._has_changed(place, sides):
+            found -= self._known
         return found | {editions.KEY} if self._has_other_edition(place, sides) else found
+
+    def _has_changed(self, place: Place, sides: Sides) -> bool:
+        owner = Owner(place.kind, place.owner)
+        former, live = (side.get(owner, {}) for side in self._former)
+        wanted = sides.wanted.get(owner, {})
+        if former == live:
+            return True  # nothing was changed by hand
+        if owner not in sides.live:  # any change of a deleted element creates it again
+            return former != wanted
+        return normal(place, former.get(place, "")) != normal(place, wanted.get(place, ""))
 
     def _has_other_edition(self, place: Place, sides: Sides) -> bool:
         if not self._editions:

@@ -98,9 +98,9 @@ class Table:
         """Return the drift for an owner that only the cluster has; None if reported elsewhere."""
         return messages.DRIFT_ADDED(kind=owner.kind, id=owner.id)
 
-    def postponed(self, commands: Sequence[PcsCommand], sides: Sides) -> Iterable[PcsCommand]:
-        """Return the planned commands that fail until an administrator has deleted something."""
-        return ()
+    def arrange(self, commands: Sequence[PcsCommand], sides: Sides) -> Sequence[PcsCommand]:
+        """Return a plan's commands, adjusted to the live cluster, without those that would fail."""
+        return commands
 
     # --- export ---
 

@@ -1,9 +1,11 @@
 """`compare`: where the running cluster differs from the root-owned spec. It changes nothing."""
 
 from collections.abc import Collection, Iterator
+from contextlib import suppress
 from dataclasses import replace
 from xml.etree.ElementTree import Element
 
+from muster_common.errors import HelperError
 from muster_common.model.cluster import Member
 from muster_common.model.config_diff import Comparison, Scope, Values
 from muster_common.model.helper_protocol import CompareParams
@@ -18,6 +20,7 @@ from muster_helper.checks.guards import unless_of_cluster, unless_running
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_swap, cib, stonith_device
 from muster_helper.maintenance import prediction
+from muster_helper.system import spec_history
 from muster_helper.system.node import Host
 
 
@@ -56,10 +59,16 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
         made = made_of(
             host, cib.seed(host), build.commands(other, replace(its_facts, remotes=remotes))
         )
-        return {**ours, **read.values(cib.parse(made.decode()))}
+        outside, _ = read.observed(other, facts, found.cib, found.conf)
+        return {**outside, **read.values(cib.parse(made.decode()))}
 
     others = _other_editions(settings, facts.members) if editions.KEY in params.changed else ()
     change = diff.Change(params.changed, [values_of(each) for each in others])
+    spec_history.remember(host, host.settings(inputs.tags))
+    former, known = spec_history.former(host, given, dict(params.applied))
+    if known:
+        with suppress(HelperError):  # it may need an agent or an Elastic IP that is gone
+            change = replace(change, former=values_of(former), known=known)
     wanted_values, live = {**ours, **read.values(whole)}, {**theirs, **read.values(swap.after)}
     rest = diff.compare(spec, wanted_values, live, commands, change, found.cib)
     everything = (*swap.commands, *rest.commands)

@@ -89,7 +89,9 @@ def _settings(tools: Tools, state: NodeState) -> Settings:
 
 def _params(state: NodeState, settings: Settings) -> CompareParams:
     configure = ConfigureParams(required.identity(state), state.tags or Tags(), settings.digest)
-    return CompareParams(configure, differing(state.applied or settings.keys, settings.keys))
+    changed = differing(state.applied or settings.keys, settings.keys)
+    tables = tuple((key, state.applied.get(key, "")) for key in changed if "." not in key)
+    return CompareParams(configure, changed, tables)
 
 
 def _line(command: PlannedCommand) -> str:

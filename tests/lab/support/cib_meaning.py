@@ -26,7 +26,7 @@ def meaning(root: Element, addresses: Collection[str]) -> set[str]:
         value if place.kind == "constraint" else f"{_words(place)}={place.text(value)}"
         for place, value in read.values(root).items()
         if place.kind != "stonith"
-        and place.part != "group"
+        and place.part not in {"group", "members"}
         and place.owner not in addresses
         and _ASSUMED.get(place.name) != value
     }

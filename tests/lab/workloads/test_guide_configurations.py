@@ -160,7 +160,8 @@ def meaning(lab: Lab, node: str, typed: list[str], names: Mapping[str, str]) -> 
     return {
         value if place.kind == "constraint" else (place, value)
         for place, value in places
-        if place.kind == "constraint" or (place.kind == "resource" and place.owner != ADDRESS)
+        if place.kind == "constraint"
+        or (place.kind == "resource" and place.owner != ADDRESS and place.part != "members")
     }
 
 

@@ -1,7 +1,9 @@
 """`[[group]]`, and the `clone` key of resources and groups."""
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import pairwise
 from xml.etree.ElementTree import Element
 
 from muster_common.cib import resources
@@ -81,16 +83,30 @@ class Groups(Table):
             if each.tag == "clone":
                 inside = "".join(member.get("id", "") for member in resources.members(each))
                 yield Place("resource", each.get("id", ""), Part.CLONED), inside
+            if each.tag == "group":
+                names = " ".join(member.get("id", "") for member in resources.members(each))
+                yield Place("resource", each.get("id", ""), Part.MEMBERS), names
             if each.tag in {"clone", "group"}:
                 yield from resources.attributes(each)
 
+    def align(
+        self, wanted: Configuration, live: Configuration
+    ) -> tuple[Configuration, Configuration]:
+        """Compare the order of the members that both sides have; the others differ themselves."""
+        ours, theirs = _values(wanted, Part.MEMBERS), _values(live, Part.MEMBERS)
+        return _with_common_members(wanted, ours, theirs), _with_common_members(live, theirs, ours)
+
     def sources(self, place: Place, sides: Sides) -> Iterable[str]:
+        if place.part == Part.MEMBERS:
+            return ("address", "resource")
         derived = failure_handling.is_derived(place, sides.spec)
         return failure_handling.INPUTS if derived else ("group", "resource")
 
     def section(self, place: Place, sides: Sides) -> str:
         if is_secret(place.name):
             return ""
+        if place.part == Part.MEMBERS:
+            return "the order of [[resource]]"
         inside = sides.value(Place(place.kind, place.owner, Part.CLONED))
         if not inside:
             return f"[[group]] {place.owner}"
@@ -98,7 +114,13 @@ class Groups(Table):
         return f"[[{'resource' if is_primitive else 'group'}]] {inside} clone"
 
     def update(self, owner: Owner, places: Collection[Place], sides: Sides) -> Iterator[PcsCommand]:
-        yield _meta(owner.id, assignments(places, sides.of(owner)[0]), "")
+        wanted, order = sides.of(owner)[0], Place(*owner, Part.MEMBERS)
+        if order in places:
+            for before, name in pairwise(wanted[order].split()):
+                argv = ("resource", "group", "add", owner.id, name, "--after", before)
+                yield PcsCommand(argv, "", owner, Stage.ORDER)
+        if meta := [place for place in places if place != order]:
+            yield _meta(owner.id, assignments(meta, wanted), "")
 
     def conflict(self, owner: Owner, sides: Sides, command: str) -> Problem | None:
         inside = sides.value(Place(*owner, Part.CLONED))
@@ -113,15 +135,17 @@ class Groups(Table):
             return None  # reported with the clone's other id, or with the resource
         return DRIFT_CLONED(resource=inside)
 
-    def postponed(self, commands: Sequence[PcsCommand], sides: Sides) -> Iterator[PcsCommand]:
+    def arrange(self, commands: Sequence[PcsCommand], sides: Sides) -> Sequence[PcsCommand]:
         if not commands:
-            return
+            return commands
         unmade = _unmade(sides, {each.owner for each in commands})
-        unconstrainable = unmade | _still_cloned(sides)
-        for each in commands:
-            blocked = unconstrainable if each.owner.kind == "constraint" else unmade
-            if not blocked.isdisjoint((each.owner.id, *each.refers)):
-                yield each
+        blocked = {"constraint": unmade | _still_cloned(sides)}
+        possible = [
+            each
+            for each in commands
+            if blocked.get(each.owner.kind, unmade).isdisjoint((each.owner.id, *each.refers))
+        ]
+        return _in_position(possible, sides)
 
     def export(self, source: Source) -> Fragment:
         found = []
@@ -141,6 +165,41 @@ def _values(side: Configuration, part: Part) -> dict[Owner, str]:
     """Return the value of each owner that has this part."""
     found = ((owner, values.get(Place(*owner, part))) for owner, values in side.items())
     return {owner: value for owner, value in found if value is not None}
+
+
+def _with_common_members(
+    side: Configuration, own: Mapping[Owner, str], other: Mapping[Owner, str]
+) -> Configuration:
+    found = dict(side)
+    for owner, names in own.items():
+        shared, place = {*other.get(owner, "").split()}, Place(*owner, Part.MEMBERS)
+        values = {**side[owner], place: " ".join(n for n in names.split() if n in shared)}
+        if not values[place]:
+            del values[place]
+        found[owner] = values
+    return found
+
+
+def _in_position(commands: Sequence[PcsCommand], sides: Sides) -> list[PcsCommand]:
+    """Create each new member of a group at its position in the spec; pcs would append it."""
+    by_owner: dict[Owner, list[PcsCommand]] = {}
+    for each in commands:
+        by_owner.setdefault(each.owner, []).append(each)
+    live = _values(sides.live, Part.GROUP)
+    members: dict[str, list[Owner]] = {}
+    for owner, group in _values(sides.wanted, Part.GROUP).items():  # in the order of the CIB
+        members.setdefault(group, []).append(owner)
+    for group, owners in members.items():
+        present = {each for each in owners if live.get(each) == group}
+        # Commands run in the order of their owners' ids.
+        for new in sorted(one for one in owners if one in by_owner and one not in sides.live):
+            later = (one for one in owners[owners.index(new) :] if one in present)
+            if successor := next(later, None):
+                creating, *rest = by_owner[new]
+                argv = (*creating.argv, "--before", successor.id)
+                by_owner[new] = [replace(creating, argv=argv), *rest]
+            present.add(new)
+    return [each for own in by_owner.values() for each in own]
 
 
 def _cloned(sides: Sides) -> tuple[set[str], set[str]]:
