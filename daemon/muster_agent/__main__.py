@@ -1,6 +1,6 @@
-"""Entry of the resource agent: one argument names the action, the environment has the rest.
+"""Entry point of the resource agent: the action is the argument, the rest is in the environment.
 
-Modules that take long to load are loaded where they are needed: a monitor seldom needs them.
+Slow modules are imported lazily, because a monitor seldom needs them.
 """
 
 import sys
@@ -11,7 +11,7 @@ _ACTIONS = ("start", "stop", "monitor", "validate-all", "meta-data", "usage")
 
 
 def main() -> int:
-    """Do one action and return its exit status."""
+    """Perform one action and return its exit status."""
     action = sys.argv[1] if len(sys.argv) == 2 else ""
     if action == "monitor":
         running = monitor.running()

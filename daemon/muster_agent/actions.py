@@ -1,8 +1,8 @@
 """Start, stop and the thorough monitor of one address.
 
-Start takes the address over in one step, also from another node. So stop only takes it out of the
-kernel, which is what ends the traffic, and leaves EC2 as it is: a move costs no second call, and no
-trouble of EC2 can keep a node from giving an address up.
+Start takes over the address in one step, even from another node. So stop only removes it from the
+kernel, which ends the traffic, and leaves EC2 unchanged: a move needs no second call, and no EC2
+failure can prevent a node from releasing an address.
 """
 
 import math
@@ -35,13 +35,13 @@ _TIMEOUT = 60.0  # seconds, where Pacemaker gives no limit
 
 @dataclass(frozen=True)
 class Address:
-    """What the resource's options say.
+    """The resource's options.
 
     Attributes:
         ip: the floating address.
-        elastic_ip: the public address that leads to it, "" for none.
+        elastic_ip: the public address associated with it, "" for none.
         allocation_id: of the public address.
-        route_tables: which lead to an overlay address; empty for one of the subnet.
+        route_tables: the tables that route an overlay address; empty for one of the subnet.
         interface: that gets the address; "" for the primary one.
     """
 
@@ -53,7 +53,7 @@ class Address:
 
 
 def given() -> Address:
-    """Return the resource's options as they are."""
+    """Return the resource's options without validating them."""
     tables = route_tables("route_tables")
     ip, elastic_ip = ocf.parameter("ip"), ocf.parameter("elastic_ip")
     allocation_id, interface = ocf.parameter("allocation_id"), ocf.parameter("interface")
@@ -66,7 +66,7 @@ def route_tables(parameter: str) -> tuple[str, ...]:
 
 
 def check(address: Address) -> None:
-    """Raise AgentError if the options cannot work."""
+    """Raise AgentError if the options are invalid."""
     if not _is_address(address.ip):
         raise _wrong("ip", f"{address.ip or 'nothing'} is no IPv4 address")
     if address.elastic_ip and not _is_address(address.elastic_ip):
@@ -79,7 +79,7 @@ def check(address: Address) -> None:
 
 
 def start(address: Address) -> None:
-    """Have EC2 send the address's traffic here, and answer it.
+    """Have EC2 route the address's traffic to this node, and add the address to the kernel.
 
     A node that cannot use EC2 fails early, so that Pacemaker tries the next one. The last one keeps
     trying until Pacemaker's timeout.
@@ -104,7 +104,7 @@ def start(address: Address) -> None:
 
 
 def stop(address: Address) -> None:
-    """Take the address out of the kernel; give it back to EC2 if its resource is disabled.
+    """Remove the address from the kernel, and from EC2 too if its resource is disabled.
 
     Raises:
         AgentError: the kernel still has it.
@@ -133,9 +133,9 @@ def stop(address: Address) -> None:
 
 
 def running(address: Address) -> bool:
-    """Return whether the address works here, by the kernel and EC2.
+    """Return whether the address works on this node, according to the kernel and EC2.
 
-    Where neither EC2 nor instance metadata answers, the kernel decides: their trouble must not
+    If neither EC2 nor instance metadata responds, the kernel decides: an outage of either must not
     move services.
 
     Raises:
@@ -197,7 +197,7 @@ def _same_anywhere(failed: AgentError) -> bool:
 
 
 def _shown_soon(address: Address) -> bool | None:
-    """Return whether EC2 shows the address here within a few seconds; None if it does not say."""
+    """Return whether EC2 shows the address here within a few seconds; None if that is unknown."""
     until, metadata = time.monotonic() + _SEEN, Metadata()
     try:
         _, eni = _own(metadata, address, until)
@@ -271,7 +271,7 @@ def _assign(ec2: Ec2, ip: str, eni: str) -> None:
 def _shown(ec2: Ec2, address: Address, eni: str) -> bool | None:
     """Return whether EC2 sends the address's traffic, and its Elastic IP's, to an interface.
 
-    None if the answer lacks the interface, or none of the route tables exists.
+    None if the response lacks the interface, or none of the route tables exists.
     """
     if not address.route_tables:
         known = _addresses(ec2, eni)
@@ -291,7 +291,7 @@ def _shown(ec2: Ec2, address: Address, eni: str) -> bool | None:
 
 
 def _addresses(ec2: Ec2, eni: str) -> dict[str, str]:
-    """Return private address -> the public one that leads to it, "" for none."""
+    """Return private address -> its associated public address, "" for none."""
     answer = ec2.call("DescribeNetworkInterfaces", {"NetworkInterfaceId.1": eni})
     return {
         each.findtext("privateIpAddress", ""): each.findtext("association/publicIp", "")

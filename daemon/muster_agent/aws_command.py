@@ -1,7 +1,7 @@
 """`muster-aws`: the `aws` command for awsvip, awseip and aws-vpc-move-ip (ADR 26).
 
 These agents have no deadline, and take an API error for a missing address. So Pacemaker ignores
-their monitors, and this command, which each monitor calls, reports an address that is really gone.
+their monitors, and this command, which each monitor calls, reports an address that is really lost.
 It reads the calling agent's options from the environment.
 """
 
@@ -78,7 +78,7 @@ def _gone(address: actions.Address) -> bool:
 
 
 def _expected(address: actions.Address) -> str:
-    """Return what the agent looks for in EC2's answer. Raises OSError."""
+    """Return the text that the agent expects in EC2's response. Raises OSError."""
     if not address.route_tables:
         return address.elastic_ip or address.ip
     if ocf.parameter("lookup_type") != "NetworkInterfaceId":

@@ -1,4 +1,4 @@
-"""Asks the local Pacemaker about the resource; its agents are told very little."""
+"""Queries the local Pacemaker about the resource, since it passes little to its agents."""
 
 import subprocess
 from collections.abc import Iterator
@@ -12,9 +12,9 @@ _TIMEOUT = 5.0  # seconds
 
 
 def disabled() -> bool:
-    """Return whether the resource, or its group, is to be stopped for good.
+    """Return whether the resource or its group is disabled (target-role Stopped).
 
-    A node that leaves, a standby and a failure leave the address to the next start.
+    After a node's departure, a standby or a failure, the address is left for the next start.
     """
     asked = ("--resource", ocf.resource(), "--meta", "--get-parameter", "target-role")
     return _run("crm_resource", *asked).strip().lower() == "stopped"
@@ -46,7 +46,7 @@ def fail() -> None:
 
 @contextmanager
 def rescheduling() -> Iterator[None]:
-    """Make Pacemaker plan anew after the present action, by changing a node attribute."""
+    """Make Pacemaker reschedule after the current action, by changing a node attribute."""
     name = ("--name", f"muster-probing-{ocf.resource()}")
     _run("attrd_updater", *name, "--update", "1")
     try:

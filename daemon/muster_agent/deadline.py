@@ -20,10 +20,10 @@ _STAGGER = 0.25  # seconds before the next address is tried as well (RFC 8305)
 def within(seconds: float, work: Callable[[], _T]) -> _T:
     """Return the result of `work`, or raise its exception.
 
-    Work that is late goes on in a daemon thread, so it must not share state with the caller.
+    Work that times out continues in a daemon thread, so it must not share state with the caller.
 
     Raises:
-        TimeoutError: it has not ended in time.
+        TimeoutError: it did not finish in time.
     """
     results: list[_T] = []  # not a Future: its module costs 9 ms to load
     failures: list[Exception] = []
@@ -43,12 +43,12 @@ def within(seconds: float, work: Callable[[], _T]) -> _T:
 
 
 def connect(address: tuple[str, int], timeout: float, _source: object = None) -> socket.socket:
-    """Connect to the first of a name's addresses that answers, like `socket.create_connection`.
+    """Connect to the first of a name's addresses that responds, like `socket.create_connection`.
 
     A VPC endpoint has an address in each zone; the one in a lost zone must not use up the timeout.
 
     Raises:
-        OSError: none answered in time.
+        OSError: none responded in time.
     """
     until = time.monotonic() + timeout
     untried = socket.getaddrinfo(*address, type=socket.SOCK_STREAM)

@@ -1,4 +1,4 @@
-"""What `pcs resource describe ocf:muster:awsaddress` shows."""
+"""The agent's metadata, as shown by `pcs resource describe ocf:muster:awsaddress`."""
 
 METADATA = """\
 <?xml version="1.0"?>

@@ -1,6 +1,6 @@
-"""Calls EC2 with the instance's role, until it has answered or the time is over.
+"""Calls EC2 with the instance's role, retrying until it responds or the deadline passes.
 
-Every call here can be made twice without harm, so an answer that was lost is asked for again.
+Every call here is idempotent, so it is retried if the response is lost.
 """
 
 import math
@@ -33,11 +33,11 @@ _BUSY = re.compile(r"RequestLimitExceeded|.*Throttl.*|InternalError|.*Unavailabl
 
 
 class _RefusedError(Exception):
-    """EC2 answered with an error.
+    """EC2 responded with an error.
 
     Args:
         code: of EC2, or the HTTP status.
-        text: EC2's sentence.
+        text: EC2's error message.
     """
 
     def __init__(self, code: str, text: str) -> None:
@@ -46,7 +46,7 @@ class _RefusedError(Exception):
 
 
 class Ec2Error(AgentError):
-    """A call failed; `refusal` is EC2's error code, or "" if EC2 did not answer."""
+    """A call failed; `refusal` is EC2's error code, or "" if EC2 did not respond."""
 
     def __init__(self, problem: Problem, refusal: str) -> None:
         super().__init__(problem, ocf.ERR_PERM if refusal in _DENIED else ocf.ERR_GENERIC)
@@ -63,11 +63,11 @@ class Ec2:
 
     Args:
         metadata: of this instance.
-        until: on the monotonic clock, when to give up. A try always gets one second.
+        until: the deadline on the monotonic clock. An attempt always gets one second.
         region: instead of the one that instance metadata names.
 
     Attributes:
-        date: the Date header of the last answer, which is EC2's own clock; "" without one.
+        date: the Date header of the last response, which is EC2's own clock; "" without one.
     """
 
     def __init__(self, metadata: Metadata, until: float, region: str = "") -> None:
@@ -87,20 +87,20 @@ class Ec2:
         within: float = math.inf,
         once: bool = False,
     ) -> ElementTree.Element:
-        """Call an action and return EC2's answer.
+        """Call an action and return EC2's response.
 
-        The deadline covers everything: instance metadata, DNS, connecting, TLS and the answer.
+        The deadline covers everything: instance metadata, DNS, connecting, TLS and the response.
 
         Args:
             action: of the API.
             parameters: of the query.
-            settles: seconds in which a refusal is asked again: EC2 may not know yet everywhere
-                what was changed a moment ago (EC2 API reference, eventual consistency).
-            within: seconds for this call, if it is to give up before `until`.
+            settles: seconds for which a rejected call is retried: a recent change may not have
+                propagated yet (EC2 API reference, eventual consistency).
+            within: the timeout of this call in seconds, if it should end before `until`.
             once: do not retry; the caller decides whether the call is still wanted.
 
         Raises:
-            Ec2Error: refused for good, or the time is over.
+            Ec2Error: the call was rejected permanently or timed out.
         """
         body = urlencode({"Action": action, "Version": _VERSION, **parameters}).encode()
         began, pause, timeout = time.monotonic(), _FIRST_PAUSE, _FIRST_TIMEOUT
@@ -161,7 +161,7 @@ class Ec2:
         return _parsed(text)
 
     def _identify(self) -> tuple[str, str, _Keys]:
-        """Return the region, EC2's URL there, and the role's present keys."""
+        """Return the region, EC2's URL there, and the role's current credentials."""
         region = self._region or self._metadata.need("placement/region")
         url = request.url(region, self._metadata.need("services/domain"))
         return region, url, self._metadata.keys()
@@ -193,7 +193,7 @@ def _closed_on_error(connection: HTTPConnection) -> Iterator[None]:
 
 
 def _parsed(text: bytes) -> ElementTree.Element:
-    """Return an answer without the API's namespace in its names."""
+    """Parse a response, and strip the API's namespace from its element names."""
     try:
         # Signed for and encrypted by AWS, whom the node believes its address anyway.
         root = ElementTree.fromstring(text)  # noqa: S314

@@ -1,4 +1,4 @@
-"""Entry of the fence agent fence_muster: options come as arguments, or else on standard input.
+"""Entry point of the fence agent fence_muster; options are arguments, or else standard input.
 
 The exit status is 0 for success, 1 for any failure, and 2 where `status` finds the instance off.
 """
@@ -18,7 +18,7 @@ _PAUSE = 0.5  # seconds between requests to instance metadata
 
 
 def main() -> int:
-    """Do one action and return its exit status."""
+    """Perform one action and return its exit status."""
     try:
         if sys.argv[1:]:
             given = fence_options.from_arguments(sys.argv[1:])

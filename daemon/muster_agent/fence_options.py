@@ -123,7 +123,7 @@ def validated(given: Mapping[str, str]) -> Options:
 
 
 def metadata() -> str:
-    """Return what `pcs stonith describe` and Pacemaker read."""
+    """Return the metadata that `pcs stonith describe` and Pacemaker read."""
     root = Element("resource-agent", name=NAME, shortdesc=_SUMMARY)
     SubElement(root, "longdesc").text = _DESCRIPTION
     SubElement(root, "vendor-url").text = "https://aws.amazon.com/ec2/"

@@ -1,4 +1,4 @@
-"""The time after a start in which EC2 and instance metadata may not show the address yet.
+"""The grace period after a start, in which EC2 and instance metadata may lack the address.
 
 Both are eventually consistent (EC2 API reference, "Eventual consistency"). The period ends early
 once instance metadata shows the address.
@@ -12,7 +12,7 @@ PERIOD = 60.0  # seconds
 
 
 def begin(ip: str) -> None:
-    """Note that the address was just requested. Without the note there is no grace period."""
+    """Record that the address was just requested. Without this record there is no grace period."""
     try:
         os.makedirs(FOLDER, exist_ok=True)
         with open(_note(ip), "w", encoding="ascii") as note:
@@ -31,7 +31,7 @@ def lasts(ip: str) -> bool:
 
 
 def end(ip: str) -> None:
-    """End the period."""
+    """End the grace period."""
     try:
         os.unlink(_note(ip))
     except OSError:

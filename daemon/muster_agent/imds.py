@@ -1,4 +1,4 @@
-"""Asks the instance metadata service (version 2 only) over a plain socket, never through a proxy.
+"""Queries the instance metadata service (IMDSv2) over a plain socket, never through a proxy.
 
 http.client costs 23 ms of imports, more than all the rest of a monitor.
 """
@@ -12,7 +12,7 @@ _LIFE = 60  # seconds that a token is good for
 
 
 class Metadata:
-    """What this instance reads below `/latest/meta-data`."""
+    """Reads this instance's items below `/latest/meta-data`."""
 
     def __init__(self) -> None:
         self._token = ""
@@ -22,7 +22,7 @@ class Metadata:
         """Return an item, or None if there is none.
 
         Raises:
-            OSError: the service did not answer, or refused.
+            OSError: the service was unreachable or rejected the request.
         """
         if not self._token or monotonic() >= self._renew_at:
             life = f"X-aws-ec2-metadata-token-ttl-seconds: {_LIFE}"
@@ -31,14 +31,14 @@ class Metadata:
         return _asked("GET", f"meta-data/{path}", f"X-aws-ec2-metadata-token: {self._token}")
 
     def need(self, path: str) -> str:
-        """Return an item that every instance has. Raises OSError as `get`, and without it."""
+        """Return a required item. Raises OSError like `get`, and also if the item is missing."""
         found = self.get(path)
         if not found:
             raise OSError(f"instance metadata has no {path}")
         return found
 
     def keys(self) -> tuple[str, str, str]:
-        """Return the role's present access key, secret key and session token. Raises OSError."""
+        """Return the role's current access key, secret key and session token. Raises OSError."""
         from json import loads  # a monitor needs neither
 
         role = self.need("iam/security-credentials/").split()[0]

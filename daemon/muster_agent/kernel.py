@@ -1,4 +1,4 @@
-"""The kernel's addresses, over rtnetlink(7): nothing is started, a call takes a tenth of a ms."""
+"""Manages kernel addresses over rtnetlink(7): no subprocess, and a call takes 0.1 ms."""
 
 import errno
 import fcntl
@@ -22,11 +22,11 @@ _ARP_PACKET = struct.Struct("!HHBBH6s4s6s4s")  # RFC 826, Ethernet and IPv4
 _EVERYBODY = b"\xff" * 6
 
 Held = tuple[int, int]
-"""Where an address is: the interface's index, and the address's prefix length."""
+"""The location of an address: the interface's index, and the address's prefix length."""
 
 
 def holding(ip: str) -> list[Held]:
-    """Return where the kernel has an address; empty if it has not."""
+    """Return the locations of an address in the kernel; empty if it is not configured."""
     wanted = socket.inet_aton(ip)
     while True:
         held, whole = [], True
@@ -40,7 +40,7 @@ def holding(ip: str) -> list[Held]:
 
 
 def add(ip: str, interface: str) -> None:
-    """Give an address to an interface. Raises OSError, but not if it has it already."""
+    """Add an address to an interface. Raises OSError, but not if it is already there."""
     try:
         _change(_NEW, _CREATE | _EXCLUSIVE, ip, (socket.if_nametoindex(interface), _HOST))
     except FileExistsError:
@@ -48,7 +48,7 @@ def add(ip: str, interface: str) -> None:
 
 
 def delete(ip: str, held: Held) -> None:
-    """Take an address away. Raises OSError, but not if it is gone already."""
+    """Remove an address. Raises OSError, but not if it is already absent."""
     try:
         _change(_DELETE, 0, ip, held)
     except OSError as failed:
@@ -77,7 +77,7 @@ def interface_with(mac: str) -> str:
 
 
 def announce(ip: str, interface: str) -> None:
-    """Tell the subnet who has the address now: a gratuitous ARP request, and a reply."""
+    """Announce the address to the subnet with a gratuitous ARP request and reply."""
     own, packed = bytes.fromhex(mac_of(interface).replace(":", "")), socket.inet_aton(ip)
     with socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(_ARP)) as link:
         for operation in (1, 2):  # some hosts learn from the one, some from the other
@@ -98,7 +98,7 @@ def _change(kind: int, flags: int, ip: str, held: Held) -> None:
 
 
 def _talk(kind: int, flags: int, body: bytes) -> Iterator[tuple[int, int, bytes]]:
-    """Send one message and yield the type, flags and body of each answer. Raises OSError."""
+    """Send one message and yield the type, flags and body of each response. Raises OSError."""
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, socket.NETLINK_ROUTE) as link:
         link.send(_HEADER.pack(_HEADER.size + len(body), kind, flags | _REQUEST, 1, 0) + body)
         while True:

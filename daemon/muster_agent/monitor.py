@@ -1,7 +1,7 @@
-"""The monitor that nearly always suffices: it asks the kernel and the metadata service.
+"""The fast monitor, which nearly always suffices: it queries the kernel and instance metadata.
 
-Pacemaker starts it every few seconds, so it loads nothing that it can do without: 20 ms of a
-processor, where the modules that can speak to EC2 need 100.
+Pacemaker runs it every few seconds, so it imports as little as possible: it takes 20 ms of CPU
+time, compared with 100 ms for the modules that call EC2.
 """
 
 import time
@@ -13,13 +13,13 @@ ROUTES_EVERY = 300  # seconds; instance metadata does not know route tables
 
 
 def running() -> bool | None:
-    """Return whether the resource's address works here; None if EC2 has to say it."""
+    """Return whether the resource's address works here; None if EC2 must be queried."""
     overlay = bool(ocf.parameter("route_tables"))
     return judged(ocf.parameter("ip"), ocf.parameter("elastic_ip"), overlay=overlay)
 
 
 def judged(ip: str, elastic_ip: str, *, overlay: bool) -> bool | None:
-    """Return whether an address works here; None if EC2 has to say it."""
+    """Return whether an address works here; None if EC2 must be queried."""
     try:
         held = kernel.holding(ip)
         if not held:
@@ -38,7 +38,7 @@ def judged(ip: str, elastic_ip: str, *, overlay: bool) -> bool | None:
 def assigned(ip: str, elastic_ip: str, mac: str) -> bool | None:
     """Return whether instance metadata has the address and its Elastic IP on an interface.
 
-    None if it does not answer, or lacks only the Elastic IP, which looks like an error.
+    None if it does not respond, or lacks only the Elastic IP, which looks like an error.
     """
     interface, metadata = f"network/interfaces/macs/{mac}", Metadata()
     try:
@@ -51,6 +51,6 @@ def assigned(ip: str, elastic_ip: str, mac: str) -> bool | None:
 
 
 def _routes_due() -> bool:
-    """Return True for the first monitor in each period, and for a probe. Needs no memory."""
+    """Return True for the first monitor in each period, and for a probe. Keeps no state."""
     interval = ocf.seconds("interval", 0)
     return interval == 0 or time.time() % ROUTES_EVERY < interval

@@ -1,4 +1,4 @@
-"""What Pacemaker and a resource agent agree on: exit statuses, and variables (OCF 1.1)."""
+"""The OCF 1.1 interface between Pacemaker and a resource agent: exit statuses and variables."""
 
 import os
 
@@ -12,7 +12,7 @@ def parameter(name: str) -> str:
 
 
 def seconds(name: str, default: float) -> float:
-    """Return a time of the present operation, which Pacemaker gives in milliseconds."""
+    """Return a duration of the current operation, which Pacemaker passes in milliseconds."""
     value = parameter(f"CRM_meta_{name}")
     return int(value) / 1000 if value.isdecimal() else default
 

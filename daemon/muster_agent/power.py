@@ -2,7 +2,7 @@
 
 DescribeInstances is eventually consistent: its `stopped` may be left over from the instance's
 previous stop. So it counts if EC2 dates the stop after the beginning of this fence; otherwise the
-answer to StopInstances has to confirm it. `terminated` is final, however old the read is.
+response to StopInstances has to confirm it. `terminated` is final, however old the read is.
 """
 
 import math
@@ -43,7 +43,7 @@ class Instances:
         options: of this call of the agent.
 
     Attributes:
-        patience: seconds for which a call of EC2 is repeated.
+        patience: seconds for which a call of EC2 is retried.
         stopped_now: instances that were read as stopped, by a stop since the first read.
     """
 
@@ -76,7 +76,7 @@ class Instances:
             query["NextToken"] = token
 
     def stop(self, instance_id: str) -> str:
-        """Send one forced stop, and return the state that EC2 answers. Raises Ec2Error."""
+        """Send one forced stop, and return the state that EC2 reports. Raises Ec2Error."""
         if self._skip:
             try:
                 return self._stop(instance_id, {"SkipOsShutdown": "true"})
@@ -90,7 +90,7 @@ class Instances:
         return state
 
     def start(self, instance_id: str) -> None:
-        """Send a start. Raises Ec2Error."""
+        """Send a start request. Raises Ec2Error."""
         self._ec2.call("StartInstances", {"InstanceId.1": instance_id}, within=self.patience)
 
     def _is_recent(self, instance: Element) -> bool:
@@ -112,7 +112,7 @@ def off(instances: Instances, target: str, own: str, seconds: float) -> None:
         instances: of the region.
         target: the instance id.
         own: the instance that this runs on.
-        seconds: until giving up.
+        seconds: the timeout.
 
     Raises:
         AgentError: there is no proof.
@@ -130,7 +130,7 @@ def off(instances: Instances, target: str, own: str, seconds: float) -> None:
 
 
 def on(instances: Instances, target: str, seconds: float) -> None:
-    """Start the target, after the end of a stop under way, and wait until it runs.
+    """Start the target, after any stop in progress has finished, and wait until it runs.
 
     Raises:
         AgentError: it does not run.
@@ -222,7 +222,7 @@ class _Stop:
 
 
 def _pause(began: float, seconds: float, target: str, wanted: str, state: str) -> None:
-    """Wait for the next read. Raises AgentError when the time is over."""
+    """Wait for the next read. Raises AgentError on timeout."""
     waited = time.monotonic() - began
     pause = next(pause for until, pause in _POLLS if waited < until)
     if waited + pause >= seconds:

@@ -1,4 +1,4 @@
-"""A request to EC2: which host answers it, by which proxy, and how it is signed.
+"""Builds a request to EC2: its endpoint, proxy and signature.
 
 The environment's variables are those of AWS's own tools. The signature is Version 4, as the IAM
 user guide describes it.
@@ -24,12 +24,12 @@ _FORM = {"content-type": "application/x-www-form-urlencoded; charset=utf-8"}
 
 
 def url(region: str, domain: str, service: str = "ec2") -> str:
-    """Return a service's address in a region.
+    """Return a service's endpoint in a region.
 
     Args:
         region: of this instance.
-        domain: of its partition, as instance metadata says it: `amazonaws.com.cn`.
-        service: as its address begins.
+        domain: of its partition, as instance metadata reports it: `amazonaws.com.cn`.
+        service: its endpoint prefix.
     """
     own = f"AWS_ENDPOINT_URL_{service.upper()}"
     given = os.environ.get(own) or os.environ.get("AWS_ENDPOINT_URL")
@@ -77,10 +77,10 @@ def headers(
         keys: access key, secret key and session token.
         host: as the Host header names it, with a port that is not the scheme's own.
         region: whose endpoint it is.
-        body: what is sent.
-        now: in UTC; AWS refuses what is more than five minutes off.
-        service: as its address begins.
-        others: the headers for the body, in small letters.
+        body: the request body.
+        now: in UTC; AWS rejects a clock skew of more than five minutes.
+        service: its endpoint prefix.
+        others: the headers for the body, in lower case.
     """
     access, secret, token = keys
     given = {

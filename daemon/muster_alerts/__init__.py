@@ -1,1 +1,1 @@
-"""Programs that Pacemaker calls for an alert: they pass it on to SNS, EventBridge or a webhook."""
+"""Pacemaker alert agents that forward an alert to SNS, EventBridge or a webhook."""

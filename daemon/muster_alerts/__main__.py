@@ -1,6 +1,6 @@
-"""Entry of the alert programs: `muster-alert-KIND`, called by Pacemaker for each recipient.
+"""Entry point of the alert agents `muster-alert-KIND`; Pacemaker calls one per recipient.
 
-Pacemaker writes what is printed into its log, and does nothing else about an alert that failed.
+Pacemaker logs the agent's output, and takes no other action on a failed alert.
 """
 
 import os

@@ -1,4 +1,4 @@
-"""What happened, from the variables that Pacemaker sets for alert agents.
+"""Builds an event from the variables that Pacemaker sets for alert agents.
 
 Source: "Pacemaker Administration", "Writing an Alert Agent".
 """
@@ -38,7 +38,7 @@ class Event:
 
     @property
     def document(self) -> dict[str, object]:
-        """Return the event as what is sent; chat programs show `text`."""
+        """Return the event's payload; chat programs show `text`."""
         return {
             "text": self.text,
             "kind": self.kind,

@@ -1,6 +1,6 @@
-"""Sends an event: to a URL, a topic of SNS, or an event bus of EventBridge.
+"""Sends an event to a URL, an SNS topic or an EventBridge event bus.
 
-AWS is called with the instance's role. The standard library is all that this needs.
+AWS is called with the instance's role. Only the standard library is required.
 """
 
 import json
@@ -22,11 +22,11 @@ def webhook(event: Event, to: str) -> None:
     """Post the event as JSON.
 
     Args:
-        event: what happened.
-        to: the URL, or the path of a file with it: who knows such a URL can write there.
+        event: the event to send.
+        to: the URL, or the path of a file that contains it: anyone who knows the URL can post.
 
     Raises:
-        OSError: it did not arrive.
+        OSError: delivery failed.
     """
     url = Path(to).read_text(encoding="utf-8").strip() if to.startswith("/") else to
     _post(url, json.dumps(event.document).encode(), {"content-type": "application/json"})
