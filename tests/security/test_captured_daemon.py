@@ -46,7 +46,11 @@ def ask(
     node.nodes[OTHER.name] = dict(STATES[state])
 
     def run(argv: Sequence[str], **how: Any) -> Any:
-        assert list(wrong(node, gone, argv, how.get("stdin", b""))) == []
+        if verb is Verb.VALIDATE and argv[0] == "pcs":
+            # It names placeholders, so it may change nothing but a file that is discarded.
+            assert (argv[1], "/muster-trial-" in argv[2]) == ("-f", True)
+        else:
+            assert list(wrong(node, gone, argv, how.get("stdin", b""))) == []
         return node(argv, **how)
 
     host = replace(node.host(), run=run, instance=described(gone))
