@@ -159,7 +159,8 @@ def test_a_failed_program_stops_everything_and_says_what_to_do(grown: Grown) -> 
     lab, node = grown.lab, grown.nodes[0].instance_id
     away = other(grown)
     [instance] = [each.instance_id for each in grown.nodes if each.hostname == away]
-    lab.run(instance, "sh", "-euc", f"cat > {PROGRAM}", stdin="#!/bin/sh\nexit 3\n")
+    install = f"cat > {PROGRAM}; chmod 755 {PROGRAM}"
+    lab.run(instance, "sh", "-euc", install, stdin="#!/bin/sh\nexit 3\n")
     lab.run(node, "muster", "reboot", away, "--run", PROGRAM, "--wait", check=False)
     codes = {one["code"] for one in status(lab, node)["findings"]}
     assert codes == {"reboot-program-failed"}
