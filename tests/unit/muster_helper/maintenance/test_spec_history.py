@@ -7,7 +7,8 @@ from tests.unit.muster_helper.maintenance.test_apply_plan import change_spec, pa
 
 from fake_member import FakeMember
 from muster_common.model.helper_protocol import SurveyParams
-from muster_helper.maintenance.diff_config import compare
+from muster_helper.checks.snapshot import Snapshot
+from muster_helper.maintenance.diff_config import compared
 from muster_helper.survey import survey
 
 WEB = '[[resource]]\nid = "web"\nagent = "systemd:nginx"\n[resource.meta]\npriority = 11'
@@ -27,5 +28,6 @@ def test_a_manual_value_is_kept_if_root_has_read_the_applied_spec(tmp_path, surv
         survey(node.host(), SurveyParams(tags=tags))
     node.live = node.live.replace('value="11"', 'value="99"')
     change_spec(node, "critical = false")
-    [command] = compare(node.host(), replace(params(node, "resource"), applied=applied)).commands
+    asked = replace(params(node, "resource"), applied=applied)
+    [command] = compared(Snapshot(node.host(), asked.configure.identity), asked)[0].commands
     assert command.argv == ("resource", "update", "web", "meta", *written)
