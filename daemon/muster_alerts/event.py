@@ -22,10 +22,10 @@ class Event:
 
     Attributes:
         kind: node, fencing, resource or attribute, or one of `OWN_KINDS`.
-        node: the one that it is about.
-        text: one sentence for people.
+        node: the node that it concerns.
+        text: a one-sentence summary.
         time: when it happened, as RFC 3339 in UTC.
-        details: Pacemaker's other words, by their names.
+        details: Pacemaker's other variables, by name.
         id: differs between events, and stays the same when sending is retried.
     """
 

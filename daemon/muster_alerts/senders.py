@@ -59,7 +59,7 @@ def eventbridge(event: Event, to: str) -> None:
 
 
 def to_aws(service: str, region: str, body: bytes, headers: Mapping[str, str] = _FORM) -> bytes:
-    """Post a request signed with the instance's role; return the answer. Raises OSError."""
+    """Post a request signed with the instance's role; return the response. Raises OSError."""
     metadata = Metadata()
     url = request.url(region, metadata.need("services/domain"), service)
     host, keys, now = urlsplit(url).netloc, metadata.keys(), datetime.now(UTC)

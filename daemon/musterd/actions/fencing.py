@@ -169,7 +169,7 @@ async def _described(
 def _check_instances(
     state: NodeState, nodes: tuple[Member, ...], listed: tuple[Instance, ...]
 ) -> None:
-    """Make sure that each node is the instance that would be fenced in its name.
+    """Verify that each node is the instance that would be fenced in its name.
 
     Raises:
         MusterError: EC2 has another instance for one of them.

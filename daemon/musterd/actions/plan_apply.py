@@ -1,4 +1,4 @@
-"""Compare the running cluster with the spec on disk, and carry a plan out."""
+"""Compare the running cluster with the spec on disk, and apply a plan."""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -25,11 +25,11 @@ from musterd.state.node_state import ApplyRequest, NodeState
 async def plan(tools: Tools, state: NodeState) -> tuple[Plan, SpecCompared]:
     """Compare the running cluster with the spec on disk.
 
-    Callers share comparisons: one takes seconds of the root helper, and all of group muster may
-    ask.
+    Concurrent callers share a comparison: it occupies the root helper for seconds, and any member
+    of group muster can request one.
 
     Raises:
-        MusterError: there is no cluster to look at, or the spec cannot be used.
+        MusterError: no cluster is running, or the spec is unusable.
     """
 
     async def compare() -> tuple[Settings, Comparison]:
@@ -46,7 +46,7 @@ def _apply_due(state: NodeState) -> Iterator[tuple[str, float]]:
 
 
 async def _apply(tools: Tools, state: NodeState, _target: str, progress: Progress) -> Event:
-    """Carry a plan out, once: a failure is reported to the caller, and not tried again."""
+    """Apply a plan once: a failure is reported to the caller and not retried."""
     asked = state.apply_request
     if asked is None:
         return work.NothingDone()
@@ -100,7 +100,7 @@ def _line(command: PlannedCommand) -> str:
 
 
 def _public(found: Comparison) -> Plan:
-    """Return the plan as it is shown."""
+    """Return the public form of the plan."""
     commands = tuple(PlanCommand(_line(each), each.why, each.restart) for each in found.commands)
     differences = tuple(
         PlanDifference(each.what, each.live, each.wanted, each.drift, each.cure, each.kind, each.id)

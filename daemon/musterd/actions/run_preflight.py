@@ -60,11 +60,11 @@ class Examiner:
         listed: tuple[Instance, ...] = (),
         latest: Callable[[], NodeState] | None = None,
     ) -> tuple[Check, ...]:
-        """Observe and check everything; nothing is changed.
+        """Run all probes and checks without changing anything.
 
         Args:
-            state: what the node knows.
-            listed: instances that EC2 has just described; it is not asked for these again.
+            state: the node's state.
+            listed: instances that EC2 has just described; these are not requested again.
             latest: returns the state by the end, when the probed peers have surveyed themselves.
         """
         seen = await self._observe(state, listed)

@@ -74,7 +74,7 @@ def electorate(state: State) -> tuple[str, ...]:
 
 
 def leads(state: State) -> bool:
-    """Return True if this node leads its present term."""
+    """Return True if this node leads its current term."""
     return state.role is Role.LEADER
 
 
@@ -186,7 +186,7 @@ def _ask_for_votes(state: State) -> list[Effect]:
 
 
 def _repeat(state: State) -> list[Effect]:
-    """Return what a leader repeats until it is answered or deposed."""
+    """Return the messages that a leader resends until it gets a response or is deposed."""
     term = state.durable.term
     peers = [peer for peer in electorate(state) if peer != state.own_id]
     if state.durable.decided is not None:

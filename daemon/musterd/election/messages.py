@@ -17,7 +17,7 @@ _Value = Annotated[FoundingDecision, Field(alias=DECISION_KEY)]
 
 @dataclass(frozen=True)
 class Accepted:
-    """A proposal this node has accepted, and the term of the leader that made it."""
+    """A proposal this node has accepted, and the term of the leader that proposed it."""
 
     term: Term
     proposal: _Value

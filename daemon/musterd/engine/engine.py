@@ -200,10 +200,10 @@ class Engine(Loop):
         return own
 
     async def probe(self, sender: str, probe: Probe) -> Probed:
-        """Try the ports of a member that asks for it.
+        """Probe the ports of the requesting member.
 
-        In a formed cluster that is `muster doctor`, which compares the members' facts. They are
-        refreshed first, so that a hello with any change arrives before its checks end.
+        In a formed cluster the requester is `muster doctor`, which compares the members' facts.
+        They are refreshed first, so that a hello with any change arrives before its checks end.
         """
         answering = self._tools.examiner.answer(self._state, sender, probe)
         if not self._state.formed:

@@ -70,7 +70,7 @@ def name_is_final(state: NodeState) -> bool:
 
 
 def follow_name(state: NodeState, host_name: str) -> NodeState:
-    """Return the state in which this node is read again if the host got another name in time."""
+    """Return the state that rereads the identity after a rename, unless the name is final."""
     if state.node is None or state.node.name == host_name or name_is_final(state):
         return state
     return evolve(state, node_stale=True)

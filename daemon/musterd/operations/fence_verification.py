@@ -236,7 +236,7 @@ def _askers(state: NodeState) -> Iterator[str]:
 def _awaited_by_others(state: NodeState) -> Iterator[str]:
     """Yield the nodes whose proof another member is about to give.
 
-    Such a node is online before its fencer has asked EC2 about it. If the conductor has changed
+    Such a node is online before its fencer has queried EC2 about it. If the conductor has changed
     meanwhile, the new one would take it for a node that nobody has fenced.
     """
     for member in state.members:

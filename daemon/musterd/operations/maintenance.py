@@ -76,7 +76,7 @@ def checked(state: NodeState, request: Request) -> Request:
 
 
 def unless_drainable(state: NodeState, node: str, what: str) -> None:
-    """Refuse work on a node that runs resources which Pacemaker would not move away.
+    """Refuse work on a node that runs resources which Pacemaker would not move off it.
 
     Raises:
         MusterError: it names the maintenance mode or the resource.

@@ -21,7 +21,7 @@ def monitoring(seen: Observations) -> Iterator[Problem]:
 
 
 def auto_recovery(seen: Observations) -> Iterator[Problem]:
-    """Yield the instances that EC2 would restart on another host by itself."""
+    """Yield the instances that EC2 would restart on another host automatically."""
     instances = [one for one in seen.instances if one.state not in _GONE]
     enabled = [one for one in instances if one.auto_recovery]
     yield from (messages.AUTO_RECOVERY_ON(instance=one.instance_id) for one in enabled)

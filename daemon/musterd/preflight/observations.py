@@ -58,7 +58,7 @@ class Connectivity:
 
 @dataclass(frozen=True)
 class Observations:
-    """Everything that preflight observed; None where it could not look.
+    """Everything that preflight observed; None where a probe was not possible.
 
     Attributes:
         own_id: this node's instance id.
@@ -70,15 +70,15 @@ class Observations:
         members: the names of the formed cluster's members; empty before it is formed.
         configured: floating addresses that this node's kernel has although no cluster runs here.
         instances: the founders, this node among them, as EC2 describes them.
-        cloud: why EC2 did not answer, None when it did.
+        cloud: why EC2 did not respond, None when it did.
         rules: of the founders' security groups.
         groups: why EC2 did not return them, None when it did.
-        secrets: why the token's source did not answer, None when it did.
+        secrets: why the token's source did not respond, None when it did.
         permissions: API action and its resource -> why it is refused, None when it is allowed.
         connectivity: to each other founder.
         device: port of the quorum device -> result of this node's attempt; empty without one.
-        limits: what EC2 does not let the founders do, whatever their role may.
-        unread: why EC2 did not tell these limits, None when it did.
+        limits: the founders' EC2 limits, which apply regardless of their IAM role.
+        unread: why EC2 did not return these limits, None when it did.
     """
 
     own_id: str

@@ -78,7 +78,7 @@ def recent_conductors(state: NodeState) -> set[str]:
 
 
 def is_removed_while_away(state: NodeState) -> bool:
-    """Return True if the cluster has removed this node while it was offline, and it has no quorum.
+    """Return True if this node has no quorum and was removed from the cluster while offline.
 
     Its files alone do not show it: nobody could change them while it was off.
     """
@@ -202,7 +202,7 @@ def lists_as_remote(state: NodeState) -> bool:
 
 
 def blank_remotes(state: NodeState) -> tuple[str, ...]:
-    """Return the remote nodes that are not connected and ask to join: their disk was replaced."""
+    """Return the disconnected remote nodes that request to join: their disk was replaced."""
     if not state.formed or state.cluster is None:
         return ()
     found = []

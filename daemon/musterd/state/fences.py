@@ -43,9 +43,9 @@ def noted(state: NodeState, before: ClusterState | None) -> NodeState:
     """Return the state updated with the fences that the running cluster reports.
 
     Args:
-        state: knows the running cluster already.
+        state: already has the new view of the running cluster.
         before: the cluster as it was seen last. An abandoned fence counts when it first shows: if
-            its instance is off again later, somebody has stopped it.
+            its instance is off again later, it was stopped deliberately.
     """
     cluster = state.cluster
     if before is not None and cluster is not None and before.unclean - cluster.unclean:

@@ -106,7 +106,7 @@ def _missing(state: NodeState, peer: str) -> Problem | None:
 
 
 def _lost_after(state: NodeState, hello: Hello) -> bool:
-    """Return True if the cluster lost a member after its last hello, which says it is online."""
+    """Return True if the cluster lost a member after its last hello, which reports it online."""
     return (
         state.cluster is not None
         and hello.name in state.cluster.offline

@@ -107,7 +107,7 @@ def _resources(state: NodeState) -> tuple[ResourceStatus, ...]:
 
 
 def _held(state: NodeState) -> tuple[HeldStatus, ...]:
-    """Return what is held now; who began it comes with the next survey."""
+    """Return the current administrative states; the next survey adds who set them."""
     known = {(one.kind, one.name): one for one in (state.facts.held if state.facts else ())}
     # crm_mon shows bans alone; what `move` prefers comes with the survey.
     preferred = {one for one in known if one[1].startswith("cli-prefer-")}
