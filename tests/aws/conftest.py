@@ -150,7 +150,7 @@ async def _image(region: Region, folder: Path) -> None:
     await muster("prepare")
     await muster("import", disk, "--name", "rhel9-1", "--workdir", folder, "--volume-size", 10)
     [image] = [each for each in region.estate.images.values() if each.name == "rhel9-1"]
-    options = ("--cluster", "db", "--count", 1, "--placement", "spread")
+    options = ("--cluster", "db", "--count", 1, "--size", 2, "--placement", "spread")
     await muster("launch", "--image", image.image_id, *options)
     for instance in region.describe():
         await region.terminate_instance(instance.instance_id)
