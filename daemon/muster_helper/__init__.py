@@ -1,1 +1,1 @@
-"""The root side of muster: a fixed vocabulary of verbs, each refused when unsafe."""
+"""The privileged helper: a fixed set of verbs, each rejected when unsafe."""

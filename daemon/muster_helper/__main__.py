@@ -4,8 +4,8 @@ systemd starts one for each connection to its socket (Accept=yes). It trusts no 
 must be musterd or root, the request is validated again here, and each verb checks the node itself
 before it changes anything.
 
-Each request is served by a fork, which nothing that came before has touched. To load the program
-takes a third of a second of a processor, and a founding has a dozen requests for each node.
+Each request is served by a fresh fork, because loading the program takes a third of a CPU second
+and a founding sends a dozen requests per node.
 """
 
 import fcntl
@@ -41,7 +41,7 @@ _LONGEST = 4_000  # characters of each text of an error; a spec may have made on
 
 
 def main() -> None:
-    """Serve the caller until it leaves, or a request fails."""
+    """Serve the caller until it disconnects or a request fails."""
     os.umask(0o077)
     caller, status = Caller(0, 1), 0
     if sys.argv[1:]:
@@ -64,12 +64,12 @@ def _exit(status: int) -> NoReturn:
 
 
 def serve(caller: Caller, paths: Paths, *, more: bool = False) -> int:
-    """Read, validate, perform, answer; return the exit status.
+    """Read, validate and perform a request, then respond; return the exit status.
 
     Args:
         caller: the other end of the connection.
-        paths: of the node.
-        more: whether the caller may ask again on this connection, if this succeeds.
+        paths: the node's paths.
+        more: whether the caller may reuse the connection after a successful request.
     """
     began, told = time.monotonic(), "a request"
     try:

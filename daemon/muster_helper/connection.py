@@ -1,4 +1,4 @@
-"""The other end of the socket: who it is, its one request, our answers."""
+"""The socket connection: peer credentials, request and responses."""
 
 import json
 import os
@@ -40,7 +40,7 @@ class Caller:
         self._taken = taken
 
     def must_be(self, daemon: str) -> None:
-        """Let only root and the daemon's user pass.
+        """Accept only root and the daemon's user.
 
         Raises:
             HelperError: it is another user.
@@ -54,7 +54,7 @@ class Caller:
             raise HelperError(CALLER_NOT_ALLOWED(uid=uid, daemon=daemon), refused=True)
 
     def asks(self, seconds: float) -> bool:
-        """Return True as soon as there is something to read; False if the caller leaves."""
+        """Return True as soon as input is available; False if the caller disconnects."""
         if not select.select([self._given], [], [], seconds)[0]:
             return False
         if not stat.S_ISSOCK(os.fstat(self._given).st_mode):
@@ -63,10 +63,10 @@ class Caller:
             return bool(peer.recv(1, socket.MSG_PEEK))
 
     def request(self) -> object:
-        """Return the request as JSON read it.
+        """Return the decoded JSON request.
 
         Raises:
-            HelperError: no whole line within the limits, or no JSON.
+            HelperError: no complete line within the limits, or invalid JSON.
         """
         deadline, line = time.monotonic() + _READ_TIMEOUT, b""
         while b"\n" not in line:
@@ -85,7 +85,7 @@ class Caller:
             raise malformed("it is not JSON, or names a key twice") from None
 
     def progress(self, sentence: str) -> None:
-        """Say what happens next. Raises CallerGone."""
+        """Report the next step. Raises CallerGone."""
         self.answer({"progress": redact(sentence)})
 
     def answer(self, values: dict[str, Any]) -> None:

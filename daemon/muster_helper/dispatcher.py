@@ -183,10 +183,10 @@ def _unless_allowed(host: Host, verb: Verb, identity: Identity | None) -> None:
 
 
 def validate(request: object) -> Request:
-    """Return the request if verb, keys and every value fit `helper_protocol`.
+    """Return the request if its verb, keys and values conform to `helper_protocol`.
 
     Raises:
-        HelperError: they are not. No value is repeated in it: some are secret.
+        HelperError: the request is invalid. The error quotes no values, as some are secret.
     """
     if not isinstance(request, dict) or set(request) != {"verb", "params"}:
         raise malformed("it must have exactly the keys verb and params")

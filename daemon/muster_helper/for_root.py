@@ -1,7 +1,7 @@
-"""Answers to root's own client, which runs `muster-helper QUESTION` without musterd in between.
+"""Queries from root's client, which runs `muster-helper QUESTION` directly.
 
-They change nothing in the cluster, and take no value from musterd. The socket cannot reach them:
-its unit starts the helper without arguments.
+They change nothing in the cluster and take no input from musterd. They are not available through
+the socket, whose unit starts the helper without arguments.
 """
 
 import re
@@ -26,7 +26,7 @@ from muster_helper.system.node import Host
 
 
 def answer(host: Host, question: Sequence[str]) -> dict[str, Any]:
-    """Return the answer as plain values. Raises MusterError."""
+    """Return the result as plain values. Raises MusterError."""
     match question:
         case ["export" | "adoption" as purpose]:
             found = export_cluster.with_secrets(host, adoption=purpose == "adoption")

@@ -1,9 +1,9 @@
-"""muster-rejoin: delays Corosync on a node that fell silent, until its peers have given it up.
+"""muster-rejoin: delays Corosync after an unclean stop, until peers declare the node lost.
 
 A fenced instance can boot faster than Corosync declares it lost, which takes token + consensus.
-Pacemaker's message that the node was fenced waits in Corosync's queue until then. A node that is
-back earlier receives it too, and its Pacemaker stops for good ("We were allegedly just fenced"). So
-a node that did not leave in order waits that long from its boot, before Corosync starts.
+Pacemaker's fencing notification waits in Corosync's queue until then. A node that returns earlier
+receives it too, and its Pacemaker stops permanently ("We were allegedly just fenced"). A node that
+did not leave cleanly therefore waits that long after boot before Corosync starts.
 """
 
 import os
@@ -19,7 +19,7 @@ _MARGIN = 1.0  # seconds, for what the peers do once the new membership stands
 
 
 def main() -> None:
-    """Wait, or with `--leave` note that Corosync has ended in order."""
+    """Wait, or with `--leave` record that Corosync stopped cleanly."""
     paths = Paths()
     if sys.argv[1:] == ["--leave"]:
         left_in_order(paths).touch(mode=0o600)
@@ -31,16 +31,16 @@ def main() -> None:
 
 
 def left_in_order(paths: Paths) -> Path:
-    """Return the file that marks a node that left the ring in order."""
+    """Return the file that marks a node that left the ring cleanly."""
     return paths.below("/var/lib/musterd/left-in-order")
 
 
 def to_wait(paths: Paths, seconds_awake: float) -> float:
-    """Return the seconds until Corosync may start, 0 when it may at once; takes the mark away.
+    """Return the seconds until Corosync may start (0: now), and remove the marker.
 
     Args:
-        paths: of the node.
-        seconds_awake: since the boot, which is at most the time since peers last heard it.
+        paths: the node's paths.
+        seconds_awake: the uptime, a lower bound for the time since peers last heard this node.
     """
     mark = left_in_order(paths)
     if mark.exists():
@@ -56,10 +56,10 @@ def to_wait(paths: Paths, seconds_awake: float) -> float:
 
 
 def given_up_after(text: str) -> float:
-    """Return the seconds after which the peers have a membership without a silent node.
+    """Return the seconds until the peers form a membership without an unresponsive node.
 
     Raises:
-        BrokenConfigError: the text is no corosync.conf.
+        BrokenConfigError: the text is not a valid corosync.conf.
     """
     conf = parse(text)
 
@@ -74,7 +74,7 @@ def given_up_after(text: str) -> float:
 
 
 def awake() -> float:
-    """Return the seconds since the first process of this node began (proc(5), field 22)."""
+    """Return the seconds since the first process of this node started (proc(5), field 22)."""
     words = Path("/proc/1/stat").read_text(encoding="ascii").rpartition(")")[2].split()
     began = int(words[19]) / os.sysconf("SC_CLK_TCK")
     return time.clock_gettime(time.CLOCK_BOOTTIME) - began

@@ -1,4 +1,4 @@
-"""`survey`: what this node is, has and lacks. Reads files; never runs pcs, which takes 0.5 s."""
+"""`survey`: reports the node's state and missing parts. Reads files; never runs pcs (0.5 s)."""
 
 import re
 from contextlib import suppress
@@ -47,7 +47,7 @@ _VERSION = r"(\d+(?:\.\d+)+\S*?)(?=['\s]|$)"
 
 
 def survey(host: Host, params: SurveyParams) -> NodeFacts:
-    """Look at this node, and at its part of the cluster if the request names one."""
+    """Inspect this node, and its role in the cluster if the request names one."""
     identity, found = params.identity, Snapshot(host, params.identity, local=True)
     corosync = found.verdict
     host.reach("survey:middle")
@@ -158,7 +158,7 @@ def _with_cluster(facts: NodeFacts, found: Snapshot, identity: Identity, spec: S
 
 
 def unprepared(found: Snapshot, spec: Spec | None) -> tuple[Problem, ...]:
-    """Return what `prepare` has to do; nothing when the node is ready for a cluster."""
+    """Return the pending steps of `prepare`; none if the node is ready for a cluster."""
     host, units, left = found.host, found.units, []
     if found.kind is CorosyncConfig.STUB:
         left.append(STUB_CLUSTER_FOUND())

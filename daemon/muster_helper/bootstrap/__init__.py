@@ -1,1 +1,1 @@
-"""Founds the cluster: files, keys, first start, configuration."""
+"""Cluster bootstrap: files, keys, first start and configuration."""

@@ -1,9 +1,9 @@
-"""`trust`: makes pcs usable from every member, with tokens that no request names.
+"""`trust`: authenticates pcs between all members, with tokens that appear in no request.
 
-pcsd allows everything to a caller whose token it accepts. So the tokens come from pcs's own list of
-hosts, which an administrator may change (`pcs host auth`). A member without one gets a token
-derived from Corosync's key: all members have that key, and only root reads it. Remote nodes get
-one derived from Pacemaker's key.
+An accepted token grants full access to pcsd, so tokens are taken from pcs's own host list, which an
+administrator may change (`pcs host auth`). A member without an entry gets a token derived from the
+Corosync key, which all members have and only root can read. Remote nodes get one derived from the
+Pacemaker key.
 """
 
 import hmac
@@ -24,7 +24,7 @@ from muster_helper.system.node import Host
 
 
 def trust(host: Host, params: TrustParams) -> Done:
-    """Make pcsd accept what the members present, and root's pcs present it to each of them."""
+    """Configure pcsd to accept the members' tokens, and root's pcs to present them."""
     identity = params.identity
     found = Snapshot(host, identity)
     if state_of(found) is NodeState.REMOTE:
@@ -77,7 +77,7 @@ def _remotes(found: Snapshot) -> tuple[Member, ...]:
 def outdated_remotes(
     host: Host, identity: Identity, remotes: Collection[Member]
 ) -> tuple[Member, ...]:
-    """Return the remote nodes for which pcs has no token, the joining one, or an earlier key's."""
+    """Return the remote nodes whose pcs token is missing, a join token, or from an old key."""
     current = _remote_token(host, identity) if remotes else ""
     if not current:
         return ()
@@ -98,9 +98,9 @@ def _remote_token(host: Host, identity: Identity) -> str:
 
 
 def trusted(found: Snapshot, identity: Identity) -> bool:
-    """Return True if pcs knows every member, and the own pcsd accepts what they present to it.
+    """Return True if pcs knows every member and the local pcsd accepts their token.
 
-    On a remote node: if pcsd accepts the token that only root knows, and no earlier one.
+    On a remote node: if pcsd accepts the root-only token and no earlier one.
     """
     if join_token.serves(found, identity):
         ours = set(filter(join_token.is_replaceable, found.accepted_tokens))

@@ -1,4 +1,4 @@
-"""`build`: the CIB that the root-owned spec asks for, made offline and kept for `configure`."""
+"""`build`: builds the CIB for the root-owned spec offline and stores it for `configure`."""
 
 import hashlib
 import json
@@ -42,7 +42,7 @@ ONLY_WARNS = re.compile(
 
 
 def build(host: Host, params: ConfigureParams) -> Done:
-    """Build the CIB for these inputs, unless that is done."""
+    """Build the CIB for these inputs, unless it is already built."""
     unless_ours(Snapshot(host, params.identity), params.identity)
     if cib.configured(host):
         raise HelperError(CONFIGURED_ALREADY(), refused=False)
@@ -51,17 +51,17 @@ def build(host: Host, params: ConfigureParams) -> Done:
 
 
 def first_built(host: Host, params: ConfigureParams, spec: Spec) -> tuple[tuple[str, ...], Path]:
-    """Return what `built` does, of the configuration with which the cluster begins."""
+    """Return the result of `built` for the cluster's initial configuration."""
     return built(host, params, build_plan.commands(*facts_for(host, params, spec), Scope.FOUNDING))
 
 
 def built(
     host: Host, params: ConfigureParams, commands: Sequence[PcsCommand]
 ) -> tuple[tuple[str, ...], Path]:
-    """Return what was changed, and the file with the CIB that these commands make.
+    """Return the changes and the CIB file that these commands produce.
 
     Raises:
-        HelperError: pcs or crm_verify refused one.
+        HelperError: pcs or crm_verify rejected a command.
     """
     seed = cib.seed(host)
     key = _digest([seed.decode(), [command.argv for command in commands]])
@@ -86,7 +86,7 @@ def built(
 
 
 def made_of(host: Host, seed: bytes, commands: Sequence[PcsCommand]) -> bytes:
-    """Return the CIB that these commands make of the seed, verified by Pacemaker."""
+    """Apply the commands to the seed CIB and return the result, verified by Pacemaker."""
     with host.scratch() as folder:
         draft = folder / "cib.xml"
         draft.write_bytes(seed)
@@ -117,7 +117,7 @@ def wanted(host: Host, params: ConfigureParams) -> Spec:
     """Return the root-owned spec, if it is the one that musterd uses.
 
     Raises:
-        HelperError: it differs, or asks for something impossible.
+        HelperError: it differs, or cannot be satisfied.
     """
     spec = own_spec(host, params.identity, params.tags, params.spec_digest)
     subnet = host.subnet()

@@ -1,8 +1,8 @@
 """Restarts the whole cluster, for changes that Corosync accepts only while it is stopped.
 
-Between stop and start every member is down, and no node would start them. So a file on disk records
-that the cluster must be started, whatever ends this program or its caller. While it exists musterd
-asks for the verb `start`, which starts all members.
+Between stop and start all members are down and nothing would start them. A marker file therefore
+records the pending start, and survives the exit of this program or its caller. While it exists,
+musterd requests the verb `start`, which starts all members.
 """
 
 from collections.abc import Callable, Iterator
@@ -33,7 +33,7 @@ def owed(host: Host) -> bool:
 def around(found: Snapshot) -> Iterator[Host]:
     """Yield the host for commands that need a stopped cluster; start all members at the end.
 
-    The start does not need the caller any more.
+    The start proceeds even if the caller has disconnected.
 
     Raises:
         HelperError: a member is not online, so nothing may be stopped; or the start failed.

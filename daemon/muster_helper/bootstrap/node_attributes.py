@@ -1,7 +1,7 @@
-"""Gives nodes their zone, and the attributes and the utilization of `[[node]]`.
+"""Sets each node's zone, and the attributes and utilization from `[[node]]`.
 
-Pacemaker takes them only for a node that it has seen: so the founders get them before the
-configuration is pushed, and a newcomer once it is online.
+Pacemaker accepts them only for known nodes, so they are set on founders before the configuration is
+pushed, and on a joining node once it is online.
 """
 
 from collections.abc import Collection, Iterator, Mapping
@@ -22,12 +22,12 @@ _TIMEOUT = 60.0  # seconds; half a second at rest
 
 
 def placements(host: Host, members: Collection[Member]) -> dict[str, Placement]:
-    """Return each member's zone and tags. Raises HelperError if EC2 does not answer."""
+    """Return each member's zone and tags. Raises HelperError if EC2 is unreachable."""
     return {one.name: Placement(there.zone, there.tags) for one, there in _described(host, members)}
 
 
 def wanted(host: Host, spec: Spec, members: Collection[Member]) -> dict[Place, str]:
-    """Return the values for these members. Raises HelperError if EC2 does not answer."""
+    """Return the values for these members. Raises HelperError if EC2 is unreachable."""
     return {
         place: value
         for name, there in placements(host, members).items()
@@ -36,7 +36,7 @@ def wanted(host: Host, spec: Spec, members: Collection[Member]) -> dict[Place, s
 
 
 def apply(host: Host, spec: Spec, members: Collection[Member]) -> Iterator[str]:
-    """Set the first values of these members, which Pacemaker has seen. Idempotent."""
+    """Set the initial values of members that Pacemaker already knows. Idempotent."""
     values: dict[Place, str] = {}
     spec = node_names.resolved(spec, members)
     for member, there in _described(host, members):
@@ -48,7 +48,7 @@ def apply(host: Host, spec: Spec, members: Collection[Member]) -> Iterator[str]:
 
 
 def assign(host: Host, values: Mapping[Place, str]) -> Iterator[str]:
-    """Set these values; Pacemaker has seen their nodes. Idempotent."""
+    """Set these values on nodes that Pacemaker already knows. Idempotent."""
     for (name, part), places in groupby(sorted(values), key=lambda each: (each.owner, each.part)):
         pairs = [f"{place.name}={values[place]}" for place in places]
         must(

@@ -1,7 +1,6 @@
 """`configure`: push the built CIB into the running cluster, as one change.
 
-Only a cluster without a configuration gets it. Any other stays as it is: drift is reported, never
-undone.
+Only an unconfigured cluster is changed: drift is reported, never reverted.
 """
 
 from collections.abc import Iterator
@@ -33,7 +32,7 @@ _CIB_TIMEOUT = 60.0  # seconds; 20 ms at rest, but the CIB waits for every membe
 
 
 def configure(host: Host, params: ConfigureParams) -> Done:
-    """Push the configuration that the spec asks for, unless the cluster has it."""
+    """Push the configuration built from the spec, unless the cluster already has it."""
     found = Snapshot(host, params.identity)
     unless_ours(found, params.identity)
     unless_running(found)

@@ -1,4 +1,4 @@
-"""`validate`: builds the CIB in a temporary file, to learn what pcs refuses before a founding.
+"""`validate`: builds the CIB in a temporary file to detect pcs errors before a founding.
 
 Members, region and EC2 resources are placeholders: pcs does not look them up.
 """
@@ -33,7 +33,7 @@ _FOLLOWS = re.compile(r"do(es)? not exist|[Uu]nable to find")  # from an earlier
 
 
 def validate(host: Host, params: ValidateParams) -> ValidateResult:
-    """Return what pcs or Pacemaker refuses of the root-owned spec."""
+    """Return the errors that pcs or Pacemaker reports for the root-owned spec."""
     settings = host.settings(params.tags)
     if settings.digest != params.spec_digest:
         refuse(SPEC_CHANGED(path=host.paths.spec))
@@ -46,7 +46,7 @@ def validate(host: Host, params: ValidateParams) -> ValidateResult:
 
 
 def metadata(host: Host, spec: Spec, fence_agents: Iterable[str]) -> dict[str, Metadata]:
-    """Return the metadata that shapes commands: of these fence agents, and the address agents."""
+    """Return the metadata of these fence agents and the address agents, for building commands."""
     return {
         **{
             name: agent_metadata.resource_agent(host, "heartbeat", name)
@@ -75,7 +75,7 @@ def placeholders(spec: Spec, subnet: IPv4Network, agents: Mapping[str, Metadata]
 def refusals(
     host: Host, spec: Spec, facts: Facts, seed: bytes, commands: Iterable[PcsCommand]
 ) -> Problems:
-    """Run the commands on the CIB `seed`; return the refusals, each with its spec key.
+    """Run the commands on the CIB `seed`; return the errors, each with its spec key.
 
     Raises:
         HelperError: a program is missing, or timed out.

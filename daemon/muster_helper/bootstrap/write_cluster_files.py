@@ -94,7 +94,7 @@ def _write_others(host: Host, identity: Identity, spec: Spec, found: Snapshot) -
 
 
 def _corosync_conf(host: Host, identity: Identity, spec: Spec) -> bytes:
-    """Return what pcs writes for these members, offline, with the cluster's uuid."""
+    """Return the corosync.conf that pcs generates offline for these members and this uuid."""
     names = [
         word
         for name, addresses in _addresses(host, identity, spec)

@@ -1,1 +1,1 @@
-"""What must be true before the helper changes anything."""
+"""Preconditions that the helper checks before any change."""

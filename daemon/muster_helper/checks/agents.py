@@ -1,4 +1,4 @@
-"""Whether the agent of a resource is installed, asked as Pacemaker asks (its lib/services)."""
+"""Checks that a resource's agent is installed, as Pacemaker does (lib/services)."""
 
 from collections.abc import Iterator
 
@@ -20,7 +20,7 @@ _ASK = 15.0  # seconds; Pacemaker's library lists a folder
 
 
 def missing(host: Host, resource: Resource) -> Iterator[Problem]:
-    """Yield a problem if a resource's agent is not installed, or its name means several."""
+    """Yield a problem if a resource's agent is not installed, or its name is ambiguous."""
     absent = AGENT_MISSING(agent=resource.agent, resource=resource.id)
     standard, colon, name = resource.agent.partition(":")
     if standard == "ocf" or not colon:

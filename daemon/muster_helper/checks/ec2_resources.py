@@ -1,7 +1,7 @@
-"""Which elastic addresses and volumes the spec means: by their names there, or by their tags.
+"""Resolves the spec's elastic addresses and volumes by identifier or by tag.
 
-Root asks EC2 itself: a caller that could choose them could redirect a floating address, or mount
-one volume as two.
+Root queries EC2 directly: a caller that could choose them could redirect a floating address, or
+mount one volume as two.
 """
 
 from collections import Counter
@@ -23,11 +23,11 @@ from muster_helper.system.node import Host
 
 
 def found(host: Host, spec: Spec) -> Facts:
-    """Return every elastic address and disk that the spec uses; ask EC2 only where it must say.
+    """Return every elastic address and disk that the spec uses; query EC2 only if needed.
 
     Raises:
-        HelperError: EC2 does not answer, does not show one of them (yet), or shows several; or two
-            parts of the spec mean the same one.
+        HelperError: EC2 is unreachable, has no match (yet) or several; or two parts of the spec
+            refer to the same resource.
     """
     public = [address for address in spec.floating_ips if address.elastic_ip is not None]
     made = [

@@ -1,4 +1,4 @@
-"""What the helper refuses to do, for any caller."""
+"""Guards that reject unsafe requests from any caller."""
 
 from collections.abc import Iterable
 from typing import NoReturn
@@ -39,7 +39,7 @@ def refuse(problem: Problem) -> NoReturn:
 
 
 def unless_member(host: Host, identity: Identity) -> None:
-    """Refuse for a cluster that does not list this very node."""
+    """Refuse a cluster that does not list this node."""
     own = [member for member in identity.members if member.name == host.name]
     if not own:
         names = ", ".join(member.name for member in identity.members)
@@ -58,7 +58,7 @@ def unless_ours(found: Snapshot, identity: Identity) -> None:
 
 
 def unless_of_cluster(found: Snapshot, identity: Identity) -> None:
-    """Refuse unless this node's corosync.conf is this cluster's, with whatever members."""
+    """Refuse unless this node's corosync.conf is this cluster's, regardless of members."""
     unless_member(found.host, identity)
     verdict = found.verdict
     if verdict.kind is not CorosyncConfig.OURS:
@@ -78,16 +78,16 @@ def unless_running(found: Snapshot) -> None:
 def own_spec(host: Host, identity: Identity, tags: Tags, digest: str = "") -> Spec:
     """Return the root-owned spec of a cluster whose name corosync.conf has confirmed.
 
-    With tags alone the request brings the spec's name: the tag by which instances are admitted.
+    In a tags-only setup the request supplies the spec's name, which is the admission tag.
 
     Args:
         host: the node.
         identity: the cluster.
-        tags: as the request has them.
-        digest: of the spec that musterd acts for, "" where any will do.
+        tags: the tags from the request.
+        digest: the digest of musterd's spec, or "" to accept any.
 
     Raises:
-        HelperError: the spec is another than musterd's, or another cluster's.
+        HelperError: the spec differs from musterd's, or belongs to another cluster.
         SettingsError: the spec cannot be read.
     """
     settings = host.settings(tags)
@@ -107,9 +107,9 @@ def own_spec(host: Host, identity: Identity, tags: Tags, digest: str = "") -> Sp
 
 
 def unless_wanted(host: Host, identity: Identity) -> Spec:
-    """Return the root-owned spec; refuse a cluster other than the one that it asks for.
+    """Return the root-owned spec; refuse a cluster other than the one that it describes.
 
-    With tags alone the spec names no cluster, and the daemon is believed.
+    In a tags-only setup the spec names no cluster, and the daemon's value is accepted.
 
     Raises:
         SettingsError: the spec cannot be read.
@@ -130,7 +130,7 @@ def unless_wanted(host: Host, identity: Identity) -> Spec:
 
 
 def unless_named_alike(host: Host, members: Iterable[WireMember]) -> None:
-    """Refuse names that could stand for something else in every member's hosts file."""
+    """Refuse node names that could shadow another name in the members' hosts files."""
     for member in members:
         if not may_join_as(member.name, host.name):
             refuse(
@@ -139,7 +139,7 @@ def unless_named_alike(host: Host, members: Iterable[WireMember]) -> None:
 
 
 def unless_free(found: Snapshot) -> None:
-    """Refuse to write a cluster's files where another cluster is, runs, or has left its CIB."""
+    """Refuse to write cluster files over another cluster's files, services or leftover CIB."""
     if state_of(found) is NodeState.REMOTE:
         refuse(NODE_IS_REMOTE(node=found.host.name))
     if found.kind in {CorosyncConfig.FOREIGN, CorosyncConfig.BROKEN}:
@@ -153,7 +153,7 @@ def unless_free(found: Snapshot) -> None:
 
 
 def if_found(problems: Iterable[Problem]) -> None:
-    """Refuse for the errors among the problems, all at once."""
+    """Refuse if the problems include errors, and report all of them."""
     errors = [problem for problem in problems if problem.severity is Severity.ERROR]
     if errors:
         what = "; ".join(problem.sentence for problem in errors)

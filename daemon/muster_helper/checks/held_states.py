@@ -1,7 +1,7 @@
-"""What somebody does to the cluster for a while, since when, and who began it.
+"""Temporary cluster states, with their start time and the user who set them.
 
-Pacemaker says only who wrote its configuration last. It also keeps the last hundred configurations,
-each with its writer (Pacemaker, cib_file_backup): the oldest that has the state tells who began it.
+The CIB records only its last writer. Pacemaker also keeps the last hundred configurations, each
+with its writer (cib_file_backup); the oldest one that has the state identifies who set it.
 """
 
 from collections.abc import Iterator
@@ -21,7 +21,7 @@ State = tuple[str, str]  # its kind and what is held, as `HeldState` has them
 
 
 def states(root: Element) -> frozenset[State]:
-    """Return everything that a configuration holds for a while."""
+    """Return the temporary states in a configuration."""
     return frozenset((*_cluster(root), *_nodes(root), *_resources(root)))
 
 
@@ -52,11 +52,11 @@ def _resources(root: Element) -> Iterator[State]:
 
 
 def begun(folder: Path, live: Element) -> tuple[HeldState, ...]:
-    """Return the states that the running cluster is in, as far as is known who began them.
+    """Return the running cluster's temporary states, with their authors where known.
 
     Args:
-        folder: with the configurations that this node's Pacemaker has kept.
-        live: the present one.
+        folder: the directory of this node's CIB backups.
+        live: the current configuration.
     """
     first = dict.fromkeys(states(live), live)
     unsure, found = set(first), []

@@ -1,7 +1,7 @@
-"""The members of a configured cluster, as root reads them; a request must have the same ones.
+"""The members of a configured cluster, as root reads them; a request must match them.
 
-corosync.conf lists names and addresses. The running stonith device's map says which instance has
-each name, and would be stopped for it. Neither changes without a quorum.
+corosync.conf lists names and addresses. The running stonith device's host map assigns each name the
+instance that fencing would stop. Neither changes without quorum.
 """
 
 from collections.abc import Collection, Mapping
@@ -31,7 +31,7 @@ class Members:
 
     Attributes:
         listed: those of corosync.conf. Where the fencing agent takes names, root may not know a
-            member's instance id; then it is what musterd says, and nothing depends on it.
+            member's instance id; then musterd's value is used, and nothing depends on it.
         instances: node name -> instance id, as root knows it; also of nodes that are being added
             or removed.
     """
@@ -45,18 +45,18 @@ class Members:
 
 
 def known(found: Snapshot, spec: Spec, said: Identity, *, but: str = "") -> Members:
-    """Return the members, if the request has exactly these.
+    """Return the members, if the request lists exactly these.
 
-    EC2 is asked about a member that the fencing device's map leaves out.
+    A member missing from the fencing device's host map is looked up in EC2.
 
     Args:
-        found: of a node on which the cluster runs.
-        spec: the root-owned one.
-        said: the cluster as the request has it.
-        but: the instance id of the node that is added or removed: the caller judges it.
+        found: a snapshot of a node on which the cluster runs.
+        spec: the root-owned spec.
+        said: the cluster according to the request.
+        but: the instance id of the node being added or removed, which the caller validates.
 
     Raises:
-        HelperError: the request has other members, or one is not the instance that it says.
+        HelperError: the request lists other members, or a wrong instance for one.
     """
     nodes = found.nodes
     instances = _instances(found, spec)
@@ -87,7 +87,7 @@ def unless_instance(
 ) -> None:
     """Refuse an instance that is not tagged for this cluster in this account.
 
-    A new member gets the cluster's keys: that musterd knows it is not enough.
+    A new member receives the cluster's keys, so musterd's claim is not sufficient.
     """
     if spec.discovery.source is DiscoverySource.STATIC:
         peers = {(str(p.instance_id), str(p.address)) for p in spec.discovery.peers}

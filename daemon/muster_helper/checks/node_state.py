@@ -1,4 +1,4 @@
-"""Decide what this node is, from root's own files and units. No request has a say in it."""
+"""Determines the node's state from root-owned files and units, independently of any request."""
 
 from enum import StrEnum
 
@@ -7,11 +7,11 @@ from muster_helper.checks.snapshot import Snapshot
 from muster_helper.system import systemd
 
 WITHDRAWN = "remote-withdrawn"
-"""File in the helper's folder: this was a remote node. `muster join`, as root, removes it."""
+"""Marker in the helper's directory for a former remote node; root's `muster join` removes it."""
 
 
 class NodeState(StrEnum):
-    """The part that a node has in a cluster, whichever cluster that is."""
+    """The node's role in a cluster, regardless of which cluster."""
 
     BLANK = "blank"
     """No corosync.conf, or only the distribution's example."""
@@ -27,7 +27,7 @@ def state_of(found: Snapshot) -> NodeState:
     """Return the node's state.
 
     Raises:
-        HelperError: systemd does not answer.
+        HelperError: systemd does not respond.
     """
     if found.kind in {CorosyncConfig.ABSENT, CorosyncConfig.STUB}:
         remote = found.units[systemd.REMOTE]

@@ -24,7 +24,7 @@ _CONFIGURATION = ("usr/lib", "usr/local/lib", "run", "etc")  # later ones win
 
 
 def examine(host: Host, spec: Spec | None) -> tuple[Problems, Problems, bool]:
-    """Return the host's checks, the monitor's, and whether this node's alerts get through."""
+    """Return the checks of the host, the monitor, and this node's alert delivery."""
     try:
         units = dict.fromkeys(UNITS, Unit()) | systemd.units(host.run, UNITS)
     except HelperError as error:

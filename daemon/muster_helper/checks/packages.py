@@ -1,4 +1,4 @@
-"""Which command installs what a node lacks: a package has another name in other releases."""
+"""Install commands for missing software; package names vary between releases."""
 
 from dataclasses import dataclass
 
@@ -16,14 +16,14 @@ _UNPACK = (
 
 @dataclass(frozen=True)
 class Package:
-    """What brings a program or an agent.
+    """The package that provides a program or an agent.
 
     Attributes:
-        debian: Debian's names; the last one is right where apt knows none of them.
-        red_hat: Red Hat's name. Or the path of a program: dnf finds its package in any release.
-        red_hat_8: the name in release 8, where it is another one.
-        beside: whether Debian's package cannot be installed, because it excludes one that the node
-            needs as well. Then only its programs and its service are unpacked.
+        debian: the Debian names; the last is the fallback if apt knows none of them.
+        red_hat: the Red Hat name, or a program path, which dnf resolves in any release.
+        red_hat_8: the name in release 8, if it differs.
+        beside: whether the Debian package conflicts with another that the node needs. If so, only
+            its programs and its service are unpacked.
     """
 
     debian: tuple[str, ...]
@@ -33,7 +33,7 @@ class Package:
 
     @classmethod
     def called(cls, name: str) -> "Package":
-        """Return one that has the same name everywhere."""
+        """Return a package that has the same name on every platform."""
         return cls((name,), name)
 
 

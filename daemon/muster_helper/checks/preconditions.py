@@ -1,4 +1,4 @@
-"""Who may change the running cluster, and by which spec."""
+"""Checks which node may change the running cluster, and with which spec."""
 
 from muster_common.cib.crm_mon import being_fenced, current_dc, node_states, quorate, remote_states
 from muster_common.errors import HelperError
@@ -12,10 +12,10 @@ from muster_helper.checks.snapshot import Snapshot
 
 
 def acting(found: Snapshot, params: AdmitParams | AddRemoteParams | ExpelParams) -> Spec:
-    """Return the root-owned spec, if this node may change the cluster's members by it.
+    """Return the root-owned spec, if this node may use it to change the membership.
 
     Raises:
-        HelperError: the cluster does not run here, is another, or the spec is another; or this
+        HelperError: the cluster does not run here, the cluster or the spec does not match, or this
             node is not the DC.
     """
     unless_of_cluster(found, params.identity)
@@ -38,10 +38,10 @@ def unless_dc(found: Snapshot) -> None:
 
 
 def missing(found: Snapshot, node: str = "") -> str:
-    """Return what keeps a node (any member: "") from being taken away now, "" when nothing does.
+    """Return why a node ("" for any member) cannot be taken offline now, or "" if it can.
 
-    It names the members that are not online, the nodes that are being fenced, or whose vote is
-    missing. A remote node has no vote that the cluster would miss.
+    The reason names offline members, nodes being fenced, or missing votes. A remote node has no
+    vote to lose.
     """
     shown = found.cluster
     away = {node for node, state in node_states(shown).items() if state is not NodeCondition.ONLINE}

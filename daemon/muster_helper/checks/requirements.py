@@ -1,4 +1,4 @@
-"""What a node must have installed, and which package brings it."""
+"""Required software on a node, and the packages that provide it."""
 
 from collections.abc import Collection, Iterator
 
@@ -51,11 +51,11 @@ _SEARCH = ("/usr/sbin", "/usr/bin", "/sbin", "/bin")
 
 
 def missing(host: Host, spec: Spec | None) -> Iterator[Problem]:
-    """Yield a problem for each thing that must be installed.
+    """Yield a problem for each missing requirement.
 
     Args:
         host: the node.
-        spec: the wanted cluster; None while it cannot be read, which others report.
+        spec: the desired cluster; None if it is unreadable, which is reported elsewhere.
     """
     for program, package in _PROGRAMS.items():
         if not _program(host.paths, program):

@@ -1,4 +1,4 @@
-"""What one request sees of the node: each part is read when it is first needed, and once."""
+"""Per-request view of the node; each part is read lazily and cached."""
 
 import hashlib
 import re
@@ -25,7 +25,7 @@ SHORTEST_KEY = 128  # bytes that Corosync takes (KNET_MIN_KEY_LEN, libknet.h); p
 
 @dataclass(frozen=True)
 class Verdict:
-    """What a corosync.conf is, and for FOREIGN and BROKEN what was found, in words."""
+    """The classification of a corosync.conf, with a description for FOREIGN and BROKEN."""
 
     kind: CorosyncConfig
     detail: str = ""
@@ -33,9 +33,9 @@ class Verdict:
 
 
 def judge(text: str | None, identity: Identity | None) -> Verdict:
-    """Return what the file is to a cluster of this identity (None: none is decided yet).
+    """Classify the file relative to a cluster identity (None if not yet decided).
 
-    The uuid alone says whose it is: its members change in the life of a cluster.
+    Only the uuid determines ownership, because members change over a cluster's lifetime.
 
     Args:
         text: the file's content, None when there is no file.
@@ -60,12 +60,12 @@ def judge(text: str | None, identity: Identity | None) -> Verdict:
 
 @dataclass(frozen=True)
 class Snapshot:
-    """The node as it was; a verb that has changed it goes on with `again`.
+    """A cached view of the node; a verb that changes the node continues with `again`.
 
     Attributes:
         host: the node.
-        identity: the cluster that the request is about, None where it names none.
-        local: whether this node's copy of the CIB will do, which waits for no other member.
+        identity: the cluster named in the request, or None.
+        local: whether to read the local copy of the CIB, which does not wait for other members.
     """
 
     host: Host
@@ -82,12 +82,12 @@ class Snapshot:
 
     @cached_property
     def verdict(self) -> Verdict:
-        """Whose corosync.conf it is."""
+        """The classification of corosync.conf, with details."""
         return judge(self._text, self.identity)
 
     @property
     def kind(self) -> CorosyncConfig:
-        """What corosync.conf is."""
+        """The kind of corosync.conf."""
         return self.verdict.kind
 
     @cached_property
@@ -102,7 +102,7 @@ class Snapshot:
     def nodes(self) -> Mapping[str, str]:
         """Node name -> address, as corosync.conf lists them. Raises HelperError.
 
-        Where somebody gave pcs no addresses, names stand in their place.
+        Names replace addresses if the cluster was set up without any.
         """
         return {name: self.host.resolve(at) for name, at in corosync_conf.nodes(self.conf)}
 
@@ -133,7 +133,7 @@ class Snapshot:
 
     @cached_property
     def on_disk(self) -> cib.OnDisk:
-        """What CIB the node would start with."""
+        """The kind of CIB that the node would start with."""
         return cib.on_disk(self.host)
 
     @property
@@ -170,9 +170,9 @@ class Snapshot:
 
     @cached_property
     def boot_id(self) -> str:
-        """What names this boot: the kernel's word (random(4)), and when systemd started.
+        """An id of this boot: the kernel's boot id (random(4)) and systemd's start time.
 
-        Containers share one kernel, and so may share its word.
+        Containers share one kernel, and so may share its boot id.
         """
         word = self.host.read(self.host.paths.below("/proc/sys/kernel/random/boot_id")) or ""
         return f"{word.strip()}/{systemd.started(self.host.run)}"

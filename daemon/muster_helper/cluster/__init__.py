@@ -1,1 +1,1 @@
-"""Reads and writes what Corosync, Pacemaker and pcs keep."""
+"""Access to the configuration and state of Corosync, Pacemaker and pcs."""

@@ -1,7 +1,7 @@
-"""The metadata of agents: their parameters and operations.
+"""Agent metadata: parameters and operations.
 
-Distributions backport parameters, so versions tell nothing. A fence agent loads its cloud's library
-before it prints a word, which takes a second: answers are kept until the agent's file changes.
+Distributions backport parameters, so versions are unreliable. A fence agent takes a second to load
+its cloud library, so metadata is cached until the agent's file changes.
 """
 
 import hashlib
@@ -43,10 +43,10 @@ def of_resource(host: Host, agent: str) -> Metadata | None:
 
 
 def installed(paths: Paths, agent: str) -> tuple[tuple[str, str], ...]:
-    """Return provider and name of each installed OCF agent that a name in the spec may mean.
+    """Return provider and name of each installed OCF agent that a name in the spec matches.
 
-    `ocf:PROVIDER:NAME` means one; a bare name means that of any provider, and pcs refuses it where
-    there are two. Anything else means none.
+    `ocf:PROVIDER:NAME` matches one agent. A bare name matches any provider, and pcs rejects it if
+    ambiguous. Other forms match nothing.
     """
     folder = paths.below(f"{OCF}/resource.d")
     match agent.split(":"):

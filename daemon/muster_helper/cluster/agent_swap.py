@@ -27,13 +27,13 @@ _REFERENCES = "configuration/constraints", "configuration/tags", "configuration/
 
 @dataclass(frozen=True)
 class Swap:
-    """The replacements that a changed spec calls for.
+    """The replacements that a changed spec requires.
 
     Attributes:
-        after: the running cluster's CIB once they are made.
-        commands: that make them.
+        after: the running cluster's CIB after the replacements.
+        commands: the commands that perform them.
         differences: one for each device or address.
-        keys: the changed keys of the spec that they follow from.
+        keys: the changed spec keys that cause them.
     """
 
     after: Element

@@ -25,7 +25,7 @@ _ID = "cib-bootstrap-options"  # the set that Pacemaker and pcs write to
 
 
 class OnDisk(StrEnum):
-    """What Pacemaker's folder holds."""
+    """The kind of CIB in Pacemaker's directory."""
 
     NONE = "none"
     SEED = "seed"
@@ -53,7 +53,7 @@ def seed(host: Host) -> bytes:
 
 
 def parse(text: str) -> ElementTree.Element:
-    """Parse a CIB. Raises HelperError when it is none."""
+    """Parse a CIB. Raises HelperError if it is invalid."""
     try:
         root = ElementTree.fromstring(text)  # noqa: S314 - written by Pacemaker, owned by root
     except ElementTree.ParseError as broken:
@@ -67,7 +67,7 @@ def live(host: Host, *, local: bool = False) -> ElementTree.Element:
     """Return the running cluster's CIB; `local` is this node's copy, which waits for no other node.
 
     Raises:
-        HelperError: Pacemaker did not show it.
+        HelperError: Pacemaker did not return it.
     """
     ran = must(
         host.run(["cibadmin", "--query", *(("--local",) if local else ())], timeout=60),
@@ -90,7 +90,7 @@ def has_resource(root: ElementTree.Element, name: str) -> bool:
 
 
 def remote_nodes(root: ElementTree.Element) -> dict[str, str]:
-    """Return the name and the address of each node of Pacemaker Remote, by muster or by hand."""
+    """Return name and address of each remote node, whether added by muster or manually."""
     found = {}
     for each in root.iterfind(f"configuration/resources//primitive{_REMOTE}"):
         name, server = each.get("id", ""), pairs(each, "instance_attributes").get("server")
@@ -111,7 +111,7 @@ def marked(root: ElementTree.Element, attribute: str) -> frozenset[str]:
 
 
 def reboot_mark(root: ElementTree.Element, node: str) -> RebootMark | None:
-    """Return the reboot that root has asked for on a node, None without one."""
+    """Return the reboot that root has requested for a node, None without one."""
     pair = f"instance_attributes/nvpair[@name='{REBOOTS}']"
     for each in root.iterfind("configuration/nodes/node"):
         if each.get("uname") == node and (found := each.find(pair)) is not None:
@@ -126,7 +126,7 @@ def spec_offer(root: ElementTree.Element) -> SpecOffer | None:
 
 
 def missed_spec(root: ElementTree.Element, node: str) -> str | None:
-    """Return the offer that root has left for a node that was away, None without one."""
+    """Return the offer that root has left for a node that was offline, None without one."""
     for each in root.iterfind("configuration/nodes/node"):
         if each.get("uname") == node:
             return pairs(each, "instance_attributes").get(MISSED)
@@ -144,7 +144,7 @@ def preferences(root: ElementTree.Element) -> Iterator[tuple[str, str, str]]:
 
 
 def on_disk(host: Host) -> OnDisk:
-    """Return what CIB the node would start with; Pacemaker falls back to the numbered backups."""
+    """Return the kind of CIB the node would load; Pacemaker falls back to the numbered backups."""
     folder = host.paths.cib_folder
     if not folder.is_dir():
         return OnDisk.NONE

@@ -1,4 +1,4 @@
-"""Asks the running cluster for its state; `muster_common.cib.crm_mon` reads the answer."""
+"""Queries the running cluster's state; `muster_common.cib.crm_mon` parses the output."""
 
 from xml.etree import ElementTree
 

@@ -30,7 +30,7 @@ def run(
         host: the node.
         file: the CIB.
         commands: the arguments of each.
-        before: is called before each real call of pcs, and may raise to give up.
+        before: is called before each real call of pcs, and may raise to abort.
 
     Raises:
         HelperError: pcs refused a command.

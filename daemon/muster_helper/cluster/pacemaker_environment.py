@@ -1,7 +1,7 @@
-"""The environment that Pacemaker gives its agents: a probe in another one would prove nothing.
+"""The environment that Pacemaker passes to agents, which probes must reproduce.
 
-It says which proxy leads to EC2, and which authorities to trust. Only agents get it: pcs would send
-its tokens through the proxy.
+It selects the proxy for EC2 and the trusted certificate authorities. Only agents receive it: pcs
+would send its tokens through the proxy.
 """
 
 import re
@@ -17,10 +17,10 @@ _FILE = re.compile(r"(/.*) \(ignore_errors=(?:yes|no)\)")
 
 
 def of_agents(host: Host) -> dict[str, str]:
-    """Return what systemd gives Pacemaker. Environment files count more than the unit's own lines.
+    """Return Pacemaker's environment; environment files override the unit's own settings.
 
     Raises:
-        HelperError: systemd does not answer.
+        HelperError: systemd does not respond.
     """
     found = _assigned(systemd.manager_environment(host.run))
     unit, files = systemd.environment(host.run, systemd.PACEMAKER)
@@ -33,7 +33,7 @@ def of_agents(host: Host) -> dict[str, str]:
 
 
 def hides_metadata(environment: Mapping[str, str]) -> bool:
-    """Return True if agents would ask a proxy for the metadata service, which it cannot reach."""
+    """Return True if agents would use a proxy for the metadata service, which it cannot reach."""
     known = {name.upper(): value for name, value in environment.items()}
     direct = [each.strip() for each in known.get("NO_PROXY", "").split(",")]
     # curl, which agents call too, also follows the latter.

@@ -1,4 +1,4 @@
-"""Runs `pcs cluster`; moves resources away from a node, disconnects remote ones, marks reboots."""
+"""Runs `pcs cluster`; drains nodes, disconnects remote nodes and marks reboots."""
 
 from collections.abc import Iterator
 from xml.etree.ElementTree import Element
@@ -20,7 +20,7 @@ _MOVED_TIMEOUT = 600.0  # seconds for resources to stop and start elsewhere
 
 
 def run(host: Host, *words: str, timeout: float = _TIMEOUT) -> None:
-    """Run `pcs cluster` with these words, for at most `timeout` seconds."""
+    """Run `pcs cluster` with these arguments, for at most `timeout` seconds."""
     must(
         host.run(["pcs", "cluster", *words], timeout=timeout),
         COMMAND_FAILED(command=" ".join(("pcs cluster", *words[:3]))),
@@ -54,18 +54,19 @@ def unless_empty(shown: Element, name: str) -> None:
 
 
 def disconnect(host: Host, live: Element, name: str, *, runs: bool) -> None:
-    """End the cluster's connection to a remote node that runs no resources any more. Idempotent.
+    """Disconnect a remote node that no longer runs resources. Idempotent.
 
-    `forget_remote` comes next.
+    Call `forget_remote` next.
 
-    `pcs cluster node remove-remote` is not enough. pcs 0.12.0 fails once the node has an attribute,
-    because its entry then has the same id as its resource. And pcs forgets the node while members
-    still clean up what they know of the resource: Pacemaker 3.0.0 fences it as a stranger.
+    `pcs cluster node remove-remote` is not sufficient. pcs 0.12.0 fails once the node has an
+    attribute, because its entry then has the same id as its resource. pcs also purges the node
+    while members are still cleaning up the resource's state, and Pacemaker 3.0.0 then fences it as
+    an unknown node.
 
     Args:
         host: a member.
         live: the running cluster's configuration.
-        name: the remote node's.
+        name: the remote node's name.
         runs: whether the cluster is connected to it.
     """
     if runs:
@@ -81,7 +82,7 @@ def disconnect(host: Host, live: Element, name: str, *, runs: bool) -> None:
 
 
 def forget_remote(host: Host, name: str) -> None:
-    """Remove what Pacemaker has noted of a remote node, such as its standby. Idempotent."""
+    """Remove Pacemaker's records of a remote node, such as its standby. Idempotent."""
     _run(host, "crm_resource", "--wait", f"--timeout={_QUICK:.0f}")  # members clean up first
     must(
         host.run(["crm_node", "--force", "--remove", name], timeout=_TIMEOUT),
@@ -109,7 +110,7 @@ def set_attribute(host: Host, node: str, name: str, value: str | None) -> None:
 
 
 def mark_reboot(host: Host, node: str, mark: RebootMark | None) -> None:
-    """Set the mark by which all members see how far a node's reboot is; None removes it."""
+    """Set the mark that shows a node's reboot progress to all members; None removes it."""
     words = ["--update", mark.text] if mark is not None else ["--delete"]
     must(
         host.run(["crm_attribute", "--node", node, "--name", REBOOTS, *words], timeout=_QUICK),

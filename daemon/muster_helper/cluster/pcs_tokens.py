@@ -1,8 +1,8 @@
-"""What pcs knows of other nodes, and which tokens this node's pcsd accepts.
+"""The tokens that pcs presents to other nodes, and those that the local pcsd accepts.
 
-No password of hacluster exists. Both pcs commands only touch local files; neither repeats well
+hacluster has no password. Both pcs commands change only local files; neither is idempotent
 (accept_token adds an entry each time), so the files are read first. Formats: pcs's known-hosts
-(format_version 1) and pcs_users.conf, both JSON, tokens in base64.
+(format_version 1) and pcs_users.conf, both JSON, with tokens in base64.
 """
 
 import json
@@ -40,9 +40,9 @@ def accept(host: Host, token: bytes) -> bool:
 
 
 def revoke(host: Host, tokens: Collection[str]) -> None:
-    """Make pcsd accept these tokens (base64) no longer.
+    """Revoke these tokens (base64) in pcsd.
 
-    In its file: `pcs pcsd deauth` wants the token as an argument, which every user can read.
+    Edits the file directly: `pcs pcsd deauth` takes the token as an argument, visible to all users.
     """
     entries = _json(host, host.paths.pcs_users)
     if tokens and isinstance(entries, list):
@@ -51,11 +51,10 @@ def revoke(host: Host, tokens: Collection[str]) -> None:
 
 
 def authorize(host: Host, members: Iterable[WireMember], token: bytes) -> None:
-    """Make root's pcs present a token to these nodes.
+    """Configure root's pcs to present a token to these nodes.
 
-    The first list is written without pcs, which would send it to all other members, merge it with
-    theirs, and send it again: of 16 founders each would have hundreds of requests to answer. All
-    write the same list.
+    The initial list is written directly, and is identical on all members. pcs would send it to
+    every other member, merge and resend it: hundreds of requests per node with 16 founders.
     """
     host.say("giving pcs the list of members")
     if not _known(_json(host, host.paths.known_hosts)):
@@ -86,12 +85,12 @@ def note(host: Host, nodes: Iterable[Member | WireMember], token: bytes) -> None
 
 
 def authorize_device(host: Host, device: QuorumDevice) -> None:
-    """Make root's pcs present its token to the quorum device, where an administrator put one.
+    """Configure the quorum device's pcs token, if an administrator has provided one.
 
-    Without the file it presents the one that it knows.
+    Without the file, pcs keeps its existing token.
 
     Raises:
-        HelperError: the file is missing, or others than root can read or change it.
+        HelperError: the file is missing, or readable or writable by users other than root.
     """
     path = host.paths.below(device.token_file)
     known = _known(_json(host, host.paths.known_hosts)).get(device.host, {})
@@ -121,10 +120,10 @@ def _unusable(path: Path) -> str:
 
 
 def forget(host: Host, names: Collection[str]) -> bool:
-    """Make root's pcs forget nodes; return True if it knew one.
+    """Remove nodes from root's pcs host list; return True if any was listed.
 
-    In its file, whose greater `data_version` pcsd copies to the other members: `pcs host deauth`
-    wants to reach every node that it knows, also the one to be forgotten.
+    Edits the file directly; pcsd replicates the higher `data_version` to the other members. `pcs
+    host deauth` would contact every known node, including the one being removed.
     """
     content = _json(host, host.paths.known_hosts)
     known = _known(content)

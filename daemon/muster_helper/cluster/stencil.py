@@ -74,7 +74,7 @@ class Stencil:
     shared: frozenset[str]
 
     def apply(self, words: Sequence[str], cib: Index, installed: Callable[[str], bool]) -> bool:
-        """Make a command's change in the CIB; return False, and change nothing, unless it fits.
+        """Apply a command's change to the CIB; return False, and change nothing, unless it fits.
 
         Args:
             words: the command's arguments.

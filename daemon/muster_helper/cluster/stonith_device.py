@@ -1,4 +1,4 @@
-"""The running cluster's stonith device, and the options that follow from the number of members."""
+"""The running cluster's stonith device, and the options that depend on the number of members."""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import partial
@@ -36,14 +36,14 @@ def fence(host: Host, name: str) -> None:
 
 
 def host_map(root: Element, device: str) -> dict[str, str]:
-    """Return node name -> instance id, as the stonith device maps them."""
+    """Return node name -> instance id, from the stonith device's host map."""
     return reader.host_map(cib.device_option(root, device, stonith.MAP) or "") or {}
 
 
 def remote_nodes(live: Element, spec: Spec) -> tuple[Member, ...]:
     """Return the cluster's remote nodes, with the instances that the device's map names.
 
-    One without an instance was added by hand: the device cannot fence it.
+    One without an instance was added manually: the device cannot fence it.
     """
     mapped = host_map(live, fence_device(spec))
     return tuple(Member(mapped.get(n, ""), n, at) for n, at in cib.remote_nodes(live).items())
@@ -80,12 +80,12 @@ def map_hosts(
 def follow_size(
     host: Host, live: Element, spec: Spec, before: tuple[Member, ...], after: tuple[Member, ...]
 ) -> Iterator[str]:
-    """Change the options that follow from the number of members, and only those.
+    """Update only the options that depend on the number of members.
 
-    An option that an administrator has set otherwise stays, unless its rule changes.
+    An administrator's override is preserved, unless the option's rule changes.
 
     Yields:
-        What was changed, with the reason.
+        Each change, with its reason.
     """
     for device, alone in _devices(live, spec):
         options, why = _difference(*(_options(host, alone, members) for members in (before, after)))
@@ -162,14 +162,14 @@ def _words(options: Mapping[str, str]) -> str:
 def map_faults(
     live: Element, listed: Collection[str], spec: Spec, members: Iterable[Member]
 ) -> tuple[Problem, ...]:
-    """Return what is wrong with the map of the running stonith device; administrators can edit it.
+    """Return the errors in the running stonith device's host map, which administrators can edit.
 
     Args:
-        live: the running cluster's CIB; before it is configured there is nothing to find.
-        listed: names in corosync.conf. While a node is added or removed, the map has a name that
-            is not there: that is no fault.
-        spec: the root-owned one.
-        members: of the cluster.
+        live: the running cluster's CIB; an unconfigured one has no errors.
+        listed: the names in corosync.conf. An extra name in the map is not an error: it occurs
+            while a node is added or removed.
+        spec: the root-owned spec.
+        members: the cluster's members.
     """
     text = cib.device_option(live, fence_device(spec), stonith.MAP)
     if text is None or not stops_instances(spec):

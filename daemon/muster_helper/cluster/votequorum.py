@@ -22,7 +22,7 @@ def votes(host: Host) -> Votes:
     """Return Corosync's view.
 
     Raises:
-        HelperError: Corosync does not answer, or the answer is not understood.
+        HelperError: Corosync does not respond, or its output cannot be parsed.
     """
     # Its exit status is not 0 without quorum.
     shown = host.run(["corosync-quorumtool", "-s"], timeout=_TIMEOUT).out
@@ -42,7 +42,7 @@ def votes(host: Host) -> Votes:
 
 
 def cancel_wait_for_all(host: Host) -> None:
-    """Let one member of a pair have quorum before it has met the other. Raises HelperError."""
+    """Allow quorum on one of two members before it has seen the other. Raises HelperError."""
     argv = ["corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1"]
     must(host.run(argv, timeout=_TIMEOUT), COMMAND_FAILED(command=" ".join(argv[:3])))
 

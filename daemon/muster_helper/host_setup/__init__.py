@@ -1,1 +1,1 @@
-"""Makes a node ready for any cluster: firewall, hosts file, AWS profile, services."""
+"""Prepares a node for any cluster: firewall, hosts file, AWS profile, services."""

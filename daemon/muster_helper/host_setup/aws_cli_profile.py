@@ -23,7 +23,7 @@ def region(host: Host) -> str:
     """Return the default profile's region, "" when it has none.
 
     Raises:
-        HelperError: the file is not one the AWS command line could read.
+        HelperError: the file is invalid for the AWS CLI.
     """
     value = _profile(host).get("region")
     if value is not None and not value.strip():
@@ -51,7 +51,7 @@ def _profile(host: Host) -> Mapping[str, str]:
 
 
 def add(host: Host, settings: Mapping[str, str]) -> None:
-    """Add settings to the default profile; every line of a user's stays as it is."""
+    """Add settings to the default profile; the user's lines are preserved."""
     path = host.paths.aws_config
     lines = (host.read(path) or "").splitlines()
     added = [f"{name} = {value}" for name, value in settings.items()]

@@ -1,8 +1,7 @@
-"""firewalld, where it runs: the cluster's service and the port of muster's peers.
+"""Opens the cluster service and muster's peer port in firewalld, if it runs.
 
-A packet meets the rules of the zone that its source belongs to, else those of its interface's zone,
-else those of the default zone (firewalld.zones(5)). What is open there now counts, and what will be
-after a reload.
+A packet is matched against the zone of its source, else of its interface, else the default zone
+(firewalld.zones(5)). Both the runtime and the permanent configuration are considered.
 """
 
 import shlex
@@ -23,10 +22,10 @@ _NAME, _PATH = "org.fedoraproject.FirewallD1", "/org/fedoraproject/FirewallD1"
 
 
 def closed(host: Host) -> tuple[str, ...]:
-    """Return the zones that peers' packets come through and that lack one of the two.
+    """Return the zones that handle peer traffic and lack the service or the port.
 
     Raises:
-        HelperError: firewalld does not answer.
+        HelperError: firewalld does not respond.
     """
     return tuple(
         zone for zone in _zones(host) if not (_open_now(host, zone) and _open_later(host, zone))
@@ -34,7 +33,7 @@ def closed(host: Host) -> tuple[str, ...]:
 
 
 def admit(host: Host, zone: str) -> None:
-    """Open both in a zone, now and for later. Raises HelperError."""
+    """Open the service and the port in a zone, at runtime and permanently. Raises HelperError."""
     # One rule a call: firewall-cmd takes no service beside a port.
     for rule in (f"--add-service={SERVICE}", f"--add-port={PEER_PORT}/tcp"):
         for scope in ([], ["--permanent"]):

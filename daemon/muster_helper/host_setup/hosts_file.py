@@ -1,4 +1,4 @@
-"""/etc/hosts: appended to, so that members know each other by name without a resolver."""
+"""Appends members to /etc/hosts, so that their names resolve without DNS."""
 
 from muster_common import atomic_files
 from muster_common.model.helper_protocol import Identity
@@ -9,7 +9,7 @@ def name_members(host: Host, identity: Identity) -> tuple[str, ...]:
     """Append missing members to the hosts file, under a comment with the cluster's name.
 
     Returns:
-        What was changed, in words.
+        A description of the changes.
     """
     text = host.read(host.paths.hosts) or ""
     entries = [line.split("#", 1)[0].split() for line in text.splitlines()]

@@ -1,7 +1,8 @@
-"""`prepare`: make the node ready for a cluster, whatever cluster it will be.
+"""`prepare`: prepares the node for any cluster.
 
-It removes nothing but Debian's own one-node cluster, which the packages start at install. That is
-recognised by its exact corosync.conf, which is removed last: a run that was killed is repeated.
+It removes only Debian's default one-node cluster, which the packages start at installation. That
+cluster is recognised by its exact corosync.conf, which is removed last so that an interrupted run
+is repeated.
 """
 
 from collections.abc import Iterator
@@ -25,7 +26,7 @@ _STOP_STUB = 150.0  # seconds; less than one at rest
 
 
 def prepare(host: Host, params: PrepareParams) -> Done:
-    """Do what is left to do. Idempotent."""
+    """Perform the remaining preparation steps. Idempotent."""
     found = Snapshot(host)
     steps = chain(
         _clear_stub(host, found),

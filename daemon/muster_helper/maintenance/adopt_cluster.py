@@ -41,7 +41,7 @@ def adopt(host: Host, params: ConfigureParams) -> Done:
     """Take the running cluster over. Idempotent.
 
     Raises:
-        HelperError: it is another cluster, no file of root's names it, or it cannot be taken over.
+        HelperError: it is another cluster, no root-owned file names it, or it cannot be adopted.
     """
     found = Snapshot(host, params.identity)
     unless_ours(found, params.identity)

@@ -1,8 +1,8 @@
-"""`avoid`: marks this node, so that its resources leave before EC2 interrupts the instance.
+"""`avoid`: marks this node for draining before EC2 interrupts the instance.
 
-musterd reads the announcement too, and is not believed: root asks the metadata service itself, and
-its own spec must allow it. The conductor then moves the resources away as for a planned reboot
-(`drain`), one node at a time, and `resume` ends it.
+musterd also reads the announcement but is not trusted: root queries the metadata service directly,
+and the root-owned spec must allow the action. The conductor then drains one node at a time, as for
+a planned reboot (`drain`), and `resume` ends the standby.
 """
 
 import time
@@ -21,13 +21,13 @@ from muster_helper.system.node import Host
 
 
 def avoid(host: Host, params: AvoidParams) -> Done:
-    """Ask the conductor to move resources away from this node. Idempotent.
+    """Request that the conductor drain this node. Idempotent.
 
-    A node that runs none already, because somebody has put it on standby, stays as it is: muster
-    would end that standby after the event.
+    A node that an administrator has already put in standby is left unchanged, because muster would
+    end that standby after the event.
 
     Raises:
-        HelperError: nothing is announced, or the spec says that muster only tells of it.
+        HelperError: no event is announced, or the spec only allows reporting it.
     """
     found = Snapshot(host, params.identity)
     unless_part(found, params.identity)
@@ -46,9 +46,9 @@ def avoid(host: Host, params: AvoidParams) -> Done:
 
 
 def imminent(host: Host) -> str:
-    """Return the id of the event by which EC2 interrupts this node soon, or does now; "" for none.
+    """Return the id of an imminent or ongoing EC2 interruption of this node, "" for none.
 
     Raises:
-        HelperError: the metadata service does not answer.
+        HelperError: the metadata service is unreachable.
     """
     return interruption.imminent(interruption.announced(host.announcements()), time.time())

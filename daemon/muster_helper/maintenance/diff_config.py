@@ -1,4 +1,4 @@
-"""`compare`: where the running cluster differs from the root-owned spec. It changes nothing."""
+"""`compare`: diffs the running cluster against the root-owned spec. Read-only."""
 
 from collections.abc import Collection, Iterator
 from contextlib import suppress

@@ -30,16 +30,16 @@ from muster_helper.system.node import Host
 
 
 def export(host: Host, params: ExportParams) -> ClusterExport:
-    """Return the running cluster as musterd may see it. Raises MusterError."""
+    """Return the running cluster without secrets, for musterd. Raises MusterError."""
     found = with_secrets(host, adoption=params.adoption)
     return replace(found, spec=redaction.tree(found.spec))
 
 
 def with_secrets(host: Host, *, adoption: bool) -> ClusterExport:
-    """Return the running cluster as the spec has it.
+    """Return the running cluster as a spec, including secrets.
 
     Raises:
-        HelperError: it does not run here, or does not show its configuration.
+        HelperError: it does not run here, or its configuration cannot be read.
         SettingsError: its name is invalid.
     """
     found = Snapshot(host)
@@ -83,7 +83,7 @@ def read(found: Snapshot) -> Live:
 
 
 def obstacles(found: Snapshot, live: Live, spec: Spec) -> Iterator[Problem]:
-    """Yield everything that keeps muster from taking over this cluster."""
+    """Yield every obstacle to adopting this cluster."""
     members = live.members
     if not live.conf.get("totem", "cluster_uuid"):
         yield messages.UUID_MISSING()

@@ -1,7 +1,7 @@
-"""`fence`: makes Pacemaker fence another node, to prove that it can.
+"""`fence`: tests fencing by having Pacemaker fence another node.
 
-musterd decides when that is safe for the resources. The helper refuses what proves nothing (this
-node itself, a stranger, a cluster that does not run here), and a second missing member.
+musterd decides when that is safe for the resources. The helper refuses meaningless tests (this
+node, an unknown node, a cluster that does not run here) and the loss of a second member.
 """
 
 from muster_common.errors import HelperError

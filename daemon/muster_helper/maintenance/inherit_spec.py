@@ -1,7 +1,8 @@
 """`share-spec` and `inherit-spec`: a node that joins gets the spec from root on the DC (ADR 41).
 
-The two daemons only carry it. Root on the DC signs its own sources with pcsd's key. Root on the
-newcomer asks EC2 whether that instance has the cluster's tag, and fetches the certificate from its
+The two daemons only relay it. Root on the DC signs its own sources with pcsd's key. Root on the
+newcomer verifies in EC2 that the instance has the cluster's tag, and fetches the certificate from
+its
 pcsd. The signature also covers the newcomer's boot, so that no older spec can be replayed.
 """
 
@@ -72,10 +73,10 @@ def share(host: Host, params: ShareSpecParams) -> SharedSpec:
 
 
 def inherit(host: Host, params: InheritSpecParams) -> Done:
-    """Make the spec that a member's root has signed this node's own. Idempotent.
+    """Install a spec signed by root on a member. Idempotent.
 
     Raises:
-        HelperError: the signature is no member's, or name, discovery or secret differ.
+        HelperError: the signature is not a member's, or name, discovery or secret differ.
         SettingsError: this release cannot read the members' spec.
     """
     tags = host.tags()

@@ -1,9 +1,9 @@
-"""`probe-fencing`: whether the fence agent sees the other members, asked from this node.
+"""`probe-fencing`: checks that the fence agent on this node can see the other members.
 
-It proves the permission to describe instances, the agent's region and library, and the map of
-names. musterd checks the permission to stop instances with a DryRun.
+This verifies the permission to describe instances, the agent's region and library, and the host
+map. musterd checks the permission to stop instances with a DryRun.
 
-Each start of fence_aws costs a second of a processor, so it is asked for all members at once.
+Each start of fence_aws costs a CPU second, so all members are queried in one call.
 """
 
 import os
@@ -32,9 +32,9 @@ _NO_STATE = "UNKNOWN"  # in a list
 
 
 def probe(host: Host, params: ProbeParams) -> ProbeResult:
-    """Ask for all other members at once, then for each that this did not answer.
+    """Query all other members in one call, then individually those missing from the result.
 
-    This node never fences itself, so what it sees of itself proves nothing.
+    This node is skipped, because it never fences itself.
     """
     found = Snapshot(host, params.identity)
     unless_ours(found, params.identity)

@@ -1,9 +1,8 @@
 """`drain`, `reboot`, `resume`: the three steps of a planned reboot.
 
-`muster reboot` marks the node in Pacemaker's configuration, which only root can write. No step does
-anything without that mark: musterd alone can neither move resources nor reboot a node. The mark
-says how far the reboot is, so a step that was cut off is repeated. With a mark that `avoid` has set
-there is no second step: EC2 interrupts the node.
+`muster reboot` marks the node in the CIB, which only root can write. Every step requires that mark,
+so musterd alone can neither move resources nor reboot a node. The mark records progress, so an
+interrupted step is repeated. A mark set by `avoid` skips the second step: EC2 interrupts the node.
 """
 
 import os
@@ -52,10 +51,10 @@ exit $status
 
 
 def drain(host: Host, params: RebootParams) -> Done:
-    """Move the resources away from a node that is to reboot. Idempotent; the DC does it.
+    """Move the resources off a node that is to reboot. Idempotent; runs on the DC.
 
     Raises:
-        HelperError: nobody asked for it, another member is away, or resources cannot move.
+        HelperError: no reboot was requested, another member is offline, or resources cannot move.
     """
     found = Snapshot(host, params.identity)
     unless_ours(found, params.identity)
@@ -79,11 +78,11 @@ def drain(host: Host, params: RebootParams) -> Done:
 
 
 def reboot(host: Host, params: RebootParams) -> Done:
-    """Begin this node's reboot, after the program that was asked for. Idempotent.
+    """Run the requested program, then start this node's reboot. Idempotent.
 
     Raises:
-        HelperError: nobody asked for it, another member is away, the node runs resources, or
-            the program is writable by others than root.
+        HelperError: no reboot was requested, another member is offline, the node runs resources, or
+            the program is writable by users other than root.
     """
     found = _own(host, params)
     mark = cib.reboot_mark(found.cib, host.name)
@@ -119,8 +118,8 @@ def reboot(host: Host, params: RebootParams) -> Done:
 def resume(host: Host, params: RebootParams) -> Done:
     """Let this node run resources again after its reboot, or EC2's event. Idempotent.
 
-    A program that did not end before the boot is one that has failed: only a person knows whether
-    it may run twice.
+    A program that did not finish before the boot counts as failed: only an administrator knows
+    whether it is safe to run twice.
 
     Raises:
         HelperError: the event is not over.

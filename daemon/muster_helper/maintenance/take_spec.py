@@ -1,7 +1,7 @@
-"""`take-spec`: this node's muster.toml becomes the one that root has offered to every member.
+"""`take-spec`: replaces this node's muster.toml with the one that root has offered.
 
-musterd only says that there is an offer. File and digests come from Pacemaker's configuration,
-which only root writes: `muster_common.model.spec_offer`.
+musterd only signals that an offer exists. The file and digests come from the CIB, which only root
+writes: see `muster_common.model.spec_offer`.
 """
 
 from collections.abc import Iterator
@@ -34,12 +34,12 @@ _AWAY = {NodeCondition.OFFLINE, NodeCondition.UNCLEAN}
 def take(host: Host, params: TakeSpecParams) -> Done:
     """Write the offered file if every online member can. Idempotent.
 
-    A remote node has no say: it follows the members. A file that this node has missed, or that
-    cloud-init has replaced, comes first.
+    A remote node has no veto and follows the members. A file that this node has missed, or that
+    cloud-init has replaced, takes precedence.
 
     Raises:
-        HelperError: this node has another file than root has seen, or a member has not said yet
-            which one it has.
+        HelperError: this node's file differs from the one that root expected, or a member has not
+            yet reported its file.
     """
     found = Snapshot(host, params.identity)
     is_remote = state_of(found) is NodeState.REMOTE

@@ -1,9 +1,9 @@
 """`admit`: the conductor adds one node to the running cluster.
 
 corosync.conf is the commit point: `pcs cluster node add` writes it on every member and on the new
-one, keys first. The stonith device and the options that follow from the number of members come
-before it: so the node can be fenced from its first moment, and nothing is left to do afterwards. If
-an admission is cut off, the device's map has a name that corosync.conf lacks, and shows it.
+node, keys first. The stonith device and the size-dependent options are updated before that, so the
+node can be fenced from the start and no step remains afterwards. An interrupted admission leaves a
+name in the device's host map that corosync.conf lacks.
 """
 
 from collections.abc import Collection, Iterator, Mapping
@@ -75,11 +75,11 @@ def unless_taken(
 
     Args:
         nodes: the cluster's members and remote nodes.
-        instances: by name, as the map has them; also of nodes that are being added or removed.
+        instances: the host map, including nodes that are being added or removed.
         newcomer: the node that is to join.
 
     Raises:
-        HelperError: a node has one of them, or one whose removal is not finished.
+        HelperError: a node, possibly one still being removed, has one of these values.
     """
     own = {newcomer.name.lower(), newcomer.instance_id, str(newcomer.address)}
     listed = {node.name for node in nodes}

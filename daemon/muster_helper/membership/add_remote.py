@@ -1,8 +1,7 @@
-"""`add-remote`: the conductor adds one node of Pacemaker Remote to the running cluster.
+"""`add-remote`: the conductor adds one Pacemaker Remote node to the running cluster.
 
-`pcs cluster node add-remote` sends it Pacemaker's key, starts the service there, and makes the
-resource that keeps the connection. The stonith device knows the node before: it can be fenced from
-its first moment.
+`pcs cluster node add-remote` sends it the Pacemaker key, starts the service there and creates the
+connection resource. The stonith device is updated first, so the node can be fenced from the start.
 """
 
 from collections.abc import Iterator

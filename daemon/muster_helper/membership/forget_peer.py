@@ -1,11 +1,11 @@
-"""A program: has Pacemaker's controllers forget a node, and ends once the one here has read that.
+"""Program that purges a node from Pacemaker's controllers and waits for the local one.
 
 `crm_node --remove` closes its connection as soon as it has sent the request, and up to Pacemaker
-2.1.6 a controller that has not read it by then never does. This program sends the same request,
-then asks for an answer over the same connection: the controller reads both in their order, and
-passes the first one on to those of all members. The functions are public and the same in 2.1 and
-3.0 (crm/common/ipc.h, ipc_controld.h); the numbers of the servers are not, so each is asked for its
-name. It runs in a process of its own, because it loads Pacemaker's library.
+2.1.6 a controller that has not read it by then drops it. This program sends the same request, then
+requests a reply on the same connection: the controller reads both in order, and relays the first to
+all members. The functions are public and identical in 2.1 and 3.0 (crm/common/ipc.h,
+ipc_controld.h); the server numbers are not, so each server is identified by name. It runs as a
+separate process because it loads Pacemaker's library.
 """
 
 import ctypes

@@ -1,8 +1,8 @@
-"""`offer` and `withdraw`: a node prepares to be added to a cluster, or gives that up.
+"""`offer` and `withdraw`: a node prepares to be added to a cluster, or cancels that.
 
-To add a node, the conductor's pcs needs a token that the node's pcsd accepts. The node offers one
-for that purpose; it ends when the members' token has replaced it. Its form shows what it is, so no
-member takes it for the members' token. On a remote node `remote_token` replaces it.
+To add a node, the conductor's pcs needs a token that the node's pcsd accepts. The node offers a
+join token, valid until the members' token replaces it. Its format is distinct, so no member
+mistakes it for the members' token. On a remote node `remote_token` replaces it.
 """
 
 from base64 import b64encode
@@ -39,7 +39,7 @@ _STOP_REMOTE = 60.0  # seconds; without a connection to a cluster it ends at onc
 
 
 def offer(host: Host, params: OfferParams) -> Done:
-    """Let the conductor's pcs in; a member of a cluster has nothing to offer."""
+    """Authorize the conductor's pcs; a cluster member offers no token."""
     unless_member(host, params.identity)
     unless_wanted(host, params.identity)
     found = Snapshot(host, params.identity)
@@ -54,7 +54,7 @@ def offer(host: Host, params: OfferParams) -> Done:
 
 
 def withdraw(host: Host, params: WithdrawParams) -> Done:
-    """Undo the offer, and an admission that was cut off before the members knew of it."""
+    """Revoke the offer, and undo an admission interrupted before the members recorded it."""
     unless_member(host, params.identity)
     found = Snapshot(host, params.identity)
     absent = found.kind is CorosyncConfig.ABSENT
@@ -107,7 +107,7 @@ def _is_in_use(found: Snapshot) -> bool:
 
 
 def worded(identity: Identity, drawn: str) -> bytes:
-    """Return the whole token for the random part that the newcomer has drawn."""
+    """Return the full token for the random part that the joining node generated."""
     return _FORM + f"{identity.uuid}-{drawn}".encode()
 
 
@@ -120,7 +120,8 @@ def offered(found: Snapshot, identity: Identity) -> bool:
 def serves(found: Snapshot, identity: Identity) -> bool:
     """Return True if this node is a remote node of this cluster.
 
-    It has no corosync.conf that says so. But the cluster's pcs has started Pacemaker Remote here,
+    A remote node has no corosync.conf. Instead, the cluster's pcs has started Pacemaker Remote
+    here,
     and pcsd's token has the cluster's uuid.
     """
     if found.kind is not CorosyncConfig.ABSENT or state_of(found) is not NodeState.REMOTE:
@@ -148,7 +149,7 @@ def is_replaceable(encoded: str) -> bool:
 
 
 def revoke(host: Host, but: str = "") -> bool:
-    """End the tokens of offers and of a remote node, `but` one (base64); True if there were any."""
+    """Revoke join and remote node tokens except `but` (base64); True if there were any."""
     left = {each for each in pcs_tokens.accepted(host) - {but} if is_replaceable(each)}
     pcs_tokens.revoke(host, left)
     return bool(left)

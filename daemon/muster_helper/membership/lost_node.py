@@ -1,4 +1,4 @@
-"""A node that is to be removed, and may still run: whether EC2 has ended it, and its fence."""
+"""Termination and fencing checks for a node that is to be removed and may still be running."""
 
 from muster_common.cib.crm_mon import being_fenced
 from muster_common.errors import HelperError
@@ -21,9 +21,9 @@ _MON_TIMEOUT = 30.0  # seconds; 20 ms at rest
 
 
 def confirm(host: Host, name: str, instance_id: str) -> str:
-    """Tell Pacemaker that a node is off, which EC2 has confirmed; return what was done.
+    """Confirm to Pacemaker that a node is off, as verified in EC2; return the action taken.
 
-    fence_aws cannot stop a terminated instance, so its fence never ends by itself.
+    fence_aws cannot stop a terminated instance, so fencing would never complete.
     """
     must(
         host.run(["stonith_admin", "--confirm", name], timeout=_MON_TIMEOUT),
@@ -33,10 +33,10 @@ def confirm(host: Host, name: str, instance_id: str) -> str:
 
 
 def unless_being_fenced(found: Snapshot, name: str) -> None:
-    """Wait for the end of a fence.
+    """Refuse while the node is being fenced.
 
-    It makes Pacemaker's controller remember the node, and write it into the CIB again with the next
-    change of membership (Pacemaker 2.1.5, in the lab).
+    Fencing makes Pacemaker's controller cache the node and write it back to the CIB at the next
+    membership change (Pacemaker 2.1.5, in the lab).
 
     Raises:
         HelperError: the node is being fenced now.
@@ -55,8 +55,8 @@ def unless_terminated(
         member: as musterd knows it.
         state: of the member, as Pacemaker sees it.
         instance_id: as root knows it, "" where the fencing agent takes names. Then musterd's
-            instance id may end a member that is offline, and confirms no fence.
-        asked: whether an administrator asked for the removal.
+            instance id may remove a member that is offline, and confirms no fence.
+        asked: whether an administrator requested the removal.
     """
     if state not in {NodeCondition.OFFLINE, NodeCondition.UNCLEAN}:
         refuse(STILL_ONLINE(node=member.name))

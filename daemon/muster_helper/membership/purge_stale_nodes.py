@@ -21,17 +21,17 @@ _PROGRAM = Path(__file__).with_name("forget_peer.py")
 
 
 def forget(host: Host, listed: Collection[str]) -> Iterator[str]:
-    """Make Pacemaker forget every stale node; yield what it forgot.
+    """Purge every stale node from Pacemaker; yield each purge.
 
-    The controllers come first: as long as one knows the node, it may write it into the CIB again.
-    crm_node then removes it there, and from the other daemons.
+    The controllers are purged first, because any that knows the node may write it back to the CIB.
+    crm_node then removes it from the CIB and the other daemons.
 
     Args:
         host: the node.
-        listed: names in corosync.conf.
+        listed: the names in corosync.conf.
 
     Raises:
-        HelperError: the controller still knows one: it counts it as a member.
+        HelperError: the controller still counts a stale node as a member.
     """
     before = left = _known(host, listed)
     for _ in range(_ATTEMPTS):

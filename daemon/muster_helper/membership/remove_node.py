@@ -1,9 +1,9 @@
 """`expel`: the conductor removes one member from the running cluster.
 
-Without an administrator's request a member is removed only if its instance is terminated in EC2,
-which root asks here itself: neither its silence nor musterd's word is enough. A member that has to
-be fenced stays in any case, because it may run. The stonith device's map forgets it last: a name
-there that corosync.conf lacks shows a removal that was cut off.
+Without an administrator's request, a member is removed only if root verifies in EC2 that its
+instance is terminated; being unreachable or reported by musterd is not sufficient. A member that
+needs fencing is never removed, because it may be running. The stonith device's host map is updated
+last, so a name there that corosync.conf lacks indicates an interrupted removal.
 """
 
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,7 @@
-"""`remove-remote`: the conductor removes one node of Pacemaker Remote from the running cluster.
+"""`remove-remote`: the conductor removes one Pacemaker Remote node from the running cluster.
 
-The same holds for it as for a member (`remove_node`), but no vote is lost with it. The stonith
-device's map forgets it last: a name there that nothing else has shows a removal that was cut off.
+The rules for members apply (`remove_node`), but no vote is lost. The stonith device's host map is
+updated last, so a name found only there indicates an interrupted removal.
 """
 
 from collections.abc import Iterator

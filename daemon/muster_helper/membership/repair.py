@@ -1,6 +1,6 @@
-"""`repair`: root looks at the cluster, and applies the repair rules to what it finds.
+"""`repair`: root inspects the cluster and applies the repair rules.
 
-musterd only says when to look. It names no action and no member.
+musterd only triggers the inspection; it specifies no action and no member.
 """
 
 from functools import partial
@@ -25,7 +25,7 @@ from muster_helper.system.node import Host
 
 
 def repair(host: Host, params: RepairParams) -> RepairResult:
-    """Do what the rules decide. Idempotent."""
+    """Perform the repair that the rules select. Idempotent."""
     found = Snapshot(host, params.identity, local=True)
     unless_of_cluster(found, params.identity)
     spec = own_spec(host, params.identity, params.tags)

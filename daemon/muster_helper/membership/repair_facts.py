@@ -27,10 +27,10 @@ _ASLEEP = 10.0  # seconds of hibernation that are told from none
 
 
 def gather(found: Snapshot, spec: Spec, params: RepairParams) -> Facts:
-    """Return the facts. EC2 is asked only while a member is absent.
+    """Return the facts. EC2 is queried only while a member is absent.
 
     Raises:
-        HelperError: Corosync, Pacemaker or EC2 does not answer.
+        HelperError: Corosync, Pacemaker or EC2 does not respond.
     """
     host = found.host
     votes = votequorum.votes(host)  # first: an old ring number errs on the safe side

@@ -1,1 +1,1 @@
-"""muster-supervisor: notices a hung or failed Pacemaker or Corosync, and recovers it."""
+"""muster-supervisor: detects a hung or failed Pacemaker or Corosync, and recovers it."""

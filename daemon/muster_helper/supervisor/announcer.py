@@ -1,4 +1,4 @@
-"""Tells the other supervisors this node's state, as membership of a Corosync process group.
+"""Announces this node's state to other supervisors through Corosync process groups.
 
 Corosync is the one channel between root on two nodes that needs neither Pacemaker nor musterd, and
 it withdraws the announcement of a process or node that is gone. Source: cpg_overview(3).

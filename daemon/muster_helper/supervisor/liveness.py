@@ -1,4 +1,4 @@
-"""Whether the daemons of Pacemaker and Corosync answer, and their processes."""
+"""Liveness checks and process lookup for the Pacemaker and Corosync daemons."""
 
 import os
 import socket
@@ -71,7 +71,7 @@ def _is_served(call: socket.socket | None, deadline: float) -> bool:
 def processes(
     unit: str, programs: tuple[str, ...], proc: Path = Path("/proc")
 ) -> Iterator[Process]:
-    """Yield these programs' processes in a unit; what resource agents started is in it as well."""
+    """Yield these programs' processes in a unit, which also holds those of resource agents."""
     names = {program[:_COMM] for program in programs}
     for folder in proc.glob("[0-9]*"):
         with suppress(OSError):  # it has ended

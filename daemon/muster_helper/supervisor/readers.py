@@ -1,4 +1,4 @@
-"""Parses what systemd, Corosync and Pacemaker say, for the supervisor's rules."""
+"""Parses the output of systemd, Corosync and Pacemaker for the supervisor's rules."""
 
 import re
 from collections.abc import Mapping
@@ -19,7 +19,7 @@ def fault(silent: tuple[str, ...], shown: str) -> tuple[Fault | None, tuple[str,
     """Return the fault and its parts; none while units start, stop, or were stopped cleanly.
 
     Args:
-        silent: the daemons that do not answer.
+        silent: the daemons that do not respond.
         shown: `systemctl show` of both units, with `UNIT_PROPERTIES`.
     """
     blocks = (dict(re.findall(r"^(\w+)=(.*)$", block, re.M)) for block in shown.split("\n\n"))
@@ -59,7 +59,7 @@ def links(shown: str) -> dict[tuple[int, int], bool]:
 
 
 def signals(shown: str) -> dict[int, Signal]:
-    """Return what each node announces, from `corosync-cpgtool -e`."""
+    """Return each node's announcement, from `corosync-cpgtool -e`."""
     found, known, group = {}, {str(signal): signal for signal in Signal}, ""
     for line in shown.splitlines():
         member = re.match(r"\s+\d+\s+(\d+)", line)
@@ -115,7 +115,7 @@ def placement(status: Element, ids: Mapping[str, int], own_name: str) -> Placeme
 
 
 def outline(status: Element | None) -> object:
-    """Return what two current outputs of crm_mon agree on."""
+    """Return a summary on which two up-to-date crm_mon outputs agree."""
     if status is None:
         return None
     nodes = (

@@ -1,4 +1,4 @@
-"""When the supervisor acts, as a pure function of what it has observed."""
+"""The supervisor's decisions, as a pure function of its observations."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
@@ -27,7 +27,7 @@ FENCER = "pacemaker-fenced"
 
 
 class Signal(StrEnum):
-    """What a supervisor announces to the others: the name of a Corosync process group."""
+    """A supervisor's announcement to its peers: the name of a Corosync process group."""
 
     OK = "muster-ok"
     MAINTENANCE = "muster-maintenance"
@@ -48,7 +48,7 @@ class Ring:
 
 @dataclass(frozen=True)
 class Placement:
-    """Pacemaker's last answer on this node, by node id."""
+    """Pacemaker's last reported placement on this node, by node id."""
 
     dc: int | None
     serving: frozenset[int]  # nodes that run a service
@@ -57,7 +57,7 @@ class Placement:
 
 @dataclass(frozen=True)
 class Options:
-    """From this node's copy of the CIB on disk."""
+    """Cluster options from this node's on-disk CIB."""
 
     maintenance: bool = False  # of the cluster, or of any node
     fencing: bool = True
@@ -66,7 +66,7 @@ class Options:
 
 @dataclass(frozen=True)
 class Observation:
-    """One look at the node, begun at `at` and ended at `now` (monotonic seconds)."""
+    """One observation of the node, from `at` to `now` (monotonic seconds)."""
 
     at: float
     now: float
@@ -82,7 +82,7 @@ class Observation:
 
 @dataclass(frozen=True)
 class Memory:
-    """What the rules remember between two observations. Times are monotonic seconds."""
+    """The rules' state between two observations. Times are monotonic seconds."""
 
     fault: Fault | None = None
     since: float = 0.0  # of the fault, or of its absence
@@ -95,7 +95,7 @@ class Memory:
 
 @dataclass(frozen=True)
 class Decision:
-    """What to remember, report, announce and do."""
+    """The new state, and the reports, announcement and action that are due."""
 
     memory: Memory
     signal: Signal | None
@@ -105,7 +105,7 @@ class Decision:
 
 
 def decide(memory: Memory, seen: Observation) -> Decision:
-    """Return what follows from one more observation."""
+    """Return the decision for a new observation."""
     memory = _updated(memory, seen)
     lasted = seen.now - memory.since
     if seen.fault is None or lasted < REPORT_AFTER:

@@ -69,7 +69,7 @@ class Supervisor:
         self._report(Supervision(repairs=self._repairs))
 
     def turn(self) -> None:
-        """Look at the node once, and do what is due."""
+        """Observe the node once and perform any action that is due."""
         seen = self._observe()
         decision = rules.decide(self._memory, seen)
         self._memory, self._announcer.group = decision.memory, decision.signal or ""
@@ -236,14 +236,14 @@ class Supervisor:
 
 
 def remember(path: Path, memory: Memory, repairs: tuple[Repair, ...]) -> None:
-    """Keep the pauses and the repairs across a restart of the supervisor. Raises OSError."""
+    """Persist the pauses and repairs across supervisor restarts. Raises OSError."""
     pauses = memory.attempts, memory.not_before, memory.restarted
     kept = {"pauses": pauses, "repairs": [asdict(repair) for repair in repairs]}
     atomic_files.replace(path, json.dumps(kept).encode(), 0o600)
 
 
 def recall(path: Path) -> tuple[Memory, tuple[Repair, ...]]:
-    """Return what `remember` has kept, or a fresh start."""
+    """Return the state saved by `remember`, or the initial state."""
     now = time.monotonic()
     try:
         kept = json.loads(path.read_bytes())

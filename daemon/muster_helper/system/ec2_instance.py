@@ -1,4 +1,4 @@
-"""What EC2 says of instances, addresses and volumes, asked by root itself."""
+"""Root's own EC2 queries for instances, addresses and volumes."""
 
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager
@@ -40,12 +40,12 @@ class Owned:
 
 
 def described(instance_id: str, region: str) -> Described:
-    """Return what EC2 says of an instance.
+    """Return EC2's description of an instance.
 
     Source: EC2 API, DescribeInstances: State, PrivateIpAddress, NetworkInterfaces, Tags.
 
     Raises:
-        HelperError: EC2 did not answer.
+        HelperError: EC2 did not respond.
     """
     from botocore.exceptions import ClientError
 
@@ -61,10 +61,10 @@ def described(instance_id: str, region: str) -> Described:
 
 
 def described_together(instance_ids: Iterable[str], region: str) -> dict[str, Described]:
-    """Return what EC2 says of several instances, in one call, without unknown ones.
+    """Describe several instances in one call, omitting unknown ones.
 
     Raises:
-        HelperError: EC2 did not answer.
+        HelperError: EC2 did not respond.
     """
     named: FilterTypeDef = {"Name": "instance-id", "Values": sorted(instance_ids)}
     with _asked(region, "where the instances are") as client:
@@ -77,7 +77,7 @@ def tagged(key: str, value: str, region: str) -> dict[str, Described]:
     """Return the instances that have a tag, by id.
 
     Raises:
-        HelperError: EC2 did not answer.
+        HelperError: EC2 did not respond.
     """
     named: FilterTypeDef = {"Name": f"tag:{key}", "Values": [value]}
     with _asked(region, "the instances of the cluster") as client:
@@ -90,7 +90,7 @@ def start(instance_id: str, region: str) -> bool:
     """Start an instance; return False if EC2 declines, as it does without capacity.
 
     Raises:
-        HelperError: EC2 did not answer, or throttled the call.
+        HelperError: EC2 did not respond, or throttled the call.
     """
     from botocore.exceptions import ClientError
 
@@ -105,17 +105,17 @@ def start(instance_id: str, region: str) -> bool:
 
 
 def owned(region: str, *, addresses: bool, volumes: bool) -> tuple[Owned, ...]:
-    """Return the elastic addresses, and the volumes that are some cluster's shared disk.
+    """Return the elastic addresses, and the volumes that are any cluster's shared disk.
 
     Source: EC2 API, DescribeAddresses and DescribeVolumes.
 
     Args:
-        region: where.
-        addresses: whether EC2 is asked for elastic addresses, tagged or not.
-        volumes: whether EC2 is asked for volumes with the tag of a shared disk.
+        region: the region to query.
+        addresses: whether to query elastic addresses, tagged or not.
+        volumes: whether to query volumes tagged as shared disks.
 
     Raises:
-        HelperError: EC2 did not answer.
+        HelperError: EC2 did not respond.
     """
     found: list[Owned] = []
     with _asked(region, "the elastic addresses and volumes") as client:

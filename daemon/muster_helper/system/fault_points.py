@@ -1,13 +1,13 @@
 """Fault points: named places in every verb where a test stops or kills the helper.
 
-A file in `fault-points`, in the helper's own folder, is called after one of them and says what
-happens there: `kill` is SIGKILL; `stop` is SIGSTOP, so that a test can kill the helper, the daemon
-or the whole node exactly there, or let it go on with SIGCONT. It strikes once: the file is removed
-first, and the verb that is asked for again goes through.
+A file in `fault-points` in the helper's directory is named after a point and selects the action:
+`kill` is SIGKILL; `stop` is SIGSTOP, so that a test can kill the helper, the daemon or the whole
+node exactly there, or continue with SIGCONT. It triggers once: the file is removed first, so the
+retried verb succeeds.
 
-This is no new power. The folder is root's alone (StateDirectoryMode=0700), and root can send these
-signals anyway; no request, argument or environment variable names a point. Without the files, which
-is always but in tests, a verb pays for one folder that is not there.
+This grants no new privilege. Only root can access the directory (StateDirectoryMode=0700), and root
+can send these signals anyway; no request, argument or environment variable names a point. Outside
+tests, the cost per verb is one lookup of a missing directory.
 """
 
 import os
@@ -70,10 +70,10 @@ POINTS: Mapping[Verb, tuple[str, ...]] = {
 
 
 def armed(state: Path) -> Callable[[str], None]:
-    """Return what a verb calls at each of its points.
+    """Return the callback that a verb invokes at each fault point.
 
     Args:
-        state: the helper's own folder.
+        state: the helper's state directory.
     """
     try:
         orders = {file.name: file for file in (state / FOLDER).iterdir()}

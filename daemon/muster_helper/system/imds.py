@@ -1,4 +1,4 @@
-"""What root asks the instance metadata service itself (version 2 only)."""
+"""Root's own client for the instance metadata service (IMDSv2 only)."""
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
@@ -26,20 +26,20 @@ def region(service: str = _SERVICE) -> str:
         service: address of the metadata service, with a port where it is not 80.
 
     Raises:
-        HelperError: it did not answer.
+        HelperError: it did not respond.
     """
     with _visit(service, REGION_UNKNOWN) as visit:
         return visit.get("placement/region")
 
 
 def announcements(service: str = _SERVICE) -> Mapping[str, str]:
-    """Return what is announced for this instance, by the keys of `PATHS`.
+    """Return the announcements for this instance, by the keys of `PATHS`.
 
     Args:
         service: as for `region`.
 
     Raises:
-        HelperError: it did not answer.
+        HelperError: it did not respond.
     """
     with _visit(service, ANNOUNCEMENTS_UNKNOWN) as visit:
         return {key: visit.get(path, absent="") for key, path in PATHS.items()}
@@ -52,7 +52,7 @@ def tags(service: str = _SERVICE) -> Tags:
         service: as for `region`.
 
     Raises:
-        HelperError: it did not answer.
+        HelperError: it did not respond.
         SettingsError: a tag is invalid.
     """
     with _visit(service, TAGS_UNKNOWN) as visit:

@@ -32,12 +32,12 @@ _NONE = "00000000"  # no address: the default route's destination, a direct one'
 
 @dataclass(frozen=True)
 class Host:
-    """What a verb works with; tests build one on a folder of their own."""
+    """A verb's interface to the node; tests build one on a temporary directory."""
 
     paths: Paths
     run: Runner
     say: Callable[[str], None] = field(default=lambda _: None)
-    """Tell the caller what happens next; called between two steps, never inside one."""
+    """Report the next step to the caller; called between two steps, never inside one."""
     name: str = field(default_factory=lambda: os.uname().nodename)
     reach: Callable[[str], None] = field(default=lambda _: None)
     """Called at each of `fault_points.POINTS`."""
@@ -48,36 +48,36 @@ class Host:
     certificate: Callable[[str], str] = field(default=pcsd_key.certificate)
     """Return the certificate of the pcsd at an address."""
     announcements: Callable[[], Mapping[str, str]] = field(default=imds.announcements)
-    """Return what the metadata service says of interruptions, by the keys of its `PATHS`."""
+    """Return the metadata service's interruption notices, by the keys of its `PATHS`."""
     instance: Callable[[str, str], Described] = field(default=ec2_instance.described)
-    """Return what EC2 says of an instance id in a region."""
+    """Return EC2's description of an instance id in a region."""
     instances: Callable[[Iterable[str], str], Mapping[str, Described]] = field(
         default=ec2_instance.described_together
     )
-    """Return what EC2 says of several instance ids in a region."""
+    """Return EC2's descriptions of several instance ids in a region."""
     tagged: Callable[[str, str, str], Mapping[str, Described]] = field(default=ec2_instance.tagged)
     """Return the instances that have a tag with a value in a region, by id."""
     start_instance: Callable[[str, str], bool] = field(default=ec2_instance.start)
     """Start an instance id in a region; return False if EC2 declines."""
     is_blank: Callable[[str, bytes], bool] = field(default=pcsd.is_blank)
-    """Return True if the pcsd at an address, asked with a token, reports no cluster files."""
+    """Return True if the pcsd at an address, queried with a token, reports no cluster files."""
     owned: Callable[..., tuple[Owned, ...]] = field(
         default_factory=lambda: cache(ec2_instance.owned)
     )
-    """Which elastic addresses and volumes EC2 has in a region: see `ec2_instance.owned`."""
+    """Return a region's elastic addresses and volumes: see `ec2_instance.owned`."""
 
     resolve: Callable[[str], str] = field(default_factory=lambda: _resolved)
-    """Return the IPv4 address of a host's name, and any address as it is."""
+    """Resolve a host name to an IPv4 address; an address is returned unchanged."""
 
     def read(self, path: Path) -> str | None:
-        """Return a text file, None when there is none; odd bytes become replacement marks."""
+        """Return a text file's content, None if missing; invalid bytes are replaced."""
         try:
             return path.read_text(encoding="utf-8", errors="replace")
         except FileNotFoundError:
             return None
 
     def note(self, name: str) -> dict[str, str]:
-        """Return a note of the helper's own folder (a JSON object), empty when there is none."""
+        """Return a JSON object stored in the helper's directory, empty if there is none."""
         try:
             note = json.loads(self.read(self.paths.state / name) or "{}")
         except ValueError:
@@ -124,8 +124,8 @@ class Host:
         Its edition is the one in this node's CIB, and the newest where there is none yet.
 
         Args:
-            tags: as the request has them.
-            spec: a file in the place of `muster.toml`.
+            tags: the tags from the request.
+            spec: a file to read instead of `muster.toml`.
         """
         written = load(tags, self.paths.user_data, spec or self.paths.spec, self.paths.inherited)
         return written.in_edition(self.edition() or editions.NEWEST)
@@ -149,7 +149,7 @@ class Host:
 
     @contextmanager
     def scratch(self) -> Iterator[Path]:
-        """Give a private folder that is gone afterwards, and so is what a killed run left."""
+        """Yield a private temporary directory; also remove any left by a killed run."""
         for old in self.paths.state.glob(f"{_SCRATCH}*"):
             rmtree(old)
         folder = Path(mkdtemp(prefix=_SCRATCH, dir=self.paths.state))
@@ -175,4 +175,4 @@ def _network(to: str, mask: str) -> IPv4Network:
 
 
 class CallerGone(Exception):  # noqa: N818 - an ending, not an error
-    """The caller has left; raised between two steps, so that the verb ends there."""
+    """The caller has disconnected; raised between two steps, so that the verb ends there."""

@@ -1,4 +1,4 @@
-"""Where a node keeps what the helper reads and writes."""
+"""The paths that the helper reads and writes."""
 
 from dataclasses import dataclass
 from pathlib import Path
@@ -77,12 +77,12 @@ class Paths:
 
     @property
     def state(self) -> Path:
-        """The helper's own folder (root, 0700): the lock, temporary files, the built CIB."""
+        """The helper's directory (root, 0700): the lock, temporary files, the built CIB."""
         return self.below("/var/lib/muster-helper")
 
     @property
     def user_data(self) -> Path:
-        """The spec as user data gave it."""
+        """The spec supplied in user data."""
         return self.below("/run/muster/user-data.toml")
 
     @property

@@ -1,4 +1,4 @@
-"""The near side of `pcs_forkserver_main`: pcs commands that do not start an interpreter each."""
+"""Client of `pcs_forkserver_main`: runs pcs commands without a new interpreter for each."""
 
 import json
 import os
@@ -42,13 +42,13 @@ class Forks:
         streams: tuple[int, int, int],
         environment: Mapping[str, str],
     ) -> int | None:
-        """Run one command to its end.
+        """Run one command to completion.
 
         Args:
             argv: its first word is the program.
             timeout: seconds, after which it is killed with its children.
             streams: descriptors of its standard input, output and error.
-            environment: what is added to the interpreter's.
+            environment: variables added to the interpreter's environment.
 
         Returns:
             Its exit status (negative: the signal that killed it), or None when it cannot be run
@@ -74,7 +74,7 @@ class Forks:
             return _outcome(told, argv, timeout)
 
     def close(self) -> None:
-        """End the interpreter; commands under way go on."""
+        """Stop the interpreter; running commands continue."""
         if self._wire is not None and self._process is not None:
             self._wire.close()
             self._process.wait()

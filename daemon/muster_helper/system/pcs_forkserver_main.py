@@ -1,4 +1,4 @@
-"""A program: runs pcs again and again in one interpreter, each time in a fork of it.
+"""Fork server: runs each pcs command in a fork of one preloaded interpreter.
 
 Most of a pcs command is Python importing pcs: 0.4 of its 0.5 processor seconds. This program
 imports it once, then waits on its standard input, a socket, for requests: one message each, a JSON
@@ -47,7 +47,7 @@ def main() -> None:
 
 
 def load_pcs() -> None:
-    """Import the distribution's pcs; without it each fork does so, slower and right all the same.
+    """Import the distribution's pcs; on failure each fork imports it, which is only slower.
 
     On RHEL, libraries of pcs are in a folder that only its settings name.
     """

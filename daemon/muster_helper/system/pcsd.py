@@ -1,4 +1,4 @@
-"""Asks another instance's pcsd, which runs as root there, whether it has cluster files."""
+"""Queries another instance's pcsd, which runs as root there, for existing cluster files."""
 
 import json
 import ssl
@@ -13,7 +13,7 @@ _LONGEST = 65_536  # bytes of the answer
 
 
 def is_blank(address: str, token: bytes, port: int = PORT) -> bool:
-    """Return True only if pcsd answers that there is neither a corosync.conf nor a CIB.
+    """Return True only if pcsd reports that there is neither a corosync.conf nor a CIB.
 
     This is the check of `pcs cluster node add` (check_host in pcsd/remote.rb). Like pcs, it does
     not verify pcsd's self-signed certificate.

@@ -48,7 +48,7 @@ def sign(key_file: Path, message: bytes) -> bytes:
 
 
 def has_signed(certificate_pem: str, message: bytes, signature: bytes) -> bool:
-    """Return True if the key of a certificate has made this signature."""
+    """Return True if the signature verifies against the certificate's key."""
     from cryptography import x509
     from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm
     from cryptography.hazmat.primitives import hashes

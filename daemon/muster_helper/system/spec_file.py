@@ -1,6 +1,6 @@
-"""Writes muster.toml, and keeps a copy in case cloud-init writes the launch's file again.
+"""Writes muster.toml, and keeps a copy in case cloud-init rewrites the launch-time file.
 
-There is a copy only on a node that has pushed a spec, or taken one from the cluster.
+The copy exists only on a node that has pushed a spec or received one from the cluster.
 """
 
 import grp
@@ -17,12 +17,12 @@ _LONGEST_BOOT = 1800.0  # seconds; what is written later is not cloud-init's, ev
 
 
 def read(host: Host) -> bytes:
-    """Return muster.toml; an empty one says the same as none."""
+    """Return muster.toml; an empty file is equivalent to none."""
     return _content(host.paths.spec) or b""
 
 
 def write(host: Host, content: bytes, *, backup: bool) -> None:
-    """Replace muster.toml; with `backup`, another present one stays as muster.toml.replaced."""
+    """Replace muster.toml; with `backup`, keep a differing file as muster.toml.replaced."""
     path, before = host.paths.spec, read(host)
     if backup and before not in {b"", content}:
         atomic_files.replace(path.with_suffix(".toml.replaced"), before, 0o600)
@@ -41,13 +41,13 @@ def write_for_daemon(host: Host, path: Path, content: bytes) -> None:
 
 
 def keep(host: Host) -> None:
-    """Make the present muster.toml the one that is restored."""
+    """Save the current muster.toml as the copy to restore."""
     if (content := read(host)) != _content(_copy(host)):
         atomic_files.replace(_copy(host), content, 0o600)
 
 
 def follow(host: Host) -> bool:
-    """Let the copy follow an administrator's edit; return True if it must be restored instead."""
+    """Update the copy after an administrator's edit; True if it must be restored instead."""
     if is_rewritten(host):
         return True
     if _copy(host).exists():
@@ -70,7 +70,7 @@ def is_rewritten(host: Host) -> bool:
 
 
 def restore(host: Host) -> bool:
-    """Undo what cloud-init has written; return True if there was anything."""
+    """Revert cloud-init's rewrite of muster.toml; return True if there was one."""
     if not is_rewritten(host):
         return False
     write(host, _content(_copy(host)) or b"", backup=True)

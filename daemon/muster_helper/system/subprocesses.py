@@ -26,14 +26,14 @@ _SHOWN = 600  # characters of a child's words that go into an error
 
 @dataclass(frozen=True)
 class Ran:
-    """A child that ended by itself."""
+    """The result of a child process that exited before its timeout."""
 
     code: int
     out: str
     err: str
 
     def words(self) -> str:
-        """Return what it said last, on one line, for an error's why."""
+        """Return its last output on one line, for an error's cause."""
         said = " ".join((self.err.strip() or self.out.strip()).split())
         return redact(said)[-_SHOWN:] or f"exit status {self.code}, no output"
 
@@ -49,12 +49,12 @@ class Runner(Protocol):
         stdin: bytes = b"",
         environment: Mapping[str, str] | None = None,
     ) -> Ran:
-        """Run `argv` to its end.
+        """Run `argv` to completion.
 
         Args:
             argv: program and arguments; secrets never among them.
             timeout: seconds, after which its whole process group is killed.
-            stdin: what it reads, also by the name /dev/stdin.
+            stdin: its input, also readable as /dev/stdin.
             environment: added to `ENVIRONMENT`.
 
         Raises:
@@ -143,7 +143,7 @@ def must(ran: Ran, problem: Problem) -> Ran:
     """Return a child's result when it succeeded.
 
     Raises:
-        HelperError: with the problem, and what the child printed as its cause.
+        HelperError: with the problem, and the child's output as its cause.
     """
     if ran.code != 0:
         raise HelperError(problem.because(ran.words()), refused=False)

@@ -43,7 +43,7 @@ _MANAGER = (
 
 @dataclass(frozen=True)
 class Unit:
-    """One unit's state, in systemd's words."""
+    """One unit's state, as systemd reports it."""
 
     load: str = "not-found"
     active: str = "inactive"
@@ -61,7 +61,7 @@ class Unit:
 
     @property
     def stopped(self) -> bool:
-        """Whether nothing of it runs; a unit that is starting or stopping still does."""
+        """Whether it is fully stopped, as opposed to running, starting or stopping."""
         return self.active in {"inactive", "failed"}
 
     @property
@@ -79,7 +79,7 @@ def units(run: Runner, names: Sequence[str] = WATCHED) -> dict[str, Unit]:
     """Return the state of each unit, from one call.
 
     Raises:
-        HelperError: systemd does not answer.
+        HelperError: systemd does not respond.
     """
     shown = _show(run, ("Id", "LoadState", "ActiveState", "UnitFileState"), names)
     return {
@@ -104,7 +104,7 @@ def _show(run: Runner, keys: Sequence[str], names: Sequence[str]) -> dict[str, d
 
 
 def started(run: Runner) -> str:
-    """Return when PID 1 began, in microseconds of the kernel's clock; "" where it does not tell."""
+    """Return PID 1's start time in microseconds of the kernel's clock; "" if unavailable."""
     words = ["systemctl", "show", "--property=UserspaceTimestampMonotonic", "--value"]
     return run(words, timeout=_ASK).out.strip()
 
@@ -120,7 +120,7 @@ def environment(run: Runner, name: str) -> tuple[list[str], list[str]]:
     """Return a unit's variables, as NAME=VALUE, and its environment files, as systemctl shows them.
 
     Raises:
-        HelperError: systemd does not answer.
+        HelperError: systemd does not respond.
     """
     words = ["systemctl", "show", "--property=Environment,EnvironmentFiles", name]
     lines = must(run(words, timeout=_ASK), SYSTEMD_NOT_ANSWERING()).out.splitlines()
@@ -130,7 +130,7 @@ def environment(run: Runner, name: str) -> tuple[list[str], list[str]]:
 
 
 def manager_environment(run: Runner) -> list[str]:
-    """Return what systemd gives every unit, as NAME=VALUE. Raises HelperError."""
+    """Return the environment common to all units, as NAME=VALUE. Raises HelperError."""
     words = ["systemctl", "show", "--property=Environment", "--value"]
     return _split(must(run(words, timeout=_ASK), SYSTEMD_NOT_ANSWERING()).out)
 
@@ -181,7 +181,7 @@ def failed_dependency(run: Runner, names: Sequence[str]) -> Problem | None:
     """Return the unit that keeps one of `names` from starting, however indirectly it is required.
 
     Raises:
-        HelperError: systemd does not answer.
+        HelperError: systemd does not respond.
     """
     seen, level = set(names), {name: name for name in names}  # unit -> the one of `names` above it
     while level:

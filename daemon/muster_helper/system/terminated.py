@@ -1,8 +1,8 @@
 """The instances that root has seen terminated.
 
-EC2 shows a terminated instance for about an hour; afterwards it is as unknown as one that has just
-been launched. The state is final, so root's own note of it proves as much as EC2's answer. Each
-note is an empty file: that needs no lock, and no free block.
+EC2 lists a terminated instance for about an hour; afterwards it is indistinguishable from one just
+launched. The state is final, so root's record is as reliable as EC2's response. Each record is an
+empty file, which needs neither a lock nor a free block.
 """
 
 from collections.abc import Collection
@@ -16,15 +16,15 @@ TERMINATED = "terminated"
 
 
 def remembered(host: Host) -> frozenset[str]:
-    """Return the instance ids that root has seen terminated, without asking EC2."""
+    """Return the instance ids that root has seen terminated, without querying EC2."""
     return frozenset(note.name for note in _folder(host).glob("i-*"))
 
 
 def among(host: Host, instance_ids: Collection[str]) -> frozenset[str]:
-    """Return the terminated ones; EC2 is asked, in one call, about those without a note.
+    """Return the terminated instances; those not yet recorded are queried in one EC2 call.
 
     Raises:
-        HelperError: EC2 or the metadata service did not answer.
+        HelperError: EC2 or the metadata service did not respond.
     """
     known = remembered(host).intersection(instance_ids)
     others = {*instance_ids} - known
@@ -45,7 +45,7 @@ def state(host: Host, instance_id: str) -> str:
 
 
 def remember(host: Host, instance_ids: Collection[str]) -> None:
-    """Note instances that EC2 has just shown to root as terminated."""
+    """Record instances that EC2 has just reported to root as terminated."""
     if not instance_ids:
         return
     folder = _folder(host)
