@@ -19,7 +19,7 @@ from fake_ec2.testing import ca_directory as ca_directory
 from fake_ec2.testing import machines as machines
 from fake_ec2.testing import region as region
 from fake_ec2.testing import timing as timing
-from muster_common.messages.spec import SOURCE_DEST_CHECK_ON
+from muster_common.messages.tables.addresses import SOURCE_DEST_CHECK_ON
 
 PROGRAM = Path(__file__).resolve().parents[2] / "packaging/aws/scaling/scaling_group.py"
 OWN, FORGOTTEN = "i-0123456789abcdef0", "i-0123456789abcdef1"

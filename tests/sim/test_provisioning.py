@@ -9,7 +9,10 @@ import pytest
 from muster_common.messages.aws import STOP_PROTECTED
 from muster_common.messages.cluster.running import EC2_RESOURCE_AMBIGUOUS
 from muster_common.messages.phases import DISK_NOT_IN_KERNEL, ELASTIC_IP_AWAITED
-from muster_common.messages.spec import VOLUME_ATTACHED_ELSEWHERE, VOLUME_WITHOUT_MULTI_ATTACH
+from muster_common.messages.tables.shared_disks import (
+    VOLUME_ATTACHED_ELSEWHERE,
+    VOLUME_WITHOUT_MULTI_ATTACH,
+)
 from muster_common.model.cloud import Volume
 from muster_common.spec.schema import (
     ALLOCATE,

@@ -17,8 +17,8 @@ from muster_common.cib.canonical import normal
 from muster_common.cib.operations import needs_removal, options_of
 from muster_common.cib.pcs import pairs
 from muster_common.cib.states import is_state
-from muster_common.messages.cluster import files as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import drift as messages
 from muster_common.model.config_diff import (
     DEFINING,
     Comparison,

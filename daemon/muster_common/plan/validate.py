@@ -2,9 +2,9 @@
 
 from collections.abc import Iterator
 
-from muster_common.messages import spec as messages
 from muster_common.messages.limits import TOO_MANY_ENTRIES
 from muster_common.messages.message import Problem
+from muster_common.messages.tables.common import CIB_ID_TWICE
 from muster_common.spec.schema import Spec
 from muster_common.tables.checks import at
 from muster_common.tables.facts import NO_FACTS, Facts
@@ -40,4 +40,4 @@ def _duplicate_ids(spec: Spec) -> Iterator[Problem]:
             keys.setdefault(name, []).append(key)
     for name, used in keys.items():
         if len(used) > 1:
-            yield from at(used[-1], messages.CIB_ID_TWICE(name=name, count=len(used)))
+            yield from at(used[-1], CIB_ID_TWICE(name=name, count=len(used)))

@@ -8,8 +8,8 @@ from collections.abc import Collection, Iterator, Mapping
 from graphlib import CycleError, TopologicalSorter
 from itertools import pairwise, product
 
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables.constraints import CONSTRAINTS_APART, CONSTRAINTS_IN_CIRCLE
 from muster_common.spec.schema import Colocation, Constraint, Order, ResourceSet
 
 _INFINITY = 1_000_000  # Pacemaker's own
@@ -31,10 +31,10 @@ def validate(
         everywhere: what runs on several nodes, and so can be with resources that are apart.
     """
     if circle := _circle([each for each in wanted if isinstance(each, Order)], members):
-        yield messages.CONSTRAINTS_IN_CIRCLE(resources=" -> ".join(circle))
+        yield CONSTRAINTS_IN_CIRCLE(resources=" -> ".join(circle))
     colocations = [each for each in wanted if isinstance(each, Colocation)]
     for one, other in _apart_and_together(colocations, members, everywhere):
-        yield messages.CONSTRAINTS_APART(one=one, other=other)
+        yield CONSTRAINTS_APART(one=one, other=other)
 
 
 def _circle(orders: Collection[Order], members: Mapping[str, Collection[str]]) -> tuple[str, ...]:

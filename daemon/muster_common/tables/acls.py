@@ -6,8 +6,9 @@ from functools import partial
 from xml.etree.ElementTree import Element
 
 from muster_common.cib.tracked import Fragment, Read, Reading, nonempty
-from muster_common.messages.cluster import settings as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import acls as messages
+from muster_common.messages.tables.common import CIB_REFERENCE_UNKNOWN
 from muster_common.model.config_diff import PcsCommand, Stage
 from muster_common.spec.cluster_tables import AclPermission
 from muster_common.spec.schema import AclRole, AclUser, Spec
@@ -109,7 +110,7 @@ def _validate_permission(
         yield messages.ACL_PERMISSION_UNCLEAR(role=role.id)
     elif permission.id is not None and permission.id not in known:
         where = f"[[acl_role]] {role.id}"
-        yield from at("id", messages.CIB_REFERENCE_UNKNOWN(where=where, name=permission.id))
+        yield from at("id", CIB_REFERENCE_UNKNOWN(where=where, name=permission.id))
 
 
 def _role(role: AclRole) -> Iterator[str]:

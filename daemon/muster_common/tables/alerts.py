@@ -7,9 +7,8 @@ from xml.etree.ElementTree import Element
 
 from muster_common.cib.pcs import pairs
 from muster_common.cib.tracked import Fragment, Read, Reading, read_pairs
-from muster_common.messages import spec as messages
-from muster_common.messages.cluster.settings import ALERT_RECIPIENT_INVALID
 from muster_common.messages.message import Problem
+from muster_common.messages.tables.alerts import ALERT_RECIPIENT_INVALID, ALERT_RECIPIENT_TWICE
 from muster_common.model.config_diff import PcsCommand
 from muster_common.spec.schema import Alert, Recipient, Scalar, Spec
 from muster_common.tables.checks import at, ids_of, validate_each, validate_options
@@ -92,7 +91,7 @@ def _validate(alert: Alert) -> Iterator[Problem]:
     yield from at("recipient", *_invalid_recipients(alert))
     for value, count in Counter(each.value for each in alert.recipient).items():
         if count > 1:
-            problem = messages.ALERT_RECIPIENT_TWICE(alert=alert.id, recipient=value)
+            problem = ALERT_RECIPIENT_TWICE(alert=alert.id, recipient=value)
             yield from at("recipient", problem)
 
 

@@ -14,9 +14,9 @@ from xml.etree.ElementTree import Element
 from muster_common.cib import resources
 from muster_common.cib.pcs import pairs, scalar
 from muster_common.cib.tracked import Fragment, Read, Reading, read_attribute, read_pairs
-from muster_common.messages import bundles as messages
-from muster_common.messages.cluster.files import DRIFT_PART_ADDED
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import bundles as messages
+from muster_common.messages.tables.drift import DRIFT_PART_ADDED
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Stage
 from muster_common.redaction import is_secret
 from muster_common.spec.schema import Bundle, Options, Spec

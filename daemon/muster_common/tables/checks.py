@@ -6,8 +6,8 @@ from dataclasses import replace
 from typing import Protocol, TypeVar
 
 from muster_common.cib.pcs import scalar
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import common as messages
 from muster_common.redaction import is_secret, redact
 from muster_common.spec.schema import Scalar
 

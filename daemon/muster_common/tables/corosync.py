@@ -19,8 +19,8 @@ from muster_common.corosync_timeouts import (
     TOKEN_COEFFICIENT,
     real_token,
 )
-from muster_common.messages.cluster import settings as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import corosync as messages
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Stage, Values
 from muster_common.spec.schema import Options, Spec
 from muster_common.tables import corosync_defaults

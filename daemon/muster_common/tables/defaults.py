@@ -9,8 +9,8 @@ from muster_common.cib.pcs import assignments
 from muster_common.cib.reader import DEFAULT, DEFAULTS, OPERATION_DEFAULT
 from muster_common.cib.states import STATES
 from muster_common.cib.tracked import Fragment, read_pairs
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables.defaults import DEFAULT_NOT_SETTABLE
 from muster_common.model.config_diff import Owner, PcsCommand, Place
 from muster_common.redaction import is_secret
 from muster_common.spec import editions
@@ -77,7 +77,7 @@ class ResourceDefaults(_Defaults):
         yield from validate_options("[resource-defaults]", self.keys[0], spec.resource_defaults)
         for name in spec.resource_defaults:
             if name in STATES:  # with these, no resource would start or be monitored
-                yield from at(f"{self.keys[0]}.{name}", messages.DEFAULT_NOT_SETTABLE(name=name))
+                yield from at(f"{self.keys[0]}.{name}", DEFAULT_NOT_SETTABLE(name=name))
 
     def sources(self, place: Place, sides: Sides) -> Iterable[str]:
         if place == _EXPIRY and sides.spec.edition != editions.FIRST:

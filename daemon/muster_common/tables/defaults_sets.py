@@ -9,8 +9,8 @@ from muster_common.cib.pcs import pairs
 from muster_common.cib.reader import DEFAULT, DEFAULTS, OPERATION_DEFAULT, plain
 from muster_common.cib.rules import rule_text, rule_words
 from muster_common.cib.tracked import Fragment, Read, Reading, refused
-from muster_common.messages.cluster import settings as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables.defaults_sets import DEFAULTS_RULE_INVALID
 from muster_common.model.config_diff import PcsCommand
 from muster_common.spec.schema import DefaultsSet, Spec
 from muster_common.tables.checks import at, ids_of, validate_each, validate_options
@@ -50,7 +50,7 @@ class _DefaultsSets(WholeTable):
         while rest and (found := _RULE.match(rest)):
             rest = rest[found.end() :]
         if rest or not words or ("op" in words and self.defaults == DEFAULT):
-            yield from at("rule", messages.DEFAULTS_RULE_INVALID(where=where, rule=entry.rule))
+            yield from at("rule", DEFAULTS_RULE_INVALID(where=where, rule=entry.rule))
 
     def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
         for each in self._entries(spec):

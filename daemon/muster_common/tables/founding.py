@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator
 
-from muster_common.messages.cluster import settings as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables.founding import PROOF_IN_MAINTENANCE
 from muster_common.model.config_diff import Owner, PcsCommand, Scope
 from muster_common.spec.schema import Proof, Spec
 from muster_common.tables.checks import at
@@ -18,7 +18,7 @@ class Founding(Table):
 
     def validate(self, spec: Spec, facts: Facts) -> Iterator[Problem]:
         if spec.founding.maintenance and spec.fencing.prove is Proof.REAL:
-            yield from at("founding.maintenance", messages.PROOF_IN_MAINTENANCE())
+            yield from at("founding.maintenance", PROOF_IN_MAINTENANCE())
 
     def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
         if spec.founding.maintenance:

@@ -9,8 +9,8 @@ from muster_common.cib import reader
 from muster_common.cib.corosync_conf import Section
 from muster_common.cib.pcs import assignments, by_part, scalar
 from muster_common.cib.tracked import Fragment, Read, Reading, read_pairs
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import nodes as messages
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Values
 from muster_common.redaction import is_secret
 from muster_common.spec.schema import NodeSettings, Scalar, Spec

@@ -15,8 +15,8 @@ from muster_common.cib.pcs import assignments, pattern_of, scalar
 from muster_common.cib.runtime import OF_PACEMAKER
 from muster_common.cib.states import STATES
 from muster_common.cib.tracked import Fragment, read_pairs
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import properties as messages
 from muster_common.model.config_diff import Owner, PcsCommand, Place, Values
 from muster_common.redaction import is_secret
 from muster_common.spec.schema import Location, Spec

@@ -10,8 +10,8 @@ from xml.etree.ElementTree import Element
 from muster_common.cib import corosync_conf
 from muster_common.cib.corosync_conf import Section
 from muster_common.cib.tracked import Fragment, Read, Reading, read_attribute
-from muster_common.messages.cluster import settings as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import quorum as messages
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Scope, Values
 from muster_common.spec.schema import Options, Spec
 from muster_common.tables.checks import at

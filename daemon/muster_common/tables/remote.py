@@ -7,8 +7,8 @@ Each is an `ocf:pacemaker:remote` resource, which has the node's name and mainta
 import re
 from collections.abc import Iterator
 
-from muster_common.messages.cluster import remote_nodes as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import remote as messages
 from muster_common.spec.schema import CIB_ID, Spec
 from muster_common.tables.checks import at
 from muster_common.tables.facts import Facts

@@ -10,8 +10,8 @@ from collections.abc import Collection, Iterator, Mapping
 
 from muster_common.cib.pcs import scalar
 from muster_common.cib.tracked import Fragment, Read
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import shared_disks as messages
 from muster_common.model.cloud import Instance, InstanceType, Volume
 from muster_common.spec.schema import Proof, Resource, SharedDisk, Spec
 from muster_common.tables import resource_ids

@@ -6,8 +6,8 @@ from xml.etree.ElementTree import Element
 from muster_common.cib.canonical import describe
 from muster_common.cib.corosync_conf import Section
 from muster_common.cib.tracked import Fragment
-from muster_common.messages.cluster import files as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables.drift import DRIFT_ADDED, DRIFT_PART_ADDED
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Values
 from muster_common.spec.schema import Spec
 from muster_common.tables.facts import Facts
@@ -96,7 +96,7 @@ class Table:
 
     def surplus(self, owner: Owner, sides: Sides) -> Problem | None:
         """Return the drift for an owner that only the cluster has; None if reported elsewhere."""
-        return messages.DRIFT_ADDED(kind=owner.kind, id=owner.id)
+        return DRIFT_ADDED(kind=owner.kind, id=owner.id)
 
     def arrange(self, commands: Sequence[PcsCommand], sides: Sides) -> Sequence[PcsCommand]:
         """Return a plan's commands, adjusted to the live cluster, without those that would fail."""
@@ -145,6 +145,4 @@ class WholeTable(Table):
 
     def surplus(self, owner: Owner, sides: Sides) -> Problem:
         delete = " ".join(("pcs", *self.delete(owner)))
-        return messages.DRIFT_PART_ADDED(
-            kind=owner.kind, id=owner.id, delete=delete, table=self.heading()
-        )
+        return DRIFT_PART_ADDED(kind=owner.kind, id=owner.id, delete=delete, table=self.heading())

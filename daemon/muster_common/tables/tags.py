@@ -4,8 +4,8 @@ from collections.abc import Iterator, Mapping
 from xml.etree.ElementTree import Element
 
 from muster_common.cib.tracked import Fragment, Read, Reading, refused
-from muster_common.messages.cluster import settings as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables.common import CIB_REFERENCE_UNKNOWN
 from muster_common.model.config_diff import PcsCommand, Stage
 from muster_common.spec.schema import Spec
 from muster_common.tables import resource_ids
@@ -30,7 +30,7 @@ class Tags(WholeTable):
         for index, tag in enumerate(spec.tag):
             for name in tag.resources:
                 if name not in known:
-                    problem = messages.CIB_REFERENCE_UNKNOWN(where=f"[[tag]] {tag.id}", name=name)
+                    problem = CIB_REFERENCE_UNKNOWN(where=f"[[tag]] {tag.id}", name=name)
                     yield from at(f"tag.{index}.resources", problem)
 
     def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:

@@ -3,8 +3,8 @@
 from collections.abc import Collection, Iterator, Mapping
 from ipaddress import IPv4Network
 
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import addresses as messages
 from muster_common.model.cloud import Instance
 from muster_common.spec.schema import Address, AddressAgent, AddressKind, Spec
 from muster_common.tables.checks import at

@@ -5,8 +5,8 @@ from collections.abc import Iterator
 
 from muster_common.cib.states import TEMPORARY_CONSTRAINTS
 from muster_common.cib.tracked import Fragment
-from muster_common.messages.cluster import files as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables.drift import DRIFT_ADDED, DRIFT_CONSTRAINT_ADDED
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place
 from muster_common.spec.schema import Spec
 from muster_common.tables import resource_ids
@@ -58,8 +58,8 @@ class Constraints(WholeTable):
 
     def surplus(self, owner: Owner, sides: Sides) -> Problem:
         if _WITHOUT_KEY.search(sides.value(Place(*owner, Part.WHOLE))):
-            return messages.DRIFT_ADDED(kind=owner.kind, id=owner.id)
-        return messages.DRIFT_CONSTRAINT_ADDED(constraint=owner.id)
+            return DRIFT_ADDED(kind=owner.kind, id=owner.id)
+        return DRIFT_CONSTRAINT_ADDED(constraint=owner.id)
 
     def export(self, source: Source) -> Fragment:
         """Return the constraints, without those of moves and those that muster adds itself."""

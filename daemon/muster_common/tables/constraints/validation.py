@@ -5,8 +5,9 @@ from collections.abc import Iterator
 
 from muster_common.cib.pcs import pattern_of, scalar
 from muster_common.cib.rules import is_rule, rule_words
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import constraints as messages
+from muster_common.messages.tables.common import PATTERN_INVALID
 from muster_common.spec import contradictions
 from muster_common.spec.schema import (
     PATTERN,
@@ -103,7 +104,7 @@ def _incomplete(each: Constraint, where: str) -> Iterator[Problem]:
         if each.rule is not None and not is_rule(rule_words(each.rule)):
             yield messages.CONSTRAINT_RULE_INVALID(where=where, rule=each.rule)
         if each.resource.startswith(PATTERN) and pattern_of(each.resource) is None:
-            yield messages.PATTERN_INVALID(where=where, pattern=each.resource)
+            yield PATTERN_INVALID(where=where, pattern=each.resource)
         return
     match each:
         case Colocation():

@@ -12,9 +12,9 @@ from xml.etree.ElementTree import Element
 from muster_common.cib import resources
 from muster_common.cib.pcs import pairs
 from muster_common.cib.tracked import Fragment, nonempty
-from muster_common.messages.cluster import settings as messages
-from muster_common.messages.cluster.files import DRIFT_DEVICE_DELETED
 from muster_common.messages.message import Problem
+from muster_common.messages.tables.drift import DRIFT_DEVICE_DELETED
+from muster_common.messages.tables.fencing import DISK_NOT_CUT_OFF, STONITH_CLUSTER_OPTION
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place
 from muster_common.redaction import is_secret
 from muster_common.spec.schema import Fencing, Spec, StonithDevice
@@ -171,11 +171,11 @@ def _validate(spec: Spec, facts: Facts, device: StonithDevice) -> Iterator[Probl
         yield from validate_options(f"{where} operations.{name}", f"operations.{name}", given)
     for name in device.options:
         if name in CLUSTER_OPTIONS:
-            problem = messages.STONITH_CLUSTER_OPTION(device=device.id, name=name)
+            problem = STONITH_CLUSTER_OPTION(device=device.id, name=name)
             yield from at(f"options.{name}", problem)
     if device.agent == ISOLATING and spec.shared_disk and _may_fence_alone(spec, device):
         power = fence_device(spec)
-        problem = messages.DISK_NOT_CUT_OFF(device=device.id, agent=ISOLATING, power=power)
+        problem = DISK_NOT_CUT_OFF(device=device.id, agent=ISOLATING, power=power)
         yield from at("agent", problem)
 
 

@@ -8,9 +8,9 @@ from xml.etree.ElementTree import Element
 from muster_common.cib.pcs import pattern_of
 from muster_common.cib.reader import plain
 from muster_common.cib.tracked import Fragment, Read, Reading, refused
-from muster_common.messages.cluster import settings as messages
 from muster_common.messages.message import Problem
-from muster_common.messages.spec import PATTERN_INVALID
+from muster_common.messages.tables.common import PATTERN_INVALID
+from muster_common.messages.tables.fencing import LEVEL_DEVICE_UNKNOWN, LEVEL_TWICE
 from muster_common.model.config_diff import Part, PcsCommand, Place, Stage
 from muster_common.spec.schema import HOST_NAME, PATTERN, FencingLevel, Spec
 from muster_common.tables.checks import at
@@ -41,13 +41,13 @@ class Levels(WholeTable):
                 yield from at(f"{key}.target", problem)
             for name in each.devices:
                 if name not in known:
-                    problem = messages.LEVEL_DEVICE_UNKNOWN(
+                    problem = LEVEL_DEVICE_UNKNOWN(
                         level=each.level, device=name, known=", ".join(known)
                     )
                     yield from at(f"{key}.devices", problem)
             seen[each.level, whom] += 1
             if seen[each.level, whom] == 2:
-                yield from at(key, messages.LEVEL_TWICE(level=each.level, target=whom))
+                yield from at(key, LEVEL_TWICE(level=each.level, target=whom))
 
     def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
         for each in spec.fencing.level:

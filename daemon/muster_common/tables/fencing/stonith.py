@@ -16,8 +16,9 @@ from dataclasses import dataclass
 from muster_common.cib.pcs import scalar
 from muster_common.cib.reader import host_map
 from muster_common.cib.tracked import Fragment, Read, Reading
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables.common import OPTION_UNKNOWN
+from muster_common.messages.tables.fencing import SPEC_HOST_MAP_WRONG
 from muster_common.model.cloud import Instance, InstanceState
 from muster_common.model.cluster import Member
 from muster_common.spec import editions
@@ -362,15 +363,13 @@ def validate(
     given = options.get(MAP, "")
     if nodes and given and stops_instances(spec):
         wrong = "; ".join(wrong_map(host_map(scalar(given)), nodes))
-        found += at(f"options.{MAP}", messages.SPEC_HOST_MAP_WRONG(why=wrong)) if wrong else ()
+        found += at(f"options.{MAP}", SPEC_HOST_MAP_WRONG(why=wrong)) if wrong else ()
     if parameters is not None:
         known = {*parameters, *CLUSTER_OPTIONS}
         unknown = [name for name in options if not (name in known or _OF_PACEMAKER.fullmatch(name))]
         if unknown:
             names, describe = ", ".join(unknown), f"pcs stonith describe {agent}"
-            problem = messages.OPTION_UNKNOWN(
-                where=where, names=names, agent=agent, describe=describe
-            )
+            problem = OPTION_UNKNOWN(where=where, names=names, agent=agent, describe=describe)
             found += at(f"options.{unknown[0]}", problem)
     return tuple(found)
 

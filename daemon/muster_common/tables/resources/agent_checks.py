@@ -7,8 +7,9 @@ reject no more than pcs 0.11 does.
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from muster_common.cib.pcs import pairs
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import resources as messages
+from muster_common.messages.tables.common import OPTION_UNKNOWN
 from muster_common.redaction import command_line
 from muster_common.spec.schema import Resource, Spec
 from muster_common.tables.checks import validate_each
@@ -75,7 +76,7 @@ def _validate(resource: Resource, metadata: Metadata) -> Iterator[Problem]:
     describe = f"pcs resource describe {agent}"
     unknown = ", ".join(sorted(resource.options.keys() - metadata.parameters - _TRACING))
     if unknown and metadata.parameters:
-        yield messages.OPTION_UNKNOWN(where=where, names=unknown, agent=agent, describe=describe)
+        yield OPTION_UNKNOWN(where=where, names=unknown, agent=agent, describe=describe)
     elif unknown:
         yield messages.UNIT_OPTIONS(where=where, names=unknown, agent=agent)
     missing = ", ".join(sorted(metadata.required - resource.options.keys()))

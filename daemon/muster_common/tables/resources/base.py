@@ -7,8 +7,8 @@ from xml.etree.ElementTree import Element
 from muster_common.cib import operations
 from muster_common.cib.pcs import pairs, scalar
 from muster_common.cib.tracked import Fragment, Read, Reading, read_pairs
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables.resources import CLONE_ID_INVALID, CLONE_WITHOUT_INSTANCES
 from muster_common.model.config_diff import Owner, PcsCommand, Place
 from muster_common.spec.schema import CIB_ID, Group, Options, Resource, StonithDevice
 from muster_common.tables.checks import at, validate_options
@@ -79,7 +79,7 @@ def validate_clone(where: str, cloned: Resource | Group) -> Iterator[Problem]:
         return
     yield from validate_options(f"{where} clone", "clone", cloned.clone)
     if not re.fullmatch(CIB_ID, clone_id(cloned)):
-        yield from at("clone.id", messages.CLONE_ID_INVALID(where=where, id=repr(clone_id(cloned))))
+        yield from at("clone.id", CLONE_ID_INVALID(where=where, id=repr(clone_id(cloned))))
     for name in ("clone-max", "clone-node-max"):
         if scalar(cloned.clone.get(name, 1)) == "0":
-            yield from at(f"clone.{name}", messages.CLONE_WITHOUT_INSTANCES(where=where, name=name))
+            yield from at(f"clone.{name}", CLONE_WITHOUT_INSTANCES(where=where, name=name))

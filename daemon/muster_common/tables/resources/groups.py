@@ -9,9 +9,9 @@ from xml.etree.ElementTree import Element
 from muster_common.cib import resources
 from muster_common.cib.pcs import assignments, pairs
 from muster_common.cib.tracked import Fragment, Reading, nonempty
-from muster_common.messages import spec as messages
-from muster_common.messages.cluster.files import DRIFT_CLONE_RENAMED, DRIFT_CLONED
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import resources as messages
+from muster_common.messages.tables.drift import DRIFT_CLONE_RENAMED, DRIFT_CLONED
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Stage
 from muster_common.redaction import is_secret
 from muster_common.spec.schema import Group, Resource, Spec

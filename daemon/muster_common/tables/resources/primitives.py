@@ -9,9 +9,9 @@ from muster_common.cib import reader, resources
 from muster_common.cib.pcs import interval, pairs
 from muster_common.cib.resources import agent_of
 from muster_common.cib.tracked import Fragment, Read, Reading, read_pairs, refused
-from muster_common.messages import spec as messages
-from muster_common.messages.cluster.files import DRIFT_RESOURCE_ADDED
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import resources as messages
+from muster_common.messages.tables.drift import DRIFT_RESOURCE_ADDED
 from muster_common.model.cluster import REMOTE_AGENT
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place
 from muster_common.redaction import is_secret

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from muster_common.messages.cluster.files import DRIFT_DELETED
+from muster_common.messages.tables.drift import DRIFT_DELETED
 from muster_common.model.config_diff import (
     Comparison,
     Operation,

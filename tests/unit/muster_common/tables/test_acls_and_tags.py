@@ -6,9 +6,9 @@ import pytest
 from pydantic import TypeAdapter
 
 from generated_specs import commands, problems
-from muster_common.messages import spec as spec_messages
-from muster_common.messages.cluster import settings as messages
 from muster_common.messages.message import Message
+from muster_common.messages.tables import acls as messages
+from muster_common.messages.tables.common import CIB_ID_TWICE, CIB_REFERENCE_UNKNOWN
 from muster_common.redaction import command_line
 from muster_common.spec.schema import Spec
 
@@ -32,7 +32,7 @@ def test_roles_are_made_before_their_accounts_and_a_tag_means_the_clone() -> Non
         f"{MAY.replace('read', 'write')}id = 'web'\n{ANNA}{ANNA.replace('user', 'group')}{TAG}"
     )
     twice = [problem.code for problem in problems(wanted)]
-    assert twice == [spec_messages.CIB_ID_TWICE.code]  # one id for an account and a group
+    assert twice == [CIB_ID_TWICE.code]  # one id for an account and a group
     assert [
         command_line(each.argv)
         for each in commands(wanted, "acl_role", "acl_user", "acl_group", "tag")
@@ -54,9 +54,9 @@ def test_roles_are_made_before_their_accounts_and_a_tag_means_the_clone() -> Non
             messages.ACL_ROLE_TWICE,
         ),
         (f"{ON}{ROLE}{MAY}", messages.ACL_PERMISSION_UNCLEAR),
-        (f"{ON}{ROLE}{MAY}id = 'web'", messages.CIB_REFERENCE_UNKNOWN),
-        (TAG, messages.CIB_REFERENCE_UNKNOWN),
-        (f"{WEB}{TAG.replace('shop', 'web')}", spec_messages.CIB_ID_TWICE),
+        (f"{ON}{ROLE}{MAY}id = 'web'", CIB_REFERENCE_UNKNOWN),
+        (TAG, CIB_REFERENCE_UNKNOWN),
+        (f"{WEB}{TAG.replace('shop', 'web')}", CIB_ID_TWICE),
     ],
 )
 def test_what_pcs_would_refuse_is_refused_before(text: str, message: Message) -> None:

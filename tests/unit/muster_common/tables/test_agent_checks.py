@@ -3,8 +3,9 @@
 import pytest
 
 from generated_specs import without_keys
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import resources as messages
+from muster_common.messages.tables.common import OPTION_UNKNOWN
 from muster_common.spec.schema import Cluster, Resource, Scalar, Spec
 from muster_common.tables.facts import Metadata
 from muster_common.tables.resources import agent_checks
@@ -51,7 +52,7 @@ OF_FILESYSTEM = {"agent": FILESYSTEM, "describe": f"pcs resource describe {FILES
     [
         (
             Resource("data", FILESYSTEM, options={**WHOLE, "devcie": "x"}),
-            messages.OPTION_UNKNOWN(where=DATA, names="devcie", **OF_FILESYSTEM),
+            OPTION_UNKNOWN(where=DATA, names="devcie", **OF_FILESYSTEM),
         ),
         (
             Resource("data", FILESYSTEM, options={"device": "x"}),

@@ -6,9 +6,9 @@ import pytest
 from pydantic import TypeAdapter
 
 from generated_specs import commands, problems
-from muster_common.messages import spec as messages
-from muster_common.messages.cluster.settings import ALERT_RECIPIENT_INVALID
 from muster_common.messages.message import Message
+from muster_common.messages.tables import common as messages
+from muster_common.messages.tables.alerts import ALERT_RECIPIENT_INVALID, ALERT_RECIPIENT_TWICE
 from muster_common.redaction import command_line
 from muster_common.spec.schema import Spec
 
@@ -38,7 +38,7 @@ def test_an_alert_is_made_before_its_recipients() -> None:
     ("text", "message"),
     [
         (MAIL + MAIL, messages.CIB_ID_TWICE),
-        (MAIL + TO + TO, messages.ALERT_RECIPIENT_TWICE),
+        (MAIL + TO + TO, ALERT_RECIPIENT_TWICE),
         (MAIL + "options = { password = 'x' }", messages.OPTION_SECRET),
         (MAIL + TO + "meta = { '--force' = 1 }", messages.OPTION_NAME_INVALID),
     ],

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from generated_specs import commands, compared, made, problems
-from muster_common.messages import bundles as messages
 from muster_common.messages.message import Message
+from muster_common.messages.tables import bundles as messages
 from muster_common.spec.loader import of_tables
 from muster_common.spec.schema import Spec
 from muster_common.tables import resource_ids

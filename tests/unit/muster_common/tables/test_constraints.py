@@ -7,8 +7,9 @@ import pytest
 from pydantic import TypeAdapter
 
 from generated_specs import commands, problems, without_keys
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Message
+from muster_common.messages.tables import constraints as messages
+from muster_common.messages.tables.common import CIB_ID_TWICE, PATTERN_INVALID
 from muster_common.redaction import command_line
 from muster_common.spec.schema import Cluster, Location, Spec
 from muster_common.tables.constraints import relations
@@ -130,9 +131,9 @@ def test_an_address_can_follow_the_promoted_instance() -> None:
         ),
         (
             'type = "location"\nresource = "a"\nnode = "one"\nid = "dbs"',
-            messages.CIB_ID_TWICE,
+            CIB_ID_TWICE,
         ),
-        ('type = "location"\nresource = "regexp%(a"\nnode = "one"', messages.PATTERN_INVALID),
+        ('type = "location"\nresource = "regexp%(a"\nnode = "one"', PATTERN_INVALID),
         *(
             (
                 f'type = "location"\nresource = "a"\nrule = "{rule}"',
@@ -171,7 +172,7 @@ def test_an_order_within_a_group_is_left_to_the_group(keys: str) -> None:
 def test_a_constraint_has_no_id_of_another_table(other: str) -> None:
     keys = 'type = "location"\nresource = "a"\nnode = "one"\nid = "x"'
     [problem] = without_keys(problems(spec(f"{other}[[constraint]]\n{keys}\n")))
-    assert problem == messages.CIB_ID_TWICE(name="x", count=2)
+    assert problem == CIB_ID_TWICE(name="x", count=2)
 
 
 def test_it_is_known_what_does_not_start_without_what() -> None:
@@ -191,7 +192,7 @@ def test_it_is_known_what_does_not_start_without_what() -> None:
 def test_an_id_is_given_once() -> None:
     first = 'type = "location"\nresource = "a"\nnode = "one"\nid = "x"'
     [problem] = without_keys(problems(constrained(first, first.replace("one", "two"))))
-    assert problem == messages.CIB_ID_TWICE(name="x", count=2)
+    assert problem == CIB_ID_TWICE(name="x", count=2)
 
 
 def test_two_constraints_of_the_same_resources_are_refused() -> None:

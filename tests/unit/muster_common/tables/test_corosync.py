@@ -6,8 +6,13 @@ import pytest
 from pydantic import TypeAdapter
 
 from generated_specs import live_cluster, made, problems
-from muster_common.messages.cluster import settings as messages
 from muster_common.messages.message import Message
+from muster_common.messages.tables import corosync as messages
+from muster_common.messages.tables.quorum import (
+    QUORUM_NEVER_WAITS,
+    QUORUM_WINDOW_UNUSED,
+    QUORUM_WITH_DEVICE,
+)
 from muster_common.model.config_diff import Part, Place
 from muster_common.spec.schema import Spec
 from muster_common.tables import corosync, quorum
@@ -152,7 +157,7 @@ def test_a_cluster_that_need_not_wait_says_so() -> None:
             "[corosync]\ntransport = { type = 'udpu' }\ncrypto = { hash = 'sha1' }",
             messages.COROSYNC_KNET_ONLY,
         ),
-        ("[quorum]\nlast_man_standing_window = 5", messages.QUORUM_WINDOW_UNUSED),
+        ("[quorum]\nlast_man_standing_window = 5", QUORUM_WINDOW_UNUSED),
     ],
 )
 def test_what_pcs_or_corosync_would_refuse_is_refused_before(text: str, message: Message) -> None:
@@ -164,7 +169,7 @@ def test_what_pcs_or_corosync_would_refuse_is_refused_before(text: str, message:
 def test_two_nodes_wait_for_each_other_unless_something_breaks_the_tie() -> None:
     alone = "[quorum]\nwait_for_all = false\n"
     [problem] = problems(spec(alone, size=2))
-    assert problem.code == messages.QUORUM_NEVER_WAITS.code
+    assert problem.code == QUORUM_NEVER_WAITS.code
     assert problems(spec(f"{alone}auto_tie_breaker = true", size=2)) == ()
     assert problems(spec(alone, size=3)) == ()
 
@@ -186,7 +191,7 @@ def test_a_quorum_device_is_added_to_the_running_cluster() -> None:
 
 def test_nothing_but_the_device_decides_which_part_goes_on() -> None:
     [problem] = problems(spec(f"{DEVICE}auto_tie_breaker = true"))
-    assert problem.code == messages.QUORUM_WITH_DEVICE.code
+    assert problem.code == QUORUM_WITH_DEVICE.code
     assert problems(spec(f"{DEVICE}wait_for_all = false", size=2)) == ()
 
 

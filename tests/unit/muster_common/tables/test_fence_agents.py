@@ -5,7 +5,7 @@ import pytest
 from generated_specs import agents
 from generated_specs import commands as built
 from muster_agent import fence_options
-from muster_common.messages.spec import SPEC_HOST_MAP_WRONG
+from muster_common.messages.tables.fencing import SPEC_HOST_MAP_WRONG
 from muster_common.model.cluster import Member
 from muster_common.spec.schema import Cluster, Fencing, Spec
 from muster_common.tables.fencing import fence_agents, stonith

@@ -7,9 +7,14 @@ from pydantic import TypeAdapter
 
 from generated_specs import agents
 from generated_specs import commands as built
-from muster_common.messages import spec as spec_messages
-from muster_common.messages.cluster import settings as messages
 from muster_common.messages.message import Message
+from muster_common.messages.tables import common as messages
+from muster_common.messages.tables.fencing import (
+    DISK_NOT_CUT_OFF,
+    LEVEL_DEVICE_UNKNOWN,
+    LEVEL_TWICE,
+    STONITH_CLUSTER_OPTION,
+)
 from muster_common.model.cluster import Member
 from muster_common.plan.validate import validate
 from muster_common.redaction import command_line
@@ -75,15 +80,15 @@ def test_a_level_can_be_for_some_nodes(target: str, told: str) -> None:
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        (FIRST, messages.LEVEL_DEVICE_UNKNOWN),
-        (SECOND + SECOND, messages.LEVEL_TWICE),
-        (SECOND + "target = 'regexp%(a'\n", spec_messages.PATTERN_INVALID),
-        (NET + DISK, messages.DISK_NOT_CUT_OFF),
-        (NET + DISK + FIRST + SECOND, messages.DISK_NOT_CUT_OFF),
-        (NET + "options = { stonith-timeout = '9s' }", messages.STONITH_CLUSTER_OPTION),
-        (NET + "meta = { password = 'x' }", spec_messages.OPTION_SECRET),
-        (NET + "meta = { '--force' = 1 }", spec_messages.OPTION_NAME_INVALID),
-        (NET + "options = { plugg = 1 }", spec_messages.OPTION_UNKNOWN),
+        (FIRST, LEVEL_DEVICE_UNKNOWN),
+        (SECOND + SECOND, LEVEL_TWICE),
+        (SECOND + "target = 'regexp%(a'\n", messages.PATTERN_INVALID),
+        (NET + DISK, DISK_NOT_CUT_OFF),
+        (NET + DISK + FIRST + SECOND, DISK_NOT_CUT_OFF),
+        (NET + "options = { stonith-timeout = '9s' }", STONITH_CLUSTER_OPTION),
+        (NET + "meta = { password = 'x' }", messages.OPTION_SECRET),
+        (NET + "meta = { '--force' = 1 }", messages.OPTION_NAME_INVALID),
+        (NET + "options = { plugg = 1 }", messages.OPTION_UNKNOWN),
     ],
 )
 def test_what_would_not_fence_is_refused(text: str, message: Message) -> None:

@@ -6,8 +6,9 @@ import pytest
 from pydantic import TypeAdapter
 
 from generated_specs import commands, problems
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Message
+from muster_common.messages.tables import nodes as messages
+from muster_common.messages.tables.common import OPTION_NAME_INVALID, OPTION_SECRET
 from muster_common.spec.schema import Spec
 from muster_common.tables import nodes
 
@@ -48,8 +49,8 @@ def test_a_table_is_for_the_nodes_that_have_all_it_names() -> None:
         ("attributes = { zone = 'x' }", messages.NODE_ATTRIBUTE_NOT_SETTABLE),
         ("attributes = { standby = 'on' }", messages.NODE_ATTRIBUTE_NOT_SETTABLE),
         ("attributes = { muster-leaves = true }", messages.NODE_ATTRIBUTE_NOT_SETTABLE),
-        ("attributes = { password = 'x' }", messages.OPTION_SECRET),
-        ("utilization = { '--force' = 1 }", messages.OPTION_NAME_INVALID),
+        ("attributes = { password = 'x' }", OPTION_SECRET),
+        ("utilization = { '--force' = 1 }", OPTION_NAME_INVALID),
         ("standby = true", messages.NODES_ALL_ON_STANDBY),
         ("name = 'a'", messages.NODE_WITHOUT_VALUES),
     ],

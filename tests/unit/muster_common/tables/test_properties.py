@@ -6,9 +6,11 @@ import pytest
 from pydantic import TypeAdapter
 
 from generated_specs import commands, problems
-from muster_common.messages import spec as messages
-from muster_common.messages.cluster.settings import DEFAULTS_RULE_INVALID
 from muster_common.messages.message import Message
+from muster_common.messages.tables import properties as messages
+from muster_common.messages.tables.common import OPTION_NAME_INVALID, OPTION_SECRET
+from muster_common.messages.tables.defaults import DEFAULT_NOT_SETTABLE
+from muster_common.messages.tables.defaults_sets import DEFAULTS_RULE_INVALID
 from muster_common.redaction import command_line
 from muster_common.spec.schema import Spec
 
@@ -54,9 +56,9 @@ def test_the_tables_add_to_the_values_of_muster_or_replace_them() -> None:
         ("[property]\nstonith-watchdog-timeout = 10", messages.PROPERTY_NOT_SETTABLE),
         ("[property]\nmaintenance-mode = true", messages.PROPERTY_NOT_SETTABLE),
         ("[property]\ncluster-name = 'db'", messages.PROPERTY_NOT_SETTABLE),
-        ("[resource-defaults]\nis-managed = false", messages.DEFAULT_NOT_SETTABLE),
-        ("[resource-defaults]\n--force = 1", messages.OPTION_NAME_INVALID),
-        ("[resource-op-defaults]\npassword = 'x'", messages.OPTION_SECRET),
+        ("[resource-defaults]\nis-managed = false", DEFAULT_NOT_SETTABLE),
+        ("[resource-defaults]\n--force = 1", OPTION_NAME_INVALID),
+        ("[resource-op-defaults]\npassword = 'x'", OPTION_SECRET),
     ],
 )
 def test_what_pcs_or_muster_cannot_do_is_refused_before_a_cluster_is_founded(

@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 
 from generated_specs import problems
-from muster_common.messages.cluster import remote_nodes as messages
 from muster_common.messages.message import Message
+from muster_common.messages.tables import remote as messages
 from muster_common.spec.loader import load
 from muster_common.spec.schema import Spec, Tags
 

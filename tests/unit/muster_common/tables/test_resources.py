@@ -6,9 +6,24 @@ from ipaddress import IPv4Address, IPv4Network
 import pytest
 
 from generated_specs import agents, commands, problems, without_keys
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Message, Problem
-from muster_common.messages.spec import ROUTE_TABLE_ROLE_UNUSABLE
+from muster_common.messages.tables import addresses as messages
+from muster_common.messages.tables.common import (
+    CIB_ID_TWICE,
+    OPTION_NAME_INVALID,
+    OPTION_NOT_PRINTABLE,
+    OPTION_SECRET,
+)
+from muster_common.messages.tables.resources import (
+    CLONE_ID_INVALID,
+    CLONE_IN_GROUP,
+    CLONE_WITHOUT_INSTANCES,
+    GROUP_EMPTY,
+    GROUP_TWICE,
+    GROUP_WITH_ADDRESS_CLONED,
+    OPERATION_INTERVAL_TWICE,
+    OPERATION_NAME_INVALID,
+)
 from muster_common.model.cloud import Instance
 from muster_common.model.config_diff import PcsCommand
 from muster_common.spec.schema import (
@@ -167,7 +182,7 @@ def test_two_operations_of_one_interval_are_refused(
     first: Options, second: Options, *, refused: bool
 ) -> None:
     db = Resource("db", "ocf:pacemaker:Stateful", operations={"monitor": (first, second)})
-    twice = messages.OPERATION_INTERVAL_TWICE(where="[[resource]] db", name="monitor")
+    twice = OPERATION_INTERVAL_TWICE(where="[[resource]] db", name="monitor")
     assert without_keys(problems(spec(resource=(db,)), SUBNET)) == ((twice,) if refused else ())
 
 
@@ -181,11 +196,11 @@ def test_the_id_of_a_clone_is_its_name_and_no_meta_attribute() -> None:
     assert len(plan(spec(resource=(only,)))) == 2
     wrong = replace(named, clone={"id": "--force"})
     assert without_keys(problems(spec(resource=(wrong,)), SUBNET)) == (
-        messages.CLONE_ID_INVALID(where="[[resource]] one", id="'--force'"),
+        CLONE_ID_INVALID(where="[[resource]] one", id="'--force'"),
     )
     other = Resource("ones", "systemd:two")
     assert without_keys(problems(spec(resource=(named, other)), SUBNET)) == (
-        messages.CIB_ID_TWICE(name="ones", count=2),
+        CIB_ID_TWICE(name="ones", count=2),
     )
 
 
@@ -198,33 +213,33 @@ CLONED = Resource("one", "systemd:one", clone=True)
         (
             replace(CLONED, group="networking-group"),
             (),
-            messages.CLONE_IN_GROUP(resource="one", group="networking-group"),
+            CLONE_IN_GROUP(resource="one", group="networking-group"),
         ),
         (
             replace(CLONED, clone={"clone-max": 0}),
             (),
-            messages.CLONE_WITHOUT_INSTANCES(where="[[resource]] one", name="clone-max"),
+            CLONE_WITHOUT_INSTANCES(where="[[resource]] one", name="clone-max"),
         ),
         (
             replace(CLONED, clone={"--x": 1}),
             (),
-            messages.OPTION_NAME_INVALID(where="[[resource]] one clone", name="'--x'"),
+            OPTION_NAME_INVALID(where="[[resource]] one clone", name="'--x'"),
         ),
-        (CLONED, (Group("nobody"),), messages.GROUP_EMPTY(group="nobody")),
+        (CLONED, (Group("nobody"),), GROUP_EMPTY(group="nobody")),
         (
             CLONED,
             (Group("networking-group"), Group("networking-group")),
-            messages.GROUP_TWICE(group="networking-group", count=2),
+            GROUP_TWICE(group="networking-group", count=2),
         ),
         (
             CLONED,
             (Group("networking-group", clone=True),),
-            messages.GROUP_WITH_ADDRESS_CLONED(group="networking-group", address=PRIVATE),
+            GROUP_WITH_ADDRESS_CLONED(group="networking-group", address=PRIVATE),
         ),
         (
             CLONED,
             (Group("networking-group", meta={"a b": 1}),),
-            messages.OPTION_NAME_INVALID(where="[[group]] networking-group meta", name="'a b'"),
+            OPTION_NAME_INVALID(where="[[group]] networking-group meta", name="'a b'"),
         ),
         (replace(CLONED, id="one-clone", clone=False), (), None),
     ],
@@ -239,7 +254,7 @@ def test_what_cannot_be_cloned_is_refused(
 def test_a_clones_own_name_is_taken() -> None:
     other = Resource("one-clone", "systemd:two")
     [problem] = without_keys(problems(spec(resource=(CLONED, other)), SUBNET))
-    assert problem == messages.CIB_ID_TWICE(name="one-clone", count=2)
+    assert problem == CIB_ID_TWICE(name="one-clone", count=2)
 
 
 def test_addresses_lead_their_group() -> None:
@@ -291,7 +306,7 @@ def test_the_first_and_last_free_address_can_float(last: str) -> None:
 )
 def test_a_name_is_wanted_once_in_the_cib(resource: Resource) -> None:
     [problem] = without_keys(problems(spec(Address(PRIVATE), resource=(resource,)), SUBNET))
-    assert problem == messages.CIB_ID_TWICE(name=resource.id, count=2)
+    assert problem == CIB_ID_TWICE(name=resource.id, count=2)
 
 
 @pytest.mark.parametrize(
@@ -299,28 +314,28 @@ def test_a_name_is_wanted_once_in_the_cib(resource: Resource) -> None:
     [
         (
             Resource("a", "systemd:a", options={"--force": "x"}),
-            messages.OPTION_NAME_INVALID,
+            OPTION_NAME_INVALID,
             "'--force'",
         ),
-        (Resource("a", "systemd:a", meta={"-f": "x"}), messages.OPTION_NAME_INVALID, "'-f'"),
+        (Resource("a", "systemd:a", meta={"-f": "x"}), OPTION_NAME_INVALID, "'-f'"),
         (
             Resource("a", "systemd:a", operations={"--wait": {"interval": "1s"}}),
-            messages.OPERATION_NAME_INVALID,
+            OPERATION_NAME_INVALID,
             "'--wait'",
         ),
         (
             Resource("a", "systemd:a", operations={"monitor": {"a b": 1}}),
-            messages.OPTION_NAME_INVALID,
+            OPTION_NAME_INVALID,
             "'a b'",
         ),
         (
             Resource("a", "ocf:heartbeat:pgsql", options={"rep_password": "x"}),
-            messages.OPTION_SECRET,
+            OPTION_SECRET,
             "rep_password",
         ),
         (
             Resource("a", "systemd:a", options={"text": "one\ntwo"}),
-            messages.OPTION_NOT_PRINTABLE,
+            OPTION_NOT_PRINTABLE,
             "text",
         ),
     ],
@@ -476,4 +491,4 @@ def test_a_shared_vpcs_route_tables_need_the_distributions_agent() -> None:
         agent=AddressAgent.MUSTER,
     )
     [refusal] = floating_ip_checks.validate_overlay(address, (SUBNET,))
-    assert refusal.code == ROUTE_TABLE_ROLE_UNUSABLE.code
+    assert refusal.code == messages.ROUTE_TABLE_ROLE_UNUSABLE.code

@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from generated_specs import problems, without_keys
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.tables import shared_disks as messages
 from muster_common.model.cloud import Instance, InstanceState, InstanceType, Volume
 from muster_common.spec.schema import (
     Cluster,

@@ -7,8 +7,9 @@ import pytest
 from generated_specs import agents, without_keys
 from generated_specs import commands as built
 from muster_common.cib import reader
-from muster_common.messages import spec as messages
 from muster_common.messages.message import Message
+from muster_common.messages.tables import common as messages
+from muster_common.messages.tables.fencing import SPEC_HOST_MAP_WRONG
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import Member
 from muster_common.model.config_diff import PcsCommand
@@ -294,5 +295,5 @@ def test_a_given_map_that_would_fence_wrongly_is_refused() -> None:
     swapped = f"{one.name}:{other.instance_id};{other.name}:{one.instance_id}"
     options: dict[str, Scalar] = {"pcmk_host_map": f"{swapped};{third.name}:{third.instance_id}"}
     [problem] = stonith.validate(spec(options=options), MEMBERS[:3], PARAMETERS)
-    assert problem.code == messages.SPEC_HOST_MAP_WRONG.code
+    assert problem.code == SPEC_HOST_MAP_WRONG.code
     assert all(name in problem.params["why"] for name in (one.name, other.name))

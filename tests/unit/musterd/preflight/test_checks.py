@@ -9,11 +9,8 @@ import pytest
 from muster_common.messages import aws, peers, phases
 from muster_common.messages.host import CLOUD_SETUP_ON, PROGRAM_NOT_INSTALLED
 from muster_common.messages.message import Problem, Severity
-from muster_common.messages.spec import (
-    ADDRESS_IN_SEVERAL_SUBNETS,
-    NO_CLUSTER_NAME,
-    SOURCE_DEST_CHECK_ON,
-)
+from muster_common.messages.spec import NO_CLUSTER_NAME
+from muster_common.messages.tables.addresses import ADDRESS_IN_SEVERAL_SUBNETS, SOURCE_DEST_CHECK_ON
 from muster_common.model.cloud import Contact, GroupRule
 from muster_common.model.node_facts import CorosyncConfig
 from muster_common.spec.schema import Address, AddressKind, Corosync, Fencing, Quorum, QuorumDevice

@@ -16,7 +16,7 @@ from muster_common.messages.phases import (
     PEER_LOST,
     PEER_TERMINATED,
 )
-from muster_common.messages.spec import SOURCE_DEST_CHECK_ON
+from muster_common.messages.tables.addresses import SOURCE_DEST_CHECK_ON
 from muster_common.model.cluster import (
     ClusterNode,
     ClusterResource,

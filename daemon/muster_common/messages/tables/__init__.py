@@ -1,0 +1,1 @@
+"""Messages about the tables of the spec, in one module for each table."""
