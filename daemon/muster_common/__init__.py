@@ -1,1 +1,1 @@
-"""What the daemon and the root helper share: values, the spec, Pacemaker's configuration."""
+"""Code shared by the daemon and the root helper: models, the spec and the CIB."""

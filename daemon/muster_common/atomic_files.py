@@ -1,23 +1,23 @@
-"""Files replaced as a whole, and the hosts file, which is only ever appended to."""
+"""Atomic file replacement, and appends to the hosts file."""
 
 import os
 from pathlib import Path
 
 
 def replace(path: Path, content: bytes, mode: int, owner: tuple[int, int] | None = None) -> None:
-    """Write `content` beside `path`, make it durable, rename it into place.
+    """Write `content` next to `path`, sync it, and rename it into place.
 
-    A crash leaves the old file or the new one, and at most a `.muster-new` beside it.
+    A crash leaves the old file or the new one, and at most a `.muster-new` next to it.
 
     Args:
-        path: the file; its folder must exist.
-        content: all of it.
-        mode: of the new file, from its first instant.
-        owner: user and group ids; those that any new file gets there when None.
+        path: the file; its directory must exist.
+        content: the complete content.
+        mode: the new file's mode, set at creation.
+        owner: user and group ids; None for the defaults in that directory.
 
     Raises:
-        OSError: the folder is missing, full or read-only. The file holds its old content, unless
-            only the last step failed, which makes the rename itself durable.
+        OSError: the directory is missing, full or read-only. The file keeps its old content, unless
+            only the final sync of the rename failed.
     """
     beside = path.with_name(f"{path.name}.muster-new")
     beside.unlink(missing_ok=True)
@@ -35,10 +35,10 @@ def replace(path: Path, content: bytes, mode: int, owner: tuple[int, int] | None
 
 
 def append(path: Path, lines: tuple[str, ...]) -> None:
-    """Add whole lines to a text file with one write, making it if needed.
+    """Append whole lines to a text file in one write, creating it if needed.
 
-    The hosts file may be a mount of its own in our sandbox, so it cannot be replaced by a rename.
-    A last line that lacks its end, from a torn write of anybody, is ended first.
+    The hosts file may be a separate mount in the sandbox, so a rename cannot replace it. An
+    unterminated last line, left by any writer's torn write, is terminated first.
     """
     old = path.read_bytes() if path.exists() else b""
     start = b"\n" if old and not old.endswith(b"\n") else b""
@@ -61,7 +61,7 @@ def remove(path: Path) -> bool:
 
 
 def sync_folder(folder: Path) -> None:
-    """Make renames and removals in a folder durable."""
+    """Make renames and removals in a directory durable."""
     descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
         os.fsync(descriptor)

@@ -3,7 +3,7 @@
 MusterError
 ├── SettingsError      the spec: names file and key
 │   └── NoClusterError no cluster is named yet: the node waits
-├── MetadataError      IMDS: off, tags off, not answering
+├── MetadataError      IMDS: off, tags off, unreachable
 ├── CloudError         EC2: refused, throttled, unreachable, wrong
 ├── SecretError        the token: not readable, malformed
 ├── PeerError          a peer: unreachable, or it rejected us
@@ -18,7 +18,7 @@ from muster_common.messages.message import Problem
 
 
 class MusterError(Exception):
-    """An outcome that is reported to people, as one message of the catalogue."""
+    """An error that is reported to users as one message of the catalogue."""
 
     def __init__(self, problem: Problem) -> None:
         super().__init__(problem.sentence)
@@ -41,12 +41,12 @@ class MusterError(Exception):
 
     @property
     def fix(self) -> str:
-        """Return what to type or change next."""
+        """Return the suggested command or change."""
         return self.problem.fix
 
     @property
     def sentence(self) -> str:
-        """Return one line: what, and why where it is known."""
+        """Return one line: the problem, and its cause if known."""
         return self.problem.sentence
 
 
@@ -55,23 +55,23 @@ class SettingsError(MusterError):
 
 
 class NoClusterError(SettingsError):
-    """Nothing names a cluster, or it is not read yet: not a mistake, the node simply waits."""
+    """No source names a cluster, or it is not read yet; the node waits for one."""
 
 
 class MetadataError(MusterError):
-    """IMDS did not answer with what the node needs."""
+    """IMDS did not return data that the node needs."""
 
 
 class UnfitError(MetadataError):
-    """IMDS or EC2 shows that an instance is unfit for a cluster; only a person can change that."""
+    """IMDS or EC2 shows that an instance is unfit for a cluster; an administrator must fix it."""
 
 
 class TagsOffError(MetadataError):
-    """IMDS has no tags of this instance: that is an answer."""
+    """IMDS responded, but exposes no tags for this instance."""
 
 
 class CloudErrorKind(StrEnum):
-    """Why EC2 gave no answer. None of these is ever read as "no instances"."""
+    """The reason why an EC2 call failed. None is ever interpreted as "no instances"."""
 
     REFUSED = "refused"
     THROTTLED = "throttled"
@@ -92,7 +92,7 @@ class SecretError(MusterError):
 
 
 class PeerError(MusterError):
-    """A call to a peer failed; `rejected` is True for a refusal, False for silence."""
+    """A call to a peer failed; `rejected` is True for a refusal, False for no response."""
 
     def __init__(self, problem: Problem, *, rejected: bool) -> None:
         super().__init__(problem)
@@ -116,4 +116,4 @@ class AgentError(MusterError):
 
 
 class StoreError(MusterError):
-    """A file of our own state exists but cannot be trusted; the node waits for a person."""
+    """A state file exists but cannot be trusted; the node waits for an administrator."""

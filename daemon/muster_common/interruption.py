@@ -1,4 +1,4 @@
-"""What EC2 announces that it will do to an instance, in the instance's own metadata.
+"""Parses the interruptions that EC2 announces in the instance metadata.
 
 Formats: EC2 User Guide, "Scheduled events for your instances" and "Spot Instance interruption
 notices"; EC2 Auto Scaling User Guide, "Retrieve the target lifecycle state through instance
@@ -22,7 +22,8 @@ PATHS = {
 
 AHEAD = 900.0
 """Seconds before an interruption at which resources leave the node: a move takes half a minute,
-and nodes are emptied one after another."""
+and nodes are drained one after another.
+"""
 
 _TIME = "%d %b %Y %H:%M:%S GMT"  # of scheduled events; the others use RFC 3339
 _OVER = {"completed", "canceled"}
@@ -35,11 +36,11 @@ class Interruption:
 
     Attributes:
         kind: one of `PATHS`.
-        id: one word that tells it from others.
-        what: what EC2 will do, such as `system-reboot` or `terminate`.
-        at: when, as RFC 3339; as EC2 wrote it if that is no time.
-        why: EC2's own description.
-        begins: the same as `at` in seconds since 1970; infinity if it cannot be read.
+        id: a unique, single-word identifier.
+        what: EC2's action, such as `system-reboot` or `terminate`.
+        at: the time in RFC 3339, or EC2's original text if it cannot be parsed.
+        why: EC2's description.
+        begins: `at` in seconds since 1970; infinity if it cannot be parsed.
     """
 
     kind: str
@@ -51,7 +52,7 @@ class Interruption:
 
 
 def announced(documents: Mapping[str, str]) -> tuple[Interruption, ...]:
-    """Return what the documents (keys of `PATHS`) announce and is not over."""
+    """Return the pending or ongoing interruptions in the documents (keys of `PATHS`)."""
     found = list(_scheduled(documents.get(SCHEDULED, "")))
     spot = _decoded(documents.get(SPOT, ""))
     if isinstance(spot, dict) and spot.get("action"):
@@ -67,7 +68,7 @@ def imminent(interruptions: Iterable[Interruption], wall: float) -> str:
     """Return the id of the first interruption for which resources must leave now, "" for none.
 
     Args:
-        interruptions: what is announced.
+        interruptions: the announced interruptions.
         wall: seconds since 1970.
     """
     soon = [one for one in interruptions if one.begins - wall <= AHEAD]

@@ -1,9 +1,9 @@
-"""What must not be shown: the one net for secrets under everything that people can read.
+"""Redacts secrets from all user-visible output.
 
-Neither the spec nor the CIB is a place for a password, and `pcs_arguments` refuses one in the spec.
-But a resource that somebody made by hand may have one, a spec can be read before it is refused, and
-an agent's error may repeat what it was given. OCF metadata marks no parameter as secret, so names
-decide.
+Neither the spec nor the CIB should hold a password, and validation rejects one in the spec. But a
+manually created resource may have one, a spec can be read before it is rejected, and an agent's
+error may echo its input. OCF metadata marks no parameter as secret, so secrets are recognized by
+name.
 """
 
 import re
@@ -80,7 +80,7 @@ _ENTITIES = (
 
 
 def is_secret(name: str) -> bool:
-    """Return True if what goes by this name is a secret."""
+    """Return True if this name denotes a secret."""
     return _ends_as_secret(name[-_LONGEST:])
 
 
@@ -93,12 +93,12 @@ def _ends_as_secret(name: str) -> bool:
 
 
 def shown(name: str, value: str) -> str:
-    """Return a value of the spec or the CIB as it may be shown; it may be in any syntax."""
+    """Return a redacted value of the spec or the CIB; it may be in any syntax."""
     return HIDDEN if _hides(name, value) else _plain(_without_keys(value))
 
 
 def logged(name: str, text: str) -> str:
-    """Return a field of a log line or an event as it may be shown: see `redact`."""
+    """Return a redacted field of a log line or an event: see `redact`."""
     return _shown(name, text, 0)
 
 
@@ -148,10 +148,10 @@ def _without_keys(text: str) -> str:
 
 
 def redact_output(text: str) -> str:
-    """Return what another program has printed or a file contains, as it may be shown.
+    """Return another program's output or a file's content, redacted.
 
-    It knows more ways to write a secret than `redact`, which reads muster's own sentences: XML,
-    JSON, configuration files, options, private keys.
+    It recognizes more formats than `redact`, which handles muster's own messages: XML, JSON,
+    configuration files, options and private keys.
     """
     text = _without_keys(text)
     parts, end = [], 0
@@ -199,7 +199,7 @@ def _tag(tag: str) -> str:
 
 
 def command_line(argv: Iterable[str]) -> str:
-    """Return a command line as it may be shown, quoted for a shell.
+    """Return a redacted command line, quoted for a shell.
 
     `(hidden)` is never quoted, even within a value: the shell rejects its parentheses, so the
     command cannot run and store it in place of the secret.
@@ -221,11 +221,11 @@ def _option_name(word: object) -> str:
 
 
 def tree(value: Any, name: str = "") -> Any:
-    """Return nested plain values as they may be shown.
+    """Return nested plain values, redacted.
 
     Args:
         value: a table, a list or a value.
-        name: the key that it stands under.
+        name: its key.
     """
     if isinstance(value, dict):
         return {key: tree(below, key) for key, below in value.items()}

@@ -1,4 +1,4 @@
-"""Whether only root decides what a path leads to."""
+"""Checks that only root can change what a path resolves to."""
 
 import errno
 import os
@@ -9,18 +9,18 @@ _MOST_LINKS = 40  # as the kernel (path_resolution(7))
 
 
 def open_step(path: Path, root: Path = Path("/"), *, sticky: bool = True) -> Path | None:
-    """Return the first folder, link or file on the way that others can change, None if none.
+    """Return the first path component that other users can change, or None.
 
-    Links are followed one by one: a link in the middle of a chain shows in neither the path as
-    written nor the resolved one.
+    Links are followed one by one: a link in the middle of a chain appears in neither the original
+    nor the resolved path.
 
     Args:
-        path: absolute, below `root`.
-        root: where the way begins, and where absolute links lead to.
-        sticky: whether a folder like /tmp may be on the way; nobody can replace root's files there.
+        path: an absolute path below `root`.
+        root: the starting directory, against which absolute links are resolved too.
+        sticky: whether to allow directories like /tmp, where nobody can replace root's files.
 
     Raises:
-        OSError: a step does not exist, or the links form a loop.
+        OSError: a component does not exist, or the links form a loop.
     """
     here, ahead, links = root, list(path.absolute().relative_to(root).parts), 0
     while ahead:

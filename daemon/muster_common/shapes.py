@@ -1,6 +1,6 @@
-"""pydantic's reader and writer of a type, made once and only when it is needed.
+"""Lazily created, cached pydantic type adapters.
 
-One takes up to 45 ms and 100 KiB, and a node never sees most types.
+Each takes up to 45 ms and 100 KiB, and a node never uses most types.
 """
 
 from typing import Any, TypeVar
@@ -13,7 +13,7 @@ _MADE: dict[type, TypeAdapter[Any]] = {}
 
 
 def adapter(shape: type[Shape]) -> TypeAdapter[Shape]:
-    """Return what validates and dumps values of a type."""
+    """Return the adapter that validates and dumps values of a type."""
     if shape not in _MADE:
         _MADE[shape] = TypeAdapter(shape)
     return _MADE[shape]

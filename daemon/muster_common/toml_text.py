@@ -69,7 +69,7 @@ def loads(content: bytes) -> dict[str, Any]:
 
 
 def repaired(text: str) -> str:
-    """Return the text without what copying adds: a fence, typographic spaces, quotes and dashes.
+    """Return the text without paste artefacts: a fence, typographic spaces, quotes and dashes.
 
     Strings are never changed, so valid TOML keeps its meaning. Lines keep their numbers.
 

@@ -1,4 +1,4 @@
-"""What muster knows about workloads: their agents, ports and safety prerequisites, with sources.
+"""Known workloads: their agents, ports and safety prerequisites, with sources.
 
 `muster check` reports `warnings`. `muster doctor` also probes `ports` between the nodes, and has
 root read each workload's `configuration`. The templates open `Workload.ports`.
@@ -35,13 +35,13 @@ class Workload:
     Attributes:
         name: also the name of its example in packaging/examples.
         agents: the agents' types, of any provider.
-        service: who uses the ports, as messages name it.
+        service: the service that uses the ports, as messages name it.
         sources: where these facts come from.
         ports: the TCP ranges (first, last) that its example needs between the nodes.
         probed: returns the ports that one resource needs.
         fragile: whether a test connection can disturb the running service.
         rules: checks that need only the spec.
-        configuration: what root checks on each node.
+        configuration: the file that root checks on each node.
     """
 
     name: str

@@ -1,1 +1,1 @@
-"""Pacemaker's and Corosync's own formats: readers for the CIB, corosync.conf and crm_mon; pcs."""
+"""Readers for the CIB, corosync.conf and crm_mon output, and formatting of pcs arguments."""

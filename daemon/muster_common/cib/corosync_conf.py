@@ -1,4 +1,4 @@
-"""corosync.conf: parse it, see whose it is, set its uuid. Format: corosync.conf(5)."""
+"""Parses corosync.conf, identifies its cluster, and sets its uuid. Format: corosync.conf(5)."""
 
 import re
 from collections.abc import Mapping
@@ -11,7 +11,7 @@ if TYPE_CHECKING:  # it loads pydantic, and Corosync waits for muster-rejoin
 
 
 class BrokenConfigError(ValueError):
-    """The text is no corosync.conf; the message says where and why."""
+    """The text is not a valid corosync.conf; the message gives the location and reason."""
 
 
 @dataclass
@@ -112,7 +112,7 @@ def is_stub(conf: Section) -> bool:
 
 
 def difference(listed: Mapping[str, str], identity: "Identity") -> str:
-    """Return in words how listed nodes (name -> address) differ from the members, "" if not."""
+    """Describe how listed nodes (name -> address) differ from the members, "" if not."""
     wanted = {(member.name, str(member.address)) for member in identity.members}
     there = set(listed.items())
     if there == wanted:
@@ -123,7 +123,7 @@ def difference(listed: Mapping[str, str], identity: "Identity") -> str:
 
 
 def with_uuid(text: str, uuid: str) -> str:
-    """Return the file with `totem.cluster_uuid` set, replacing the one pcs made up.
+    """Return the file with `totem.cluster_uuid` set, replacing the one pcs generated.
 
     An older pcs writes none; Corosync keeps any totem key it does not know in its map.
 

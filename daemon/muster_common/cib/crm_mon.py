@@ -1,8 +1,8 @@
 """crm_mon's XML, read in one place for daemon and root helper.
 
 Format: Pacemaker's schemas crm_mon-*.rng and nodes-*.rng (root `pacemaker-result` since 2.1,
-`crm_mon` in 2.0). A node is online here only if every attribute that speaks against it is "false":
-what this module does not understand never counts as healthy.
+`crm_mon` in 2.0). A node counts as online only if every attribute that indicates otherwise is
+"false": an unrecognized state never counts as healthy.
 """
 
 import html
@@ -212,7 +212,7 @@ def being_fenced(root: Element) -> frozenset[str]:
 
 
 def on_standby(root: Element) -> frozenset[str]:
-    """Return the names of the members that run no resources, because somebody said so."""
+    """Return the names of the members in standby."""
     return frozenset(node.get("name", "") for node in _members(root) if _is(node, "standby"))
 
 
@@ -345,7 +345,7 @@ class _Around:
     promotable: bool = False
 
     def inside(self, element: Element) -> "_Around":
-        """Return the same for what is inside of one more; the outermost decides."""
+        """Return the context inside one more enclosing element; the outermost takes precedence."""
         name = element.get("id", "")
         # What a failed stop has blocked is not managed either, but nobody asked for that.
         unmanaged = element.get("managed") == "false" and not _is(element, "blocked")

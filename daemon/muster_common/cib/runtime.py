@@ -56,7 +56,7 @@ def is_agent_property(held: Element, name: str) -> bool:
 
 
 def is_temporary(owner: Element, held: Element, pair: Element) -> bool:
-    """Return True for an nvpair by which an administrator holds something for a while."""
+    """Return True for an nvpair that is an administrator's temporary state."""
     return _off(owner, held, pair.get("name", "")) is not None
 
 

@@ -1,1 +1,1 @@
-"""The catalogue: every sentence that daemon and root helper say to people, each with its code."""
+"""The message catalogue: all user-facing text of the daemon and root helper, with codes."""

@@ -1,4 +1,4 @@
-"""What can be wrong with AWS as a node sees it: API, credentials, instance metadata, the token."""
+"""Problems with AWS as seen from a node: API, credentials, instance metadata and the token."""
 
 from muster_common.messages.message import Message, Severity
 

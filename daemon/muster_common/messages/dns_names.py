@@ -1,4 +1,4 @@
-"""What is said about `[[address]]` with `kind = "dns"`: hosted zones, records, and who follows."""
+"""Messages about `[[address]]` with `kind = "dns"`: hosted zones, records and dependents."""
 
 from muster_common.messages.message import Message, Severity
 

@@ -1,4 +1,4 @@
-"""Why fence_muster failed, for Pacemaker's log, and what limits the fence agents of EC2."""
+"""Failures of fence_muster, for Pacemaker's log, and limitations of the EC2 fence agents."""
 
 from muster_common.messages.message import Message, Severity
 

@@ -1,4 +1,4 @@
-"""What root's programs say of the host: requests to the helper, programs, services."""
+"""Messages from root's programs about the host: helper requests, programs and services."""
 
 from muster_common.messages.message import Message, Severity
 

@@ -1,4 +1,4 @@
-"""A `Message` is an entry of the catalogue; called with its parameters it gives a `Problem`.
+"""A `Message` is a catalogue entry; calling it with parameters returns a `Problem`.
 
 Code compares codes, never sentences, so the wording can be improved without changing behaviour:
 
@@ -16,7 +16,7 @@ from muster_common.redaction import redact
 
 
 class Severity(StrEnum):
-    """How much a problem matters; what a node does or waits for is `ok`."""
+    """The severity of a problem; progress and waiting messages are `ok`."""
 
     ERROR = "error"
     WARNING = "warning"
@@ -26,14 +26,14 @@ class Severity(StrEnum):
 
 @dataclass(frozen=True)
 class Problem:
-    """Something that a person should know.
+    """A condition that is reported to the user.
 
     Attributes:
-        code: what programs compare; never changes once released.
-        what: what happened, or is the case.
+        code: the identifier for programs; never changes once released.
+        what: the event or condition.
         why: the cause, as far as it is known.
-        fix: what to type or change next; "" when there is nothing to do.
-        severity: how much it matters.
+        fix: the suggested command or change; "" if no action is needed.
+        severity: its severity.
         params: the values that the sentences contain, by name.
     """
 
@@ -46,7 +46,7 @@ class Problem:
 
     @property
     def sentence(self) -> str:
-        """Return one line: what, and why where it is known."""
+        """Return one line: the problem, and its cause if known."""
         return f"{self.what}: {self.why}" if self.why else self.what
 
     def having(self, severity: Severity) -> "Problem":
@@ -59,11 +59,11 @@ class Problem:
 
 
 Problems = tuple[Problem, ...]
-"""What is said together, in this order; empty for nothing."""
+"""Problems that are reported together, in order; may be empty."""
 
 
 def sentence(problems: Problems) -> str:
-    """Return several problems as people read them."""
+    """Format several problems for display."""
     return "; ".join(problem.sentence for problem in problems)
 
 
@@ -72,7 +72,7 @@ class Message:
     """One entry of the catalogue; `{name}` in its texts stands for a parameter.
 
     Raises:
-        ValueError: the code is taken.
+        ValueError: the code is a duplicate.
     """
 
     code: str
@@ -84,7 +84,7 @@ class Message:
     catalogue: ClassVar[dict[str, "Message"]] = {}
 
     def __post_init__(self) -> None:
-        """Enter the catalogue."""
+        """Register the message in the catalogue."""
         if self.code in self.catalogue:
             raise ValueError(f"two messages have the code {self.code}")
         self.catalogue[self.code] = self
@@ -92,7 +92,7 @@ class Message:
     def __call__(self, **params: object) -> Problem:
         """Return the problem with these parameters, each as its `str`.
 
-        They may repeat what pcs, an agent or AWS printed, so secrets are taken out of them.
+        They may quote output of pcs, an agent or AWS, so secrets are redacted.
         """
         texts = {name: redact(str(value)) for name, value in params.items()}
         # A forgotten parameter must not hide the problem itself; a test finds it in the source.

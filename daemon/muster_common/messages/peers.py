@@ -1,4 +1,4 @@
-"""What can go wrong between nodes, and what callers of musterd's APIs can be told."""
+"""Problems between nodes, and the error responses of musterd's APIs."""
 
 from muster_common.messages.message import Message, Severity
 

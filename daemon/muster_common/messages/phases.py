@@ -1,4 +1,4 @@
-"""Where a node stands, what it does and waits for; what is wrong with it and with its cluster."""
+"""Messages about a node's phase and progress, and problems with the node or its cluster."""
 
 from muster_common.messages.message import Message, Severity
 

@@ -1,7 +1,7 @@
 """Problems with user data.
 
 `muster-user-data` passes a code to musterd, which reports the message. docs/user-data.md lists the
-ones made by `_invalid`; a test compares them.
+ones created by `_invalid`; a test compares them.
 """
 
 from muster_common.messages.message import Message

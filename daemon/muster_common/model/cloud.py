@@ -24,7 +24,7 @@ class Node:
 class InstanceState(StrEnum):
     """EC2's instance states (API reference, InstanceState).
 
-    One that EC2 invents later is UNKNOWN: such an instance is neither gone nor known to run.
+    A state that EC2 adds later maps to UNKNOWN: neither terminated nor known to be running.
     """
 
     PENDING = "pending"
@@ -78,7 +78,7 @@ class Instance:
 
 @dataclass(frozen=True)
 class InstanceType:
-    """What every instance of a type can have, from DescribeInstanceTypes."""
+    """The capabilities of an instance type, from DescribeInstanceTypes."""
 
     nitro: bool = True
     addresses: int = 0  # private IPv4 addresses of one interface, 0 where EC2 does not say
@@ -87,7 +87,7 @@ class InstanceType:
 
 @dataclass(frozen=True)
 class Attributes:
-    """What EC2 says of an instance only when it is asked for just that."""
+    """Instance attributes that EC2 returns only on a separate request."""
 
     stop_disabled: bool = False  # `disableApiStop`
     spot_persistent: bool = True  # its Spot request, where it has one
@@ -117,9 +117,9 @@ class GroupRule:
         egress: whether it is for outgoing traffic.
         protocol: `tcp`, `udp`, ..., or `-1` for all.
         ports: first and last port; all of them for protocol -1.
-        groups: security groups whose members are let through.
-        ranges: address blocks that are let through.
-        lists: prefix lists that are let through; a node may not read what is in them.
+        groups: the allowed security groups.
+        ranges: the allowed CIDR blocks.
+        lists: the allowed prefix lists; a node may not read their entries.
     """
 
     egress: bool

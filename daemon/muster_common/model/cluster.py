@@ -1,4 +1,4 @@
-"""What the stages exchange: frozen dataclasses, no behaviour beyond reading themselves."""
+"""Values exchanged between the stages: frozen dataclasses with accessors only."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
@@ -12,7 +12,7 @@ from muster_common.spec.bounds import Many, Word
 
 
 class Phase(StrEnum):
-    """The phase of a node; the status has its reason and its start beside it."""
+    """The phase of a node; the status also reports its reason and start time."""
 
     STARTING = "starting"
     WAITING = "waiting"
@@ -26,7 +26,7 @@ class Phase(StrEnum):
 
 @dataclass(frozen=True)
 class Read:
-    """One look at EC2: the roster it gave, and when (monotonic seconds of this node)."""
+    """One EC2 query: the resulting roster and its time (this node's monotonic seconds)."""
 
     roster: tuple[str, ...]
     at: float
@@ -44,7 +44,7 @@ class Candidates:
 
     @property
     def known(self) -> tuple[Instance, ...]:
-        """Return the instances that EC2 has described, with the tag or without."""
+        """Return the instances that EC2 has described, tagged or not."""
         return (*self.untagged, *self.instances)
 
     def with_newer(self, found: Instance) -> "Candidates":
@@ -81,7 +81,7 @@ class Membership:
 
 @dataclass(frozen=True)
 class FoundingDecision:
-    """What founding agrees on, once: the cluster's identity, its members, the spec they share.
+    """The one-time founding decision: the cluster's identity, its members, the spec they share.
 
     `seed` (64 hexadecimal digits) is mixed into the cluster's keys, so that every conductor of
     this cluster derives the same ones and nobody else can; it is erased once the cluster is formed.
@@ -104,11 +104,11 @@ class FoundingDecision:
 
 
 FORMER_ROLES = {"Master": "Promoted", "Slave": "Unpromoted"}
-"""The roles of a promotable clone as Pacemaker up to 2.0 called them -> their names since."""
+"""Role names of promotable clones up to Pacemaker 2.0 -> their current names."""
 
 
 class ResourceState(StrEnum):
-    """What Pacemaker says of one resource."""
+    """The state of one resource, as Pacemaker reports it."""
 
     STARTED = "Started"
     STOPPED = "Stopped"
@@ -134,7 +134,7 @@ class ClusterResource:
 
     @property
     def is_held(self) -> bool:
-        """Return True if nobody is to start it."""
+        """Return True if the resource is disabled or unmanaged."""
         return bool(self.disabled or self.unmanaged)
 
 
@@ -159,8 +159,10 @@ class ClusterNode:
 
 
 ACKNOWLEDGED = "muster-acknowledged"
-"""The node attribute with the time up to which somebody has read the history (`muster history
---acknowledge` writes it, in seconds since 1970)."""
+"""The node attribute with the time up to which the history is acknowledged.
+
+`muster history --acknowledge` writes it, in seconds since 1970.
+"""
 
 REMOTE_AGENT = "ocf:pacemaker:remote"
 """The agent of the resource that keeps the connection to a remote node, and has its name."""
@@ -171,7 +173,7 @@ LEAVES = "muster-leaves"
 
 @dataclass(frozen=True, order=True)
 class PastFence:
-    """A fence that has succeeded, as Pacemaker remembers it."""
+    """A successful fence action from Pacemaker's history."""
 
     node: str
     at: str  # its end, in Pacemaker's words
@@ -234,7 +236,7 @@ class ClusterState:
 
     @property
     def standby(self) -> frozenset[str]:
-        """Return the names of the nodes that run no resources, because somebody said so."""
+        """Return the names of the nodes in standby."""
         return frozenset(node.name for node in self.nodes if node.standby)
 
     @property
@@ -254,7 +256,7 @@ class ClusterState:
         return frozenset((*self.online, *remotes))
 
     def node(self, name: str) -> ClusterNode:
-        """Return what is known of a node; one that crm_mon does not list is offline."""
+        """Return a node's state; one that crm_mon does not list is offline."""
         found = (node for node in self.nodes if node.name == name)
         state = NodeCondition.ONLINE if name in self.online else NodeCondition.OFFLINE
         return next(found, ClusterNode(name, state))
@@ -268,7 +270,7 @@ class DeviceVote:
         algorithm: `ffsplit` gives one half of a cluster that has split one vote, `lms` gives each
             part that it sees one vote less than there are nodes (corosync-qdevice(8)); "" where
             there is no device.
-        votes: False while its host or its program does not answer.
+        votes: False while its host or its program does not respond.
     """
 
     algorithm: Word = ""
@@ -280,9 +282,9 @@ class DeviceVote:
         return (online + (own if self.votes else 0)) * 2 > members + own
 
     def lets_one_go(self, members: int) -> bool:
-        """Return True if one of the members may be away for a while, the others being online.
+        """Return True if one member may go offline temporarily while the others are online.
 
-        Without a device that is so in every cluster: two nodes have a rule of their own.
+        Always True without a quorum device: two-node clusters have their own quorum rule.
         """
         return not self.algorithm or self.keeps_quorum(members - 1, members)
 

@@ -33,7 +33,7 @@ class ClusterExport:
         unsupported: the configuration that they omit.
         uuid: of the cluster, "" where corosync.conf has none.
         members: by corosync.conf and the fencing device's map; an unknown instance id is "".
-        obstacles: why muster could not take this cluster over as it is; all of them.
+        obstacles: every reason why muster cannot adopt this cluster unchanged.
     """
 
     spec: dict[str, Any]

@@ -112,7 +112,7 @@ Values = Mapping[Place, str]
 class Difference:
     """One difference between cluster and spec.
 
-    `place` is None for what only the cluster has; then `kind` and `id` say how pcs deletes it.
+    `place` is None for an element that only the cluster has; `kind` and `id` identify it to pcs.
     """
 
     what: str
@@ -143,9 +143,9 @@ class PlannedCommand:
 
 @dataclass(frozen=True)
 class Comparison:
-    """What differs, and what would be done about it; `digest` names exactly these commands.
+    """The differences and the planned commands; `digest` identifies exactly these commands.
 
-    `unfollowed` are the changed keys of the spec that some difference comes from.
+    `unfollowed` lists the changed spec keys that cause a difference.
     """
 
     digest: str

@@ -1,11 +1,11 @@
-"""What musterd and muster-helper say to each other: one JSON line in, JSON lines out.
+"""The protocol between musterd and muster-helper: one JSON line in, JSON lines out.
 
 The request is `{"verb": ..., "params": {...}}`; the helper validates it a second time with these
-same shapes, on the root side. It answers any number of `{"progress": "sentence"}` lines and then
+same shapes, on the root side. It returns any number of `{"progress": "sentence"}` lines and then
 one `{"ok": true, "result": {...}}` or `{"ok": false, "refused": bool, "code", "what", "why",
 "cure", "params"}`: a message of the catalogue.
-No parameter is a path, a command or free configuration: what has power (resources, fencing) the
-helper takes from the root-owned spec itself, and regions, volumes and elastic addresses from EC2.
+No parameter is a path, a command or free configuration: the helper reads privileged settings
+(resources, fencing) from the root-owned spec, and regions, volumes and elastic addresses from EC2.
 """
 
 from dataclasses import dataclass, field
@@ -48,7 +48,7 @@ class WireMember:
 
 @dataclass(frozen=True)
 class Identity:
-    """Which cluster this is about; the helper compares it with what the node already holds."""
+    """The identity of the request's cluster; the helper compares it with the node's files."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     name: Annotated[str, Field(pattern=CLUSTER_NAME)]
@@ -60,10 +60,10 @@ class Identity:
 
 @dataclass(frozen=True)
 class SurveyParams:
-    """`survey`: look at this node; with an identity, compare against it.
+    """`survey`: inspect this node, and compare it with the identity if one is given.
 
-    `edition` decides which agents a node without a CIB is checked for. Root asks EC2 about the
-    instances in `terminated`, and remembers those that are.
+    `edition` selects the agents that a node without a CIB is checked for. Root looks up the
+    instances in `terminated` in EC2, and records those that are terminated.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
@@ -125,10 +125,10 @@ class StartParams:
 
 @dataclass(frozen=True)
 class ConfigureParams:
-    """`build` and `configure`: the CIB the root-owned spec wants; `adopt`: one made by hand.
+    """`build` and `configure`: the root-owned spec's CIB; `adopt`: a manually built one.
 
-    `build` makes it offline with `pcs -f`, verifies it and keeps it in a root-owned file;
-    `configure` (building first where needed) pushes it at once; a second run changes nothing.
+    `build` generates it offline with `pcs -f`, verifies it and stores it in a root-owned file.
+    `configure` builds it if needed and pushes it in one change; a second run changes nothing.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
@@ -139,7 +139,7 @@ class ConfigureParams:
 
 @dataclass(frozen=True)
 class ProbeParams:
-    """`probe-fencing`: the agent's own status of each member, asked from this node."""
+    """`probe-fencing`: query each member's status through the fence agent on this node."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     identity: Identity
@@ -148,7 +148,7 @@ class ProbeParams:
 
 @dataclass(frozen=True)
 class FenceParams:
-    """`fence`: have Pacemaker fence another member, to see whether it can."""
+    """`fence`: test fencing by having Pacemaker fence another member."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     identity: Identity
@@ -157,9 +157,9 @@ class FenceParams:
 
 @dataclass(frozen=True)
 class OfferParams:
-    """`offer`: this node's pcsd lets the conductor in, once, so that it can be admitted.
+    """`offer`: authorize the conductor in this node's pcsd for one admission.
 
-    `identity` is the cluster as its members tell it, with this node in it.
+    `identity` is the cluster as its members report it, including this node.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
@@ -169,7 +169,7 @@ class OfferParams:
 
 @dataclass(frozen=True)
 class AdmitParams:
-    """`admit`: the conductor takes a node into the running cluster.
+    """`admit`: the conductor adds a node to the running cluster.
 
     `identity` lists the members with the newcomer; the token is the one it has offered, None for a
     member that missed a change.
@@ -185,7 +185,7 @@ class AdmitParams:
 
 @dataclass(frozen=True)
 class AddRemoteParams:
-    """`add-remote`: the conductor takes a node into the running cluster that will have no vote.
+    """`add-remote`: the conductor adds a non-voting node to the running cluster.
 
     `identity` lists the members; the token is the one that the node has offered.
     """
@@ -200,11 +200,11 @@ class AddRemoteParams:
 
 @dataclass(frozen=True)
 class ExpelParams:
-    """`expel` and `remove-remote`: the conductor takes a node out of the running cluster.
+    """`expel` and `remove-remote`: the conductor removes a node from the running cluster.
 
-    `identity` still lists a member; a node that only the fencing device's map knows is taken off
-    that. One that EC2 does not call terminated must have asked to leave. With `stays` nothing is
-    removed, and only the fence of a terminated one is confirmed.
+    `identity` still lists the member; a node found only in the fencing device's host map is removed
+    from that map. A node that is not terminated in EC2 must have requested to leave. With `stays`
+    nothing is removed, and only the fencing of a terminated node is confirmed.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
@@ -231,7 +231,7 @@ _KeyHash = tuple[SpecKey, Annotated[str, Field(pattern=r"^[0-9a-f]{0,64}$")]]
 
 @dataclass(frozen=True)
 class CompareParams:
-    """`compare`: what of the running cluster is not as the root-owned spec says. Only looks.
+    """`compare`: diff the running cluster against the root-owned spec. Read-only.
 
     `changed` are the dotted keys of the spec that changed since it was applied last, and
     `applied` their former hashes. These can only reduce what a plan writes.
@@ -255,9 +255,9 @@ class ApplyParams:
 
 @dataclass(frozen=True)
 class RebootParams:
-    """`drain`, `reboot`, `resume`: the steps of a reboot that root has asked for in the cluster.
+    """`drain`, `reboot`, `resume`: the steps of a reboot that root has requested in the CIB.
 
-    `drain` is the conductor's, and names the node; the node itself does the other two.
+    The conductor runs `drain`, which names the node; the node itself runs the other two.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
@@ -284,7 +284,7 @@ class ShareSpecParams:
 
 @dataclass(frozen=True)
 class SharedSpec:
-    """The result of `share-spec`. musterd only carries it; it may hold an inline token."""
+    """The result of `share-spec`. musterd only relays it; it may hold an inline token."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     packed: Annotated[str, Field(pattern=BASE64, max_length=SHARED_SPEC_LIMIT)] = field(repr=False)
@@ -302,9 +302,9 @@ class InheritSpecParams:
 
 @dataclass(frozen=True)
 class ExportParams:
-    """`export`: a running cluster as a spec, also one made by hand. Only looks.
+    """`export`: a running cluster, also a manually built one, as a spec. Read-only.
 
-    With `adoption` root also says what keeps muster from taking the cluster over.
+    With `adoption` root also reports the obstacles to adopting the cluster.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
@@ -326,7 +326,7 @@ MOST_OFFERS = 16
 
 @dataclass(frozen=True)
 class Offer:
-    """The token by which a newcomer's pcsd lets this cluster in."""
+    """The token with which this cluster authenticates to a newcomer's pcsd."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     instance_id: Annotated[str, Field(pattern=INSTANCE_ID)]
@@ -337,7 +337,7 @@ class Offer:
 class RepairParams:
     """`repair`: root applies the repair rules to facts that it reads itself.
 
-    With the offers it can ask newcomers whether they have cluster files.
+    With the offers it can query newcomers for existing cluster files.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
@@ -375,14 +375,14 @@ Params = (
 
 @dataclass(frozen=True)
 class Done:
-    """The result of verbs that change: what was changed, as sentences; empty when nothing was."""
+    """The result of a modifying verb: one sentence per change; empty if nothing changed."""
 
     changed: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
 class ValidateResult:
-    """The result of `validate`: what pcs or Pacemaker refused; empty for a valid spec."""
+    """The result of `validate`: the errors from pcs or Pacemaker; empty for a valid spec."""
 
     problems: tuple[Problem, ...] = ()
 
@@ -391,9 +391,8 @@ class ValidateResult:
 class ProbeResult:
     """The result of `probe-fencing`.
 
-    `statuses` is member name -> the agent's answer: "on", "off", "listed" by an agent that lists no
-    states, or why there is none. `map_faults` says what is wrong with the running device's map from
-    names to instances.
+    `statuses` maps each member name to "on", "off", "listed" (if the agent lists no states), or the
+    reason why there is no status. `map_faults` lists the errors in the running device's host map.
     """
 
     statuses: dict[str, str]

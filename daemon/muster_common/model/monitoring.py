@@ -1,4 +1,4 @@
-"""What muster-monitor reports about its own work, in a file that exists while it has any."""
+"""muster-monitor's status report, in a file that exists while the monitor has work to do."""
 
 from dataclasses import dataclass, field
 

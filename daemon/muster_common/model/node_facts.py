@@ -1,4 +1,4 @@
-"""What the root helper reports about its own node."""
+"""The facts that the root helper reports about its node."""
 
 from dataclasses import dataclass
 from enum import StrEnum
@@ -12,7 +12,7 @@ from muster_common.spec.bounds import SENTENCE, ByWord, Many, Sentence, Word
 
 
 class CorosyncConfig(StrEnum):
-    """What a node's own look at its corosync.conf finds."""
+    """The classification of a node's corosync.conf."""
 
     ABSENT = "absent"
     STUB = "stub"  # the distribution's one-node example, recognised exactly
@@ -37,15 +37,15 @@ Reported = Annotated[
 
 @dataclass(frozen=True)
 class HeldState:
-    """Something that somebody does to the cluster for a while.
+    """A temporary state that an administrator has set.
 
     Attributes:
-        kind: standby or maintenance (of a node, or of the cluster), disabled or unmanaged (a
-            resource), or move (a constraint that a move has left).
-        name: of the node, resource or constraint, "" for the cluster.
-        since: when it began (RFC 3339), "" where Pacemaker does not say it.
-        user: who began it.
-        node: where they did.
+        kind: standby or maintenance (of a node or the cluster), disabled or unmanaged (a resource),
+            or move (a constraint left by a move).
+        name: the node, resource or constraint; "" for the cluster.
+        since: its start (RFC 3339), "" if Pacemaker does not record it.
+        user: the user who set it.
+        node: the node on which it was set.
     """
 
     kind: Word
@@ -57,7 +57,7 @@ class HeldState:
 
 @dataclass(frozen=True)
 class NodeFacts:
-    """What the root helper finds on its own node (verb `survey`); nothing here is secret."""
+    """The result of the verb `survey`; it contains no secrets."""
 
     instance_id: Word
     name: Word  # `uname -n`

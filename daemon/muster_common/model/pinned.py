@@ -1,4 +1,4 @@
-"""Finds what would keep resources on a node that is put on standby."""
+"""Finds the conditions that would keep resources on a node in standby."""
 
 from collections.abc import Collection, Iterable
 
@@ -12,7 +12,7 @@ def on_nodes(cluster: ClusterState, nodes: Collection[str], what: str) -> Proble
 
     Args:
         cluster: as Pacemaker shows it.
-        nodes: the nodes to be emptied.
+        nodes: the nodes to be drained.
         what: the work, such as `reboot db1`.
     """
     if cluster.maintained:

@@ -1,9 +1,9 @@
 """A planned interruption of a node: the request, and its progress, in Pacemaker's configuration.
 
-Root asks for a reboot (`muster reboot`), or EC2 has announced an interruption of its own.
+Root requests a reboot (`muster reboot`), or EC2 has announced an interruption of its own.
 
-It is an attribute of the node that is to reboot. So every member sees it, it outlives each of them,
-and only root can write it. Its value has five words:
+The mark is an attribute of the node that is to reboot, so it is visible to every member, survives
+their failure, and only root can write it. Its value has five words:
 
     STAGE SINCE BY BOOT_ID PROGRAM      asked 1767225600 anna - /usr/local/sbin/patch
                                         asked 1767225600 ec2 - event:instance-event-0d59937288
@@ -21,7 +21,7 @@ _WORDS = 5
 
 
 class Stage(StrEnum):
-    """How far a planned reboot is."""
+    """The progress of a planned reboot."""
 
     ASKED = "asked"  # the node waits for its turn
     DRAINED = "drained"  # its resources run on other members
@@ -34,11 +34,11 @@ class RebootMark:
     """One planned reboot.
 
     Attributes:
-        stage: how far it is.
-        since: when it was asked for (seconds since 1970).
-        by: the user who asked.
+        stage: its progress.
+        since: the time of the request (seconds since 1970).
+        by: the requesting user.
         boot_id: the boot that the reboot is to end, "" before `REBOOTING`.
-        program: what runs before the reboot, "" for nothing; or EC2's event.
+        program: the program to run before the reboot, "" for none; or EC2's event.
     """
 
     stage: Stage
@@ -49,7 +49,7 @@ class RebootMark:
 
     @classmethod
     def parse(cls, text: str) -> "RebootMark | None":
-        """Return the mark that an attribute's value stands for, None if it is none."""
+        """Parse an attribute's value; return None if it is not a mark."""
         words = text.split(" ")
         if len(words) != _WORDS or words[0] not in set(Stage) or not words[1].isdecimal():
             return None

@@ -10,15 +10,15 @@ RETIRING = "muster-retiring"
 
 @dataclass(frozen=True)
 class RepairResult:
-    """What root has done about absent members, or what it waits for.
+    """The repair of absent members, or the reason for waiting.
 
     Attributes:
-        repair: what was repaired, and why.
+        repair: the repair and its reason.
         node: the member that the repair concerns, "" for several.
         waiting: why nothing is repaired.
-        spared: instance ids of the members that are not to be started after a fence: their owner
-            has stopped them, or a spare is about to replace them.
-        is_pending: time alone may change the decision, so root should soon be asked again.
+        spared: instance ids of the members that must not be started after a fence, because their
+            owner has stopped them or a spare is about to replace them.
+        is_pending: the decision may change with time alone, so the request should be repeated soon.
     """
 
     repair: Problem | None = None

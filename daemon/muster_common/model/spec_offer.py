@@ -1,9 +1,9 @@
-"""One spec for every member: root offers its file in Pacemaker's configuration.
+"""Distributes one spec to all members: root offers its file through the CIB.
 
-The offer is a lasting attribute of the node where `muster spec push` was typed. Only root can write
+The offer is a permanent attribute of the node where `muster spec push` was run. Only root can write
 it. Its value has three words: the digest that every member's file must have, the new file's digest,
-and the new file, packed. Beside it each node's root says which file that node has. So a node takes
-the new one only when it knows that all others can.
+and the packed new file. Root on each node also publishes the digest of its own file, so a node
+installs the new one only when it knows that all others can.
 """
 
 import hashlib
@@ -15,9 +15,9 @@ from dataclasses import dataclass
 OFFER = "muster-spec"
 """The node attribute with the offer; `muster.spec.spread` writes it."""
 HELD = "muster-spec-held"
-"""The attribute of each node that has its own file's digest; it ends when the node stops."""
+"""The transient attribute with the digest of a node's own file; cleared when the node stops."""
 MISSED = "muster-spec-missed"
-"""The lasting attribute of a node that was away: the offer, until that node has taken it."""
+"""The permanent attribute that holds the offer for an offline node until it is installed."""
 
 ABSENT = "-"  # the digest of a file that does not exist
 ANY = "?"  # in the place of a digest: the members only say which file they have
@@ -25,12 +25,12 @@ _WORDS = 3
 
 
 def digest(content: bytes | None) -> str:
-    """Return what names a file's content."""
+    """Return the digest of a file's content."""
     return ABSENT if content is None else hashlib.sha256(content).hexdigest()
 
 
 def challenge(boot_id: str) -> str:
-    """Return what names one boot of a newcomer in the spec that is signed for it."""
+    """Return the value that binds a signed spec to one boot of a newcomer."""
     return digest(boot_id.encode())
 
 
@@ -50,7 +50,7 @@ class SpecOffer:
 
     @classmethod
     def parse(cls, value: str) -> "SpecOffer | None":
-        """Return the offer that an attribute's value stands for, None if it is none or torn."""
+        """Parse an attribute's value; return None if it is not an offer or is incomplete."""
         words = value.split(" ")
         if len(words) != _WORDS:
             return None

@@ -64,7 +64,7 @@ class Step:
 
 @dataclass(frozen=True)
 class NextStep:
-    """What this node does next: a step, or what it waits for, or neither when all is done."""
+    """This node's next step or the reason for waiting; neither when all is done."""
 
     step: Step | None = None
     waiting_for: Problems = ()

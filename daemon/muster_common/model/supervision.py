@@ -1,4 +1,4 @@
-"""What muster-supervisor reports to musterd: a file that exists while the supervisor runs."""
+"""muster-supervisor's report to musterd: a file that exists while the supervisor runs."""
 
 from dataclasses import dataclass, field
 from enum import StrEnum
@@ -7,7 +7,7 @@ REPORT_FILE = "/run/muster-supervisor/report.json"
 
 
 class Fault(StrEnum):
-    """What is wrong with this node's cluster stack."""
+    """A fault of this node's cluster stack."""
 
     PACEMAKER_HUNG = "pacemaker-hung"
     COROSYNC_HUNG = "corosync-hung"
@@ -17,12 +17,12 @@ class Fault(StrEnum):
 
     @property
     def stack(self) -> str:
-        """Return the name of what hangs."""
+        """Return the name of the hung component."""
         return "Corosync" if self is Fault.COROSYNC_HUNG else "Pacemaker"
 
 
 class Remedy(StrEnum):
-    """What the supervisor does about a fault."""
+    """The supervisor's response to a fault."""
 
     RESUME = "resume"  # SIGCONT
     KILL_FENCER = "kill-fencer"  # SIGKILL for pacemaker-fenced alone
@@ -75,12 +75,12 @@ class Supervision:
     Attributes:
         running: False if there is no report.
         fault: of this node, once it has lasted.
-        parts: the daemons that do not answer, or the units that have failed.
+        parts: the daemons that do not respond, or the units that have failed.
         hold: why the fault is not repaired now.
         hung_peers: other nodes whose supervisor announces a hung Pacemaker.
-        departures: of the nodes that are away now, by name.
+        departures: of the nodes that are offline, by name.
         repairs: the latest ones since Pacemaker was started, oldest first.
-        links: to the other members; none while Corosync does not answer.
+        links: to the other members; none while Corosync does not respond.
         votes: of this node's partition: present, and needed for quorum.
     """
 

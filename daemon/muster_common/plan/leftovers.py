@@ -38,7 +38,7 @@ class Leftovers:
     reasons: Mapping[Element, str]
 
     def of_cib(self, root: Element) -> Iterator[Unsupported]:
-        """Yield what is left of a CIB's configuration."""
+        """Yield the unexported parts of a CIB's configuration."""
         order = {tag: index for index, tag in enumerate(_SECTIONS)}
         for configuration in root.iterfind("configuration"):
             if configuration.attrib:
@@ -48,7 +48,7 @@ class Leftovers:
                 yield from self._visit((configuration,), section)
 
     def of_corosync(self, section: Element, path: Sequence[Element] = ()) -> Iterator[Unsupported]:
-        """Yield what is left of corosync.conf, given as `corosync_conf.as_element`."""
+        """Yield the unexported parts of corosync.conf, given as `corosync_conf.as_element`."""
         where = ".".join(each.tag for each in path) + "".join(
             f" {section.get(key)}" for key in ("name", "subsys") if key in section.attrib
         )

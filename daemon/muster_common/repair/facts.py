@@ -42,7 +42,7 @@ class Machine:
 
 @dataclass(frozen=True)
 class Facts:
-    """One look at the cluster.
+    """One observation of the cluster.
 
     Attributes:
         now: seconds since boot.
@@ -60,7 +60,8 @@ class Facts:
         histories: node name -> the last operation of each promotable resource there.
         machines: instance id -> description, of the absent members.
         others: instance id -> whether its pcsd reports no cluster files, for each instance with the
-            cluster's tag that is neither terminated nor a node. None if EC2 gave no usable list.
+            cluster's tag that is neither terminated nor a node. None if EC2 returned no usable
+                list.
     """
 
     now: float

@@ -1,4 +1,4 @@
-"""One look at the cluster: remember, decide, act. The helper and the simulation both run this."""
+"""One repair pass: update the memory, decide, act. Shared by the helper and the simulation."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -22,7 +22,7 @@ def look(
     Args:
         facts: as root has just read them.
         before: the stored memory.
-        store: writes the memory; returns False if the disk does not take it.
+        store: writes the memory; returns False if the write fails.
         perform: carries out a decision; returns False if EC2 declines a start.
     """
     memory = memories.updated(before, facts)

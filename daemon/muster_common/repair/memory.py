@@ -1,8 +1,8 @@
-"""Root's memory between two looks at the cluster, and what it proves.
+"""Root's persistent state between repair passes, and the conclusions drawn from it.
 
-Root looks only when musterd asks, so the memory may be arbitrarily old. Each use of it is therefore
-checked against something that changes without muster: the ring number, the run of the services,
-Pacemaker's operation history, or EC2's LaunchTime.
+A pass runs only at musterd's request, so the state may be arbitrarily old. Each use is therefore
+validated against a value that changes independently of muster: the ring number, the run of the
+services, Pacemaker's operation history, or EC2's LaunchTime.
 """
 
 from collections.abc import Iterator
@@ -57,7 +57,7 @@ class Memory:
     """Everything that root keeps for the rules.
 
     Attributes:
-        last: None before the first look with quorum.
+        last: None before the first pass with quorum.
         fenced: instance id -> LaunchTime, of members that were fenced and not started since.
             Pacemaker forgets its fences when the last node stops.
         resting: instance id -> LaunchTime, of members that their owner has stopped. After a
@@ -67,7 +67,7 @@ class Memory:
         blank: instances that have reported no cluster files since the timer `UNRIVALLED` began.
         boot: the boot that the timers belong to.
         looked: when the timers were last updated (seconds since boot).
-        since: timer -> since when its condition has held at every look (seconds since boot).
+        since: timer -> since when its condition has held at every pass (seconds since boot).
     """
 
     last: LastQuorum | None = None
@@ -96,7 +96,7 @@ def retiring_timer(member: Member) -> str:
 
 
 def updated(before: Memory, facts: Facts) -> Memory:
-    """Return the memory after a look."""
+    """Return the memory after an observation."""
     ids = {member.instance_id for member in facts.members}
     missing = facts.votes.loaded - facts.votes.present
     resting = dict(_unchanged(before.resting, facts))
@@ -139,7 +139,7 @@ def is_settled(facts: Facts) -> bool:
 
 
 def nobody_came(last: LastQuorum, facts: Facts) -> bool:
-    """Return True if the present ring is the remembered one, or the very next."""
+    """Return True if the current ring is the recorded one or its direct successor."""
     return 0 <= facts.votes.ring - last.ring < 2 * RING_STEP
 
 
@@ -180,7 +180,7 @@ def was_promoted_here(last: LastQuorum, facts: Facts, resource: str) -> bool:
 
 
 def was_idle(last: LastQuorum, facts: Facts, node: str) -> bool:
-    """Return True if nothing was promoted on a node outside this partition since the last look."""
+    """Return True if nothing was promoted on a node outside this partition since the last pass."""
     history = last.histories.get(node)
     if history and history == facts.histories.get(node):
         return True

@@ -1,7 +1,7 @@
-"""The repair rules: facts and memory in, one action or the reason for waiting out.
+"""The repair rules: map facts and memory to one action, or to the reason for waiting.
 
-A rule is a tuple of conditions. Each returns None if it holds, and otherwise what status shows.
-ADR 42 has the argument for each.
+A rule is a tuple of conditions. Each returns None if it holds, and otherwise the problem that
+status reports. ADR 42 justifies each.
 """
 
 from collections.abc import Callable, Iterable
@@ -25,7 +25,7 @@ RETIRED_AFTER = 60.0
 
 
 class Action(StrEnum):
-    """What root does."""
+    """A repair action."""
 
     NOTHING = "nothing"
     UNBLOCK = "unblock"  # confirm that the targets are off, and end wait_for_all
@@ -41,9 +41,9 @@ class Decision:
     """An action on some members.
 
     Attributes:
-        action: what to do.
+        action: the action to perform.
         targets: the members that it concerns.
-        repair: what to record once it is done.
+        repair: the report to record on success.
         waiting: the condition that does not hold.
     """
 
@@ -57,7 +57,7 @@ Condition = Callable[[Facts, Memory], Problem | None]
 
 
 def decide(facts: Facts, memory: Memory) -> Decision:
-    """Return what root does now; `memory` is updated with these facts."""
+    """Return the repair decision; `memory` already reflects these facts."""
     if not facts.is_dc:
         elsewhere = facts.cluster.dc and not facts.votes.quorate
         return Decision(waiting=messages.DC_DECIDES(dc=facts.cluster.dc) if elsewhere else None)
@@ -144,7 +144,7 @@ def is_managed(facts: Facts, _: Memory) -> Problem | None:
 
 
 def has_plain_quorum(facts: Facts, _: Memory) -> Problem | None:
-    """An absent member cannot get quorum by itself, and Pacemaker fences."""
+    """An absent member cannot get quorum alone, and Pacemaker fences."""
     if facts.votes.is_plain and not facts.cluster.unfenced:
         return None
     return messages.REPAIR_UNSUPPORTED(members=_named(facts.absent))
@@ -186,14 +186,14 @@ def ran_last(facts: Facts, memory: Memory) -> Problem | None:
 
 
 def peer_has_not_joined(facts: Facts, memory: Memory) -> Problem | None:
-    """Corosync has had no ring with the other member since. A stale answer of EC2 hides that."""
+    """Corosync has had no ring with the other member since. A stale EC2 response can hide one."""
     if memory.last is None or proof.nobody_came(memory.last, facts):
         return None
     return _peer_awaited(facts, "the membership has changed since this node ran alone")
 
 
 def peer_was_not_started(facts: Facts, memory: Memory) -> Problem | None:
-    """The other instance has not run since, so nobody can have given it quorum by hand."""
+    """The other instance has not run since, so nobody can have given it quorum manually."""
     [peer] = facts.absent
     launched = facts.machine(peer).launched
     if memory.last is None or memory.last.stopped.get(peer.instance_id, launched) == launched:
@@ -299,7 +299,7 @@ def has_no_former_member(facts: Facts, _: Memory) -> Problem | None:
 
 
 def has_waited(facts: Facts, memory: Memory) -> Problem | None:
-    """The member has been down for as long as the spec says, once the mark has aged."""
+    """The member has been down for the time set in the spec, once the mark has aged."""
     wait = facts.policy.start_timeout_s
     if memory.age(proof.down_timer(facts.absent[0]), facts) >= wait - RETIRED_AFTER:
         return None

@@ -1,1 +1,1 @@
-"""The wanted cluster: muster.toml's shape, its sources, its digest."""
+"""The desired cluster: the schema, sources and digest of muster.toml."""

@@ -1,4 +1,4 @@
-"""`[[address]]`: what moves to the node that runs a group, an IP address or a DNS name."""
+"""`[[address]]`: an IP address or DNS name that follows the node running a group."""
 
 from dataclasses import dataclass
 from enum import StrEnum
@@ -24,7 +24,7 @@ class AddressKind(StrEnum):
 
 
 class AddressAgent(StrEnum):
-    """Whose resource agents move a floating address."""
+    """The provider of the resource agents that move a floating address."""
 
     DISTRIBUTION = "distribution"
     MUSTER = "muster"
@@ -60,7 +60,7 @@ DNS: Literal["dns"] = "dns"
 
 @dataclass(frozen=True)
 class DnsName:
-    """One `[[address]]` with `kind = "dns"`: a name that leads to the node that runs its group."""
+    """One `[[address]]` with `kind = "dns"`: a name that resolves to its group's node."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     kind: Literal["dns"]

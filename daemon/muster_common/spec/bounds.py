@@ -1,7 +1,7 @@
-"""Types for the messages between nodes, each with a bound: no member can fill another's memory.
+"""Bounded types for messages between nodes, so that no member can exhaust another's memory.
 
-A new field of a message takes its type from here; a test fails on one without a bound. The bounds
-are wide: what a healthy node sends is far within them.
+A new message field takes its type from here; a test fails on an unbounded one. The bounds are far
+above anything that a healthy node sends.
 """
 
 from typing import Annotated, TypeVar

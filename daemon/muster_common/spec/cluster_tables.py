@@ -1,4 +1,4 @@
-"""Tables of the spec for the cluster as a whole: Corosync, quorum, fencing, and who may what."""
+"""Cluster-wide tables of the spec: Corosync, quorum, fencing and access control."""
 
 from dataclasses import dataclass, field
 from typing import Annotated, ClassVar, Literal
@@ -14,7 +14,7 @@ _TARGET = rf"{HOST_NAME}|^regexp%[^\x00-\x1f]+$|^attrib%[^=\x00-\x1f]+=[^\x00-\x
 
 @dataclass(frozen=True)
 class Corosync:
-    """`[corosync]`: options of `pcs cluster setup`, the token apart, which is in milliseconds."""
+    """`[corosync]`: options of `pcs cluster setup`, plus the token timeout in milliseconds."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     token_ms: Annotated[int, Field(ge=1_000, le=300_000)] = 3_000
@@ -27,7 +27,7 @@ class Corosync:
 
 @dataclass(frozen=True)
 class QuorumDevice:
-    """`device` of `[quorum]`: a host with corosync-qnetd and pcsd, which is no member."""
+    """`device` of `[quorum]`: a host with corosync-qnetd and pcsd, which is not a member."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     host: Annotated[str, text(HOST_NAME, "a host name")]  # its name, or its address
@@ -71,7 +71,7 @@ class DefaultsSet:
 
 @dataclass(frozen=True)
 class Founding:
-    """`[founding]`: how the cluster begins; later these are states, which no plan changes."""
+    """`[founding]`: the cluster's initial state, which no later plan changes."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     maintenance: bool = False
@@ -79,7 +79,7 @@ class Founding:
 
 @dataclass(frozen=True)
 class StonithDevice:
-    """One `[[stonith]]`: a fence device beside the one of `[fencing]`."""
+    """One `[[stonith]]`: a fence device in addition to that of `[fencing]`."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     id: CibId
@@ -110,7 +110,7 @@ class Bundle:
 
     @property
     def engine(self) -> str:
-        """What runs the containers."""
+        """The container engine."""
         return str(self.container.get("type", "podman"))
 
 
@@ -134,7 +134,7 @@ class FencingLevel:
 
 @dataclass(frozen=True)
 class AclPermission:
-    """One `[[acl_role.permission]]`: what a role may do with a part of the CIB."""
+    """One `[[acl_role.permission]]`: a role's access to a part of the CIB."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     kind: Literal["read", "write", "deny"]

@@ -1,4 +1,4 @@
-"""Fingerprints of the spec: what it says beyond the defaults, and which keys differ."""
+"""Fingerprints of the spec: its non-default values, and the keys that differ."""
 
 from collections.abc import Mapping
 from dataclasses import MISSING, Field, fields, is_dataclass
@@ -8,11 +8,10 @@ from pydantic_core import to_jsonable_python
 
 
 def beyond_defaults(value: object) -> object:
-    """Return what a part of the spec says beyond the defaults, as plain values.
+    """Return the non-default values of a part of the spec, as plain values.
 
-    A key that only a newer musterd knows, and that nobody has set, is not in it: instances of a
-    newer image join a cluster of the older one. For the same reason a default may change only
-    where it matters for the founding alone.
+    An unset key that only a newer musterd knows is omitted, so instances of a newer image can join
+    an older cluster. For the same reason a default may change only if it affects founding alone.
     """
     if is_dataclass(value):
         parts = ((part, getattr(value, part.name)) for part in fields(value))

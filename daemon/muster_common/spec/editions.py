@@ -43,8 +43,8 @@ def resolved(spec: Spec, named: Set[str], edition: int) -> Spec:
 
     Args:
         spec: as written, or resolved for another edition.
-        named: the dotted keys that a source sets, be it to the default.
-        edition: whose defaults it gets.
+        named: the dotted keys that a source sets, even to the default.
+        edition: the edition whose defaults apply.
     """
     # muster's agents use the instance's role, and a node that needs none may have none.
     own = edition > FIRST and _needs_role(spec)

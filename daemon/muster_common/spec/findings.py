@@ -22,7 +22,7 @@ class Finding:
 
 @dataclass(frozen=True)
 class Inspection:
-    """What a node would make of a muster.toml or of user data.
+    """The result of loading a muster.toml or user data as a node would.
 
     Attributes:
         kind: which of the two it is.

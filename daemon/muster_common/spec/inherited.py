@@ -1,4 +1,4 @@
-"""The members' tags and user data, on a node that was launched with others (ADR 41).
+"""The members' tags and user data, on a node that was launched with different ones (ADR 41).
 
 Neither can be changed from the node, and both are read again at each boot. So root stores the
 members' in `/etc/muster/inherited.json`, and the loader reads that file in their place.
@@ -28,7 +28,7 @@ class Inherited:
 
     @classmethod
     def parse(cls, content: bytes) -> "Inherited":
-        """Return what a file says. Raises ValueError."""
+        """Parse the file. Raises ValueError."""
         return adapter(cls).validate_json(content)
 
     @property

@@ -233,7 +233,7 @@ def of_tables(tables: Mapping[str, Any]) -> Spec:
 
 
 def tables_of(spec: Spec) -> dict[str, Any]:
-    """Return the tables of a file that says this spec, without values that are the defaults."""
+    """Return the tables of a file that produces this spec, without default values."""
     found = _SPEC.dump_python(spec, mode="json", by_alias=True, exclude_defaults=True)
     if spec.edition != editions.FIRST:  # there the distribution's agents must be named
         found.setdefault("fencing", {})["agent"] = spec.fencing.agent
@@ -243,7 +243,7 @@ def tables_of(spec: Spec) -> dict[str, Any]:
 
 
 def public(spec: Spec) -> dict[str, Any]:
-    """Return the spec as nested plain values without what must not be shown."""
+    """Return the spec as nested plain values with secrets redacted."""
     table = cast("dict[str, Any]", _SPEC.dump_python(spec, mode="json", by_alias=True))
     table["secret"].pop("token")
     table["cluster"]["edition"] = spec.edition

@@ -1,7 +1,7 @@
-"""The wanted cluster, as frozen dataclasses: what `/etc/muster/muster.toml` says.
+"""The schema of `/etc/muster/muster.toml`, as frozen dataclasses.
 
-Only shapes and bounds stand here; `loader` reads the sources, merges and validates them (the
-bounds below are enforced by pydantic there), and turns every violation into a sentence.
+This module defines only types and bounds. `loader` reads and merges the sources, validates them
+with pydantic, and turns every violation into a message.
 """
 
 import re
@@ -67,14 +67,14 @@ class Cluster:
 
 
 def is_host_name(name: str) -> bool:
-    """Return True if a node can have this name, as far as its characters and lengths go."""
+    """Return True if this is a valid node name in terms of characters and length."""
     return re.fullmatch(HOST_NAME, name) is not None
 
 
 def names_a_host(name: str) -> bool:
-    """Return False for a host name that is read as an address, or as something else than a host.
+    """Return False for a name that would be interpreted as an address or other non-host.
 
-    Resolvers take a name that ends in a number for an IPv4 address: `10`, `127.1`, `0x7f.1`.
+    Resolvers treat a name that ends in a number as an IPv4 address: `10`, `127.1`, `0x7f.1`.
     """
     last = name.lower().rpartition(".")[2]
     return last not in _TAKEN and re.fullmatch(r"[0-9]+|0x[0-9a-f]*", last) is None
@@ -83,8 +83,8 @@ def names_a_host(name: str) -> bool:
 def may_join_as(name: str, member: str) -> bool:
     """Return True if a node of this name may be in every member's hosts file.
 
-    Its domain is the members' own, or it has none: one that is called `sts.eu-west-1.amazonaws.com`
-    would be sent what is meant for AWS.
+    It must have the members' domain or none: a node named `sts.eu-west-1.amazonaws.com` would
+    receive traffic meant for AWS.
 
     Args:
         name: the node's host name.
@@ -95,7 +95,7 @@ def may_join_as(name: str, member: str) -> bool:
 
 
 class DiscoverySource(StrEnum):
-    """Where candidates come from."""
+    """The source of candidate instances."""
 
     EC2_TAGS = "ec2-tags"
     STATIC = "static"
@@ -115,7 +115,7 @@ class StaticPeer:
 
 @dataclass(frozen=True)
 class Discovery:
-    """`[discovery]`: how the node learns which instances are meant."""
+    """`[discovery]`: how the node finds the cluster's instances."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     source: DiscoverySource = DiscoverySource.EC2_TAGS
@@ -124,7 +124,7 @@ class Discovery:
 
 
 class SecretSource(StrEnum):
-    """Where the 256-bit cluster token comes from; never more than one, no fall-through."""
+    """The source of the 256-bit cluster token; never more than one, with no fallback."""
 
     SECRETS_MANAGER = "secretsmanager"
     FILE = "file"
@@ -171,7 +171,7 @@ class Fencing:
 
 
 class ReplaceMode(StrEnum):
-    """Who decides that a terminated member leaves the cluster."""
+    """Whether muster or an administrator removes a terminated member."""
 
     AUTO = "auto"
     MANUAL = "manual"
@@ -179,7 +179,7 @@ class ReplaceMode(StrEnum):
 
 @dataclass(frozen=True)
 class Replace:
-    """`[replace]`: what happens when a member is terminated, or cannot be started."""
+    """`[replace]`: the policy for a member that is terminated or cannot be started."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     mode: ReplaceMode = ReplaceMode.AUTO
@@ -188,7 +188,7 @@ class Replace:
 
 
 class ScheduledEventsMode(StrEnum):
-    """What muster does before EC2 interrupts an instance."""
+    """The action that muster takes before EC2 interrupts an instance."""
 
     TELL = "tell"
     STANDBY = "standby"
@@ -196,7 +196,7 @@ class ScheduledEventsMode(StrEnum):
 
 @dataclass(frozen=True)
 class ScheduledEvents:
-    """`[scheduled-events]`: what happens when EC2 announces that it will interrupt a member."""
+    """`[scheduled-events]`: the policy for announced EC2 interruptions of a member."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     mode: ScheduledEventsMode = ScheduledEventsMode.TELL
@@ -265,7 +265,7 @@ class Group:
 
 @dataclass(frozen=True)
 class ResourceSet:
-    """One `[[constraint.set]]`: resources that a constraint takes together."""
+    """One `[[constraint.set]]`: resources that a constraint treats as a set."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     resources: Annotated[tuple[CibId, ...], Field(min_length=1)]
@@ -311,7 +311,7 @@ class Colocation:
 
 @dataclass(frozen=True)
 class Order:
-    """A `[[constraint]]` for what happens first."""
+    """A `[[constraint]]` for the order of resource actions."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     type: Literal["order"]
@@ -347,7 +347,7 @@ Constraint = Location | Colocation | Order | Ticket
 
 @dataclass(frozen=True)
 class NodeSettings:
-    """One `[[node]]`: attributes and utilization of the nodes that have all of what it names."""
+    """One `[[node]]`: attributes and utilization of the nodes that match all its selectors."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     name: Annotated[str, text(HOST_NAME, "a host name")] | None = None
@@ -360,7 +360,7 @@ class NodeSettings:
 
 @dataclass(frozen=True)
 class Recipient:
-    """One `[[alert.recipient]]`: whom an alert tells."""
+    """One `[[alert.recipient]]`: a recipient of an alert."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     value: Annotated[str, Field(min_length=1, max_length=1000)]
@@ -374,7 +374,7 @@ _PROGRAM = r"^(/[^\x00-\x1f]+|muster:(sns|eventbridge|webhook))$"
 
 @dataclass(frozen=True)
 class Alert:
-    """One `[[alert]]`: a program that Pacemaker calls when something happens."""
+    """One `[[alert]]`: a program that Pacemaker calls on cluster events."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     id: CibId
@@ -393,7 +393,7 @@ class Alert:
 
 @dataclass(frozen=True)
 class NewVolume:
-    """`create` of a shared disk: the Multi-Attach volume that is made where there is none yet.
+    """`create` of a shared disk: the Multi-Attach volume to create if none exists.
 
     Bounds are those of io1 and io2 (EBS user guide, "Provisioned IOPS SSD volumes"), sizes in GiB.
     """
@@ -408,7 +408,7 @@ class NewVolume:
 class SharedDisk:
     """One `[[shared_disk]]`: a Multi-Attach volume every node must see.
 
-    Either `volume` names one, or `create` says what to make. `{disk:NAME}` in the options of a
+    Either `volume` names one, or `create` describes a new one. `{disk:NAME}` in the options of a
     resource becomes its path on every node.
     """
 
@@ -479,7 +479,7 @@ class Spec(HasAddresses, _HasEdition):
 
 @dataclass(frozen=True)
 class Tags:
-    """The two values instance tags may give; everything else comes from root-owned files."""
+    """The two values instance tags may set; everything else comes from root-owned files."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     cluster: (

@@ -1,4 +1,4 @@
-"""What values of the spec can look like, for all of its tables."""
+"""Value types and patterns shared by all tables of the spec."""
 
 from typing import Annotated, Any, Literal
 
@@ -15,11 +15,11 @@ PATTERN = "regexp%"  # begins a regular expression where pcs takes a name
 STRICT = ConfigDict(extra="forbid")
 
 MEANT: dict[str, str] = {}
-"""A pattern of the spec -> what it means, for people who have to correct a value."""
+"""A pattern of the spec -> its description for error messages."""
 
 
 def text(pattern: str, meant: str, max_length: int | None = None) -> Any:
-    """Return the rule for a text: what it must match, and how people call that."""
+    """Return the constraint for a string: its pattern, with a description for users."""
     MEANT[pattern] = meant
     return Field(pattern=pattern, max_length=max_length)
 

@@ -38,7 +38,7 @@ class Facts:
         vpc: the VPC's CIDR blocks.
         interface: the kernel's name of the interface that gets overlay addresses.
         agents: agent name -> its metadata. Distributions backport parameters, so an agent's
-            version does not tell which ones it has.
+            version does not indicate which ones it has.
         elastics: floating address -> its Elastic IP and that one's allocation id.
         disks: name of a shared disk -> its device path on every node.
         placements: member name -> zone and tags.

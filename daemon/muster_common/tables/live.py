@@ -1,4 +1,4 @@
-"""What a table exports from: the running cluster, and the spec read from it so far."""
+"""The input of a table's export: the running cluster, and the spec read from it so far."""
 
 import re
 from collections.abc import Callable, Collection, Iterator, Mapping, Set

@@ -121,8 +121,7 @@ def serves(found: Snapshot, identity: Identity) -> bool:
     """Return True if this node is a remote node of this cluster.
 
     A remote node has no corosync.conf. Instead, the cluster's pcs has started Pacemaker Remote
-    here,
-    and pcsd's token has the cluster's uuid.
+    here, and pcsd's token has the cluster's uuid.
     """
     if found.kind is not CorosyncConfig.ABSENT or state_of(found) is not NodeState.REMOTE:
         return False

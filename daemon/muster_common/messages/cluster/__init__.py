@@ -1,1 +1,1 @@
-"""What is said about a cluster: its files, its members, and what runs in it."""
+"""Messages about a cluster: its files, members and resources."""

@@ -1,4 +1,4 @@
-"""A hung or failed cluster stack and its recovery; outages; a cluster that is not whole."""
+"""A hung or failed cluster stack and its recovery; outages; a degraded cluster."""
 
 from muster_common.messages.message import Message, Severity
 

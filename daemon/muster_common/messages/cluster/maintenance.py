@@ -1,4 +1,4 @@
-"""Planned work that cannot go ahead because Pacemaker would not move the resources."""
+"""Planned work that cannot proceed because Pacemaker would not move the resources."""
 
 from muster_common.messages.message import Message
 

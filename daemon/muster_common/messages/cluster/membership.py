@@ -1,4 +1,4 @@
-"""Members that are added to the running cluster or removed from it."""
+"""Messages about adding and removing members of the running cluster."""
 
 from muster_common.messages.message import Message, Severity
 

@@ -1,4 +1,4 @@
-"""The quorum device, which has a vote and is no member."""
+"""Messages about the quorum device, which votes but is not a member."""
 
 from muster_common.messages.message import Message, Severity
 

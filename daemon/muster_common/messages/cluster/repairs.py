@@ -1,4 +1,4 @@
-"""Automatic repairs of a cluster that has lost members: what was done, and what is awaited."""
+"""Messages about completed and pending automatic repairs after the loss of members."""
 
 from muster_common.messages.message import Message, Severity
 

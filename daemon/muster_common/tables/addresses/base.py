@@ -1,4 +1,4 @@
-"""What floating IP addresses and DNS names share."""
+"""Code shared by floating IP addresses and DNS names."""
 
 from collections.abc import Iterator
 
@@ -85,7 +85,7 @@ def aws_agents(spec: Spec) -> frozenset[str]:
 def start_bans(spec: Spec) -> Iterator[Location]:
     """Yield the constraints that ban the distribution's AWS agents from nodes where they failed.
 
-    Pacemaker does that by itself, but not while it ignores another failure of the resource.
+    Pacemaker does that automatically, but not while it ignores another failure of the resource.
     """
     if spec.edition < 2:
         return
