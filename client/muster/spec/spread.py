@@ -158,7 +158,7 @@ def _unless_late(late: list[str], deadline: float) -> None:
         raise TimedOutError(
             f"{', '.join(late)} has not taken the new muster.toml",
             why="musterd there does not respond, or rejects the file; it may still install it",
-            fix=f"type `muster status` on {late[0]}, then this command again here",
+            fix=f"run `muster status` on {late[0]}, then this command again here",
         )
     time.sleep(_POLL)
 

@@ -2,7 +2,7 @@
 
 from muster_common.messages.message import Message, Severity
 
-_THEN = ". A founding or join then continues by itself; a member needs `pcs cluster start`"
+_THEN = ". A founding or join then continues automatically; a member needs `pcs cluster start`"
 
 AGENT_NOT_BUILT = Message(
     "host-agent-not-built",

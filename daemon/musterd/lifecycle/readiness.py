@@ -118,7 +118,7 @@ def conflict(spec: Spec, node: Node) -> Problems:
     blocks = tuple(IPv4Network(block) for block in node.vpc_cidrs.split())
     facts = Facts(subnet=IPv4Network(node.subnet_cidr), vpc=blocks)
     return tuple(
-        replace(problem, fix=f"{problem.fix}. Correct {SPEC_FILE}, then type `muster join`")
+        replace(problem, fix=f"{problem.fix}. Correct {SPEC_FILE}, then run `muster join`")
         for problem in validate(spec, facts)
     )
 

@@ -3,8 +3,8 @@
 from muster_common.messages.message import Message
 
 _OTHER_CLUSTER = (
-    "to let muster manage that cluster, type `sudo muster adopt --dry-run`; to keep muster from"
-    " touching it, remove the instance's tag; to destroy it, type `pcs cluster destroy` on this"
+    "to let muster manage that cluster, run `sudo muster adopt --dry-run`; to keep muster from"
+    " touching it, remove the instance's tag; to destroy it, run `pcs cluster destroy` on this"
     " node, then `muster join`"
 )
 
@@ -36,7 +36,7 @@ CLUSTER_RENAMED = Message(
     "cluster-renamed",
     "this node's cluster is {found}, not {cluster}",
     "according to cluster_name in {path}",
-    "type `pcs cluster rename {cluster}`, or restore the old name in the spec",
+    "run `pcs cluster rename {cluster}`, or restore the old name in the spec",
 )
 COROSYNC_CONF_FOREIGN = Message(
     "corosync-conf-foreign",
@@ -54,12 +54,12 @@ COROSYNC_CONF_BROKEN = Message(
     "corosync-conf-broken",
     "corosync.conf on this node is invalid",
     "{why}",
-    "type `pcs cluster sync` on another member",
+    "run `pcs cluster sync` on another member",
 )
 COROSYNC_CONF_NOT_WRITTEN = Message(
     "corosync-conf-not-written",
     "pcs did not write corosync.conf",
-    fix="type `muster config` to see the values passed to pcs",
+    fix="run `muster config` to see the values passed to pcs",
 )
 COROSYNC_CONF_UNEXPECTED = Message(
     "corosync-conf-unexpected",
@@ -79,8 +79,8 @@ NODE_IS_REMOTE = Message(
     "this node is or was a remote node of a cluster",
     "it accepts no other key or token while Pacemaker Remote is enabled or running, or"
     " afterwards until root requests it",
-    "type `muster leave {node}` on a member, or if no cluster uses this node"
-    " `systemctl disable --now pacemaker_remote` here; then `sudo muster join` here",
+    "run `muster leave {node}` on a member, or if no cluster uses this node `systemctl disable"
+    " --now pacemaker_remote` here; then `sudo muster join` here",
 )
 CIB_FOREIGN = Message(
     "cib-foreign",
@@ -92,7 +92,7 @@ CIB_INVALID = Message(
     "cib-invalid",
     "Pacemaker's configuration cannot be read",
     "{why}",
-    "type `crm_verify --live-check -V` on this node",
+    "run `crm_verify --live-check -V` on this node",
 )
 STUB_NOT_CLEARED = Message(
     "cluster-stub-not-cleared",
@@ -104,7 +104,7 @@ STUB_CONFIGURED = Message(
     "cluster-stub-configured",
     "the distribution's one-node cluster (named debian) has a configuration",
     "its CIB, or a backup of it, has resources, constraints or other nodes",
-    "to destroy it, type `pcs cluster destroy` on this node, then `muster join`",
+    "to destroy it, run `pcs cluster destroy` on this node, then `muster join`",
 )
 AUTHKEY_BROKEN = Message(
     "cluster-authkey-broken",
@@ -116,7 +116,7 @@ AUTHKEY_LOST = Message(
     "cluster-authkey-lost",
     "this node's cluster has run, but its authkeys are incomplete",
     "{corosync_key} or {pacemaker_key} is missing or too short",
-    "type `pcs cluster authkey corosync` on another member",
+    "run `pcs cluster authkey corosync` on another member",
 )
 SPEC_OF_ANOTHER_CLUSTER = Message(
     "spec-of-another-cluster",
@@ -128,15 +128,15 @@ SPEC_CHANGED = Message(
     "spec-changed",
     "the spec on disk differs from the one that musterd has loaded",
     "{path} or the user data has changed since musterd read it",
-    "type `muster join`, then compare `muster config` on all nodes",
+    "run `muster join`, then compare `muster config` on all nodes",
 )
 SPEC_DIFFERS = Message(
     "spec-differs-from-cluster",
     "the spec on this node does not describe cluster {cluster}",
     "{path} or the user data has name {wanted} and token {wanted_ms} ms; the cluster was founded"
     " with name {cluster} and token {token_ms} ms",
-    "restore the old values in {path}, then type `muster join`",
+    "restore the old values in {path}, then run `muster join`",
 )
 SPEC_UNUSABLE = Message(
-    "spec-unusable", "{what}", "the spec requires it", "{fix}; then type `muster join`"
+    "spec-unusable", "{what}", "the spec requires it", "{fix}; then run `muster join`"
 )

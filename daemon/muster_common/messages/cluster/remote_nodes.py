@@ -14,7 +14,7 @@ REMOTE_NAME_UNUSABLE = Message(
     "add-remote-name-unusable",
     "{node} ({instance}) cannot join as a remote node with this host name",
     "the name is also the id of its connection resource, which must begin with a letter",
-    "type `hostnamectl set-hostname NAME` there",
+    "run `hostnamectl set-hostname NAME` there",
 )
 ASKS_TO_SERVE = Message(
     "add-remote-asked", "{node} is asking to join as a remote node", severity=Severity.OK
@@ -35,7 +35,7 @@ REMOTE_UNCONNECTED = Message(
     "remote-unconnected",
     "no member is connected to this remote node",
     "it cannot run resources until a member connects",
-    "type `muster status` on a member; the members must reach TCP port 3121 here",
+    "run `muster status` on a member; the members must reach TCP port 3121 here",
 )
 
 # --- what the root helper refuses, or finds ---------------------------------------------------
@@ -43,19 +43,19 @@ REMOTE_UNCONNECTED = Message(
 REMOTE_IN_USE = Message(
     "remove-remote-in-use",
     "{node} is still a remote node of the cluster",
-    fix="type `muster leave {node}` if it is to go",
+    fix="run `muster leave {node}` if it is to go",
 )
 NODE_OF_OTHER_KIND = Message(
     "node-of-other-kind",
     "{verb} is refused for {node}, which is a {kind}",
     "members and remote nodes are added and removed by different verbs",
-    "to change its role, type `muster leave {node}`, then `muster join` on it",
+    "to change its role, run `muster leave {node}`, then `muster join` on it",
 )
 NODE_NAME_IS_ID = Message(
     "add-node-name-is-id",
     "{node} cannot join with this host name",
     "a resource or a guest node of the cluster has the same name",
-    "type `hostnamectl set-hostname NAME` there",
+    "run `hostnamectl set-hostname NAME` there",
 )
 REMOTE_NOT_WANTED = Message(
     "add-remote-not-wanted",

@@ -2,18 +2,18 @@
 
 from muster_common.messages.message import Message, Severity
 
-_AGAIN = "type `pcs status --full` on this node; musterd tries again by itself"
+_AGAIN = "run `pcs status --full` on this node; musterd retries automatically"
 CLUSTER_NOT_RUNNING = Message(
     "cluster-not-running",
     "the cluster is not running on this node",
     "corosync or pacemaker is not active",
-    "type `systemctl status corosync pacemaker` on this node",
+    "run `systemctl status corosync pacemaker` on this node",
 )
 NOT_DC = Message(
     "cluster-not-dc",
     "this node cannot change the cluster: it is not Pacemaker's DC",
     "the DC is {dc}",
-    "wait: musterd on the DC makes the change; to apply a plan, type `muster apply` there",
+    "wait: musterd on the DC makes the change; to apply a plan, run `muster apply` there",
 )
 STATE_NOT_SHOWN = Message(
     "cluster-state-not-shown", "cannot read the cluster state with crm_mon", fix=_AGAIN
@@ -45,7 +45,7 @@ NODE_FENCED = Message("node-fenced", "{node} was fenced at {at}", severity=Sever
 NODE_FENCED_UNSEEN = Message(
     "node-fenced-unseen",
     "{node} was lost, and fenced at {at}",
-    fix="type `muster history` for details, then `sudo muster history --acknowledge`",
+    fix="run `muster history` for details, then `sudo muster history --acknowledge`",
     severity=Severity.WARNING,
 )
 NODE_RECOVERED = Message("node-recovered", "{node} is online again", severity=Severity.OK)
@@ -60,7 +60,7 @@ WORK_ASKED = Message("work-asked", "requested: {work} {target}", severity=Severi
 NODE_ON_STANDBY = Message(
     "node-on-standby",
     "{node} is in standby: it runs no resources",
-    fix="type `muster unstandby {node}` to end the standby",
+    fix="run `muster unstandby {node}` to end the standby",
     severity=Severity.WARNING,
 )
 STATE_BEGUN = Message("state-begun", "since {since}, by {user} on {node}", severity=Severity.OK)
@@ -68,27 +68,27 @@ NODE_STANDBY_AFTER_FAILURE = Message(
     "node-standby-after-failure",
     "{node} runs no resources, because one has failed there",
     "the resource has on-fail=standby",
-    "type `pcs resource failcount`, correct the cause, then type `pcs resource cleanup`",
+    "run `pcs resource failcount`, correct the cause, then run `pcs resource cleanup`",
     Severity.WARNING,
 )
 NODE_IN_MAINTENANCE = Message(
     "node-in-maintenance",
     "{node} is in maintenance: Pacemaker does not monitor its resources",
-    fix="type `muster maintenance off {node}` when the work is done",
+    fix="run `muster maintenance off {node}` when the work is done",
     severity=Severity.WARNING,
 )
 ALL_STOPPED = Message(
     "cluster-stops-everything",
     "Pacemaker runs no resource",
     "the cluster property stop-all-resources is true",
-    "type `pcs property set stop-all-resources=false` to start them",
+    "run `pcs property set stop-all-resources=false` to start them",
     Severity.WARNING,
 )
 NODE_UNHEALTHY = Message(
     "node-unhealthy",
     "the health of {node} is {health}",
     fix=(
-        "type `crm_mon -1 --show-node-attributes`, and check the attributes whose names begin"
+        "run `crm_mon -1 --show-node-attributes`, and check the attributes whose names begin"
         " with #health"
     ),
     severity=Severity.WARNING,
@@ -98,32 +98,32 @@ MOVE_BANS = Message(
     "move-bans",
     "{resource} is banned from {node}",
     "`pcs resource ban` or `move` has left the constraint {constraint}",
-    "type `pcs resource clear {resource}` to lift the ban",
+    "run `pcs resource clear {resource}` to lift the ban",
     Severity.WARNING,
 )
 MOVE_PREFERS = Message(
     "move-prefers",
     "{resource} always returns to {node}",
     "`pcs resource move` has left the constraint {constraint}",
-    "type `pcs resource clear {resource}` to remove the constraint",
+    "run `pcs resource clear {resource}` to remove the constraint",
     Severity.WARNING,
 )
 RESOURCE_DISABLED = Message(
     "resource-disabled",
     "{resource} is disabled: Pacemaker does not start it",
-    fix="type `pcs resource enable {resource}` to start it",
+    fix="run `pcs resource enable {resource}` to start it",
     severity=Severity.WARNING,
 )
 RESOURCE_UNMANAGED = Message(
     "resource-unmanaged",
     "{resource} is unmanaged: Pacemaker does not start, stop or move it",
-    fix="type `pcs resource manage {resource}` to return it to Pacemaker's control",
+    fix="run `pcs resource manage {resource}` to return it to Pacemaker's control",
     severity=Severity.WARNING,
 )
 RESOURCE_NOT_PROMOTED = Message(
     "resource-not-promoted",
     "no instance of {resource} is promoted",
-    fix="type `crm_mon -1rfA` to see failures and the agent's promotion scores on each node",
+    fix="run `crm_mon -1rfA` to see failures and the agent's promotion scores on each node",
 )
 
 # --- the configuration ---
@@ -132,7 +132,7 @@ CONFIGURED_ALREADY = Message(
     "cluster-configured-already",
     "the cluster is already configured",
     "muster configures a cluster once, when it is founded",
-    "type `muster plan` to see where it differs from the spec",
+    "run `muster plan` to see where it differs from the spec",
 )
 CONFIGURED_OTHERWISE = Message(
     "cluster-configured-otherwise",
@@ -144,12 +144,12 @@ CONFIGURED_OTHERWISE = Message(
 CONFIGURATION_REFUSED = Message(
     "cluster-configuration-refused",
     "Pacemaker rejects the configuration that the spec describes",
-    fix="correct the [[resource]] named in the error, then type `muster join`",
+    fix="correct the [[resource]] named in the error, then run `muster join`",
 )
 PCS_REFUSED = Message(
     "cluster-pcs-refused",
     "pcs rejected `{command}`",
-    fix="correct that part of the spec, then type `muster join`",
+    fix="correct that part of the spec, then run `muster join`",
 )
 CONFIGURATION_NOT_PUSHED = Message(
     "cluster-configuration-not-pushed", "the cluster rejected the configuration", fix=_AGAIN
@@ -164,7 +164,7 @@ ADDRESS_OF_MEMBER = Message(
     "spec-address-of-member",
     "[[address]] {address} is the primary address of {member}",
     "a floating address must not belong to an instance",
-    "choose a free address of {subnet}, then type `muster join`",
+    "choose a free address of {subnet}, then run `muster join`",
 )
 EC2_RESOURCE_MISSING = Message(
     "ec2-resource-missing",
@@ -182,7 +182,7 @@ EC2_RESOURCE_SHARED = Message(
     "ec2-resource-shared",
     "{names} of the spec both resolve to {id}",
     "the spec names it for one, and its tags assign it to the other",
-    "name a different one in the spec, or correct the tags; then type `muster join`",
+    "name a different one in the spec, or correct the tags; then run `muster join`",
 )
 
 # --- a plan ---
@@ -191,37 +191,37 @@ PLAN_OUTDATED = Message(
     "plan-outdated",
     "the plan is out of date: the cluster or the spec has changed",
     "the current plan is {current}, not {given}",
-    "type `muster plan`, and apply the new plan",
+    "run `muster plan`, and apply the new plan",
 )
 RESTART_NOT_ALLOWED = Message(
     "plan-restart-not-allowed",
     "the plan needs a restart of the whole cluster",
     "{why}",
-    "type `muster apply --allow-restart` when a one-minute outage of all resources is acceptable",
+    "run `muster apply --allow-restart` when a one-minute outage of all resources is acceptable",
 )
 PLAN_COMMAND_FAILED = Message(
     "plan-command-failed",
     "`{command}` failed",
-    fix="type `muster plan` to see the remaining changes",
+    fix="run `muster plan` to see the remaining changes",
 )
 PLAN_INCOMPLETE = Message(
     "plan-incomplete",
     "only part of the plan was applied",
     "{why}",
-    "type `muster plan` to see the remaining changes",
+    "run `muster plan` to see the remaining changes",
 )
 RESTART_WITHOUT_MEMBER = Message(
     "cluster-restart-without-member",
     "the whole cluster cannot be restarted while a member is missing",
     "not online: {members}; pcs would stop the other members, but could not update the files on"
     " these",
-    "bring the missing members back, or remove them with `muster leave NODE`; then type"
-    " `muster plan`",
+    "bring the missing members back, or remove them with `muster leave NODE`; then run `muster"
+    " plan`",
 )
 CLUSTER_NOT_STARTED = Message(
     "cluster-not-started",
     "not every member of the cluster could be started",
-    fix="type `pcs cluster start --all`, and check the nodes that it names",
+    fix="run `pcs cluster start --all`, and check the nodes that it names",
 )
 
 # --- fencing ---
@@ -230,31 +230,33 @@ FENCE_OF_STRANGER = Message(
     "fence-of-stranger",
     "{instance} is not a member of cluster {cluster}",
     "only members are fenced",
-    "type `muster status` to list the members",
+    "run `muster status` to list the members",
 )
 FENCE_OF_ITSELF = Message(
     "fence-of-itself",
     "a node cannot test its own fencing",
     "the test would prove nothing",
-    "type `muster fence-test {node}` on another member",
+    "run `muster fence-test {node}` on another member",
 )
 FENCE_UNSAFE = Message(
     "fence-unsafe",
     "{node} cannot be fenced for a test while another member is missing",
     "missing: {missing}; the other members could be left without quorum",
-    "type `muster status`; try again when all members are online",
+    "run `muster status`; try again when all members are online",
 )
 FENCE_FAILED = Message(
     "fence-failed",
     "Pacemaker could not fence {node}",
-    fix="type `pcs stonith history` and `journalctl -u pacemaker` on this node; `muster doctor`"
-    " checks the permissions in EC2",
+    fix=(
+        "run `pcs stonith history` and `journalctl -u pacemaker` on this node; `muster doctor`"
+        " checks the permissions in EC2"
+    ),
 )
 HOST_MAP_WRONG = Message(
     "fence-map-wrong",
     "pcmk_host_map of the stonith device is incorrect",
     "{fault}",
-    "correct it with `pcs stonith update`, then type `muster fence-test --all` to verify fencing",
+    "correct it with `pcs stonith update`, then run `muster fence-test --all` to verify fencing",
 )
 FENCE_WRONG_INSTANCE = Message(
     "fence-wrong-instance",
@@ -266,7 +268,7 @@ POWER_STATE_UNKNOWN = Message(
     "fence-power-state-unknown",
     "the fence agent cannot read the power state of {members}",
     "{answers}",
-    "check that the instance profile allows ec2:DescribeInstances; musterd tries again by itself",
+    "check that the instance profile allows ec2:DescribeInstances; musterd retries automatically",
 )
 
 # --- `muster fence-test` ---
@@ -275,19 +277,19 @@ FENCE_TEST_TOO_EARLY = Message(
     "fence-test-too-early",
     "fencing cannot be tested before the cluster is formed",
     "{reason}",
-    'type `muster wait`; to test it during the founding, set [fencing] prove = "real"',
+    'run `muster wait`; to test it during the founding, set [fencing] prove = "real"',
 )
 FENCE_TEST_DISTURBED = Message(
     "fence-test-disturbed",
     "fencing is not tested while the cluster has other problems",
     "{reason}",
-    "type `muster status`, and try again when the cluster is healthy",
+    "run `muster status`, and try again when the cluster is healthy",
 )
 FENCE_TEST_ALONE = Message(
     "fence-test-alone",
     "a node cannot test its own fencing",
     "it could not verify the result",
-    "type `muster fence-test {node}` on another member, or `muster fence-test --all`",
+    "run `muster fence-test {node}` on another member, or `muster fence-test --all`",
 )
 FENCE_TESTED = Message("fence-test-done", "fenced and rejoined: {members}", severity=Severity.OK)
 FENCE_TEST_BEGUN = Message("fence-test-begun", "no member fenced yet", severity=Severity.OK)
@@ -309,13 +311,13 @@ BOOT_AWAITED = Message(
 FENCED_LATE = Message(
     "fence-test-late",
     "{members} was fenced and did not rejoin within {seconds} s",
-    fix="type `aws ec2 describe-instances --instance-ids {first}`",
+    fix="run `aws ec2 describe-instances --instance-ids {first}`",
 )
 FENCE_UNCONFIRMED = Message(
     "fence-test-unconfirmed",
     "{instance} rebooted, but EC2 reports that it was not stopped",
     "the reboot had another cause, so it does not verify fencing",
-    "type `pcs stonith history`, then `muster fence-test {instance}`",
+    "run `pcs stonith history`, then `muster fence-test {instance}`",
 )
 
 # --- `muster plan` and `muster apply` ---
@@ -324,7 +326,7 @@ NO_CLUSTER_TO_COMPARE = Message(
     "plan-no-cluster",
     "there is no running cluster to compare the spec with",
     "{reason}",
-    "type `muster wait`, then `muster plan` again",
+    "run `muster wait`, then `muster plan` again",
 )
 CLUSTER_NAME_CHANGED = Message(
     "plan-cluster-name-changed",
@@ -335,7 +337,7 @@ CLUSTER_NAME_CHANGED = Message(
 PLAN_UNDER_WAY = Message(
     "plan-under-way",
     "another plan is being applied",
-    fix="wait until it is done, then type `muster plan`",
+    fix="wait until it is done, then run `muster plan`",
 )
 PLAN_APPLIED = Message("plan-applied", "applied plan {plan}", severity=Severity.OK)
 PLAN_APPLYING = Message("plan-applying", "plan {plan}", severity=Severity.OK)
@@ -346,47 +348,47 @@ NO_CLUSTER_TO_MAINTAIN = Message(
     "work-no-cluster",
     "this command requires a formed cluster with quorum",
     "{reason}",
-    "type `muster wait`, then repeat the command",
+    "run `muster wait`, then repeat the command",
 )
 WORK_UNSAFE = Message(
     "work-unsafe",
     "{what} must wait",
     "{away} is unavailable, which would leave too few nodes for the resources",
-    "type `muster status`; bring {first} back first",
+    "run `muster status`; bring {first} back first",
 )
 WORK_UNDER_WAY = Message(
     "work-under-way",
     "{what} must wait",
     "{other} is being rebooted",
-    "type `muster status --watch`, and repeat the command when the reboot is done",
+    "run `muster status --watch`, and repeat the command when the reboot is done",
 )
 RESOURCE_UNKNOWN = Message(
     "work-resource-unknown",
     "the cluster has no resource or group {resource}",
     "it has {resources}",
-    "type the command again with one of these",
+    "run the command again with one of these",
 )
 RESOURCE_NOWHERE = Message(
     "work-resource-stopped",
     "{resource} is not running, so it cannot be moved",
-    fix="type `pcs resource` to see why",
+    fix="run `pcs resource` to see why",
 )
 RESOURCE_THERE = Message(
     "work-resource-there",
     "{resource} is already running on {node}",
-    fix="type `muster move {resource}` to move it to any other member",
+    fix="run `muster move {resource}` to move it to any other member",
 )
 RESOURCES_UNMANAGED = Message(
     "work-maintenance-mode",
     "{resource} cannot move in maintenance mode",
     "Pacemaker does not start or stop resources in maintenance mode",
-    "type `muster maintenance off` first",
+    "run `muster maintenance off` first",
 )
 TARGET_NOT_READY = Message(
     "work-target-not-ready",
     "{resource} cannot move to {node}",
     "{node} is offline or in standby",
-    "type `muster unstandby {node}`, or choose another member",
+    "run `muster unstandby {node}`, or choose another member",
 )
 RESOURCES_LEAVE = Message(
     "work-resources-leave",
@@ -416,21 +418,21 @@ NODE_REBOOTS = Message(
 NODE_TO_REBOOT = Message(
     "node-to-reboot",
     "{node} is queued for a reboot at the request of {by}",
-    fix="type `muster reboot --cancel {node}` to cancel it",
+    fix="run `muster reboot --cancel {node}` to cancel it",
     severity=Severity.WARNING,
 )
 REBOOT_ASKED_BEFORE = Message(
     "reboot-asked-before",
     "a reboot of {node} is already pending",
     "{by} requested it",
-    "type `muster status --watch` to follow it, or `muster reboot --cancel {node}` and repeat"
-    " the command",
+    "run `muster status --watch` to follow it, or `muster reboot --cancel {node}` and repeat the"
+    " command",
 )
 REBOOT_PROGRAM_FAILED = Message(
     "reboot-program-failed",
     "{program} failed on {node}, so the rolling reboot has stopped",
     fix=(
-        "type `journalctl -u muster-reboot` there; then `muster reboot {node}` to repeat it, or"
+        "run `journalctl -u muster-reboot` there; then `muster reboot {node}` to repeat it, or"
         " `muster unstandby {node}` to skip it"
     ),
 )
@@ -438,7 +440,7 @@ NOT_ASKED_TO_REBOOT = Message(
     "reboot-not-asked",
     "no reboot of {node} is pending",
     "root has not requested one, or the node has already rebooted",
-    "type `muster reboot {node}`",
+    "run `muster reboot {node}`",
 )
 REBOOTS_ITSELF = Message(
     "reboot-other-node",
@@ -469,7 +471,7 @@ AGENT_PARAMETER_WRONG = Message(
     "agent-parameter-wrong",
     "resource {resource} has an invalid {parameter}",
     "{why}",
-    "type `pcs resource update {resource} {parameter}=VALUE`; `pcs resource describe"
+    "run `pcs resource update {resource} {parameter}=VALUE`; `pcs resource describe"
     " ocf:muster:awsaddress` explains it",
 )
 AGENT_ADDRESS_TAKEN = Message(
@@ -482,21 +484,20 @@ AGENT_KERNEL_REFUSED = Message(
     "agent-kernel-refused",
     "cannot add or remove {address} on the network interface",
     "{why}",
-    "type `ip address` on this node, correct the cause, then type `pcs resource cleanup"
-    " {resource}`",
+    "run `ip address` on this node, correct the cause, then run `pcs resource cleanup {resource}`",
 )
 AGENT_METADATA_UNUSABLE = Message(
     "agent-metadata-unusable",
     "cannot determine this node's network interface",
     "{why}",
-    "type `muster doctor` on this node, correct the cause, then type `pcs resource cleanup"
+    "run `muster doctor` on this node, correct the cause, then run `pcs resource cleanup"
     " {resource}`",
 )
 AGENT_NOT_RELEASED = Message(
     "agent-address-not-released",
     "{address} is still assigned to this node in EC2, although its resource is disabled",
     "{why}",
-    "nothing to do: the address is unused, and the next start moves it. To release it, type `aws"
+    "nothing to do: the address is unused, and the next start moves it. To release it, run `aws"
     " ec2 unassign-private-ip-addresses --network-interface-id ID --private-ip-addresses"
     " {address}`",
     Severity.WARNING,

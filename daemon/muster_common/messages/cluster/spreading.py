@@ -6,19 +6,19 @@ SPEC_NOT_AS_SEEN = Message(
     "spec-not-as-seen",
     "{path} on this node differs from the version that the push replaces",
     "it was modified locally",
-    "compare it with the other members', make them identical, then type `sudo muster spec push`"
+    "compare it with the other members', make them identical, then run `sudo muster spec push`"
     " again",
 )
 SPEC_MEMBERS_AWAITED = Message(
     "spec-members-awaited",
     "the new muster.toml is not installed until all members are ready",
     "{members} has not reported its current version",
-    "wait; if it takes longer than a minute, type `muster status` there",
+    "wait; if it takes longer than a minute, run `muster status` there",
 )
 SPEC_OF_OTHER_CLUSTER = Message(
     "spec-of-other-cluster",
     "the new muster.toml is for cluster {wanted}, not {cluster}",
-    fix="correct [cluster] name, then type `sudo muster spec push` again",
+    fix="correct [cluster] name, then run `sudo muster spec push` again",
 )
 SPEC_INHERITING = Message(
     "spec-inheriting", "fetching the cluster's spec from {member}", severity=Severity.OK
@@ -45,13 +45,13 @@ SPEC_NOT_INHERITED = Message(
     "spec-not-inherited",
     "this node cannot use the spec of {member}",
     "it differs in {keys}, which a node never inherits from the members",
-    "make these keys identical (`muster config` shows each spec), then type `muster join`",
+    "make these keys identical (`muster config` shows each spec), then run `muster join`",
 )
 SPEC_NOT_SIGNED = Message(
     "spec-not-signed",
     "the spec that musterd has fetched is not signed by root on {member}",
     "the signature does not match the certificate of pcsd there",
-    "if pcsd's key was replaced, type `systemctl restart pcsd` on {member}; otherwise read the"
+    "if pcsd's key was replaced, run `systemctl restart pcsd` on {member}; otherwise read the"
     " journal of musterd on both nodes",
 )
 SPEC_NOT_SHARED = Message(
@@ -64,36 +64,36 @@ SPEC_SIGNING = Message(
     "spec-signing",
     "{node} has not signed the cluster's spec yet",
     "its root helper is busy; the joining node retries",
-    "wait; if it takes longer than ten minutes, type `muster status` there",
+    "wait; if it takes longer than ten minutes, run `muster status` there",
 )
 SPEC_BEHIND = Message(
     "spec-behind",
     "{node} does not share its spec yet",
     "it was offline during `muster spec push`, and has not caught up",
-    "wait; if it takes longer than a minute, type `muster status` there",
+    "wait; if it takes longer than a minute, run `muster status` there",
 )
 SPEC_TOO_LARGE = Message(
     "spec-too-large-to-share",
     "the spec is too large to be sent to a joining node",
     "it has {size} characters after compression, and the limit is {most}",
-    "copy /etc/muster/muster.toml to that node, then type `muster join` there",
+    "copy /etc/muster/muster.toml to that node, then run `muster join` there",
 )
 PCSD_KEY_UNUSABLE = Message(
     "spec-signing-key-unusable",
     "cannot sign the spec with {path}",
     "{why}",
-    "type `systemctl restart pcsd`, which creates a missing key; or copy /etc/muster/muster.toml"
+    "run `systemctl restart pcsd`, which creates a missing key; or copy /etc/muster/muster.toml"
     " to the joining node",
 )
 PCSD_UNREACHABLE = Message(
     "spec-certificate-unreachable",
     "cannot get the certificate of pcsd at {address}",
     "{why}",
-    "type `systemctl start pcsd` there, and open TCP 2224 between the nodes",
+    "run `systemctl start pcsd` there, and open TCP 2224 between the nodes",
 )
 TAGS_UNKNOWN = Message(
     "spec-tags-unknown",
     "root cannot read this instance's tags from {service}",
     "{why}",
-    "type `muster doctor`; musterd tries again by itself",
+    "run `muster doctor`; musterd retries automatically",
 )
