@@ -115,7 +115,7 @@ def _answer_root(caller: Caller, paths: Paths, question: list[str]) -> int:
 
 
 def _fail(caller: Caller, told: str, problem: Problem, *, refused: bool) -> int:
-    """Answer with the problem, if the caller is still there; return the exit status."""
+    """Respond with the problem, if the caller is still connected; return the exit status."""
     texts = {"what": problem.what, "why": problem.why, "cure": problem.fix}
     answer = {
         "ok": False,

@@ -126,10 +126,10 @@ def _terminated(found: Snapshot, params: SurveyParams) -> tuple[str, ...]:
 
 
 def _with_cluster(facts: NodeFacts, found: Snapshot, identity: Identity, spec: Spec) -> NodeFacts:
-    """Add what the running cluster says of its members.
+    """Add the running cluster's view of its members.
 
-    The stonith device's map, which needs a quorum to change, says which instance has a name. What
-    musterd says fills its gaps.
+    The stonith device's host map, which needs quorum to change, assigns names to instances.
+    musterd's values fill its gaps.
     """
     try:
         live = found.cib
@@ -187,9 +187,9 @@ def _skips_shutdown(host: Host, spec: Spec | None) -> bool | None:
 
 
 def _unsuitable(host: Host, spec: Spec) -> tuple[Problem, ...]:
-    """Return what the agents on this node do not accept of the spec.
+    """Return the parts of the spec that this node's agents reject.
 
-    Asked here, as root, because here their answers are kept: a fence agent's library alone would
+    Checked here, as root, because the metadata is cached here: a fence agent's library alone would
     fill a quarter of the daemon's memory. Pacemaker will run the same files as root.
     """
     known: dict[str, facts.Metadata] = {}
@@ -227,7 +227,7 @@ def _settings(
 
 
 def _instance_id(host: Host, params: SurveyParams) -> str:
-    """Return this instance's id without asking IMDS, "" when the machine does not say.
+    """Return this instance's id without querying IMDS, "" if it is unavailable.
 
     On Nitro the board's asset tag is the instance id; cloud-init keeps it in a file.
     """

@@ -336,7 +336,7 @@ def _reboot(node: str, mark: RebootMark) -> Problem:
 
 @dataclass(frozen=True)
 class _Around:
-    """What the groups and clones around a resource say of it."""
+    """The state that a resource inherits from its enclosing groups and clones."""
 
     group: str = ""
     clone: str = ""

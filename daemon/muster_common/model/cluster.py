@@ -190,7 +190,7 @@ class Start:
 
 @dataclass(frozen=True)
 class FailCount:
-    """How often a resource has failed on a node, and at which count it is banned from there."""
+    """A resource's fail count on a node, and the threshold at which it is banned there."""
 
     resource: str
     node: str

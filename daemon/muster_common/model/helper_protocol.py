@@ -313,7 +313,7 @@ class ExportParams:
 
 @dataclass(frozen=True)
 class AvoidParams:
-    """`avoid`: have the conductor move resources away from this node before EC2 interrupts it."""
+    """`avoid`: have the conductor drain this node before EC2 interrupts it."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     identity: Identity

@@ -3,7 +3,7 @@
 Both sides are values read from configurations that pcs wrote. A difference becomes a command only
 where the spec has changed since it was last applied. Any other difference is drift, which is
 reported and never reverted. No command deletes a resource; where that is necessary, the difference
-says what to type. Temporary states (`cib.states`) are not differences.
+shows the command. Temporary states (`cib.states`) are not differences.
 """
 
 import hashlib
@@ -74,7 +74,7 @@ def compare(
     """Return all differences, and the commands for those that a change of the spec explains.
 
     Args:
-        spec: the wanted cluster.
+        spec: the desired cluster.
         wanted: the values that the spec produces.
         live: the running cluster's values.
         creating: the commands that build the spec.

@@ -259,7 +259,7 @@ LOST_MAJORITY: tuple[Condition, ...] = (
 
 
 def _remove_together(facts: Facts, memory: Memory) -> Decision | None:
-    """Remove terminated members from a partition whose expected votes somebody has lowered.
+    """Remove terminated members from a partition whose expected votes were lowered manually.
 
     Removing one at a time would reload the full count, and end the quorum again.
     """

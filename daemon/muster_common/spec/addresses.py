@@ -17,7 +17,7 @@ ALLOCATE: Literal["allocate"] = "allocate"  # an elastic address that muster is 
 
 
 class AddressKind(StrEnum):
-    """How a floating address moves between nodes."""
+    """The mechanism by which a floating address moves between nodes."""
 
     SECONDARY_IP = "secondary-ip"
     OVERLAY = "overlay"

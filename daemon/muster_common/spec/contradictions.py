@@ -1,7 +1,8 @@
-"""Constraints that no cluster can keep all at once.
+"""Detects constraints that contradict each other.
 
-pcs and crm_verify take them. Pacemaker's scheduler then never starts some of their resources, and
-founders would wait for these for ever; or it keeps one constraint and breaks the other (2.1.5).
+pcs and crm_verify accept them. Pacemaker's scheduler then either never starts some of their
+resources, so that founders would wait indefinitely, or honours one constraint and violates the
+other (2.1.5).
 """
 
 from collections.abc import Collection, Iterator, Mapping
@@ -23,12 +24,13 @@ def validate(
     members: Mapping[str, Collection[str]],
     everywhere: Collection[str],
 ) -> Iterator[Problem]:
-    """Yield what cannot be kept together.
+    """Yield the contradictions.
 
     Args:
         wanted: all constraints.
-        members: group or clone -> the resources in it, in the order in which they start.
-        everywhere: what runs on several nodes, and so can be with resources that are apart.
+        members: group or clone -> its resources, in start order.
+        everywhere: the resources that run on several nodes, and so can be colocated with resources
+            that are kept apart.
     """
     if circle := _circle([each for each in wanted if isinstance(each, Order)], members):
         yield CONSTRAINTS_IN_CIRCLE(resources=" -> ".join(circle))

@@ -143,7 +143,7 @@ class Secret:
 
 
 class Proof(StrEnum):
-    """How fencing is proven before the cluster is called formed."""
+    """The method of verifying fencing before the cluster counts as formed."""
 
     NONE = "none"
     PERMISSIONS = "permissions"

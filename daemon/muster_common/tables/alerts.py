@@ -1,4 +1,4 @@
-"""`[[alert]]`: programs that Pacemaker runs when something happens."""
+"""`[[alert]]`: programs that Pacemaker runs on cluster events."""
 
 import re
 from collections import Counter

@@ -44,7 +44,7 @@ def ids_of(key: str, entries: Iterable[_Named]) -> Iterator[tuple[str, str]]:
 
 
 def validate_options(where: str, key: str, options: Mapping[str, Scalar]) -> Iterator[Problem]:
-    """Yield what must not be passed to pcs: invalid names, control characters, secrets.
+    """Yield the options that must not reach pcs: invalid names, control characters, secrets.
 
     pcs reads `--name` anywhere as its own option, so a name must not begin with a dash.
 

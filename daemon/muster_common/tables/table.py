@@ -79,7 +79,7 @@ class Table:
         return ()
 
     def recreate(self, owner: Owner, sides: Sides) -> Sequence[PcsCommand]:
-        """Return the commands that an administrator types to restore a deleted owner."""
+        """Return the commands that an administrator runs to restore a deleted owner."""
         return sides.commands.get(owner, ())[:1]
 
     def delete(self, owner: Owner) -> tuple[str, ...]:
@@ -91,7 +91,7 @@ class Table:
         return None
 
     def conflict(self, owner: Owner, sides: Sides, command: str) -> Problem | None:
-        """Return what an administrator must do before `command` can create a missing owner."""
+        """Return the manual step required before `command` can create a missing owner."""
         return None
 
     def surplus(self, owner: Owner, sides: Sides) -> Problem | None:

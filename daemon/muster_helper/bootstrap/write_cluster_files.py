@@ -128,11 +128,11 @@ def _corosync_conf(host: Host, identity: Identity, spec: Spec) -> bytes:
 def _addresses(host: Host, identity: Identity, spec: Spec) -> Iterator[tuple[str, tuple[str, ...]]]:
     """Yield each member's name, and its address on each link.
 
-    That of a further link is the first one of the network interface with its number, in EC2. Every
-    member asks there itself, and gets the same answer.
+    An additional link uses the first address of the EC2 network interface with the same number.
+    Every member queries EC2 independently and gets the same result.
 
     Raises:
-        HelperError: a member has too few interfaces, or this one's kernel lacks the address.
+        HelperError: a member has too few interfaces, or this node's kernel lacks the address.
     """
     links, here = spec.corosync.links, host.addresses()
     ids = [member.instance_id for member in identity.members]

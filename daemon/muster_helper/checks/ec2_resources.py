@@ -64,7 +64,7 @@ def _tagged(listed: Sequence[Owned], tags: Mapping[str, str]) -> list[Owned]:
 
 
 def _only(what: str, matching: Sequence[Owned]) -> Owned:
-    """Return the one that matches; neither none nor several is final, so it is asked again."""
+    """Return the only match; no match or several may be transient, so the error is retried."""
     if len(matching) == 1:
         return matching[0]
     if not matching:

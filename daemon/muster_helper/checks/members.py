@@ -121,5 +121,5 @@ def _instances(found: Snapshot, spec: Spec) -> dict[str, str]:
 
 
 def _others(members: Collection[Member], but: str) -> list[tuple[str, str, str]]:
-    """Return what of the members is compared; a list, since a request may name one twice."""
+    """Return the compared fields of the members; a list, since a request may have duplicates."""
     return sorted((m.name, m.instance_id, m.address) for m in members if m.instance_id != but)

@@ -50,7 +50,7 @@ def _monitor(report: MonitorReport) -> Iterator[Problem]:
 
 
 def _time(host: Host, units: Mapping[str, Unit]) -> Problem:
-    """Ask the time service. The sandbox forbids adjtimex(2), and timedatectl starts a daemon."""
+    """Query the time service. The sandbox forbids adjtimex(2), and timedatectl starts a daemon."""
     if any(units[name].running for name in _CHRONY):
         return _chrony(host)
     if units[_TIMESYNCD].running:

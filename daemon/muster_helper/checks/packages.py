@@ -63,7 +63,7 @@ def red_hat_on_arm(host: Host) -> str:
 
 
 def _release(host: Host) -> dict[str, str]:
-    """Return what os-release(5) says."""
+    """Return the contents of os-release(5)."""
     text = host.read(host.paths.below("/etc/os-release")) or ""
     pairs = (line.partition("=") for line in text.splitlines())
     return {key: value.strip("\"'") for key, _, value in pairs}

@@ -23,7 +23,7 @@ _SETTING = re.compile(r"(?m)^[ \t]*(\w+)[ \t]*=?[ \t]*(?:'((?:[^'\n]|'')*)'|([^\
 
 
 class _UnreadableError(Exception):
-    """A configuration is missing; the text says which."""
+    """A configuration is missing; the message names it."""
 
 
 def problems(host: Host, spec: Spec) -> Problems:

@@ -90,7 +90,7 @@ def fence_agent(host: Host, name: str) -> Metadata:
 def _asked(
     host: Host, agent: str, file: Path | None, ask: Callable[[], Ran], command: str
 ) -> Metadata:
-    """Return what is kept for this very file, or else ask the agent and keep its answer."""
+    """Return the metadata cached for this file, or else query the agent and cache the result."""
     key = hashlib.sha256(file.read_bytes()).hexdigest() if file and file.is_file() else ""
     kept = host.paths.state / f"metadata-{agent.replace(':', '-')}.json"
     try:

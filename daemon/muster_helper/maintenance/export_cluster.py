@@ -109,7 +109,7 @@ def obstacles(found: Snapshot, live: Live, spec: Spec) -> Iterator[Problem]:
 
 
 def _of_instances(host: Host, spec: Spec, live: Live) -> Iterator[Problem]:
-    """Yield what EC2 says against the members' instances."""
+    """Yield the obstacles found in EC2's description of the members' instances."""
     members, attributes = live.members, nodes.live_values(live.root)
     region, tag, name = host.region(), spec.discovery.tag, spec.cluster.name
     try:

@@ -2,8 +2,7 @@
 
 The two daemons only relay it. Root on the DC signs its own sources with pcsd's key. Root on the
 newcomer verifies in EC2 that the instance has the cluster's tag, and fetches the certificate from
-its
-pcsd. The signature also covers the newcomer's boot, so that no older spec can be replayed.
+its pcsd. The signature also covers the newcomer's boot, so that no older spec can be replayed.
 """
 
 import zlib
@@ -37,7 +36,7 @@ from muster_helper.system.node import Host
 
 @dataclass(frozen=True)
 class _Sources:
-    """Everything that a member's spec is made of."""
+    """All sources of a member's spec."""
 
     launch: Inherited
     file: str  # muster.toml, "" for none
@@ -132,7 +131,7 @@ def _verified(host: Host, params: InheritSpecParams) -> _Sources:
 
 
 def _disagreement(own: Spec, theirs: Spec) -> list[str]:
-    """Return the keys that differ among those that say which cluster a node belongs to.
+    """Return the keys that differ among those that identify a node's cluster.
 
     An inline token changes with a rotation; the TLS handshake has shown that it is the cluster's.
     """

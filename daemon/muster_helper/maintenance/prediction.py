@@ -1,4 +1,4 @@
-"""Applies a plan to a copy of the running CIB, and asks crm_simulate what Pacemaker would do."""
+"""Applies a plan to a copy of the running CIB, and predicts the actions with crm_simulate."""
 
 import time
 from collections.abc import Callable, Iterator, Sequence

@@ -103,7 +103,7 @@ def _listed(agent: _Agent, everybody: Sequence[Member]) -> dict[str, str]:
 
 
 def _status(agent: _Agent, member: Member) -> str:
-    """Return "on", "off", or a sentence that says why there is no answer."""
+    """Return "on", "off", or the reason why there is no status."""
     try:
         ran = agent.run(action="status", plug=stonith.plug(agent.spec, member))
     except HelperError as failed:

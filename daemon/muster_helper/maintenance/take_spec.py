@@ -94,7 +94,7 @@ def _take(found: Snapshot, cluster: str, *, is_remote: bool) -> Iterator[str]:
 
 
 def _unless_of_cluster(host: Host, offer: SpecOffer, cluster: str) -> None:
-    """Refuse a file that no cluster can be made of, or another one.
+    """Refuse a file that describes no valid cluster, or a different one.
 
     Raises:
         SettingsError: it is not TOML, or has an invalid key or value.

@@ -79,8 +79,8 @@ def withdraw(host: Host, params: WithdrawParams) -> Done:
 def _stop_serving(found: Snapshot, identity: Identity) -> Iterator[str]:
     """End Pacemaker Remote on this node, which the cluster has removed.
 
-    Without a connection root cannot tell a removal from a boot or an outage. So the node takes no
-    new token until root lets it join again, unless musterd knows a valid one anyway.
+    Without a connection root cannot distinguish a removal from a boot or an outage, so the node
+    takes no new token until root lets it join again, unless musterd knows a valid one anyway.
 
     Raises:
         HelperError: the cluster still has it.

@@ -80,7 +80,7 @@ def _steps(
 
 
 def _finish(found: Snapshot, params: ExpelParams, spec: Spec, present: Members) -> Iterator[str]:
-    """Finish a removal that was cut off, of a node that only the stonith device's map has."""
+    """Finish the interrupted removal of a node that only the stonith device's map has."""
     for name, instance_id in present.instances.items():
         if instance_id == params.leaving:
             before = (*present.listed, Member(instance_id, name, ""))

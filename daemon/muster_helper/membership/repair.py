@@ -74,7 +74,7 @@ def _perform(found: Snapshot, facts: Facts, decision: Decision) -> bool:
 
 
 def _confirm(host: Host, facts: Facts, targets: tuple[Member, ...]) -> None:
-    """Tell Pacemaker that the members are off, or it would fence them as soon as it has quorum."""
+    """Confirm to Pacemaker that the members are off, or it would fence them on gaining quorum."""
     for member in targets:
         if facts.cluster.node(member.name).state is not NodeCondition.OFFLINE:
             lost_node.confirm(host, member.name, member.instance_id)

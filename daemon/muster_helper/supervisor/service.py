@@ -1,6 +1,6 @@
 """The supervisor's loop: observe, decide, report, act.
 
-It runs as root from the start of pacemaker.service until somebody stops Pacemaker or Corosync
+It runs as root from the start of pacemaker.service until Pacemaker or Corosync is stopped
 (PartOf=), so it cannot undo a stop. It takes no input from musterd.
 """
 
@@ -228,7 +228,7 @@ class Supervisor:
                 self._reported = report
 
     def _output(self, *words: str) -> str:
-        """Return a tool's output, "" if it hangs. Exit codes say too much: 2 is "not quorate"."""
+        """Return a tool's output, "" if it hangs. The exit code is ignored: 2 is "not quorate"."""
         try:
             return self._run(words, timeout=ANSWER).out
         except HelperError:
@@ -258,7 +258,7 @@ def recall(path: Path) -> tuple[Memory, tuple[Repair, ...]]:
 
 
 def _feed_watchdog() -> None:
-    """Tell systemd that this loop still turns (sd_notify(3))."""
+    """Send a watchdog keep-alive to systemd (sd_notify(3))."""
     address = os.environ.get("NOTIFY_SOCKET", "")
     with suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as notify:
         notify.sendto(b"WATCHDOG=1", address.replace("@", "\0", 1))

@@ -42,7 +42,7 @@ class Paths:
 
     @property
     def cib_folder(self) -> Path:
-        """Where Pacemaker keeps the CIB and its numbered backups."""
+        """The directory of the CIB and its numbered backups."""
         return self.below("/var/lib/pacemaker/cib")
 
     @property

@@ -244,7 +244,7 @@ def end(run: Runner, name: str) -> None:
 def _reload(run: Runner) -> None:
     """Make PID 1 read the links that it has just written.
 
-    Until then it tells the UnitFileState a loaded unit had before: the distribution's own cluster
+    Until then it shows the UnitFileState a loaded unit had before: the distribution's own cluster
     would count as enabled after it was disabled, and ours would never be enabled.
     """
     must(run(["systemctl", "daemon-reload"], timeout=_RELOAD), UNITS_NOT_RELOADED())

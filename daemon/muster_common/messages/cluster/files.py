@@ -1,4 +1,4 @@
-"""What is said of a node's cluster files, and of a CIB that is not as the spec says."""
+"""Messages about a node's cluster files, and about a CIB that differs from the spec."""
 
 from muster_common.messages.message import Message
 

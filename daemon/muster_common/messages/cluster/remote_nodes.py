@@ -1,4 +1,4 @@
-"""Nodes of Pacemaker Remote: they run resources, and have no vote."""
+"""Messages about Pacemaker Remote nodes, which run resources but do not vote."""
 
 from muster_common.messages.message import Message, Severity
 

@@ -1,4 +1,4 @@
-"""What the spec must not say about the cluster as a whole: Corosync, quorum, fencing, access."""
+"""Invalid cluster-wide settings in the spec: Corosync, quorum, fencing and access control."""
 
 from muster_common.messages.message import Message
 

@@ -1,4 +1,4 @@
-"""Finds what prevents a floating address from working, in the spec and in the state of EC2."""
+"""Finds obstacles to a floating address, in the spec and in the state of EC2."""
 
 from collections.abc import Collection, Iterator, Mapping
 from ipaddress import IPv4Network
@@ -37,7 +37,7 @@ def hindrances(
     holders: Mapping[str, str],
     elastics: Mapping[str, str],
 ) -> tuple[Problem, ...]:
-    """Return what prevents the addresses from working, given the current state of EC2.
+    """Return the obstacles to the addresses, given the current state of EC2.
 
     Args:
         spec: the wanted cluster.

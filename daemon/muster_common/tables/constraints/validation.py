@@ -32,7 +32,7 @@ from muster_common.tables.resource_ids import address_resources
 
 
 def validate_constraints(spec: Spec) -> Iterator[Problem]:
-    """Yield all problems; contradictions only once each constraint is valid by itself."""
+    """Yield all problems; contradictions only once each constraint is individually valid."""
     found = list(_invalid(spec))
     yield from found
     if not found:

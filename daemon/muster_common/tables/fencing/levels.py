@@ -65,7 +65,7 @@ class Levels(WholeTable):
     def align(
         self, wanted: Configuration, live: Configuration
     ) -> tuple[Configuration, Configuration]:
-        """A level for a node's name equals the one with the pattern that `target` makes of it."""
+        """A level for a node name equals the one with the pattern that `target` derives."""
         found = dict(live)
         for owner in (each for each in live if each.kind == self.kinds[0]):
             index, _, name = owner.id.partition(" target ")

@@ -59,7 +59,7 @@ def missing_fencing_options(
     """Return which required parameters of a fence agent have no value.
 
     Args:
-        where: the options are, in the spec.
+        where: the spec section with the options.
         agent: its name.
         options: those that the spec gives.
         required: those that its metadata requires.

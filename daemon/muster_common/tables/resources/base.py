@@ -1,4 +1,4 @@
-"""What the tables of primitives share: resources, addresses and fence devices."""
+"""Code shared by the tables of primitives: resources, addresses and fence devices."""
 
 import re
 from collections.abc import Collection, Iterable, Iterator
