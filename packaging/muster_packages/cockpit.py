@@ -93,7 +93,7 @@ def stage(source: Checkout, target: Path) -> None:
     """
     built = source.root / "client" / "cockpit-muster" / "dist"
     if not (built / "index.js").exists():
-        raise PackagingError("the page is not built: type `make cockpit`")
+        raise PackagingError("the page is not built: run `make cockpit`")
     shutil.rmtree(target, ignore_errors=True)
     page, documents = target / PAGE, target / DOCUMENTS
     page.mkdir(parents=True)
@@ -165,7 +165,7 @@ def _run(command: list[str], source: Checkout) -> None:
             command, env=environment, capture_output=True, text=True, check=True
         )
     except FileNotFoundError:
-        raise PackagingError(f"{command[0]} is missing: type `apt install dpkg rpm`") from None
+        raise PackagingError(f"{command[0]} is missing: run `apt install dpkg rpm`") from None
     except subprocess.CalledProcessError as error:
         raise PackagingError(f"{command[0]} refused: {error.stderr.strip()}") from None
 

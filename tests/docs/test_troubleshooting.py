@@ -76,7 +76,7 @@ def test_what_others_met_has_its_entry(met: str) -> None:
 def test_the_cures_of_a_failed_import_are_those_of_the_command(why: str) -> None:
     options = Namespace(role="vmimport", file="FILE")
     typed = cure(why, options).partition(", ")[0].replace(" --role vmimport", "")
-    assert f"- type `{typed}`" in page()
+    assert f"- run `{typed}`" in page()
 
 
 def test_no_parameter_is_left_in_the_page() -> None:

@@ -148,7 +148,7 @@ TOKEN_MALFORMED = Message(
     "token-malformed",
     "the cluster token is malformed",
     "{why}",
-    "type `muster token`, and store its complete output in the location that [secret] names",
+    "run `muster token`, and store its complete output in the location that [secret] names",
 )
 TOKENS_MALFORMED = Message(
     "token-secret-malformed",
@@ -161,14 +161,14 @@ SECRET_WITHOUT_VALUE = Message(
     "token-secret-without-value",
     "the secret {name} has no value",
     "it exists in Secrets Manager, but has no current version",
-    "type `muster token > new && aws secretsmanager put-secret-value --secret-id {name}"
+    "run `muster token > new && aws secretsmanager put-secret-value --secret-id {name}"
     " --secret-string file://new; shred -u new`; the node retries automatically",
 )
 SECRET_DELETED = Message(
     "token-secret-deleted",
     "the secret {name} is scheduled for deletion",
     "{why}",
-    "type `aws secretsmanager restore-secret --secret-id {name}`; or delete it permanently (`aws"
+    "run `aws secretsmanager restore-secret --secret-id {name}`; or delete it permanently (`aws"
     " secretsmanager delete-secret --secret-id {name} --force-delete-without-recovery`), or give"
     " the cluster another name",
 )
@@ -192,9 +192,9 @@ SECRET_KEY_UNUSABLE = Message(
     "token-secret-key-unusable",
     "the KMS key of the secret {name} is disabled or deleted",
     "{why}",
-    "`aws secretsmanager describe-secret --secret-id {name} --query KmsKeyId` names the key;"
-    " type `aws kms enable-key --key-id KEY`, after `aws kms cancel-key-deletion --key-id KEY`"
-    " if it is scheduled for deletion",
+    "`aws secretsmanager describe-secret --secret-id {name} --query KmsKeyId` names the key; run"
+    " `aws kms enable-key --key-id KEY`, after `aws kms cancel-key-deletion --key-id KEY` if it"
+    " is scheduled for deletion",
 )
 SECRET_UNREADABLE = Message(
     "token-secret-unreadable", "the secret {name} cannot be read", "{why}", "{fix}"
@@ -203,7 +203,7 @@ TOKEN_FILE_MISSING = Message(
     "token-file-missing",
     "the token file {path} does not exist",
     fix=(
-        "put the same token there on every node (`muster token` generates one), then type `chown"
+        "put the same token there on every node (`muster token` generates one), then run `chown"
         " root:{group} {path} && chmod 0640 {path}`"
     ),
 )
@@ -211,19 +211,21 @@ TOKEN_FILE_UNREADABLE = Message(
     "token-file-unreadable",
     "the token file {path} cannot be read",
     "{why}",
-    "type `chown root:{group} {path} && chmod 0640 {path}`",
+    "run `chown root:{group} {path} && chmod 0640 {path}`",
 )
 TOKEN_FILE_NOT_REGULAR = Message(
     "token-file-not-regular",
     "the token file {path} is {kind}, not a regular file",
-    fix="type `mv {path} {path}.old`, put the token file there, the same on every node, then type"
-    " `chown root:{group} {path} && chmod 0640 {path}`",
+    fix=(
+        "run `mv {path} {path}.old`, put the token file there, the same on every node, then run"
+        " `chown root:{group} {path} && chmod 0640 {path}`"
+    ),
 )
 TOKEN_FILE_UNSAFE = Message(
     "token-file-unsafe",
     "the token file {path} has unsafe ownership or permissions",
     "{why}",
-    "type `chown root:{group} {path} && chmod 0640 {path}`",
+    "run `chown root:{group} {path} && chmod 0640 {path}`",
 )
 TOKEN_FILE_NOT_ASCII = Message(
     "token-file-not-ascii",
@@ -250,7 +252,7 @@ PROFILE_MISSING = Message(
     "aws-profile-missing",
     "{instance} has no instance profile",
     "without one its agents cannot fence or move addresses",
-    "type `aws ec2 associate-iam-instance-profile --instance-id {instance} --iam-instance-profile"
+    "run `aws ec2 associate-iam-instance-profile --instance-id {instance} --iam-instance-profile"
     " Name=NAME`",
 )
 METADATA_SAFE = Message("aws-metadata-safe", "{instance} requires IMDSv2", severity=Severity.OK)
@@ -258,22 +260,24 @@ METADATA_V1 = Message(
     "aws-metadata-v1",
     "the metadata service of {instance} also accepts IMDSv1",
     "a request forgery in any process on it can expose the role's credentials",
-    "type `aws ec2 modify-instance-metadata-options --instance-id {instance} --http-tokens"
+    "run `aws ec2 modify-instance-metadata-options --instance-id {instance} --http-tokens"
     " required`",
     Severity.WARNING,
 )
 METADATA_HOPS = Message(
     "aws-metadata-hops",
     "the metadata hop limit of {instance} is {hops}, so responses can leave the instance",
-    fix="type `aws ec2 modify-instance-metadata-options --instance-id {instance}"
-    " --http-put-response-hop-limit 1` (2 with containers)",
+    fix=(
+        "run `aws ec2 modify-instance-metadata-options --instance-id {instance}"
+        " --http-put-response-hop-limit 1` (2 with containers)"
+    ),
     severity=Severity.WARNING,
 )
 SCALING_GROUP_ACTS = Message(
     "aws-scaling-group-acts",
     "the Auto Scaling group {group} manages {instance}",
     "it terminates an instance that fencing has stopped, and moves healthy ones between zones",
-    "type `aws autoscaling detach-instances --auto-scaling-group-name {group} --instance-ids"
+    "run `aws autoscaling detach-instances --auto-scaling-group-name {group} --instance-ids"
     " {instance} --should-decrement-desired-capacity`",
     Severity.WARNING,
 )
@@ -282,7 +286,7 @@ FLOATING_IP_CONFIGURED = Message(
     "this node's interface has the floating address {address}, but Pacemaker did not add it",
     "cloud-init or amazon-ec2-net-utils adds every address that EC2 gives an interface; Pacemaker"
     " would find it on two nodes",
-    "type `ip -4 address show to {address}` to see the interface, and disable the service that"
+    "run `ip -4 address show to {address}` to see the interface, and disable the service that"
     " adds it (docs/operations.md, Other programs)",
     Severity.WARNING,
 )
@@ -306,21 +310,21 @@ STOP_PROTECTED = Message(
     "aws-stop-protected",
     "{instance} cannot be fenced: it has stop protection",
     "while its attribute disableApiStop is true, EC2 rejects StopInstances",
-    "type `aws ec2 modify-instance-attribute --instance-id {instance} --no-disable-api-stop`;"
+    "run `aws ec2 modify-instance-attribute --instance-id {instance} --no-disable-api-stop`;"
     " musterd rechecks automatically",
 )
 ROOT_NOT_ON_EBS = Message(
     "aws-root-not-on-ebs",
     "{instance} cannot be fenced: its RootDeviceType is {device}",
     "EC2 can stop only instances whose root device is an EBS volume",
-    "launch another instance from an image with an EBS root device, then type `aws ec2"
+    "launch another instance from an image with an EBS root device, then run `aws ec2"
     " terminate-instances --instance-ids {instance}`",
 )
 SPOT_ONE_TIME = Message(
     "aws-spot-one-time",
     "{instance} cannot be fenced: its Spot request {request} is not persistent",
     "EC2 can stop only Spot Instances whose request is persistent and not cancelled",
-    "launch another instance on demand, or with SpotInstanceType=persistent, then type `aws ec2"
+    "launch another instance on demand, or with SpotInstanceType=persistent, then run `aws ec2"
     " terminate-instances --instance-ids {instance}`",
 )
 SPOT_INTERRUPTED = Message(
@@ -341,7 +345,7 @@ BOUND_TO_HOST = Message(
     "aws-bound-to-host",
     "{instance} starts only on its own Dedicated Host",
     "its affinity is `host`: after a fence it cannot start while that host is full or unavailable",
-    "stop it, then type `aws ec2 modify-instance-placement --instance-id {instance} --affinity"
+    "stop it, then run `aws ec2 modify-instance-placement --instance-id {instance} --affinity"
     " default`",
     Severity.WARNING,
 )
@@ -349,7 +353,7 @@ SHUTDOWN_TERMINATES = Message(
     "aws-shutdown-terminates",
     "{instance} is terminated by a shutdown from inside the instance",
     "its InstanceInitiatedShutdownBehavior is terminate",
-    "type `aws ec2 modify-instance-attribute --instance-id {instance}"
+    "run `aws ec2 modify-instance-attribute --instance-id {instance}"
     " --instance-initiated-shutdown-behavior stop`",
     Severity.WARNING,
 )
@@ -358,7 +362,7 @@ VOLUME_KEY_UNPROVEN = Message(
     "it has not been verified that EC2 can start {instance} after a fence",
     "its volumes are encrypted with {key}; if that key is customer managed, the nodes' role"
     " needs permissions on it, which cannot be tested in advance",
-    "type `aws kms describe-key --key-id {key} --query KeyMetadata.KeyManager`: if it prints"
+    "run `aws kms describe-key --key-id {key} --query KeyMetadata.KeyManager`: if it prints"
     " CUSTOMER, give the role the policy of packaging/aws/volume-key-policy.json. `muster"
     " fence-test` verifies it",
     Severity.UNPROVEN,
@@ -369,7 +373,7 @@ SOURCE_DEST_CHECK_OFF = Message(
 
 # --- what EC2 has planned for an instance ---
 
-_BEFORE = "type `muster standby {node} --wait` before that, `muster unstandby {node}` afterwards"
+_BEFORE = "run `muster standby {node} --wait` before that, `muster unstandby {node}` afterwards"
 EVENT_SCHEDULED = Message(
     "ec2-event-scheduled",
     "EC2 has scheduled {event} for this instance at {time}",
@@ -380,13 +384,13 @@ EVENT_SCHEDULED = Message(
 SPOT_INTERRUPTION = Message(
     "ec2-spot-interruption",
     "EC2 will {action} this Spot Instance at {time}",
-    fix="type `muster standby {node}` now",
+    fix="run `muster standby {node}` now",
     severity=Severity.WARNING,
 )
 GROUP_TERMINATES = Message(
     "ec2-group-terminates",
     "an Auto Scaling group is about to terminate this instance",
-    fix="type `muster standby {node}` now",
+    fix="run `muster standby {node}` now",
     severity=Severity.WARNING,
 )
 
@@ -402,17 +406,17 @@ EVENT_NOT_OVER = Message(
     "event-not-over",
     "{node} stays in standby",
     "the EC2 event is not over",
-    "musterd tries again by itself",
+    "musterd retries automatically",
 )
 NODE_TO_DRAIN = Message(
     "node-to-drain",
     "resources will move off {node} in its turn, because EC2 is about to interrupt it",
-    fix="type `muster reboot --cancel {node}` to keep them there",
+    fix="run `muster reboot --cancel {node}` to keep them there",
     severity=Severity.WARNING,
 )
 NODE_DRAINED = Message(
     "node-drained",
     "{node} is in standby until the EC2 event is over",
-    fix="type `muster unstandby {node}` to end the standby now",
+    fix="run `muster unstandby {node}` to end the standby now",
     severity=Severity.WARNING,
 )

@@ -6,7 +6,7 @@ HOSTED_ZONE_UNKNOWN = Message(
     "dns-hosted-zone-unknown",
     "this account has no hosted zone {zone}",
     "{why}",
-    "type `aws route53 list-hosted-zones`, and correct hosted_zone of the [[address]] in"
+    "run `aws route53 list-hosted-zones`, and correct hosted_zone of the [[address]] in"
     " /etc/muster/muster.toml on every node",
 )
 NAME_OUTSIDE_ZONE = Message(
@@ -18,7 +18,7 @@ NAME_OCCUPIED = Message(
     "dns-name-occupied",
     "{name} has a record that the cluster cannot move",
     "it is {kind}, and the cluster needs a plain A record",
-    "type `aws route53 list-resource-record-sets --hosted-zone-id {zone}`, and delete that record"
+    "run `aws route53 list-resource-record-sets --hosted-zone-id {zone}`, and delete that record"
     " if nobody needs it; or choose another name",
 )
 RECORD_CREATED = Message(
@@ -31,8 +31,8 @@ NAME_VIEWS_DIFFER = Message(
     "dns-views-differ",
     "Pacemaker, Route 53 and the resolver disagree about where {name} leads",
     "{views}",
-    "if only the resolver is wrong, type `aws route53 get-hosted-zone --id {zone}`: a private zone"
-    " must list this VPC",
+    "if only the resolver is wrong, run `aws route53 get-hosted-zone --id {zone}`: a private"
+    " zone must list this VPC",
 )
 NAME_SETTLES = Message(
     "dns-name-settles",

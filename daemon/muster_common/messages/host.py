@@ -2,14 +2,14 @@
 
 from muster_common.messages.message import Message, Severity
 
-_JOURNAL = "type `journalctl -u 'muster-helper@*' -n 50`; musterd tries again by itself"
+_JOURNAL = "run `journalctl -u 'muster-helper@*' -n 50`; musterd retries automatically"
 _PREPARES = "nothing to do: musterd corrects this; `muster status` reports it if that fails"
 
 REQUEST_INVALID = Message(
     "helper-request-invalid",
     "muster-helper received an unknown request",
     "{why}",
-    "type `systemctl restart musterd`: both programs must have the same version",
+    "run `systemctl restart musterd`: both programs must have the same version",
 )
 CALLER_NOT_ALLOWED = Message(
     "helper-caller-not-allowed",
@@ -21,8 +21,8 @@ HELPER_BUSY = Message(
     "helper-busy",
     "muster-helper has been busy for {seconds} s",
     "it makes one change at a time",
-    "type `systemctl list-units 'muster-helper@*'` to see the running request; musterd tries"
-    " again by itself",
+    "run `systemctl list-units 'muster-helper@*'` to see the running request; musterd retries"
+    " automatically",
 )
 FILE_NOT_CHANGED = Message(
     "helper-file-not-changed", "{verb} did not finish on this node", "{file}: {why}", _JOURNAL
@@ -39,7 +39,7 @@ ANSWER_TOO_LONG = Message(
 PROGRAM_NOT_INSTALLED = Message(
     "host-program-not-installed",
     "{program} is not installed",
-    fix="type `muster doctor` to see which package provides it",
+    fix="run `muster doctor` to see which package provides it",
 )
 COMMAND_TOO_SLOW = Message(
     "host-command-too-slow", "`{command}` timed out after {seconds} s", "{why}", _JOURNAL
@@ -47,44 +47,44 @@ COMMAND_TOO_SLOW = Message(
 SYSTEMD_NOT_ANSWERING = Message(
     "host-systemd-not-answering",
     "cannot read the state of the cluster services from systemd",
-    fix="type `systemctl status` on this node",
+    fix="run `systemctl status` on this node",
 )
 UNITS_NOT_RELOADED = Message(
     "host-units-not-reloaded",
     "systemd did not reload its units",
-    fix="type `systemctl daemon-reload` on this node to see why",
+    fix="run `systemctl daemon-reload` on this node to see why",
 )
 UNIT_NOT_CHANGED = Message(
     "host-unit-not-changed",
     "systemd did not {verb} {units}",
-    fix="type `systemctl {verb} {units}` on this node to see why",
+    fix="run `systemctl {verb} {units}` on this node to see why",
 )
 SERVICE_FAILED = Message(
     "host-service-failed",
     "systemd could not {verb} {units}",
-    fix="type `systemctl status {units}` on this node",
+    fix="run `systemctl status {units}` on this node",
 )
 SERVICE_MASKED = Message(
     "host-service-masked",
     "{unit} is masked on this node",
     "the cluster requires this unit, and systemd does not start masked units",
-    "type `systemctl unmask {unit}`, then `muster join`",
+    "run `systemctl unmask {unit}`, then `muster join`",
 )
 FIREWALL_NOT_CHANGED = Message(
     "host-firewall-not-changed",
     "firewalld did not open the cluster's ports",
-    fix="type `firewall-cmd {rules}` on this node to see why",
+    fix="run `firewall-cmd {rules}` on this node to see why",
 )
 FIREWALLD_NOT_ANSWERING = Message(
     "host-firewalld-not-answering",
     "firewalld is running, but cannot list its open ports",
-    fix="type `firewall-cmd --state`, and `systemctl status firewalld` if it is not running",
+    fix="run `firewall-cmd --state`, and `systemctl status firewalld` if it is not running",
 )
 CLUSTER_USER_MISSING = Message(
     "host-cluster-user-missing",
     "this node has no user {user}",
     "the Pacemaker package creates it",
-    "type `apt install pacemaker` or `dnf install pacemaker`",
+    "run `apt install pacemaker` or `dnf install pacemaker`",
 )
 
 # --- AWS, as root sees it ---
@@ -105,12 +105,12 @@ PROXY_HIDES_METADATA = Message(
     "host-proxy-hides-metadata",
     "Pacemaker's agents would send metadata requests through a proxy",
     "Pacemaker has an HTTP proxy, and its NO_PROXY does not include {service}",
-    "type `systemctl edit pacemaker`, and add {service} to NO_PROXY there or in the file that sets"
-    " it; then type `pcs cluster stop`, `pcs cluster start` and `muster join`",
+    "run `systemctl edit pacemaker`, and add {service} to NO_PROXY there or in the file that"
+    " sets it; then run `pcs cluster stop`, `pcs cluster start` and `muster join`",
 )
 _METADATA = (
-    "type `ip route get {service}`, and check the firewall's rules for root; musterd tries again"
-    " by itself"
+    "run `ip route get {service}`, and check the firewall's rules for root; musterd retries"
+    " automatically"
 )
 REGION_UNKNOWN = Message(
     "aws-region-unknown",
@@ -128,13 +128,13 @@ EC2_NOT_ANSWERING = Message(
     "aws-ec2-not-answering",
     "root cannot read {what} from EC2",
     "{why}",
-    "check the instance profile and the route to EC2; musterd tries again by itself",
+    "check the instance profile and the route to EC2; musterd retries automatically",
 )
 SUBNET_UNKNOWN = Message(
     "host-subnet-unknown",
     "the kernel has no subnet on interface {interface}",
     "the interface has no link-scope route",
-    "type `ip route show dev {interface}` on this node; musterd tries again by itself",
+    "run `ip route show dev {interface}` on this node; musterd retries automatically",
 )
 
 # --- what `prepare` still has to do ---
@@ -177,59 +177,58 @@ AWS_PROFILE_WITHOUT_REGION = Message(
 PACKAGE_MISSING = Message(
     "host-package-missing",
     "{what} is not installed",
-    fix="type `{command}`, then `muster join`",
+    fix="run `{command}`, then `muster join`",
 )
 AWS_CLI_MISSING = Message(
     "host-aws-cli-missing",
     "the AWS CLI, which the AWS resource agents require, is not installed",
     fix=(
-        "type `{command}`, then `muster join`. RHEL 9.0 to 9.4 do not package it: download AWS's"
-        " installer, and type `./aws/install --bin-dir /usr/bin`"
+        "run `{command}`, then `muster join`. RHEL 9.0 to 9.4 do not package it: download AWS's"
+        " installer, and run `./aws/install --bin-dir /usr/bin`"
     ),
 )
 AWS_CLI_ELSEWHERE = Message(
     "host-aws-cli-elsewhere",
     "the AWS resource agents cannot find the AWS CLI",
     "it is installed as {path}, and they call /usr/bin/aws",
-    "type `ln -s {path} /usr/bin/aws`, then `muster join`",
+    "run `ln -s {path} /usr/bin/aws`, then `muster join`",
 )
 KERNEL_MODULE_MISSING = Message(
     "host-kernel-module-missing",
     "this kernel has no module {module}, which [[resource]] {resource} needs",
     fix=(
-        "run a kernel that has it, or remove the resource from the spec; then type `muster"
-        " join`. Debian's cloud kernels lack it, linux-image-amd64 has it; RHEL 10 does not ship"
-        " it"
+        "run a kernel that has it, or remove the resource from the spec; then run `muster join`."
+        " Debian's cloud kernels lack it, linux-image-amd64 has it; RHEL 10 does not ship it"
     ),
 )
 AGENT_MISSING = Message(
     "host-agent-missing",
     "agent {agent} of [[resource]] {resource} is not installed",
-    fix="install the package that provides it, or correct the spec; then type `muster join`",
+    fix="install the package that provides it, or correct the spec; then run `muster join`",
 )
 UNIT_UNUSABLE = Message(
     "host-unit-unusable",
     "systemd cannot use {unit}",
-    fix="type `systemctl status {unit}` to see why; then `muster join`",
+    fix="run `systemctl status {unit}` to see why; then `muster join`",
 )
 AGENT_AMBIGUOUS = Message(
     "host-agent-ambiguous",
     "agent {agent} of [[resource]] {resource} is ambiguous",
-    fix="write {choices} in the spec, then type `muster join`",
+    fix="write {choices} in the spec, then run `muster join`",
 )
 AGENT_FENCES = Message(
     "host-agent-fences",
     "agent {agent} of [[resource]] {resource} is a fence agent",
-    fix="name it in [fencing] agent instead, then type `muster join`",
+    fix="name it in [fencing] agent instead, then run `muster join`",
 )
 AGENT_METADATA_MISSING = Message(
     "host-agent-metadata-missing",
     "agent {agent} does not provide metadata",
-    fix="type `{command}` on this node",
+    fix="run `{command}` on this node",
 )
 AGENT_METADATA_INVALID = Message(
     "host-agent-metadata-invalid",
     "the metadata of agent {agent} is not valid XML",
     "{why}",
-    "type `{command}` on this node; reinstall the agent's package",
+    "run `{command}` on this node; reinstall the agent's package",
 )

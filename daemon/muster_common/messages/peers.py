@@ -8,19 +8,19 @@ PORT_NOT_OPENED = Message(
     "peer-port-not-opened",
     "cannot listen on TCP {port}",
     "{why}",
-    "type `ss -ltnp 'sport = :{port}'` to find the process that uses the port",
+    "run `ss -ltnp 'sport = :{port}'` to find the process that uses the port",
 )
 TOKEN_UNKNOWN = Message(
     "peer-token-unknown",
     "cannot contact peers yet",
     "the cluster token has not been read",
-    "type `muster status` to see why the token is unavailable",
+    "run `muster status` to see why the token is unavailable",
 )
 CERTIFICATE_NOT_MADE = Message(
     "peer-certificate-not-made",
     "cannot create this node's certificate",
     "{why}",
-    "type `systemctl status musterd`, and check the memory and process limits",
+    "run `systemctl status musterd`, and check the memory and process limits",
 )
 CERTIFICATE_NOT_LOADED = Message(
     "peer-certificate-not-loaded",
@@ -32,14 +32,14 @@ PEER_UNREACHABLE = Message(
     "peer-unreachable",
     "{peer} ({address}) is unreachable",
     "{why}",
-    "allow TCP 7224 between the members of the cluster's security group, and type `systemctl"
+    "allow TCP 7224 between the members of the cluster's security group, and run `systemctl"
     " status musterd` on that node",
 )
 PEER_REFUSED = Message(
     "peer-refused",
     "{peer} refused the request",
     "{why}",
-    "type `muster status` on that node to see why",
+    "run `muster status` on that node to see why",
 )
 PEER_NOT_PROVEN = Message(
     "peer-not-proven",
@@ -52,14 +52,14 @@ PEER_OF_OTHER_VERSION = Message(
     "peer-of-other-version",
     "{peer} uses an incompatible protocol version",
     "{why}",
-    "type `muster --version` on both nodes and install the same version",
+    "run `muster --version` on both nodes and install the same version",
 )
 
 PEER_ADDRESS_DIFFERS = Message(
     "peer-address-differs",
     "{peer} reports a different address than EC2",
     "EC2 lists {address}, but its hello has {given}",
-    "type `muster status` on that node to see the address in its metadata",
+    "run `muster status` on that node to see the address in its metadata",
 )
 
 # --- calls from peers -------------------------------------------------------------------------
@@ -85,13 +85,13 @@ CALLER_AT_FOREIGN_ADDRESS = Message(
 REQUEST_CONTRADICTS_CALLER = Message(
     "peer-request-contradicts-caller",
     "{peer} sent a request that names a different {part}",
-    fix="type `muster --version` on both nodes: no release of muster sends this",
+    fix="run `muster --version` on both nodes: no release of muster sends this",
 )
 REQUEST_MALFORMED = Message(
     "peer-request-malformed",
     "the request is not muster-peer/1",
     "{why}",
-    "type `muster --version` on both nodes and install the same version",
+    "run `muster --version` on both nodes and install the same version",
 )
 ALREADY_FORMED = Message(
     "peer-already-formed",
@@ -157,13 +157,13 @@ PORT_BLOCKED = Message(
 PORT_NOT_SERVED = Message(
     "peer-port-not-served",
     "{service} does not listen on TCP {port} of {target}",
-    fix="type `systemctl enable --now {service}` on {target}",
+    fix="run `systemctl enable --now {service}` on {target}",
 )
 PORTS_NOT_TRIED = Message(
     "peer-ports-not-tried",
     "the ports of {target} could not be tested from {source}",
     "{why}",
-    "type `muster status` on {source}",
+    "run `muster status` on {source}",
     Severity.UNPROVEN,
 )
 UDP_NOT_TRIED = Message(
@@ -177,7 +177,7 @@ UDP_PORT_HELD = Message(
     "peer-udp-port-held",
     "UDP {port} from {source} to {target} could not be tested",
     "Corosync is using the port, and {peer} is not online",
-    "type `corosync-cfgtool -s`",
+    "run `corosync-cfgtool -s`",
     Severity.UNPROVEN,
 )
 GROUP_BLOCKS_IN = Message(
@@ -220,13 +220,13 @@ VERSIONS_DIFFER = Message(
 VERSIONS_UNKNOWN = Message(
     "peer-versions-unknown",
     "no peer has reported its versions of Corosync, Pacemaker and pcs yet",
-    fix="type `muster status` on the other nodes, then `muster doctor` here again",
+    fix="run `muster status` on the other nodes, then `muster doctor` here again",
     severity=Severity.UNPROVEN,
 )
 STATUS_SHORTENED = Message(
     "peer-status-shortened",
     "this status lists at most {count} resources and problems",
     "the complete one exceeds the size of a message between nodes",
-    "type `muster status` on {node}",
+    "run `muster status` on {node}",
     severity=Severity.WARNING,
 )

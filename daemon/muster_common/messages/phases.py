@@ -23,14 +23,14 @@ ACTION_CRASHED = Message(
     "action-crashed",
     "{action} failed unexpectedly",
     "{why}",
-    "type `journalctl -u musterd`, and report this as a bug; musterd retries automatically",
+    "run `journalctl -u musterd`, and report this as a bug; musterd retries automatically",
 )
 
 COROSYNC_CONF_UNREADABLE = Message(
     "corosync-conf-unreadable",
     "corosync.conf on this node is invalid",
     "{why}",
-    "if it is no longer needed, type `rm /etc/corosync/corosync.conf`, then `muster join`",
+    "if it is no longer needed, run `rm /etc/corosync/corosync.conf`, then `muster join`",
 )
 
 # --- actions that have succeeded --------------------------------------------------------------
@@ -84,18 +84,20 @@ PEER_PREPARED_AWAITED = _news("wait-peer-prepared", "waiting for {node} to be pr
 PEER_SPEC_DIFFERS = Message(
     "peer-spec-differs",
     "the spec of {node} differs from this node's in {keys}",
-    fix="make /etc/muster/muster.toml (and the tags) the same on every node, then type"
-    " `muster join` where it changed",
+    fix=(
+        "make /etc/muster/muster.toml (and the tags) the same on every node, then run `muster"
+        " join` where it changed"
+    ),
 )
 HOST_NAME_SHARED = Message(
     "peer-host-name-shared",
     "several founders have the host name {name}: {instances}",
     "Corosync and Pacemaker identify a node by its host name",
-    "type `hostnamectl set-hostname NAME` on all but one of them; for future instances, empty"
+    "run `hostnamectl set-hostname NAME` on all but one of them; for future instances, empty"
     " /etc/hostname in the image, and let cloud-init set the name (preserve_hostname: false)",
 )
 PEER_FAILED = Message(
-    "peer-failed", "{node} cannot take part", "{reason}", "type `muster status` on {node}"
+    "peer-failed", "{node} cannot take part", "{reason}", "run `muster status` on {node}"
 )
 ROSTER_DIFFERS = _news(
     "peer-roster-differs", "{node} and this node see different founders in EC2", "{difference}"
@@ -122,7 +124,7 @@ DECIDED_ELSEWHERE = Message(
     "phase-decided-elsewhere",
     "{node} reports that cluster {uuid} is decided, but this node does not have the decision",
     "the decision has not arrived yet, or it names other founders",
-    "type `muster status` on {node}",
+    "run `muster status` on {node}",
     Severity.WARNING,
 )
 
@@ -141,14 +143,14 @@ LEADER_WAITS = Message(
     "wait-election-leader",
     "{node} is the leader",
     "{reason}",
-    "type `muster status` on {node}",
+    "run `muster status` on {node}",
     Severity.WARNING,
 )
 FOUNDER_WAITS = Message(
     "wait-founder",
     "{node} does not take part in the election",
     "{reason}",
-    "type `muster status` on {node}",
+    "run `muster status` on {node}",
     Severity.WARNING,
 )
 LEADS = _news("election-won", "this node is the leader of term {term}")
@@ -164,7 +166,7 @@ USURPER_IGNORED = Message(
 SPEC_NOT_FOUNDED = Message(
     "founding-spec-differs",
     "the spec on this node has changed since the cluster was decided",
-    fix="restore the original muster.toml on every node, then type `muster join`",
+    fix="restore the original muster.toml on every node, then run `muster join`",
 )
 
 FOUNDING_FINAL = Message(
@@ -222,14 +224,14 @@ DISK_AWAITED = _news("wait-disk", "waiting for disk {disk} to appear on {node}")
 DISK_NOT_IN_KERNEL = Message(
     "disk-not-in-kernel",
     "{volume} is attached to {node}, but its kernel shows no NVMe disk with serial {serial}",
-    fix="type `lsblk --output NAME,SERIAL` on {node}",
+    fix="run `lsblk --output NAME,SERIAL` on {node}",
     severity=Severity.WARNING,
 )
 VERIFYING = _news("phase-verifying", "verifying the cluster")
 MEMBERS_SILENT = Message(
     "members-silent",
     "musterd does not respond on {members}",
-    fix="check that the instance is running, and type `systemctl status musterd` there",
+    fix="check that the instance is running, and run `systemctl status musterd` there",
     severity=Severity.WARNING,
 )
 
@@ -250,13 +252,13 @@ QUORUM_BLOCKED = Message(
     "cluster-quorum-blocked",
     "the cluster is not quorate",
     "Corosync is waiting for {members}, which is terminated",
-    "type `pcs quorum unblock`",
+    "run `pcs quorum unblock`",
 )
 CONDUCTOR_SILENT = Message(
     "cluster-conductor-silent",
     "musterd does not respond on {member} ({instance}), which is Pacemaker's DC",
     "only the DC adds and removes nodes",
-    "type `systemctl status musterd` on {member}",
+    "run `systemctl status musterd` on {member}",
     Severity.WARNING,
 )
 
@@ -265,32 +267,32 @@ CONDUCTOR_SILENT = Message(
 PACEMAKER_SILENT = Message(
     "pacemaker-not-answering",
     "Pacemaker does not respond on this node",
-    fix="type `systemctl status corosync pacemaker`",
+    fix="run `systemctl status corosync pacemaker`",
 )
 CLUSTER_NOT_QUORATE = Message(
     "cluster-not-quorate",
     "the cluster is not quorate",
     "this node cannot reach a majority of the members, so no resource runs here",
-    "type `corosync-quorumtool -s`, and start the members that are offline",
+    "run `corosync-quorumtool -s`, and start the members that are offline",
 )
 MEMBER_OFFLINE = Message(
     "member-offline",
     "{member} ({instance}) is offline",
     fix=(
-        "type `stonith_admin --history {member}` to see whether it was fenced; if it is"
-        " permanently lost, type `muster leave {member}`"
+        "run `stonith_admin --history {member}` to see whether it was fenced; if it is"
+        " permanently lost, run `muster leave {member}`"
     ),
 )
 MEMBER_UNCLEAN = Message(
     "member-unclean",
     "{member} ({instance}) is offline, and not fenced yet",
     "it may still be running, so its resources cannot start elsewhere",
-    "type `pcs stonith history` to see whether fencing fails",
+    "run `pcs stonith history` to see whether fencing fails",
 )
 MEMBER_UNSETTLED = Message(
     "member-unsettled",
     "Pacemaker is starting or stopping on {member} ({instance})",
-    fix="wait a minute; if this persists, type `systemctl status pacemaker` on {member}",
+    fix="wait a minute; if this persists, run `systemctl status pacemaker` on {member}",
 )
 MEMBER_FENCED = Message(
     "member-fenced",
@@ -312,57 +314,59 @@ MEMBER_STOPPED = Message(
     "member-stopped",
     "{member} ({instance}) is stopped",
     "EC2 reports it as stopped, and the cluster did not stop it",
-    "type `aws ec2 start-instances --instance-ids {instance}` to start it, or `muster leave"
+    "run `aws ec2 start-instances --instance-ids {instance}` to start it, or `muster leave"
     " {member}` to remove it permanently",
 )
 ADDRESS_VIEWS_DIFFER = Message(
     "address-views-differ",
     "Pacemaker, EC2 and the kernel disagree about which node holds {address}",
     "{views}",
-    "type `pcs resource refresh {resource}`",
+    "run `pcs resource refresh {resource}`",
 )
 RESOURCE_NOT_RUNNING = Message(
     "resource-not-running",
     "resource {resource} is not running",
     "Pacemaker reports {state}",
-    "type `crm_mon -1rf` to see why, then `pcs resource cleanup {resource}`",
+    "run `crm_mon -1rf` to see why, then `pcs resource cleanup {resource}`",
 )
 RESOURCE_MISSING = Message(
     "resource-missing",
     "Pacemaker has no resource {resource}, which the spec defines",
-    fix="type `muster plan` to see the commands that add it",
+    fix="run `muster plan` to see the commands that add it",
 )
 FENCING_UNPROVEN = Message(
     "fencing-unproven",
     "fencing of {members} has never been tested",
-    fix="type `muster fence-test {first}`, which reboots it; or set [fencing] prove ="
-    ' "permissions" in /etc/muster/muster.toml',
+    fix=(
+        "run `muster fence-test {first}`, which reboots it; or set [fencing] prove ="
+        ' "permissions" in /etc/muster/muster.toml'
+    ),
     severity=Severity.WARNING,
 )
 FENCING_OFF = Message(
     "fencing-off",
     "fencing is not available",
     "the cluster property stonith-enabled is false",
-    "type `pcs property set stonith-enabled=true`",
+    "run `pcs property set stonith-enabled=true`",
 )
 FENCING_DEVICE_MISSING = Message(
     "fencing-device-missing",
     "fencing is not available",
     "Pacemaker has no stonith device {device}",
-    "type `muster plan` to see the commands that add it",
+    "run `muster plan` to see the commands that add it",
 )
 MAINTENANCE_MODE = Message(
     "maintenance-mode",
     "the cluster is in maintenance mode",
     "the cluster property maintenance-mode is true, so Pacemaker does not start, stop or move"
     " resources",
-    "type `muster maintenance off` when the maintenance is over",
+    "run `muster maintenance off` when the maintenance is over",
     Severity.WARNING,
 )
 RESOURCE_FAILED = Message(
     "resource-failed",
     "{failure}",
-    fix="find the cause, then type `pcs resource cleanup`",
+    fix="find the cause, then run `pcs resource cleanup`",
     severity=Severity.WARNING,
 )
 
@@ -377,20 +381,20 @@ IPV4_MISSING = Message(
     "node-ipv4-missing",
     "{instance} has no IPv4 address: its subnet {subnet} is IPv6-only",
     "muster and the AWS agents require IPv4",
-    "launch the nodes in a subnet with IPv4 addresses, then type `aws ec2 terminate-instances"
+    "launch the nodes in a subnet with IPv4 addresses, then run `aws ec2 terminate-instances"
     " --instance-ids {instance}`: an instance cannot move to another subnet",
 )
 HOST_NAME_MISSING = Message(
     "node-host-name-missing",
     "this host's name is {name}",
     "every node needs a unique host name",
-    "type `hostnamectl set-hostname {free}`, or choose another name",
+    "run `hostnamectl set-hostname {free}`, or choose another name",
 )
 HOST_NAME_INVALID = Message(
     "node-host-name-invalid",
     "the host name {name} is not a valid node name",
     "a name consists of letters, digits, `-` and `_`, with at most 63 characters per label",
-    "type `hostnamectl set-hostname {free}`, or choose another name",
+    "run `hostnamectl set-hostname {free}`, or choose another name",
 )
 HOST_NAME_CHANGED = _news(
     "node-host-name-changed", "surveying this node again", "its host name has changed"
@@ -399,33 +403,33 @@ IMAGE_NOT_SEALED = Message(
     "node-image-not-sealed",
     "this image was captured from {writer}, and its record does not belong to {node}",
     "the image was not sealed, so it carries the votes and the cluster files of another node",
-    "type `muster seal` here, then reboot; seal the next image before you capture it",
+    "run `muster seal` here, then reboot; seal the next image before you capture it",
 )
 RECORD_BROKEN = Message(
     "node-record-broken",
     "{path} is corrupt",
     "{why}",
     "replace this instance: it may have voted, and must not vote twice. If no other node has"
-    " ever contacted this one, or `muster status` there reports that the cluster is formed, type"
+    " ever contacted this one, or `muster status` there reports that the cluster is formed, run"
     " `rm {path}` and `systemctl restart musterd` instead",
 )
 RECORD_NOT_WRITTEN = Message(
     "node-record-not-written",
     "cannot write {path}",
     "{why}",
-    "free disk space or remount the file system: `df -h {folder}`; musterd tries again by itself",
+    "free disk space or remount the file system: `df -h {folder}`; musterd retries automatically",
 )
 SOCKETS_MISSING = Message(
     "node-sockets-missing",
     "systemd passed no socket named {names}",
     "musterd.service starts musterd, and its socket units create the control sockets",
-    "type `systemctl start musterd`",
+    "run `systemctl start musterd`",
 )
 SYSTEMD_BINDING_MISSING = Message(
     "node-systemd-binding-missing",
     "python3-systemd is missing",
     "musterd needs it to communicate with systemd",
-    "type `apt install python3-systemd`, or `dnf reinstall muster`, which contains it",
+    "run `apt install python3-systemd`, or `dnf reinstall muster`, which contains it",
 )
 
 # --- the root helper, as musterd reaches it ---------------------------------------------------
@@ -433,26 +437,26 @@ SYSTEMD_BINDING_MISSING = Message(
 HELPER_SLOW = Message(
     "node-helper-slow",
     "muster-helper did not finish {verb} in {seconds} s",
-    fix="type `journalctl -u 'muster-helper@*' -n 50` to see its log",
+    fix="run `journalctl -u 'muster-helper@*' -n 50` to see its log",
 )
 HELPER_UNREACHABLE = Message(
     "node-helper-unreachable",
     "cannot connect to muster-helper for {verb}",
     "{socket}: {why}",
-    "type `systemctl start muster-helper.socket`, and `systemctl status muster-helper.socket` if it"
-    " fails",
+    "run `systemctl start muster-helper.socket`, and `systemctl status muster-helper.socket` if"
+    " it fails",
 )
 HELPER_DIED = Message(
     "node-helper-died",
     "muster-helper exited during {verb} without a response",
     "it crashed, was killed, or the host is shutting down",
-    "type `journalctl -u 'muster-helper@*' -n 50` to see its log",
+    "run `journalctl -u 'muster-helper@*' -n 50` to see its log",
 )
 HELPER_OF_OTHER_VERSION = Message(
     "node-helper-of-other-version",
     "muster-helper answered {verb} with {answer}",
     "musterd and muster-helper have different versions",
-    "type `systemctl restart musterd`, or reinstall the package",
+    "run `systemctl restart musterd`, or reinstall the package",
 )
 
 # --- what preflight finds ---------------------------------------------------------------------
@@ -468,7 +472,7 @@ SPEC_USABLE = Message("node-spec-usable", "the spec of {cluster} is valid", seve
 SURVEY_MISSING = Message(
     "node-survey-missing",
     "muster-helper has not surveyed this node",
-    fix="type `journalctl -u 'muster-helper@*' -n 50`",
+    fix="run `journalctl -u 'muster-helper@*' -n 50`",
     severity=Severity.UNPROVEN,
 )
 SOFTWARE_COMPLETE = Message(
@@ -491,7 +495,7 @@ FOREIGN_CLUSTER = Message(
     "node-foreign-cluster",
     "corosync.conf on this node belongs to another cluster",
     "{why}",
-    "if that cluster is no longer needed, type `pcs cluster destroy` on this node, then `muster"
+    "if that cluster is no longer needed, run `pcs cluster destroy` on this node, then `muster"
     " join`",
 )
 NO_OTHER_CLUSTER = Message(
@@ -505,10 +509,10 @@ NOT_ANSWERED = Message(
 IDENTITY_UNKNOWN = Message(
     "node-identity-unknown",
     "this node does not know its region yet",
-    fix="type `muster status` to see why the instance metadata cannot be read",
+    fix="run `muster status` to see why the instance metadata cannot be read",
 )
 SPEC_UNKNOWN = Message(
     "node-spec-unknown",
     "the source of the cluster token is unknown until the spec is loaded",
-    fix="type `muster status` to see the problem with the spec",
+    fix="run `muster status` to see the problem with the spec",
 )

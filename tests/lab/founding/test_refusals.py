@@ -156,7 +156,7 @@ def test_a_secret_that_may_not_be_read_names_the_action(nodes: Nodes) -> None:
 
 TROUBLE: dict[str, tuple[dict[str, object], str]] = {
     "refuses": ({"code": "UnauthorizedOperation", "status": 403}, "not authorized to call"),
-    "throttles": ({"code": "RequestLimitExceeded", "status": 503}, "throttles"),
+    "throttles": ({"code": "RequestLimitExceeded", "status": 503}, "is throttling"),
     "hangs": ({"hang": True}, "no response to"),
 }
 

@@ -10,37 +10,37 @@ STACK_HUNG = Message(
     "stack-hung",
     "{stack} hangs on this node, so the state of the cluster is unknown here",
     "no response from {parts}",
-    f"muster-supervisor recovers it after a minute; type {_LOG} to look for the cause",
+    f"muster-supervisor recovers it after a minute; run {_LOG} to look for the cause",
 )
 STACK_FAILED = Message(
     "stack-failed",
     "{parts} has failed on this node",
-    fix=f"muster-supervisor restarts it with increasing delays; type {_LOG} to find the cause",
+    fix=f"muster-supervisor restarts it with increasing delays; run {_LOG} to find the cause",
 )
 PEER_HUNG = Message(
     "member-hung",
     "Pacemaker hangs on {member}",
     "it is still listed as online, but takes no part in a failover and may block one",
-    "type `muster status` on {member}; muster-supervisor recovers it after a minute",
+    "run `muster status` on {member}; muster-supervisor recovers it after a minute",
 )
 VIEW_MISSING = Message(
     "cluster-view-missing",
     "the state of the cluster is unknown on this node",
     "Pacemaker or muster-watch.service is not running",
-    "type `systemctl status pacemaker muster-watch`",
+    "run `systemctl status pacemaker muster-watch`",
 )
 SUPERVISOR_MISSING = Message(
     "supervisor-not-running",
     "a hang of Pacemaker on this node would go unnoticed",
     "muster-supervisor.service is not running",
-    "type `systemctl start muster-supervisor`",
+    "run `systemctl start muster-supervisor`",
     Severity.WARNING,
 )
 
 # --- why the supervisor waits ---
 
 _HELD = "muster cannot recover this node automatically now"
-_BY_HAND = "type `systemctl reboot --force` here"
+_BY_HAND = "run `systemctl reboot --force` here"
 HELD_UNMANAGED = Message(
     "recovery-unmanaged",
     _HELD,
@@ -52,7 +52,7 @@ HELD_MAINTENANCE = Message(
     "recovery-in-maintenance",
     _HELD,
     "the cluster or one of its nodes is in maintenance mode",
-    "type `muster maintenance off` on a healthy node when the maintenance is over",
+    "run `muster maintenance off` on a healthy node when the maintenance is over",
     Severity.WARNING,
 )
 HELD_FENCING_OFF = Message(
@@ -122,20 +122,20 @@ FENCE_AWAITS_EC2 = Message(
     "fence-awaits-ec2",
     "fencing of {member} is waiting for EC2 to report {instance} as stopped or terminated",
     "EC2 reports {state}, and nothing else proves that the node is off",
-    "type `aws ec2 stop-instances --force --instance-ids {instance}`; if the state lasts for ten"
+    "run `aws ec2 stop-instances --force --instance-ids {instance}`; if the state lasts for ten"
     " minutes, open a case with AWS Support",
 )
 FENCE_FAILING = Message(
     "fence-failing",
     "fencing of {member} has failed, and its resources are blocked until it succeeds",
     "{reason}",
-    "type `pcs stonith history` and `muster doctor`: a member must reach EC2 and be allowed to"
+    "run `pcs stonith history` and `muster doctor`: a member must reach EC2 and be allowed to"
     " stop {instance}",
 )
 FENCE_PENDING = Message(
     "fence-pending",
     "{member} is online, but a fence of it is pending",
-    fix="type `pcs stonith history` to see which node requested it",
+    fix="run `pcs stonith history` to see which node requested it",
     severity=Severity.WARNING,
 )
 
@@ -145,27 +145,27 @@ ADDRESS_UNREACHABLE = Message(
     "address-unreachable",
     "{address} is unreachable, although Pacemaker runs it on {node}",
     "{seen_by} cannot reach it, but can reach that node at its own address",
-    "check the firewall and `ip address` on {node}, or type `muster move {address}`",
+    "check the firewall and `ip address` on {node}, or run `muster move {address}`",
 )
 RESOURCE_BLOCKED = Message(
     "resource-blocked",
     "resource {resource} is blocked",
     "Pacemaker cannot stop it or does not know its state, and will not recover it",
-    "type `crm_mon -1rf` for the cause, then `pcs resource cleanup {resource}`",
+    "run `crm_mon -1rf` for the cause, then `pcs resource cleanup {resource}`",
 )
 RESOURCE_DUPLICATE = Message(
     "resource-multiple-active",
     "resource {resource} runs on more than one node: {nodes}",
     fix=(
-        "type `crm_mon -1rf`; make sure that only Pacemaker starts it, and that it is not"
-        " enabled in systemd"
+        "run `crm_mon -1rf`; make sure that only Pacemaker starts it, and that it is not enabled"
+        " in systemd"
     ),
 )
 UNMANAGED_DOWN = Message(
     "resource-unmanaged-down",
     "resource {resource} is not running, and Pacemaker will not start it",
     "it is unmanaged or in maintenance mode, and Pacemaker reports {state}",
-    "type `muster maintenance off` or `pcs resource manage {resource}` to let it start",
+    "run `muster maintenance off` or `pcs resource manage {resource}` to let it start",
 )
 OUTAGE_ENDED = Message(
     "outage-ended",
@@ -178,27 +178,28 @@ OUTAGE_ENDED = Message(
 MEMBERS_TOO_FEW = Message(
     "cluster-below-size",
     "the cluster has {count} members, and its size is {size}",
-    fix="launch an instance with the cluster's tag; or, if the cluster is to stay smaller, set"
-    " [cluster] size and type `muster spec push`",
+    fix=(
+        "launch an instance with the cluster's tag; or, if the cluster is to stay smaller, set"
+        " [cluster] size and run `muster spec push`"
+    ),
 )
 STRANGER_UNSETTLED = Message(
     "node-unknown-unsettled",
     "Pacemaker lists {node}, which is not a member, as {state}",
     fix=(
-        "type `crm_mon -1n`; if the node is permanently lost, type `crm_node --remove {node}"
-        " --force`"
+        "run `crm_mon -1n`; if the node is permanently lost, run `crm_node --remove {node} --force`"
     ),
 )
 NEWCOMER_STUCK = Message(
     "instance-cannot-join",
     "{instance} has the cluster's tag, and has not joined",
     "{reason}",
-    "type `muster status` on that instance; if it is not meant to join, remove its tag",
+    "run `muster status` on that instance; if it is not meant to join, remove its tag",
     Severity.WARNING,
 )
 NEWCOMERS_STUCK = Message(
     "instances-cannot-join",
     "{count} more instances have the cluster's tag, and have not joined",
-    fix="type `muster status --all` to list them",
+    fix="run `muster status --all` to list them",
     severity=Severity.WARNING,
 )

@@ -2,13 +2,13 @@
 
 from muster_common.messages.message import Message, Severity
 
-_AGAIN = "musterd tries again by itself"
+_AGAIN = "musterd retries automatically"
 
 HOST_NAME_UNUSABLE = Message(
     "member-host-name-unusable",
     "{instance} cannot join with the host name {name}",
     "the name is an IP address, is reserved, or is in a different domain than {node}",
-    "type `hostnamectl set-hostname NAME` there",
+    "run `hostnamectl set-hostname NAME` there",
 )
 MEMBERS_UNKNOWN = Message(
     "members-unexpected",
@@ -35,7 +35,7 @@ NOT_OF_CLUSTER = Message(
 NEWCOMER_NOT_LISTED = Message(
     "add-node-not-listed",
     "{instance} cannot be added: the request does not list it, or it is this node",
-    fix="type `systemctl restart musterd`",
+    fix="run `systemctl restart musterd`",
 )
 NEWCOMER_NOT_READY = Message(
     "add-node-not-ready",
@@ -61,7 +61,7 @@ LINK_ADDRESS_MISSING = Message(
     "{node} ({instance}) has no address for Corosync's link {link}",
     "on this node the link uses {address}, of {interface}, and EC2 shows no matching interface"
     " on that instance",
-    "attach such a network interface to {instance}, or type `pcs cluster link remove {link}` to"
+    "attach such a network interface to {instance}, or run `pcs cluster link remove {link}` to"
     " remove the link; musterd retries automatically",
 )
 MEMBER_EXISTS = Message(
@@ -74,7 +74,7 @@ JOIN_NOT_UNDONE = Message(
     "add-node-not-undone",
     "this node has already been part of the cluster",
     "corosync or pacemaker is active, or has left its configuration",
-    "type `pcs cluster node remove {node}` on a member, then `muster join` here",
+    "run `pcs cluster node remove {node}` on a member, then `muster join` here",
 )
 
 # --- remove a node ---
@@ -83,19 +83,19 @@ REMOVES_ITSELF = Message(
     "remove-node-itself",
     "a node cannot remove itself from the cluster",
     "{instance} is this node",
-    "type `pcs cluster stop` here, then `muster leave {node}` on another member",
+    "run `pcs cluster stop` here, then `muster leave {node}` on another member",
 )
 STILL_ONLINE = Message(
     "remove-node-online",
     "{node} is online in Pacemaker",
     "muster removes a running member only on request",
-    "type `muster leave {node}` to remove it",
+    "run `muster leave {node}` to remove it",
 )
 NOT_TERMINATED = Message(
     "remove-node-not-terminated",
     "{node} may still be running: its instance {instance} is not terminated",
     "EC2 reports it as {state}",
-    "wait, or type `muster leave {node}`",
+    "wait, or run `muster leave {node}`",
 )
 NOT_FENCED = Message(
     "remove-node-not-fenced",
@@ -107,13 +107,13 @@ INSTANCE_FORGOTTEN = Message(
     "remove-node-instance-unknown",
     "{node} may still be running: EC2 does not know its instance {instance}",
     "EC2 forgets an instance about an hour after it was terminated",
-    "type `pcs stonith confirm {node}` if you know that it is permanently off",
+    "run `pcs stonith confirm {node}` if you know that it is permanently off",
 )
 NOT_ASKED_TO_LEAVE = Message(
     "remove-node-not-asked",
     "root has not requested the removal of {node}",
     "it lacks the node attribute {attribute} in the cluster",
-    "type `muster leave {node}` on a member to remove it",
+    "run `muster leave {node}` on a member to remove it",
 )
 QUORUM_AT_RISK = Message(
     "remove-node-quorum-at-risk",
@@ -124,17 +124,17 @@ QUORUM_AT_RISK = Message(
 STANDBY_FAILED = Message(
     "remove-node-standby-failed",
     "{node} could not be put in standby",
-    fix="type `pcs status` on this node; " + _AGAIN,
+    fix="run `pcs status` on this node; " + _AGAIN,
 )
 RESOURCES_STAYED = Message(
     "remove-node-resources-stayed",
     "not all resources have moved off {node}",
-    fix="type `pcs status` on this node; " + _AGAIN,
+    fix="run `pcs status` on this node; " + _AGAIN,
 )
 FENCE_NOT_CONFIRMED = Message(
     "remove-node-fence-not-confirmed",
     "Pacemaker did not accept the confirmation that {node} is off",
-    fix="type `pcs stonith confirm {node}`",
+    fix="run `pcs stonith confirm {node}`",
 )
 FENCE_UNDER_WAY = Message(
     "remove-node-fence-under-way",
@@ -145,13 +145,13 @@ FENCE_UNDER_WAY = Message(
 STALE_NODE_NOT_REMOVED = Message(
     "stale-node-not-removed",
     "Pacemaker did not remove {node} from its node cache",
-    fix="type `crm_node --force --remove {node}` on this node; " + _AGAIN,
+    fix="run `crm_node --force --remove {node}` on this node; " + _AGAIN,
 )
 STALE_NODES_LEFT = Message(
     "stale-nodes-left",
     "Pacemaker still knows {nodes}, which corosync.conf does not list",
     "its controller counts it as a member, or missed the removal request",
-    _AGAIN + "; if this persists, type `systemctl restart pacemaker` on one member at a time",
+    _AGAIN + "; if this persists, run `systemctl restart pacemaker` on one member at a time",
 )
 
 # --- a node that joins ------------------------------------------------------------------------
@@ -175,7 +175,7 @@ MEMBER_SAYS = Message("join-member-says", "{member} reports: {reason}", severity
 JOINS_WITH_OTHER_SPEC = Message(
     "join-spec-differs",
     "this node's spec differs from the members' in {keys}",
-    fix="make the specs identical (`muster config` shows each), then type `muster join`",
+    fix="make the specs identical (`muster config` shows each), then run `muster join`",
 )
 MEMBERS_TERMINATED = Message(
     "join-members-terminated",
@@ -203,18 +203,18 @@ MEMBERS_JOINING_AWAITED = Message(
 NEWCOMER_SPEC_DIFFERS = Message(
     "add-node-spec-differs",
     "{node} ({instance}) cannot join: its spec differs in {keys}",
-    fix="make its spec identical to the members', then type `muster join` there",
+    fix="make its spec identical to the members', then run `muster join` there",
 )
 NEWCOMER_NAME_TAKEN = Message(
     "add-node-name-taken",
     "{node} ({instance}) cannot join: member {member} already has this name",
-    fix="type `hostnamectl set-hostname NAME` on {instance}",
+    fix="run `hostnamectl set-hostname NAME` on {instance}",
 )
 NEWCOMER_NAME_UNUSABLE = Message(
     "add-node-name-unusable",
     "{node} ({instance}) cannot join with this host name",
     "the name is an IP address, is reserved, or is in a different domain than the members' names",
-    "type `hostnamectl set-hostname NAME` there",
+    "run `hostnamectl set-hostname NAME` there",
 )
 PACEMAKER_TOO_OLD = Message(
     "join-pacemaker-too-old",
@@ -232,7 +232,7 @@ PACEMAKERS_DIFFER = Message(
 CLUSTER_FULL = Message(
     "add-node-cluster-full",
     "{node} ({instance}) cannot join: a cluster has at most {most} members",
-    fix="terminate it, or type `muster leave NODE` for a member that is not needed",
+    fix="terminate it, or run `muster leave NODE` for a member that is not needed",
 )
 
 # --- a member that leaves ---------------------------------------------------------------------
@@ -264,7 +264,7 @@ MEMBER_TERMINATED = Message(
     "member-terminated",
     "{member} ({instance}) is terminated",
     'it remains a member, because the spec has [replace] mode = "manual"',
-    "type `muster leave {member}`",
+    "run `muster leave {member}`",
     Severity.WARNING,
 )
 MEMBER_REPLACED = Message(
@@ -294,7 +294,7 @@ LAST_PAIR = Message(
     "leave-last-pair",
     "{member} cannot leave",
     "only one member would remain, with no peer to fence it",
-    "add another node first; or type `pcs cluster destroy --all` to destroy the cluster",
+    "add another node first; or run `pcs cluster destroy --all` to destroy the cluster",
 )
 LEAVE_ENDS_QUORUM = Message(
     "leave-ends-quorum",
@@ -312,13 +312,13 @@ DC_LEAVES = Message(
     "leave-dc",
     "{member} cannot leave yet",
     "it is Pacemaker's DC, which cannot remove itself",
-    "type `pcs cluster stop {member}`: the next DC removes it",
+    "run `pcs cluster stop {member}`: the next DC removes it",
 )
 NO_CLUSTER_TO_LEAVE = Message(
     "leave-no-cluster",
     "members cannot be removed from this node",
     "this node is not part of a formed cluster",
-    "type `muster status`; to remove a node that is still waiting to join, terminate it",
+    "run `muster status`; to remove a node that is still waiting to join, terminate it",
 )
 MEMBER_UNKNOWN = Message(
     "member-unknown",
@@ -329,14 +329,14 @@ MEMBER_UNKNOWN = Message(
 REMOVED = Message(
     "member-removed",
     "this node was removed from {cluster}",
-    fix="terminate the instance or remove its tag; to join again, type `muster join`",
+    fix="terminate the instance or remove its tag; to join again, run `muster join`",
     severity=Severity.WARNING,
 )
 REMOVED_WHILE_AWAY = Message(
     "member-removed-while-away",
     "this node was removed from {cluster} while it was offline",
     "its cluster files are outdated",
-    "type `pcs cluster destroy` here, and to join again `muster join`",
+    "run `pcs cluster destroy` here, and to join again `muster join`",
     Severity.WARNING,
 )
 MEMBERS_CHANGED = Message("members-changed", "the members are {members}", severity=Severity.OK)

@@ -55,14 +55,14 @@ DC_DECIDES = Message(
     "repair-dc-decides",
     "{dc}, the DC of this partition, is checking whether it can continue without the missing"
     " members",
-    fix="type `muster status` on {dc} to see what it is waiting for",
+    fix="run `muster status` on {dc} to see what it is waiting for",
     severity=Severity.WARNING,
 )
 MAJORITY_AWAITED = Message(
     "repair-majority-awaited",
     "waiting for members that may still return",
     "{states}",
-    "start or reconnect them. If they are permanently lost, type `aws ec2 terminate-instances"
+    "start or reconnect them. If they are permanently lost, run `aws ec2 terminate-instances"
     " --instance-ids {instances}`, and muster continues without them. For an instance that EC2"
     " no longer knows, see recovery.md",
 )
@@ -71,14 +71,14 @@ PEER_NOT_STOPPED = Message(
     "waiting for {member} ({instance}), which may be running",
     "its state in EC2 is {state}",
     "start the cluster there with `sudo pcs cluster start`, or repair the network between the"
-    " two. Only if you are sure that it is off, type `sudo pcs quorum unblock` here",
+    " two. Only if you are sure that it is off, run `sudo pcs quorum unblock` here",
 )
 PEER_AWAITED = Message(
     "repair-peer-awaited",
     "waiting for {member} ({instance}), which is stopped and may have newer data",
     "{why}",
-    "type `aws ec2 start-instances --instance-ids {instance}`. To continue with this node's data"
-    " instead, type `sudo pcs quorum unblock`",
+    "run `aws ec2 start-instances --instance-ids {instance}`. To continue with this node's data"
+    " instead, run `sudo pcs quorum unblock`",
 )
 SUCCESSOR_POSSIBLE = Message(
     "repair-successor-possible",
@@ -91,7 +91,7 @@ SUCCESSORS_UNKNOWN = Message(
     "repair-successors-unknown",
     "cannot tell whether other instances run this cluster",
     "the missing members are terminated, but EC2 does not list this node under the cluster's tag",
-    "restore the tag. If you are sure that no other instance runs the cluster, type `{commands}`",
+    "restore the tag. If you are sure that no other instance runs the cluster, run `{commands}`",
 )
 LIST_AWAITED = Message(
     "repair-list-awaited",
@@ -104,19 +104,19 @@ REPLICA_MAY_BE_BEHIND = Message(
     "not continuing without {members}, because that could lose data",
     "the replica of {resources} here may be behind: it is not known to have been promoted last",
     "recover the newest data from their volumes or a backup. To continue with the local data,"
-    " type `{commands}`",
+    " run `{commands}`",
 )
 REPAIR_MANUAL = Message(
     "repair-manual",
     "this partition could continue safely without the missing members",
     '`[replace] mode = "manual"` disables automatic recovery',
-    "type `{commands}`",
+    "run `{commands}`",
 )
 REPAIR_IN_MAINTENANCE = Message(
     "repair-in-maintenance",
     "this partition could continue safely without the missing members",
     "muster does not repair the cluster while it or a node is in maintenance mode",
-    "type `sudo pcs property set maintenance-mode=false` and `sudo pcs node unmaintenance --all`",
+    "run `sudo pcs property set maintenance-mode=false` and `sudo pcs node unmaintenance --all`",
 )
 REPAIR_UNSUPPORTED = Message(
     "repair-unsupported",
@@ -166,5 +166,5 @@ FORMER_MEMBER_EXISTS = Message(
 VOTES_NOT_SHOWN = Message(
     "repair-votes-not-shown",
     "cannot read the quorum state from Corosync",
-    fix="type `sudo corosync-quorumtool -s`",
+    fix="run `sudo corosync-quorumtool -s`",
 )

@@ -67,7 +67,7 @@ def test_what_muster_must_not_touch_stops_the_node_with_a_fix(
 ) -> None:
     found = admission(replace(facts(), **changes))  # type: ignore[arg-type]
     assert codes(found.blocked) == (message.code,)
-    assert "type `" in found.blocked[0].fix
+    assert "run `" in found.blocked[0].fix
     assert found.step is None
 
 
