@@ -1,4 +1,4 @@
-"""Messages about `[[address]]` with `kind = "dns"`: hosted zones, records and dependents."""
+"""Messages about `[[address]]` with `kind = "dns"`: hosted zones, records and resolution."""
 
 from muster_common.messages.message import Message, Severity
 
