@@ -6,8 +6,8 @@ Each entry is a code of the catalogue, which has the text and the fix; a note ma
 import re
 from typing import NamedTuple
 
-from muster_common.messages.host import USER_DATA_CORRECT
 from muster_common.messages.message import Message
+from muster_common.messages.user_data import USER_DATA_CORRECT
 from muster_pages.messages import catalogue, plain
 
 PARAMETER = re.compile(r"(?<!\{)\{(\w+)\}(?!\})")
