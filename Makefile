@@ -224,6 +224,11 @@ bench-false-alarms: venv lab-deps deb
 bench-scale: venv lab-deps deb
 	$(ON_LAB) tests/bench/scale.py $(BENCH)
 
+# A cluster with 500 resources: founding, plan, apply, spec push, backup and restore.
+.PHONY: bench-resources
+bench-resources: venv lab-deps deb
+	$(ON_LAB) tests/bench/resources.py $(BENCH)
+
 .PHONY: bench-footprint
 bench-footprint: venv lab-deps deb
 	$(ON_LAB) tests/bench/footprint.py $(BENCH)
