@@ -1,4 +1,4 @@
-"""What client and daemon share: paths, schema version, exit codes.
+"""Constants shared by the client and the daemon: paths, schema version, exit codes.
 
 `muster_api.models` exports them too. They have a module of their own because importing the models
 takes half of the client's start time (dataclasses import inspect), and `muster status` needs none.
@@ -32,7 +32,7 @@ class Exit(IntEnum):
 
 
 class Work(StrEnum):
-    """Maintenance work on a formed cluster: what `POST /v1/maintenance` takes."""
+    """Maintenance operations on a formed cluster, as accepted by `POST /v1/maintenance`."""
 
     STANDBY = "standby"
     UNSTANDBY = "unstandby"

@@ -23,7 +23,8 @@ def decode(content: str | bytes) -> dict[str, object] | None:
 def text(document: Document, key: str) -> str:
     """Return a string, "" if there is none.
 
-    Control characters are removed: other nodes wrote some of the strings, and terminals obey them.
+    Control characters are removed: other nodes wrote some of the strings, and terminals interpret
+    them.
     """
     value = document.get(key)
     if not isinstance(value, str):

@@ -1,8 +1,8 @@
-"""The public models: the answers of musterd on its control sockets.
+"""The public models: the responses of musterd on its control sockets.
 
 Standard library only, because the client must start quickly; musterd validates them with pydantic.
 Schema 1: keys may be added, and none changes its meaning. Readers ignore unknown keys; musterd
-refuses requests with unknown keys.
+rejects requests with unknown keys.
 """
 
 from dataclasses import dataclass, field
@@ -18,7 +18,7 @@ from muster_api.constants import Exit as Exit
 
 @dataclass(frozen=True)
 class SelfStatus:
-    """The node that answers. Strings are empty until they are known."""
+    """The responding node. Strings are empty until they are known."""
 
     instance_id: str = ""
     """The id of its EC2 instance."""
@@ -41,7 +41,7 @@ class ClusterStatus:
     name: str = ""
     """The name in the spec."""
     uuid: str = ""
-    """Its identity, which never changes; empty until the founders have decided on it."""
+    """Its permanent identifier; empty until the founding nodes have agreed on it."""
     size: int = 0
     """The number of founding nodes."""
     quorate: bool = False
@@ -49,12 +49,12 @@ class ClusterStatus:
     dc: str = ""
     """Pacemaker's designated controller, by name."""
     spec_digest: str = ""
-    """SHA-256 of the spec; every node must have the same."""
+    """SHA-256 of the spec; must be identical on every node."""
 
 
 @dataclass(frozen=True)
 class NodeStatus:
-    """One node, as the answering node sees it. Times are RFC 3339 in UTC."""
+    """One node, as seen by the responding node. Times are RFC 3339 in UTC."""
 
     instance_id: str
     """The id of its EC2 instance."""
@@ -67,25 +67,27 @@ class NodeStatus:
     phase: str
     """Its phase; empty before its first hello."""
     online: bool
-    """Whether Pacemaker on the answering node counts it as online."""
+    """Whether Pacemaker on the responding node reports it as online."""
     last_heard: str
     """Time of its last hello; empty if there was none."""
     reason: str = ""
-    """Why, as it says itself, or why it does not answer."""
+    """The reason that the node reports for its phase, or why it does not respond."""
     code: str = ""
-    """Names the message of the reason (docs/messages.md)."""
+    """The message code of the reason (docs/messages.md)."""
     state: str = ""
-    """In Pacemaker: online, offline, unclean (lost, and not fenced yet) or unsettled (it starts or
-    stops); empty if it is no member, or Pacemaker does not answer."""
+    """Its state in Pacemaker: online, offline, unclean (lost and not yet fenced) or unsettled
+    (starting or stopping); empty if it is not a member or Pacemaker does not respond.
+    """
     standby: bool = False
-    """Whether Pacemaker runs no resources there."""
+    """Whether it is in standby: Pacemaker runs no resources on it."""
     maintenance: bool = False
-    """Whether Pacemaker leaves the resources there alone."""
+    """Whether it is in maintenance mode: Pacemaker does not manage its resources."""
     tokens: tuple[str, ...] = ()
     """Names of the cluster tokens that it accepts, the one in use first. They are not secret."""
     role: str = ""
-    """In the formed cluster: member, or remote (it runs resources, and has no vote); otherwise
-    empty."""
+    """Its role in the formed cluster: member, or remote (runs resources but has no vote);
+    otherwise empty.
+    """
 
 
 @dataclass(frozen=True)
@@ -97,7 +99,7 @@ class ProofStatus:
     how: str
     """permissions (a dry run, and the status of the agent) or real (the node was rebooted)."""
     at: str
-    """When."""
+    """Time of the proof."""
 
 
 @dataclass(frozen=True)
@@ -139,14 +141,14 @@ class AddressStatus:
     agrees: bool
     """Whether all views name the same node."""
     views: dict[str, str] = field(default_factory=dict)
-    """The node that has it according to pacemaker, ec2 and kernel; "" for no node."""
+    """The node that holds it according to pacemaker, ec2 and kernel; "" for none."""
     elastic_ip: str = ""
     """Its Elastic IP, if any."""
 
 
 @dataclass(frozen=True)
 class NameStatus:
-    """A DNS name that leads to the node that runs its group."""
+    """A DNS name that resolves to the node running its group."""
 
     name: str
     """The name."""
@@ -155,12 +157,12 @@ class NameStatus:
     agrees: bool
     """Whether all views name the same node."""
     views: dict[str, str] = field(default_factory=dict)
-    """Where it leads according to pacemaker, route53 and resolver; "" for nowhere."""
+    """Its target according to pacemaker, route53 and resolver; "" for none."""
 
 
 @dataclass(frozen=True)
 class ResourceStatus:
-    """One resource of Pacemaker."""
+    """One Pacemaker resource."""
 
     id: str
     """Its id."""
@@ -173,27 +175,27 @@ class ResourceStatus:
     node: str
     """The node on which it runs, if any."""
     role: str = ""
-    """Started, Promoted, Unpromoted, Stopped, or what is being done: Starting, Stopping, ..."""
+    """Started, Promoted, Unpromoted, Stopped, or a transition: Starting, Stopping, ..."""
     managed: bool = True
     """Whether Pacemaker starts, stops and moves it."""
     disabled: bool = False
-    """Whether somebody has disabled it, its group or its clone."""
+    """Whether it, its group or its clone is disabled."""
 
 
 @dataclass(frozen=True)
 class HeldStatus:
-    """Something that somebody does to the cluster for a while."""
+    """A temporary administrative override."""
 
     kind: str
-    """standby, maintenance, disabled, unmanaged, or move: a constraint that a move has left."""
+    """standby, maintenance, disabled, unmanaged, or move (a constraint left by a move)."""
     name: str
     """The node, resource or constraint; empty for the whole cluster."""
     since: str
-    """When it began; empty if Pacemaker does not say it."""
+    """Start time; empty if Pacemaker does not report it."""
     user: str
-    """Who began it, as Pacemaker knows them."""
+    """The user who set it, as recorded by Pacemaker."""
     node: str
-    """Where they did."""
+    """The node from which it was set."""
 
 
 @dataclass(frozen=True)
@@ -203,7 +205,7 @@ class FindingStatus:
     severity: str
     """error or warning."""
     what: str
-    """What is wrong."""
+    """Description of the problem."""
     cure: str
     """How to fix it."""
     code: str = ""
@@ -212,7 +214,7 @@ class FindingStatus:
 
 @dataclass(frozen=True)
 class Status:
-    """`GET /v1/status`, and the file with the last status."""
+    """`GET /v1/status`, and the content of the status file."""
 
     phase: str
     """starting, waiting, electing, founding, joining, formed, leaving or failed."""
@@ -221,38 +223,38 @@ class Status:
     since: str
     """When the phase began."""
     next: str
-    """What to do next; empty if there is nothing to do."""
+    """The recommended next step; empty if no action is needed."""
     self: SelfStatus = field(default_factory=SelfStatus)
-    """The node that answers."""
+    """The responding node."""
     cluster: ClusterStatus = field(default_factory=ClusterStatus)
     """The cluster."""
     nodes: tuple[NodeStatus, ...] = ()
     """All known nodes, members first."""
     fencing: FencingStatus = field(default_factory=FencingStatus)
-    """How nodes are fenced."""
+    """The fencing configuration."""
     addresses: tuple[AddressStatus, ...] = ()
     """The floating addresses."""
     names: tuple[NameStatus, ...] = ()
-    """The DNS names that lead to nodes."""
+    """The DNS names that resolve to nodes."""
     resources: tuple[ResourceStatus, ...] = ()
-    """The resources of Pacemaker."""
+    """The Pacemaker resources."""
     held: tuple[HeldStatus, ...] = ()
-    """What somebody does to the cluster for a while, and who began it."""
+    """Temporary administrative overrides, and the users who set them."""
     findings: tuple[FindingStatus, ...] = ()
     """The problems, errors first."""
     unseen: tuple[FindingStatus, ...] = ()
-    """Nodes that the cluster has fenced since somebody typed `muster history --acknowledge`."""
+    """Nodes fenced since the last `muster history --acknowledge`."""
     written: str = ""
-    """When this was written: the age of a status read from the file."""
+    """Time of writing, which gives the age of a status read from the file."""
     schema: int = SCHEMA
     """Version of this document; 1."""
     code: str = ""
-    """Names the message that matters most in the reason (docs/messages.md)."""
+    """The code of the most significant message in the reason (docs/messages.md)."""
 
 
 @dataclass(frozen=True)
 class MemberStatus:
-    """Another member: what it shows its own users, or why it has not answered."""
+    """The status that another member reports to its own users, or why it did not respond."""
 
     instance_id: str
     name: str
@@ -295,7 +297,7 @@ class CheckStatus:
 
 @dataclass(frozen=True)
 class Preflight:
-    """`GET /v1/preflight`: all checks, problems first, and the seconds that they took."""
+    """`GET /v1/preflight`: all checks, problems first, and their duration in seconds."""
 
     checks: tuple[CheckStatus, ...] = ()
     seconds: float = 0.0
@@ -304,7 +306,7 @@ class Preflight:
 
 @dataclass(frozen=True)
 class PlanCommand:
-    """One command of a plan; with `restart`, the whole cluster stops for it."""
+    """One command of a plan; with `restart`, it requires stopping the whole cluster."""
 
     command: str
     why: str
@@ -315,9 +317,9 @@ class PlanCommand:
 class PlanDifference:
     """A difference between the cluster and the spec.
 
-    `live` and `wanted` are "" where there is nothing. With `drift`, somebody changed the cluster by
-    hand: muster does not change it, and `cure` says what to type. `kind` and `id` are set for what
-    only the cluster has: `muster apply --prune` deletes it.
+    `live` and `wanted` are "" for an absent value. With `drift`, the cluster was changed manually:
+    muster does not revert the change, and `cure` gives the command to run. `kind` and `id` are set
+    for objects that exist only in the cluster, which `muster apply --prune` deletes.
     """
 
     what: str
@@ -331,10 +333,10 @@ class PlanDifference:
 
 @dataclass(frozen=True)
 class PlanAction:
-    """Something that Pacemaker would do once the plan is applied, as crm_simulate predicts it.
+    """An action that crm_simulate predicts Pacemaker will take once the plan is applied.
 
     `action` is start, stop, restart, reload, move, migrate, promote, demote or fence. `node` is
-    where it happens; a move goes from there to `to`. `resource` is empty for a fence.
+    where it runs; a move goes from `node` to `to`. `resource` is empty for a fence.
     """
 
     action: str
@@ -367,7 +369,7 @@ class ExportUnsaid:
 
 @dataclass(frozen=True)
 class ExportObstacle:
-    """Something that keeps muster from taking the cluster over; `cure` says what to type."""
+    """A condition that prevents adopting the cluster; `cure` gives the command to run."""
 
     what: str
     cure: str
@@ -402,7 +404,7 @@ class Event:
 
 @dataclass(frozen=True)
 class Problem:
-    """`application/problem+json` (RFC 9457), with `kind`, `remedy` and `code` of our own."""
+    """`application/problem+json` (RFC 9457), extended with `kind`, `remedy` and `code`."""
 
     type: str
     title: str
