@@ -1,1 +1,1 @@
-"""The administrator's client of musterd: standard library only, quick to start."""
+"""The administrative client of musterd: standard library only, for a fast start."""

@@ -6,7 +6,7 @@ from muster.cli import main as cli
 
 
 def main() -> int:
-    """Run the command line; console scripts give the result to sys.exit."""
+    """Run the command line; console scripts pass the result to sys.exit."""
     return cli.main()
 
 

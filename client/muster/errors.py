@@ -1,16 +1,16 @@
-"""The errors of the client, drawn.
+"""The client's exception hierarchy.
 
     ClientError                what, why, fix, and the exit code
-    ├── UnreachableError       musterd does not answer (5)
-    ├── NotAllowedError        the socket is not for this user (1)
-    ├── RefusedError           musterd refused the request (1)
-    ├── UsageError             options that exclude each other (2)
-    ├── TimedOutError          the time limit was reached (3)
+    ├── UnreachableError       musterd does not respond (5)
+    ├── NotAllowedError        this user may not use the socket (1)
+    ├── RefusedError           musterd rejected the request (1)
+    ├── UsageError             mutually exclusive options (2)
+    ├── TimedOutError          the timeout expired (3)
     ├── FailedError            this node's phase is `failed` (4)
-    ├── UnintelligibleError    the answer is not HTTP, or not JSON of musterd (1)
+    ├── UnintelligibleError    the response is not HTTP, or not JSON of musterd (1)
     └── SpecConflictError      the spec file contradicts the options (1)
 
-Each is printed as three lines: what happened, why, and what to type next.
+Each is printed as three lines: the problem, its cause and the fix.
 """
 
 from muster_api.constants import Exit
@@ -20,9 +20,9 @@ class ClientError(Exception):
     """An error that ends a command.
 
     Attributes:
-        what: what happened.
+        what: the problem.
         why: the cause, "" if it is not known.
-        fix: what to type next, "" if there is nothing to do.
+        fix: the command to run next, "" if no action is needed.
     """
 
     exit = Exit.ERROR
@@ -49,10 +49,10 @@ class ClientError(Exception):
 
 
 class UnreachableError(ClientError):
-    """musterd does not answer, or not in time.
+    """musterd does not respond, or the request timed out.
 
     Attributes:
-        late: the socket accepts connections, but no answer came yet.
+        late: the socket accepts connections, but no response has arrived yet.
     """
 
     exit = Exit.UNREACHABLE
@@ -63,13 +63,13 @@ class UnreachableError(ClientError):
 
 
 class UsageError(ClientError):
-    """The options exclude each other."""
+    """The options are mutually exclusive."""
 
     exit = Exit.USAGE
 
 
 class TimedOutError(ClientError):
-    """The time limit was reached; `why` names what is missing."""
+    """The timeout expired; `why` lists the unmet conditions."""
 
     exit = Exit.TIMED_OUT
 
@@ -85,7 +85,7 @@ class NotAllowedError(ClientError):
 
 
 class RefusedError(ClientError):
-    """musterd answered with a problem document.
+    """musterd responded with a problem document.
 
     Attributes:
         status: the HTTP status.
@@ -99,7 +99,7 @@ class RefusedError(ClientError):
 
 
 class UnintelligibleError(ClientError):
-    """The answer is too large, or is not the HTTP and JSON of musterd."""
+    """The response is too large, or is not valid HTTP and JSON from musterd."""
 
 
 class SpecConflictError(ClientError):

@@ -1,1 +1,1 @@
-"""What a new cluster needs to become the old one: the spec, and Pacemaker's configuration."""
+"""Backups for recreating a cluster: the spec and the Pacemaker configuration."""

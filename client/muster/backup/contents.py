@@ -1,4 +1,4 @@
-"""The files of a backup, and the archive they are in."""
+"""The files of a backup and their archive."""
 
 import json
 import re
@@ -27,12 +27,12 @@ CIB_ON_DISK = "/var/lib/pacemaker/cib/cib.xml"
 
 
 def collect() -> dict[str, str]:
-    """Return the texts by their names in the archive.
+    """Return the file contents, keyed by their names in the archive.
 
-    The running cluster's configuration, or what Pacemaker has on disk if it does not run.
+    Uses the running cluster's configuration, or the CIB on disk if Pacemaker is stopped.
 
     Raises:
-        ClientError: this node has no configuration of a cluster.
+        ClientError: this node has no cluster configuration.
     """
     found = {}
     for name, path in FILES.items():
@@ -59,7 +59,7 @@ def collect() -> dict[str, str]:
 
 
 def read(archive: Path) -> dict[str, str]:
-    """Return the texts of a backup by their names, Pacemaker's configuration among them.
+    """Return the file contents of a backup by name, including the Pacemaker configuration.
 
     Raises:
         ClientError: it is not a backup, is damaged, or exceeds a limit.
@@ -72,7 +72,7 @@ def read(archive: Path) -> dict[str, str]:
 
 
 def is_of_another_cluster(files: Mapping[str, str]) -> bool:
-    """Return True if this node's cluster is not the one that a backup is of."""
+    """Return True if the backup was taken from a cluster other than this node's."""
     try:
         here = plain_files.read(FILES[COROSYNC])
     except OSError:

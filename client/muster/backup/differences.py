@@ -28,7 +28,7 @@ class Part:
 
     Attributes:
         values: its attributes without the id; the value of an nvpair has the name "".
-        parent: the key of the element around it.
+        parent: the key of the enclosing element.
         order: the children whose order matters, each as tag and id.
     """
 
@@ -38,7 +38,7 @@ class Part:
 
 
 def parts(within: Element, parent: Key = ()) -> Iterator[tuple[Key, Part]]:
-    """Yield every element of a configuration but the nodes, with a key that identifies it."""
+    """Yield every configuration element except the nodes, each with an identifying key."""
     owner = parent[-1] if parent else ""
     for one in within:
         name = one.get("id", "")
@@ -71,7 +71,7 @@ def between(before: Element, after: Element) -> list[str]:
 
 
 def lacking(result: Element, backup: Element) -> Iterator[tuple[Key, str]]:
-    """Yield what a backup has and the result lacks or has otherwise, each only once."""
+    """Yield each backup element that is missing or different in the result, only once."""
     has, had = dict(parts(result)), dict(parts(backup))
     for key, part in had.items():
         if key in has:

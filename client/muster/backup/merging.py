@@ -1,8 +1,9 @@
 """Merges the configuration of a backup into that of the running cluster. Pure.
 
-In the cluster that the backup was made of, everything is restored except nodes, remote nodes, fence
-devices and the properties that Pacemaker sets. A new cluster has other nodes, and in another region
-other addresses: it keeps what it has and gets what it lacks. `left_out` names the rest.
+In the original cluster, everything is restored except nodes, remote nodes, fence devices and the
+properties that Pacemaker sets. A new cluster has different nodes and, in another region, different
+addresses: it keeps its configuration, and only missing elements are added. `left_out` lists the
+rest.
 """
 
 from collections.abc import Iterator
@@ -52,7 +53,7 @@ def merged(running: Element, kept: Element) -> Element:
 
 
 def added(running: Element, kept: Element) -> Element:
-    """Return the CIB of a new cluster with what only the backup of the old one has.
+    """Return the CIB of a new cluster with the elements found only in the backup added.
 
     Raises:
         ClientError: one of them is not a CIB.
@@ -75,7 +76,7 @@ def differences(running: Element, wanted: Element) -> list[str]:
 
 
 def left_out(wanted: Element, kept: Element) -> list[str]:
-    """Return a line for everything in the backup that the restored cluster will not have."""
+    """Return a line for each backup element that will not be restored."""
     here, there = _configuration(wanted), _configuration(kept)
     lines = [line for key, line in diff.lacking(here, there) if key[-1] not in OWN_OPTIONS]
     has = set(_node_values(here))
@@ -88,7 +89,7 @@ def left_out(wanted: Element, kept: Element) -> list[str]:
 
 
 def strangers(running: Element, wanted: Element) -> list[str]:
-    """Return the names of nodes in constraints that the running cluster does not have."""
+    """Return the node names in constraints that are unknown to the running cluster."""
     here = _configuration(wanted)
     places = here.iterfind("constraints/rsc_location[@node]")
     terms = here.iterfind("constraints//expression[@attribute='#uname'][@value]")

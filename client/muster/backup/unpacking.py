@@ -66,7 +66,7 @@ def check_xml(archive: Path, text: str) -> None:
 
 
 def not_a_backup(archive: Path, why: str) -> ClientError:
-    """Return the error for a file that `muster backup` has not written."""
+    """Return the error for a file that was not written by `muster backup`."""
     return ClientError(f"{archive} is no backup", why=why, fix="muster backup makes one")
 
 

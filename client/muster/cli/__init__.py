@@ -1,1 +1,1 @@
-"""The command line: its entry point, and what the commands share."""
+"""The command line: the entry point and the code shared by the commands."""

@@ -22,7 +22,7 @@ def use_libraries() -> None:
 
 
 def lines(report: "Report") -> list[str]:
-    """Return the problems as compilers print them, each with its cause and fix."""
+    """Return the problems in compiler format, each with its cause and fix."""
     found = []
     for each in report.problems:
         place = f"{report.file}:{each.line}" if each.line else report.file

@@ -31,11 +31,11 @@ class Context:
 
     Args:
         out: for results. Default: standard output.
-        err: for errors and remarks. Default: standard error.
+        err: for errors and notes. Default: standard error.
         sockets: the status and the admin socket.
         status_file: the last status that musterd wrote.
         spec_file: the spec that `muster join` can write.
-        answers: where a person answers questions. Default: standard input.
+        answers: input for prompts. Default: standard input.
         wall: seconds since 1970.
         environ: the environment, for NO_COLOR (no-color.org), TERM, COLUMNS and LINES.
     """
@@ -97,22 +97,22 @@ class Context:
         return Screen(self.wall(), colour=self.colour, width=self.width, height=self.height)
 
     def say(self, *lines: str) -> None:
-        """Print lines to the output and flush it."""
+        """Print lines to standard output and flush it."""
         self.out.write("".join(printable(line) + "\n" for line in lines))
         self.out.flush()
 
     @property
     def asks(self) -> bool:
-        """Whether somebody can answer questions."""
+        """Whether the user can be prompted."""
         return self.terminal and self._answers.isatty()
 
     def ask(self, question: str) -> str:
-        """Print a question; return the answer in lower case, "" at the end of the input."""
+        """Prompt the user; return the answer in lower case, "" at end of input."""
         self.out.write(printable(question))
         self.out.flush()
         return self._answers.readline().strip().lower()
 
     def complain(self, *lines: str) -> None:
-        """Print lines to the error output."""
+        """Print lines to standard error."""
         self.err.write("".join(printable(line) + "\n" for line in lines))
         self.err.flush()

@@ -1,4 +1,4 @@
-"""What the commands for maintenance share: begin the work, and wait for it if asked to."""
+"""Shared code of the maintenance commands: start the operation and optionally wait for it."""
 
 import argparse
 
@@ -33,10 +33,10 @@ def add_wait(parser: argparse.ArgumentParser) -> None:
 
 
 def begin(context: Context, options: argparse.Namespace, work: Work, target: Trusted) -> int:
-    """Have musterd check the work, run the commands that begin it, and wait if asked to.
+    """Validate the operation with musterd, run the commands that start it, and optionally wait.
 
     Raises:
-        ClientError: musterd refuses, or a command fails.
+        ClientError: musterd rejects it, or a command fails.
     """
     require_root("change the cluster")
     operation = context.client.maintain(work, target)
@@ -51,7 +51,7 @@ def begin(context: Context, options: argparse.Namespace, work: Work, target: Tru
 
 
 def wait(operation: Document, context: Context, work: Work, member: str, timeout: float) -> Exit:
-    """Wait until the work is done. A musterd that was restarted is asked for the same again."""
+    """Wait until the operation finishes. The request is repeated if musterd restarts."""
     return follow(operation, context, timeout, lambda: context.client.maintain(work, member))
 
 

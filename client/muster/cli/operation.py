@@ -18,14 +18,14 @@ Again = Callable[[], Document]
 def follow(
     operation: Document, context: Context, timeout: float, again: Again | None = None
 ) -> Exit:
-    """Print each new sentence; return the exit code.
+    """Print each new progress message; return the exit code.
 
     Args:
-        operation: as musterd returned it.
-        context: where to print.
-        timeout: seconds; the operation itself continues after them.
-        again: returns the operation from the cluster's state, for work that goes on without
-            musterd; None: a restart of musterd ends it.
+        operation: as returned by musterd.
+        context: the output.
+        timeout: in seconds; the operation itself continues after the timeout.
+        again: reconstructs the operation from the cluster state, for work that continues without
+            musterd; None if a restart of musterd ends it.
     """
     printed, deadline = "", time.monotonic() + timeout
     while True:

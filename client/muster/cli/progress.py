@@ -1,4 +1,4 @@
-"""Live progress of a founding: what each node does now, for how long, and what it has done.
+"""Live progress of cluster formation: each node's current step, its duration, and past steps.
 
 On a terminal, a block with one line per node is redrawn at the bottom. Elsewhere (cloud-init's log)
 each event is a line. Times count from the start of musterd on this node.
@@ -46,12 +46,12 @@ class Progress:
         self.tick()
 
     def status(self, document: Document) -> None:
-        """Use a new status."""
+        """Update the display from a new status."""
         self._document = document
         self.tick()
 
     def tick(self) -> None:
-        """Redraw the block with the present time."""
+        """Redraw the block with the current time."""
         if not self._live:
             return
         block = self._block(self._context.screen())

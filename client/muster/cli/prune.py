@@ -10,9 +10,9 @@ from muster_api.constants import Exit
 
 
 def run(names: Collection[str], context: Context) -> int:
-    """Delete these, or without names what the user agrees to; return the exit code.
+    """Delete the named objects, or without names those the user confirms; return the exit code.
 
-    Root itself compares the cluster with the spec: no daemon can have a resource deleted.
+    Root compares the cluster with the spec directly, so no daemon can cause a deletion.
 
     Raises:
         ClientError: the comparison or pcs fails.

@@ -1,4 +1,4 @@
-"""The options by which `status`, `history` and `doctor` ask a cluster from a workstation."""
+"""The options with which `status`, `history` and `doctor` query a cluster from a workstation."""
 
 import argparse
 

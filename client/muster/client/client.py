@@ -1,13 +1,13 @@
-"""musterd for scripts, typed: what `muster` does on the command line, as Python.
+"""Typed Python interface to musterd, equivalent to the `muster` command line.
 
     from muster.client import Client
 
     status = Client().wait("healthy", timeout=600)
     print(status.cluster.name, [node.name for node in status.nodes])
 
-Standard library only. Every call has a time limit and raises `muster.errors.ClientError`, which
-says what happened, why, and what to type next. Unknown keys of a newer musterd are ignored; keys
-that an older one does not send are empty.
+Standard library only. Every call has a timeout and raises `muster.errors.ClientError`, which
+reports the problem, its cause and the fix. Unknown keys from a newer musterd are ignored; keys that
+an older one does not send are empty.
 """
 
 import dataclasses
@@ -49,7 +49,7 @@ class Client:
         self._status_file = status_file
 
     def status(self) -> Status:
-        """Return the present status. Raises UnreachableError while musterd does not answer."""
+        """Return the current status. Raises UnreachableError while musterd does not respond."""
         return read(Status, self._transport.status())
 
     def last_status(self) -> Status:
@@ -68,7 +68,7 @@ class Client:
         return read(Status, document)
 
     def problems(self) -> tuple[FindingStatus, ...]:
-        """Return what is wrong now, errors first."""
+        """Return the current problems, errors first."""
         return self.status().findings
 
     def wait(self, goal: Goal = "formed", *, timeout: float | None = None) -> Status:
@@ -79,14 +79,14 @@ class Client:
             timeout: seconds, None for no limit.
 
         Raises:
-            TimedOutError: the goal was not reached in time; `why` names what is missing.
+            TimedOutError: the goal was not reached in time; `why` lists the unmet conditions.
             FailedError: this node's phase is `failed`.
-            UnreachableError: musterd has not answered for longer than a restart takes.
+            UnreachableError: musterd has been unreachable for longer than a restart takes.
         """
         return read(Status, goals.wait_for(self._transport, goal, timeout))
 
     def events(self, *, follow: bool = False) -> Iterator[Event]:
-        """Yield the recorded events; with `follow` new ones too, through restarts of musterd."""
+        """Yield the recorded events; with `follow` new ones too, across restarts of musterd."""
         if follow:
             with Follower(self._transport) as follower:
                 while True:
@@ -128,7 +128,7 @@ def read(model: type[Model], document: Document) -> Model:
 
     Args:
         model: a dataclass of `muster_api.models`.
-        document: what musterd answered.
+        document: the response from musterd.
     """
     hints = get_type_hints(model)
     values: dict[str, object] = {}

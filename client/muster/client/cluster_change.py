@@ -1,8 +1,9 @@
-"""Changes the running cluster as root, with the commands that an administrator would type.
+"""Changes the running cluster as root, with the commands that an administrator would run.
 
-musterd is not root, and every holder of the cluster's token can send it requests. So it checks a
-change and follows it, and root begins it here: with pcs, or with a mark on a node. The conductor
-removes and reboots only marked nodes. No argument comes from musterd: see `muster.cluster.trusted`.
+musterd is unprivileged, and any holder of the cluster token can send it requests. It therefore only
+validates and monitors a change; root starts the change here, with pcs or with a mark on a node. The
+conductor removes and reboots only marked nodes. No argument comes from musterd: see
+`muster.cluster.trusted`.
 """
 
 import os
@@ -36,10 +37,10 @@ Show = Callable[[str], object]
 
 
 def run(words: Command, show: Show = lambda _line: None) -> None:
-    """Show a command, and run it.
+    """Print and run a command.
 
     Raises:
-        ClientError: it failed, or did not end in time.
+        ClientError: it failed or timed out.
     """
     line = command_line(words)  # a pushed spec is among the words
     show(f"+ {line}")
@@ -57,7 +58,7 @@ def run(words: Command, show: Show = lambda _line: None) -> None:
 
 
 def allow_joining() -> None:
-    """Let a former remote node join again; the helper refuses that on musterd's word alone."""
+    """Allow a former remote node to rejoin; the helper refuses this if only musterd requests it."""
     with suppress(FileNotFoundError, PermissionError):  # the admin socket refuses other users
         os.remove(WITHDRAWN)
 
@@ -68,7 +69,7 @@ def mark_leaving(member: Trusted) -> None:
 
 
 def acknowledge(member: Trusted, moment: float) -> Command:
-    """Return the command that notes that the history up to a moment is known."""
+    """Return the command that acknowledges the history up to a given time."""
     return _mark(member, ACKNOWLEDGED, "--update", f"{moment:.0f}")
 
 
@@ -78,10 +79,10 @@ def commands(
     """Return the commands that begin maintenance work; see `Work`. `reboot` has its own.
 
     Args:
-        work: what is to be done.
+        work: the operation.
         target: a member, a resource, or "" for the whole cluster.
-        to: the member that a resource is to move to.
-        promoted: whether its promoted instance is meant.
+        to: the destination member of a move.
+        promoted: whether to move the promoted instance.
     """
     match work:
         case Work.STANDBY:
@@ -107,10 +108,10 @@ def commands(
 
 
 def deletion(kind: Trusted, name: Trusted) -> Command | None:
-    """Return the command that deletes something which no spec names, None for an unknown kind.
+    """Return the command that deletes an object not in the spec, None for an unknown kind.
 
     Args:
-        kind: what pcs calls it, such as `resource` or `resource defaults set`.
+        kind: its type in pcs, such as `resource` or `resource defaults set`.
         name: its id in the cluster.
     """
     named = r"\d target \S+" if kind == "stonith level" else r"[A-Za-z_][\w.-]*"
@@ -127,12 +128,12 @@ def stop(member: Trusted) -> Command:
 
 
 def take_back_standby(member: Trusted) -> Command:
-    """Return the command that ends a standby, and leaves a planned reboot as it is."""
+    """Return the command that ends a standby, without cancelling a planned reboot."""
     return Command(["pcs", "node", "unstandby", member])
 
 
 def user() -> Trusted:
-    """Return who asks, as one word: the user before sudo."""
+    """Return the requesting user as one word; under sudo, the invoking user."""
     name = os.environ.get("SUDO_USER") or pwd.getpwuid(os.getuid()).pw_name
     return Trusted(re.sub(r"[^A-Za-z0-9._-]", "_", name)[:32])
 
@@ -151,7 +152,7 @@ def ask_reboot(member: Trusted, by: Trusted, since: float, program: Trusted) -> 
 
     Args:
         member: its name.
-        by: the user who asks; one word.
+        by: the requesting user; one word.
         since: seconds since 1970.
         program: an absolute path without spaces, run before the reboot; "" for none.
     """
@@ -159,7 +160,7 @@ def ask_reboot(member: Trusted, by: Trusted, since: float, program: Trusted) -> 
 
 
 def cancel_reboot(member: Trusted) -> Command:
-    """Return the command that removes this mark."""
+    """Return the command that removes the reboot mark."""
     return _mark(member, REBOOTS, "--delete")
 
 

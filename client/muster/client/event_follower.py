@@ -1,4 +1,4 @@
-"""Follows the events of musterd through its restarts, each event once."""
+"""Follows musterd's events across restarts, without duplicates."""
 
 import time
 from collections.abc import Callable
@@ -20,9 +20,8 @@ class Follower:
 
     Args:
         client: musterd.
-        patience: seconds without an answer before giving up; None for no limit.
-        polls: the caller also polls the status, so it can do without a stream if musterd has none
-            to spare.
+        patience: seconds without a response before giving up; None for no limit.
+        polls: the caller also polls the status, so it can continue if musterd has no free stream.
         clock: monotonic seconds.
         pause: sleeps for seconds.
     """
@@ -54,7 +53,7 @@ class Follower:
 
     @property
     def away(self) -> bool:
-        """Whether the last request got no answer."""
+        """Whether the last request got no response."""
         return self._away_since is not None
 
     @property
@@ -63,11 +62,11 @@ class Follower:
         return self._stream is None
 
     def status(self, seconds: float | None = None) -> Document | None:
-        """Return the status, None while musterd does not answer.
+        """Return the status, None while musterd does not respond.
 
         Raises:
-            UnreachableError: it has not answered for longer than a restart takes.
-            ClientError: it answers, but not with a status.
+            UnreachableError: it has been unreachable for longer than a restart takes.
+            ClientError: the response is not a status.
         """
         try:
             document = self._client.status(seconds)
@@ -80,7 +79,7 @@ class Follower:
     def take(self, seconds: float | None = None) -> list[Document]:
         """Return new events, waiting up to `seconds` for the first.
 
-        The list is empty if none came in time or there is no stream. Raises what `status` raises.
+        The list is empty on timeout or if there is no stream. Raises the same errors as `status`.
         """
         try:
             stream = self._stream = self._stream or self._client.events(follow=True)

@@ -14,13 +14,13 @@ if TYPE_CHECKING:
     from typing import Protocol
 
     class Watcher(Protocol):
-        """Sees what happens during a wait."""
+        """Receives progress updates during a wait."""
 
         def status(self, document: Document, /) -> None:
-            """Take a new status."""
+            """Receive a new status."""
 
         def events(self, events: list[Document], /) -> None:
-            """Take new events, or none after a second without any."""
+            """Receive new events, or none after an idle second."""
 
 
 GOALS = ("formed", "healthy")
@@ -30,7 +30,7 @@ TICK = 1.0  # seconds between calls of a watcher
 
 
 def missing(goal: str, document: Document) -> list[str]:
-    """Return a sentence for each thing that keeps a cluster from a goal; none when it is reached.
+    """Return a message for each unmet condition of a goal; none once it is reached.
 
     Args:
         goal: "formed": this node is a member; "healthy": and musterd finds no error.
@@ -57,13 +57,13 @@ def wait_for(
         client: musterd.
         goal: one of GOALS.
         timeout: seconds, None for no limit.
-        watcher: sees what happens meanwhile.
+        watcher: receives progress updates.
         grace: seconds in which the phase `failed` does not end the wait, as it may be outdated.
 
     Raises:
         TimedOutError: the goal was not reached in time.
         FailedError: this node's phase is `failed`.
-        UnreachableError: musterd does not answer.
+        UnreachableError: musterd does not respond.
     """
     began = time.monotonic()
     deadline, settled = began + (inf if timeout is None else timeout), began + grace

@@ -23,7 +23,7 @@ def _wrong(why: str) -> UnintelligibleError:
 
 
 def request(method: str, target: str, body: bytes | None = None) -> bytes:
-    """Return the bytes of one request, which asks the server to close the connection."""
+    """Return the bytes of one request, with `Connection: close`."""
     lines = [
         f"{method} {target} HTTP/1.1",
         "Host: localhost",
@@ -36,7 +36,7 @@ def request(method: str, target: str, body: bytes | None = None) -> bytes:
 
 
 class Response:
-    """A response that is fed with bytes and returns those of its body.
+    """An incremental response parser that returns the bytes of the body.
 
     Attributes:
         status: the status code, 0 until the head is complete.
@@ -55,7 +55,7 @@ class Response:
         self._trailer = False
 
     def feed(self, data: bytes) -> bytes:
-        """Take received bytes and return those that belong to the body.
+        """Parse received bytes and return those that belong to the body.
 
         Raises:
             UnintelligibleError: it is not an HTTP/1.x response.
@@ -66,7 +66,7 @@ class Response:
         return self._take_chunks() if self._chunked else self._take_plain()
 
     def close(self) -> None:
-        """Take note that the server has closed the connection.
+        """Record that the server has closed the connection.
 
         Raises:
             UnreachableError: the response is incomplete.

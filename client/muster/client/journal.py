@@ -1,4 +1,4 @@
-"""musterd's events in the systemd journal, where they outlast musterd."""
+"""musterd's events in the systemd journal, where they survive a restart of musterd."""
 
 import subprocess
 from collections.abc import Iterator, Sequence
@@ -17,12 +17,12 @@ READ = ("journalctl", "--output=json", "--quiet")
 
 @dataclass(frozen=True)
 class Entry:
-    """One event as the journal has it.
+    """One event as stored in the journal.
 
     Attributes:
         moment: seconds since 1970, to the microsecond.
-        run: names the run of musterd.
-        message: the sentence.
+        run: identifies the musterd run.
+        message: the message text.
         kind: of the event.
         phase: of the node.
         fields: of the event, by name.
@@ -69,7 +69,7 @@ def begins() -> float | None:
 
 
 def matches(kinds: Sequence[str]) -> tuple[str, ...]:
-    """Return what journalctl takes to find musterd's events of these kinds."""
+    """Return the journalctl matches for musterd's events of these kinds."""
     return (MUSTERD, *(f"{PREFIX}KIND={kind}" for kind in kinds))
 
 

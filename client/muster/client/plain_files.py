@@ -1,7 +1,8 @@
-"""Reads regular files from folders that less trusted users can write.
+"""Reads regular files from directories that less trusted users can write to.
 
-musterd can write the folder of the last status, and an image can come from anywhere. A FIFO there
-would block root for ever, a device may have no end, and a link may lead to any file.
+musterd can write to the directory of the status file, and an image can come from anywhere. A FIFO
+there would block root indefinitely, a device may never reach end of file, and a link may point to
+any file.
 """
 
 import os

@@ -33,7 +33,7 @@ def wanted(
 
 
 def contradictions(existing: Table, asked: Table) -> list[str]:
-    """Return a sentence for each option that the file contradicts; other values are not shown.
+    """Return a message for each option that the file contradicts; other values are not shown.
 
     Args:
         existing: the file's tables.
@@ -106,7 +106,7 @@ def ensure(path: Path, asked: Table) -> bool:
 
 
 def replace(path: Path, content: bytes) -> None:
-    """Replace a file, which keeps its owner and mode. Raises ClientError."""
+    """Replace a file, preserving its owner and mode. Raises ClientError."""
     try:
         present = path.stat()
         descriptor, temporary = tempfile.mkstemp(dir=path.parent, prefix=".muster.toml.")
@@ -129,7 +129,7 @@ def keep(path: Path, content: bytes) -> None:
 
 
 def create(path: Path, words: Trusted) -> bool:
-    """Write a whole file unless there is one; return True if it was written. Raises ClientError."""
+    """Write a whole file unless it exists; return True if it was written. Raises ClientError."""
     if path.exists():
         return False
     _write(path, words)

@@ -1,4 +1,4 @@
-"""Requests to musterd on its unix sockets. Every answer has a time limit and a size limit."""
+"""Requests to musterd on its unix sockets. Every response has a timeout and a size limit."""
 
 import os
 import socket
@@ -64,7 +64,7 @@ def _queue_up(connection: socket.socket, path: str, seconds: float) -> None:
 
 
 def explain(error: OSError, path: str) -> ClientError:
-    """Return the error for what the kernel reported about a socket."""
+    """Translate a socket error into a client error."""
     what = "cannot reach musterd on this node"
     start = "sudo systemctl start musterd"
     logs = "sudo journalctl -u musterd -n 50"
@@ -141,16 +141,16 @@ class EventStream:
 
     @property
     def answered(self) -> bool:
-        """Whether the answer has begun."""
+        """Whether the response has begun."""
         return self._response.status != 0
 
     def take(self, seconds: float | None) -> list[str]:
         """Return new lines, waiting up to `seconds` (None: no limit) for the first.
 
-        The list is empty if none came in time, or if the stream has `ended`.
+        The list is empty if the timeout expires, or if the stream has `ended`.
 
         Raises:
-            ClientError: musterd refused, or the answer is not a stream of lines.
+            ClientError: musterd rejected the request, or the response is not a stream of lines.
         """
         lines: list[str] = []
         deadline = None if seconds is None else time.monotonic() + seconds
@@ -201,7 +201,7 @@ class Transport:
         """Return `GET /v1/status`: the fields of `muster_api.models.Status`.
 
         Args:
-            seconds: a time limit below the client's own.
+            seconds: a timeout shorter than the client's default.
         """
         limit = self._seconds if seconds is None else min(seconds, self._seconds)
         return self._ask(self._status_socket, "GET", "/v1/status", seconds=limit)
@@ -243,11 +243,11 @@ class Transport:
         return self._ask(self._admin_socket, "GET", target, seconds=PLAN_SECONDS)
 
     def adopt(self) -> dict[str, object]:
-        """Take over the cluster that runs here; return an Operation's fields."""
+        """Adopt the cluster running on this node; return an Operation's fields."""
         return self._ask(self._admin_socket, "POST", "/v1/adopt", b"{}", PLAN_SECONDS)
 
     def maintain(self, work: Work, target: str = "", to: str = "") -> dict[str, object]:
-        """Have maintenance work checked and followed; return an Operation's fields."""
+        """Request validation and monitoring of maintenance work; return an Operation's fields."""
         names = f"target={_quoted(target)}&to={_quoted(to)}"
         return self._ask(self._admin_socket, "POST", f"/v1/maintenance?work={work}&{names}", b"{}")
 
@@ -284,7 +284,7 @@ class Transport:
         """Return the events since musterd started.
 
         Raises:
-            UnreachableError: musterd does not answer, or not within a few seconds.
+            UnreachableError: musterd does not respond within a few seconds.
         """
         lines: list[str] = []
         with self.events(follow=False) as stream:

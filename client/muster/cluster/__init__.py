@@ -1,1 +1,1 @@
-"""Root's own sources: the running cluster, the spec on disk, the root helper. Never musterd."""
+"""Sources that root trusts: the running cluster, the spec on disk, the helper. Never musterd."""

@@ -1,4 +1,4 @@
-"""Asks Pacemaker itself, through crm_mon."""
+"""Queries Pacemaker directly through crm_mon."""
 
 from muster.cluster.programs import output
 from muster.errors import ClientError
@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 
 
 def shown() -> "Element":
-    """Return the state of the cluster with all fences it remembers. Raises ClientError."""
+    """Return the cluster state with the full fencing history. Raises ClientError."""
     from xml.etree import ElementTree  # late: it takes 10 ms
 
     try:

@@ -1,4 +1,4 @@
-"""Checks a move before it is made: it must arrive, stay, and remove nobody else's constraint.
+"""Validates a move: the resource must arrive and stay, and no other constraint may be removed.
 
 `crm_resource --move` adds one constraint. With a destination, it also deletes a ban from that node
 and the constraint of an earlier move.
@@ -26,7 +26,7 @@ class Move:
     """One move, resolved against the running cluster.
 
     Attributes:
-        resource: the id that the constraint names; for a promoted instance, its clone.
+        resource: the id that the constraint references; for a promoted instance, its clone.
         to: the destination; "" lets Pacemaker choose.
         source: the node that it leaves.
         promoted: whether the promoted role moves.
@@ -54,10 +54,11 @@ def prepare(resource: Trusted, to: Trusted, now: float, warn: Callable[[str], ob
         resource: a resource, group, clone or bundle.
         to: a node, or "".
         now: seconds since 1970.
-        warn: is told if crm_simulate fails; the move then goes ahead.
+        warn: called if crm_simulate fails; the move then proceeds.
 
     Raises:
-        ClientError: it would not arrive, move back, or delete a constraint.
+        ClientError: the resource would not arrive or would move back, or a constraint would be
+            deleted.
     """
     cib = names.cib()
     move = _resolved(cib, crm_mon.shown(), resource, to)

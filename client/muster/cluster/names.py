@@ -1,4 +1,4 @@
-"""Resolves typed names against the CIB, and reads other names from Pacemaker."""
+"""Resolves user-supplied names against the CIB, and reads other names from Pacemaker."""
 
 import os
 import re
@@ -24,7 +24,7 @@ def node(typed: Trusted) -> Trusted:
     "" is this node.
 
     Raises:
-        ClientError: the cluster has no such node, or does not show its configuration.
+        ClientError: the cluster has no such node, or its configuration cannot be read.
     """
     wanted, held = typed.strip() or os.uname().nodename, _configuration()
     known = {each.get("uname", "") for each in held.iterfind("nodes/node")}

@@ -1,4 +1,4 @@
-"""Runs Pacemaker's own programs."""
+"""Runs Pacemaker's command-line tools."""
 
 import os
 import subprocess
@@ -9,7 +9,7 @@ SECONDS = 60.0
 
 
 def environment() -> dict[str, str]:
-    """Return the environment for programs whose output is read: plain English."""
+    """Return the environment for programs whose output is parsed: untranslated English."""
     return {**os.environ, "LC_ALL": "C"}
 
 
@@ -20,17 +20,17 @@ def output(
     seconds: float = SECONDS,
     folder: str | None = None,
 ) -> str:
-    """Return what a program prints.
+    """Run a program and return its output.
 
     Args:
         words: the command.
         said: its standard input.
         codes: the exit codes of success.
-        seconds: its time limit.
+        seconds: its timeout.
         folder: its working directory.
 
     Raises:
-        ClientError: it ended otherwise.
+        ClientError: it failed or timed out.
     """
     line = " ".join(words)
     try:

@@ -1,6 +1,6 @@
-"""Runs the root helper directly, so that musterd is not between root and its answer.
+"""Runs the root helper directly, so that musterd cannot alter its response.
 
-The questions are those of `muster_helper.for_root`.
+The queries are defined in `muster_helper.for_root`.
 """
 
 import os
@@ -23,16 +23,16 @@ def export(*, adoption: bool) -> Document:
     """Return the running cluster like `GET /v1/export`, secrets in values included.
 
     Raises:
-        ClientError: the cluster does not run here, or no spec can express it.
+        ClientError: the cluster is not running on this node, or no spec can express it.
     """
     return _ask("adoption" if adoption else "export")
 
 
 def surplus() -> list[tuple[Trusted, Trusted]]:
-    """Return kind and id of everything that the cluster has and the spec lacks.
+    """Return kind and id of every cluster object that is not in the spec.
 
     Raises:
-        ClientError: the cluster does not run here, or the spec is invalid.
+        ClientError: the cluster is not running on this node, or the spec is invalid.
     """
     found = rows(_ask("surplus"), "surplus")
     return [(Trusted(text(each, "kind")), Trusted(text(each, "id"))) for each in found]

@@ -1,4 +1,4 @@
-"""Asks crm_simulate what Pacemaker would do with a CIB. Nothing in the cluster changes."""
+"""Predicts Pacemaker's actions for a CIB with crm_simulate, without changing the cluster."""
 
 from pathlib import Path
 from tempfile import TemporaryDirectory

@@ -1,1 +1,1 @@
-"""Text for people: status, times, tables."""
+"""Human-readable output: status, times, tables."""

@@ -1,4 +1,4 @@
-"""Times for people: RFC 3339 in, "4 minutes ago" out."""
+"""Human-readable times: converts RFC 3339 to "4 minutes ago"."""
 
 from datetime import UTC, datetime
 
@@ -19,7 +19,7 @@ def parse(stamp: str) -> float | None:
 
 
 def span(seconds: float, *, short: bool = False) -> str:
-    """Return a length of time in its largest unit: "4 minutes", "1 hour"; short: "4 min", "1 h"."""
+    """Return a duration in its largest unit: "4 minutes", "1 hour"; short: "4 min", "1 h"."""
     for size, unit in UNITS:
         if seconds >= 2 * size or (seconds >= size and size < 86_400):
             count = int(seconds // size)
@@ -49,7 +49,7 @@ def ago(stamp: str, now: float, *, short: bool = False) -> str:
 
 
 def moment(words: str, now: float) -> float | None:
-    """Parse a typed time to seconds since 1970; None if it is invalid or ambiguous.
+    """Parse a user-supplied time to seconds since 1970; None if it is invalid or ambiguous.
 
     Args:
         words: an age (30min, 1h30m, 2 days ago), a time of day, today, yesterday, @SECONDS, or an

@@ -43,12 +43,12 @@ class Column:
 
     @property
     def width(self) -> int:
-        """Terminal columns of the uncut text."""
+        """Terminal columns of the untruncated text."""
         return max(len(words) for words, _ in [(self.name, ""), *self.cells])
 
     @property
     def needs(self) -> int:
-        """Terminal columns that it should get."""
+        """Terminal columns that it should be allocated."""
         return min(self.width, max(self.least, len(self.name))) if self.least else self.width
 
     def shorten(self) -> None:
@@ -62,7 +62,7 @@ class Column:
             ]
 
     def cut(self, width: int) -> list[Cell]:
-        """Return the cells cut to `width`, keeping them different if possible."""
+        """Return the cells truncated to `width`, keeping them distinct if possible."""
         texts = [words for words, _ in self.cells]
         shown = texts
         for way in (_head,) if self.least else (_ends, _tail, _head):
@@ -75,7 +75,7 @@ class Column:
 def printable(words: str) -> str:
     """Return a text without control characters, except line breaks and our own colours.
 
-    Other nodes, agents, AWS and authors of specs write much of what is printed.
+    Much of the output originates from other nodes, agents, AWS and spec authors.
     """
     if words.isprintable():
         return words

@@ -1,4 +1,4 @@
-"""What each node did when, from one node's events; these also report the other nodes.
+"""Each node's activity over time, from one node's events, which also cover the other nodes.
 
 Times are seconds from the start of the musterd whose events they are.
 """
@@ -13,7 +13,7 @@ BACK = 0.5  # seconds: an event that is earlier than the last by more is another
 
 
 class Bar:
-    """A stretch of time: its label, kind and phase, its begin and its end (None: not over)."""
+    """A time interval: its label, kind, phase, start and end (None while in progress)."""
 
     def __init__(self, label: str, kind: str, phase: str, begin: float) -> None:
         self.label = label
@@ -23,7 +23,7 @@ class Bar:
         self.end: float | None = None
 
     def lasted(self, now: float) -> float:
-        """Return its length in seconds, up to now if it is not over."""
+        """Return its duration in seconds, up to now if it is in progress."""
         return max((now if self.end is None else self.end) - self.begin, 0.0)
 
 
@@ -37,16 +37,16 @@ class Track:
 
     @property
     def now(self) -> Bar | None:
-        """What the node does now; None between two steps, or before anything is known."""
+        """The node's current step; None between two steps, or before anything is known."""
         return self.bars[-1] if self.bars and self.bars[-1].end is None else None
 
     def change(self, at: float, phase: str, fields: Document) -> None:
-        """Begin a bar, unless the node still does the same.
+        """Start a bar, unless the node's step is unchanged.
 
         Args:
             at: seconds.
-            phase: of the node.
-            fields: an event's; `step` names what the node does, `code` what it waits for.
+            phase: the node's phase.
+            fields: the event's fields; `step` is the current step, `code` the reason for waiting.
         """
         step = "" if phase in {FORMED, FAILED} else text(fields, "step")
         code = "" if phase in {FORMED, FAILED} else text(fields, "code").removeprefix("phase-")
@@ -57,13 +57,13 @@ class Track:
         self.bars.append(Bar(label, kind, phase, at))
 
     def stop(self, at: float) -> None:
-        """End the present bar."""
+        """End the current bar."""
         if self.now is not None:
             self.now.end = max(at, self.now.begin)
 
 
 class History:
-    """The tracks of all nodes that events name, the own one first."""
+    """The tracks of all nodes that appear in events, the local node first."""
 
     def __init__(self) -> None:
         self.tracks: dict[str, Track] = {OWN: Track("")}

@@ -1,4 +1,4 @@
-"""Draws what Pacemaker would do after `muster apply` or `muster restore`."""
+"""Renders Pacemaker's predicted actions after `muster apply` or `muster restore`."""
 
 from collections.abc import Iterable
 
@@ -9,7 +9,7 @@ _HARMLESS = frozenset({"start", "reload", "migrate"})
 
 
 def draw(actions: Iterable[Document], unknown: str, screen: Screen) -> list[str]:
-    """Return one line for each action, or one that says that there is none.
+    """Return one line for each action, or a line reporting that there are none.
 
     Args:
         actions: each a `PlanAction` of muster_api.

@@ -33,7 +33,7 @@ def event(happened: Document, screen: Screen, clock: str = "") -> str:
 
     Args:
         happened: the fields of `muster_api.models.Event`.
-        screen: gives colours and width.
+        screen: provides colours and width.
         clock: the time of day to show beside the seconds since musterd started.
     """
     kind, message, paint = text(happened, "kind"), text(happened, "message"), ""
@@ -58,10 +58,10 @@ def status(
 
     Args:
         document: the fields of `muster_api.models.Status`.
-        screen: gives colours and size.
-        unreachable: why musterd does not answer, if this is the last status that it wrote.
-        whole: list everything; otherwise summarize tables, then drop them, until the screen is high
-            enough.
+        screen: provides colours and size.
+        unreachable: why musterd does not respond, if this is the last status that it wrote.
+        whole: list everything; otherwise summarize tables, then drop them, until the output fits
+            the screen.
     """
     room = 0 if whole else screen.height
     drawn = _drawn(document, screen, unreachable, 0)

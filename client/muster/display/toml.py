@@ -1,4 +1,4 @@
-"""Writes values and tables as TOML 1.0, in the way people write it."""
+"""Formats values and tables as idiomatic TOML 1.0."""
 
 import json
 

@@ -1,1 +1,1 @@
-"""What the cluster did: failovers with their parts, fences, promotions and planned moves."""
+"""Cluster history: failovers and their stages, fences, promotions and planned moves."""

@@ -1,4 +1,4 @@
-"""Puts single events together: all that followed from one lost node is one happening."""
+"""Correlates events: everything caused by the loss of one node is one incident."""
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import asdict, dataclass, field, replace
@@ -33,7 +33,7 @@ class Event:
 
 @dataclass(frozen=True)
 class Fence:
-    """A fence that Pacemaker remembers; `by` is the program that asked, `reason` why it failed."""
+    """A fence in Pacemaker's history; `by` is the requesting program, `reason` why it failed."""
 
     node: str
     action: str
@@ -46,7 +46,7 @@ class Fence:
 
 @dataclass(frozen=True)
 class Started:
-    """What another node took over.
+    """A resource that another node took over.
 
     Attributes:
         name: an address, or a promoted resource.
@@ -71,11 +71,11 @@ class Incident:
         kind: one of the constants above.
         node: the node that was lost, fenced or left.
         cause: in one word, "" if it is not known; for a lost node, its state in Pacemaker.
-        by: who asked: for a fence a program, for planned work a user.
+        by: the requester: a program for a fence, a user for planned work.
         fenced: seconds until the node was fenced, None if it was not.
         back: seconds until it was online again.
-        started: what runs elsewhere since then.
-        detail: for a repair, what muster did and why; `cause` is the code of that message.
+        started: the resources that other nodes took over.
+        detail: for a repair, the action and its reason; `cause` is the code of that message.
     """
 
     at: float
@@ -90,12 +90,12 @@ class Incident:
 
     @property
     def end(self) -> float:
-        """When the last of it happened, in seconds since 1970."""
+        """Time of its last event, in seconds since 1970."""
         parts = (self.fenced, self.back, *(one.after for one in self.started))
         return self.at + max((part or 0.0 for part in parts), default=0.0)
 
     def cleaned(self, clean: Callable[[str], str]) -> "Incident":
-        """Return it with `clean` applied to what other programs and people wrote."""
+        """Return a copy with `clean` applied to text from other programs and users."""
         started = [replace(one, name=clean(one.name)) for one in self.started]
         cause, by, detail = clean(self.cause), clean(self.by), clean(self.detail)
         return replace(self, cause=cause, by=by, started=started, detail=detail)
@@ -106,11 +106,12 @@ class Incident:
 
 
 def incidents(events: Iterable[Event], fences: Sequence[Fence] = ()) -> list[Incident]:
-    """Return what happened, oldest first.
+    """Return the incidents, oldest first.
 
     Args:
         events: from this node's journal, in order.
-        fences: from Pacemaker. What the journal lacks is added: this node may have been off.
+        fences: from Pacemaker. Those missing from the journal are added: this node may have been
+            offline.
     """
     found = _Collector()
     for event in events:
@@ -129,7 +130,7 @@ class _Collector:
         self._fences: set[tuple[str, str]] = set()  # node and time, as the events have them
 
     def add(self, event: Event) -> None:
-        """Take one more event."""
+        """Process the next event."""
         node = text(event.fields, "node")
         match event.kind:
             case "lost":
@@ -227,7 +228,7 @@ class _Collector:
         self.all.append(moved)
 
     def compare(self, fence: Fence) -> None:
-        """Add a fence, unless an event has told it."""
+        """Add a fence, unless an event already reported it."""
         for one in self.all:
             told = one.fenced is not None and one.node == fence.node
             if told and fence.succeeded and abs(one.at + (one.fenced or 0.0) - fence.at) < SAME:

@@ -1,4 +1,4 @@
-"""Reads the history: musterd's journal on this node, and what Pacemaker remembers of fences."""
+"""Reads the history from musterd's journal on this node and Pacemaker's fencing history."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -19,12 +19,12 @@ LONGEST = 3600.0  # seconds from the loss of a node to its return, as a rule
 
 @dataclass(frozen=True)
 class History:
-    """What happened, and what that is known from.
+    """The incidents and the coverage of their sources.
 
     Attributes:
         incidents: oldest first.
         begins: time of the oldest entry in the journal; None: it was not read.
-        gaps: sentences on what is missing.
+        gaps: messages describing missing data.
     """
 
     incidents: list[Incident]
@@ -36,11 +36,11 @@ def read(client: Transport, since: float) -> History:
     """Return this node's history.
 
     Args:
-        client: asked if the journal is not readable.
+        client: queried if the journal is not readable.
         since: seconds since 1970.
 
     Raises:
-        ClientError: neither the journal nor musterd answers.
+        ClientError: neither the journal nor musterd is available.
     """
     gaps = []
     events, begins = _of_journal(since)
@@ -86,7 +86,7 @@ def of_documents(documents: Iterable[Document]) -> list[Event]:
 
 
 def of_pacemaker() -> list[Fence]:
-    """Return the fences that have ended. Raises ClientError."""
+    """Return the completed fence operations. Raises ClientError."""
     return [
         Fence(
             node=each.get("target", ""),

@@ -1,4 +1,4 @@
-"""The history as text: one line for each happening."""
+"""The history as text: one line per incident."""
 
 import re
 from datetime import UTC, datetime
@@ -35,7 +35,7 @@ CAUSES = {
 
 
 def draw(history: History, screen: Screen) -> list[str]:
-    """Return the lines, newest last, then what is missing."""
+    """Return the lines, newest last, followed by notes on missing data."""
     entries = [(stamp(one.at), one.kind, sentence(one)) for one in history.incidents]
     begins = stamp(history.begins) if history.begins is not None else ""
     return _lines(entries, begins, history.gaps, screen)
@@ -69,7 +69,7 @@ def _lines(
 
 
 def glued(words: str) -> str:
-    """Return a sentence in which numbers and their units stay in one line."""
+    """Return a sentence in which numbers cannot be wrapped apart from their units."""
     return re.sub(r"(?<=\d) s\b", f"{GLUE}s", words)
 
 
@@ -79,7 +79,7 @@ def stamp(moment: float) -> str:
 
 
 def sentence(one: Incident) -> str:
-    """Return what happened, with durations in seconds and the cause."""
+    """Describe an incident, with durations in seconds and the cause."""
     node = host(one.node)
     if one.kind in {MOVED, PROMOTED}:
         return _moved(one, node)

@@ -62,7 +62,7 @@ def rights(bucket: str, partition: str) -> Answer:
 
 
 def key_rights(key: str) -> Answer:
-    """Return the permissions for a KMS key of one's own (VM Import/Export user guide)."""
+    """Return the permissions for a customer managed KMS key (VM Import/Export user guide)."""
     actions = ("CreateGrant", "Decrypt", "DescribeKey", "Encrypt", "GenerateDataKey*", "ReEncrypt*")
     statement = {"Effect": "Allow", "Action": [f"kms:{name}" for name in actions], "Resource": key}
     return {"Version": LANGUAGE, "Statement": [statement]}
@@ -82,7 +82,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
 
 
 def default_bucket(account: str, region: str) -> str:
-    """Return a name that no other account should use: all accounts share the names of buckets."""
+    """Return an account-specific name: bucket names are global across accounts."""
     return f"muster-image-{account}-{region}"
 
 

@@ -1,4 +1,4 @@
-"""Calls to AWS; every error says what happened, why, and what to type next.
+"""Calls to AWS; every error reports the problem, its cause and the fix.
 
 boto3 is imported on first use: it is slow, and the packages for nodes do not contain it. It reads
 the credentials itself; this module never sees them.
@@ -49,11 +49,11 @@ _DENIED_BY = {
 
 
 class RefusedByAwsError(ClientError):
-    """AWS answered with an error.
+    """AWS returned an error.
 
     Attributes:
-        code: its name there, such as `NoSuchEntity`.
-        said: AWS's own text, which alone tells some causes apart.
+        code: the AWS error code, such as `NoSuchEntity`.
+        said: the AWS error message, the only way to distinguish some causes.
     """
 
     said = ""
@@ -91,7 +91,7 @@ class Aws:
         policy: the file that allows its calls; "" for those of `muster image`.
 
     Raises:
-        ClientError: boto3 is missing or too old, its configuration is broken, or names no region.
+        ClientError: boto3 is missing or too old, its configuration is broken, or no region is set.
     """
 
     def __init__(
@@ -134,19 +134,19 @@ class Aws:
             )
 
     def account(self) -> str:
-        """Return the number of the account."""
+        """Return the account id."""
         return str(self.call("sts", "get_caller_identity")["Account"])
 
     def partition(self) -> str:
-        """Return what names of resources begin with: `aws`, in GovCloud `aws-us-gov`."""
+        """Return the ARN partition: `aws`, or `aws-us-gov` in GovCloud."""
         return str(self._session.get_partition_for_region(self.region))
 
     def call(self, service: str, operation: str, **params: Any) -> Answer:
-        """Make one call.
+        """Call one API operation.
 
         Raises:
-            RefusedByAwsError: AWS refused it.
-            ClientError: it could not be made.
+            RefusedByAwsError: AWS rejected the request.
+            ClientError: the request could not be completed.
         """
         with _explained(service, operation, self._policy):
             answer = getattr(self._client(service), operation)(**params)
@@ -154,7 +154,7 @@ class Aws:
         return answered
 
     def change(self, sentence: str, service: str, operation: str, **params: Any) -> Answer | None:
-        """Make a call that changes something; in a dry run only print what it would do."""
+        """Call a mutating operation; in a dry run, only print the change."""
         if self.dry:
             self._say(f"would {sentence}")
             return None
@@ -226,7 +226,7 @@ def _no_boto3(command: str, lacks: str, why: str) -> ClientError:
 
 
 def refusal(call: str, code: str, message: str, policy: str = "") -> RefusedByAwsError:
-    """Return the error for a refused call."""
+    """Return the error for a rejected call."""
     if code in _EXPIRED:
         return RefusedByAwsError(
             "the AWS credentials have expired",

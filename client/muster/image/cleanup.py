@@ -1,4 +1,4 @@
-"""`muster image cleanup`: removes the remains of imports, and optionally the image."""
+"""`muster image cleanup`: removes leftovers from imports, and optionally the image."""
 
 import argparse
 
@@ -12,7 +12,7 @@ from muster_api.constants import Exit
 
 
 def run(options: argparse.Namespace, context: Context) -> int:
-    """Remove what exists."""
+    """Remove the resources that exist."""
     aws = Aws(options.region, dry=options.dry_run, say=context.say)
     account = aws.account()
     bucket = options.bucket or default_bucket(account, aws.region)

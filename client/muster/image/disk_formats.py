@@ -34,7 +34,7 @@ class Disk:
     Attributes:
         path: the file.
         kind: qcow2, vmdk, vhd, vhdx or raw.
-        size: of the virtual disk in bytes; None if only qemu-img can find out.
+        size: of the virtual disk in bytes; None if only qemu-img can determine it.
         ready: EC2 accepts it without conversion.
     """
 
@@ -111,9 +111,9 @@ def digest(path: Path, context: Context) -> str:
 
 
 def converted(disk: Disk, source: str, folder: Path, context: Context) -> Disk:
-    """Return a disk that EC2 accepts: the same one, or a compressed VMDK made from it.
+    """Return a disk that EC2 accepts: the same one, or a compressed VMDK converted from it.
 
-    The result of an earlier run is used again.
+    The result of an earlier run is reused.
 
     Args:
         disk: the result of `look`.

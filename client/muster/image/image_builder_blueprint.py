@@ -114,7 +114,7 @@ def blueprint(options: argparse.Namespace) -> str:
 
 
 def lacks_awscli(distro: str) -> bool:
-    """Return True if the distribution has no AWS command line, which awsvip and awseip need."""
+    """Return True if the distribution has no AWS CLI, which awsvip and awseip need."""
     release = re.fullmatch(r"rhel-9\.(\d+)", distro)
     return release is not None and int(release[1]) < 5
 

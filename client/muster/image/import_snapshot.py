@@ -1,4 +1,4 @@
-"""`muster image import`: makes an AMI of a disk file, and continues an interrupted run.
+"""`muster image import`: creates an AMI from a disk file, and resumes an interrupted run.
 
 AWS keeps the state: image, import task and snapshot have two tags, the name of the image and the
 digest of the disk file. The upload has both in its key and metadata.
@@ -51,7 +51,7 @@ def run(
     context: Context,
     sleep: Callable[[float], None] = time.sleep,
 ) -> int:
-    """Import the disk, starting where an earlier run has stopped."""
+    """Import the disk, resuming where an earlier run stopped."""
     aws = Aws(options.region, dry=options.dry_run, say=context.say)
     found = disk_formats.look(options.file)
     job = Job(options.name, disk_formats.digest(options.file, context), options)
@@ -237,7 +237,7 @@ def _finished(
 
 
 def cure(why: str, options: argparse.Namespace) -> str:
-    """Return what to type for a failed import: EC2 tells the causes apart in its words only."""
+    """Return the fix for a failed import; only EC2's message text distinguishes the causes."""
     prepare = f"muster image prepare --role {options.role}"
     if re.search(r"\bkms\b|\bCMK\b|encrypt", why, re.IGNORECASE):
         return (

@@ -1,4 +1,4 @@
-"""`muster image launch`: launches instances until a cluster has the wanted number."""
+"""`muster image launch`: launches instances until a cluster has the requested number."""
 
 import argparse
 import hashlib
@@ -135,10 +135,10 @@ def _launch(
 def run_once(
     aws: Aws, what: str, listed: list[str], params: Answer, attempt: int = 0
 ) -> Answer | None:
-    """Make the launch, or find the one that an earlier run made from the same list of instances.
+    """Launch instances, or find the launch of an earlier run with the same instance list.
 
-    A token outlives its instances by a day (EC2 user guide, "Ensuring idempotency"), the list only
-    by an hour. So the same list can come again, and its first tokens are then spent.
+    A client token outlives its instances by a day (EC2 user guide, "Ensuring idempotency"), the
+    list only by an hour. The same list can therefore recur after its first tokens have been used.
     """
     seed = json.dumps([sorted(listed), params, attempt], sort_keys=True, default=repr)
     token = hashlib.sha256(seed.encode()).hexdigest()[:60]

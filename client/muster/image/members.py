@@ -1,4 +1,4 @@
-"""What a cluster's status says to somebody who replaces its instances."""
+"""Interprets a cluster's status for instance replacement."""
 
 from muster.client import goals
 from muster_api.constants import REMOTE
@@ -6,7 +6,7 @@ from muster_api.json_fields import Document, flag, part, rows, text
 
 
 def troubles(status: Document) -> list[str]:
-    """Return why no instance may be replaced now, as sentences; empty when all is well."""
+    """Return the reasons why no instance may be replaced now; empty if there are none."""
     away = [
         f"{text(node, 'name')} is on standby"
         for node in rows(status, "nodes")
@@ -16,7 +16,7 @@ def troubles(status: Document) -> list[str]:
 
 
 def has_remotes(status: Document) -> bool:
-    """Return True if the cluster has remote nodes: an instance more than it has becomes one."""
+    """Return True if the cluster has remote nodes: an additional instance would become one."""
     return any(text(node, "role") == REMOTE for node in rows(status, "nodes"))
 
 
@@ -36,10 +36,10 @@ def has_joined(status: Document, instance_id: str) -> bool:
 
 
 def cost(status: Document, instance_id: str) -> tuple[bool, int]:
-    """Return a key that sorts instances: those whose replacement disturbs most come last.
+    """Return a sort key that puts the instances most disruptive to replace last.
 
-    Pacemaker's DC is the last, since another one must be elected; before it come those that run
-    resources.
+    Pacemaker's DC is last, since a new one must be elected; instances that run resources come
+    before it.
     """
     name = member(status, instance_id)
     runs = sum(text(resource, "node") == name != "" for resource in rows(status, "resources"))

@@ -10,12 +10,12 @@ BAR = 30  # columns
 
 
 class Meter:
-    """Shows how much of a task is done.
+    """Shows the progress of a task.
 
     Args:
         context: the output.
         what: the task, as a participle: "uploading".
-        whole: the amount at the end, in the unit of `to`.
+        whole: the total, in the unit of `to`.
         clock: monotonic seconds.
     """
 
@@ -34,7 +34,7 @@ class Meter:
         self._shown = -1
 
     def to(self, done: int) -> None:
-        """Show the amount that is done."""
+        """Show the completed amount."""
         share = min(100, 100 * done // self._whole)
         if self._context.terminal:
             if share != self._shown:

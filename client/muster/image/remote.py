@@ -22,11 +22,11 @@ _STATUS = 'found=$(muster status --json) || exit $?; printf %s "$found" | gzip -
 
 
 class Nodes:
-    """Some instances of one cluster; each request goes to the first one that takes it.
+    """Some instances of one cluster; each request goes to the first one that accepts it.
 
     Args:
         aws: the account.
-        sleep: waits so many seconds.
+        sleep: sleeps for a number of seconds.
     """
 
     def __init__(self, aws: Aws, sleep: Callable[[float], None] = time.sleep) -> None:
@@ -50,10 +50,10 @@ class Nodes:
         return document
 
     def run(self, instance_ids: Sequence[str], script: str) -> str:
-        """Run a shell script as root on one of the instances; return what it printed.
+        """Run a shell script as root on one of the instances; return its output.
 
         Raises:
-            ClientError: no instance takes commands, or the script failed.
+            ClientError: no instance accepts commands, or the script failed.
         """
         why = "no instance of the cluster is running"
         for instance_id in instance_ids:

@@ -84,15 +84,15 @@ def _user_data(aws: Aws, instance_id: str) -> str:
 
 
 class Rolling:
-    """One cluster on its way to another image.
+    """The rolling replacement of one cluster's instances with a new image.
 
     Args:
         aws: the account.
         nodes: run commands.
         cluster: its name.
-        image: the id of the new one.
+        image: the id of the new image.
         say: prints a line.
-        sleep: waits so many seconds.
+        sleep: sleeps for a number of seconds.
     """
 
     def __init__(
@@ -140,10 +140,10 @@ class Rolling:
         )
 
     def replace(self, old: Answer) -> None:
-        """Replace one instance; each step that is done already is passed over.
+        """Replace one instance, skipping steps that are already complete.
 
         Raises:
-            ClientError: a step did not succeed. Nothing more is changed then.
+            ClientError: a step failed. No further changes are made.
         """
         old_id = str(old["InstanceId"])
         instances = launch.members(self._aws, self._cluster)

@@ -1,6 +1,6 @@
-"""Builds the launch of an instance that equals another one except for its image.
+"""Builds the launch request for an instance identical to another except for its image.
 
-What cannot be copied is refused before anything is launched.
+Settings that cannot be copied are rejected before anything is launched.
 Source: EC2 API reference, RunInstances.
 """
 
@@ -36,7 +36,7 @@ class Successor:
         """Return the parameters of RunInstances, after a dry run of all that needs permissions.
 
         Raises:
-            ClientError: the instance cannot be copied, or EC2 would refuse.
+            ClientError: the instance cannot be copied, or EC2 would reject the request.
         """
         self._refuse_foreign()
         [image] = self.aws.call("ec2", "describe_images", ImageIds=[image_id])["Images"] or [None]

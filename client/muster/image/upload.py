@@ -1,4 +1,4 @@
-"""Uploads a disk to S3 in parts, and continues the upload of an interrupted run.
+"""Uploads a disk to S3 in parts, and resumes an interrupted upload.
 
 S3 keeps the state: parts that it already has with the right MD5 are not sent again.
 """
@@ -59,7 +59,7 @@ def upload(aws: Aws, target: Target, path: Path, source: str, context: Context) 
         context: shows the progress.
 
     Raises:
-        ClientError: the file is too large for one object, or AWS refused.
+        ClientError: the file is too large for one object, or AWS rejected a request.
     """
     size = path.stat().st_size
     if size > LARGEST_OBJECT:

@@ -1,1 +1,1 @@
-"""One archive with everything that explains a cluster's trouble, without secrets."""
+"""One archive of diagnostic data about a cluster, without secrets."""

@@ -17,11 +17,11 @@ def write(path: Path, folder: str, files: Mapping[str, str], moment: float) -> N
     Args:
         path: the archive, which must not exist.
         folder: the folder in it that contains everything.
-        files: texts by their names.
+        files: file contents by name.
         moment: the time of the files, in seconds since 1970.
 
     Raises:
-        ClientError: it exists, or cannot be written. Then nothing is left of it.
+        ClientError: it exists, or cannot be written. No partial archive remains.
     """
     begun = False
     try:

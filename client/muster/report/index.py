@@ -1,4 +1,4 @@
-"""The page that a person opens first. No scripts, nothing from elsewhere, every word escaped."""
+"""The report's index page. No scripts, no external resources, all text escaped."""
 
 from base64 import b64encode
 from collections.abc import Iterable, Sequence
@@ -53,16 +53,16 @@ POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
 
 @dataclass(frozen=True)
 class Report:
-    """What the page shows.
+    """The content of the page.
 
     Attributes:
         status: the fields of `muster_api.models.Status`; empty if there is none.
-        down: why musterd does not answer, "" if it does.
+        down: why musterd does not respond, "" if it does.
         incidents: oldest first.
         parts: the files of the archive.
         picture: the timeline as SVG, "" for none.
         made: seconds since 1970.
-        members: what each other member says, the fields of `muster_api.models.MemberStatus`.
+        members: each other member's own status, the fields of `muster_api.models.MemberStatus`.
     """
 
     status: Document

@@ -1,4 +1,4 @@
-"""What this node's programs and files say about the cluster."""
+"""Collects cluster information from this node's programs and files."""
 
 import re
 from collections.abc import Sequence
@@ -44,7 +44,7 @@ def sources(since: float) -> list[Source]:
     """Return the sources.
 
     Args:
-        since: begin of the journals, in seconds since 1970.
+        since: start of the journals, in seconds since 1970.
     """
     logs = partial(_journal, since)
     return [
@@ -72,7 +72,7 @@ def corosync_conf() -> str:
 
 
 def versions() -> str:
-    """Return the version of every program that matters; one that is missing is named."""
+    """Return the version of every relevant program, and list the missing ones."""
     lines = []
     for words in VERSIONS:
         try:

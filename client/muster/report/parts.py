@@ -1,4 +1,4 @@
-"""The parts of a report: each is read by itself, and may fail by itself."""
+"""The parts of a report: each is collected separately and can fail independently."""
 
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -12,11 +12,11 @@ AT_ONCE = 4  # sources that are read at the same time
 
 @dataclass(frozen=True)
 class Source:
-    """Where a part comes from.
+    """The source of a part.
 
     Attributes:
         file: its name in the archive.
-        what: what it is, in a few words.
+        what: a short description.
         read: returns its text. It may raise ClientError or OSError.
     """
 
@@ -27,7 +27,7 @@ class Source:
 
 @dataclass(frozen=True)
 class Part:
-    """A part of the report, without secrets; `why` and `fix` say why it is missing."""
+    """A part of the report, without secrets; `why` and `fix` explain a missing part."""
 
     file: str
     what: str

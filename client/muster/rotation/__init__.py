@@ -1,1 +1,1 @@
-"""Exchanges the cluster token for another one while the cluster runs."""
+"""Rotates the cluster token while the cluster is running."""

@@ -1,4 +1,4 @@
-"""The three steps of a rotation, and when every member has followed one. Pure."""
+"""The three steps of a rotation, and the conditions for completing each on all members. Pure."""
 
 from collections.abc import Callable, Sequence
 
@@ -11,13 +11,13 @@ DROP = "the old token is no longer accepted"
 
 
 def following(tokens: Tokens, make: Callable[[str], str]) -> tuple[Tokens, str]:
-    """Return the next value of the secret, and what holds once every member has read it.
+    """Return the next value of the secret, and the state reached once every member has read it.
 
-    The value itself says how far a rotation is, so one that was cut off goes on.
+    The value itself records the progress of a rotation, so an interrupted one resumes.
 
     Args:
-        tokens: the present value.
-        make: makes the new token, given the old one.
+        tokens: the current value.
+        make: generates the new token from the old one.
     """
     new = tokens.trust[-1]
     if len(tokens.trust) == 1:
@@ -28,9 +28,9 @@ def following(tokens: Tokens, make: Callable[[str], str]) -> tuple[Tokens, str]:
 
 
 def awaited(status: Document, tokens: Tokens) -> list[str]:
-    """Return the members that have not come as far as this value yet, by name.
+    """Return the names of the members that have not reached this value yet.
 
-    Some may be further: with files, each member takes the steps by itself.
+    Some may be ahead: with files, each member performs the steps independently.
     """
     new = name(tokens.trust[-1])
 

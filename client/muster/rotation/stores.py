@@ -1,4 +1,4 @@
-"""Where the secret is: Secrets Manager, or a file on every member."""
+"""Storage of the secret: Secrets Manager, or a file on every member."""
 
 import re
 import subprocess
@@ -27,7 +27,7 @@ _AWS = ("aws", "secretsmanager")
 
 @dataclass(frozen=True)
 class Store:
-    """One way to keep the secret.
+    """A storage backend for the secret.
 
     Attributes:
         read: returns the value.
@@ -43,7 +43,7 @@ class Store:
 
 
 def of_node(spec: Path) -> Store:
-    """Return the store that root's own files name: user data, overlaid by muster.toml.
+    """Return the store configured in root's own files: user data, overlaid by muster.toml.
 
     Raises:
         ClientError: the token is in the spec itself, or a file cannot be used.

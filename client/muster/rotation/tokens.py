@@ -1,7 +1,7 @@
 """The value of the secret: which token is in use, and which ones are accepted.
 
-The daemon has the same in `musterd.security.cluster_token`, which says why; this package reads no
-module of it.
+This duplicates `musterd.security.cluster_token`, which explains the design; this package imports no
+module of the daemon.
 """
 
 import hmac
@@ -20,7 +20,7 @@ _NAME_BYTES = 6
 
 @dataclass(frozen=True)
 class Tokens:
-    """What the secret says; each token in its text form."""
+    """The content of the secret; each token in its text form."""
 
     issue: str = field(repr=False)
     trust: tuple[str, ...] = field(repr=False)
@@ -34,7 +34,7 @@ class Tokens:
 def written(value: bytes) -> str:
     """Return the text form of a token: `mst1_<value>_<check>`, both base64url.
 
-    The check (the first 6 characters of the value's SHA-256) reveals a cut or mistyped token.
+    The check (the first 6 characters of the value's SHA-256) detects a truncated or mistyped token.
     """
     return f"mst1_{_base64url(value)}_{_base64url(sha256(value).digest())[:6]}"
 
@@ -60,16 +60,16 @@ def parse(text: str) -> Tokens:
 
 
 def name(token: str) -> str:
-    """Return what names a token in public: HKDF (RFC 5869) with SHA-256, for the purpose `name`."""
+    """Return a token's public name: HKDF (RFC 5869) with SHA-256, for the purpose `name`."""
     secret = hmac.digest(_SALT, _value(token), "sha256")
     return hmac.digest(secret, b"name\x01", "sha256")[:_NAME_BYTES].hex()
 
 
 def successor(token: str, key: bytes) -> str:
-    """Return the token that follows one whose copies are in files.
+    """Return the successor of a token that is stored in files.
 
-    Every member makes the same one without a word to the others: from Corosync's key, which root
-    has on each of them, and which nobody can guess who only has the old token.
+    Every member derives the same token without communication, from the Corosync key. Root has that
+    key on each member, and it cannot be guessed from the old token.
     """
     return written(hmac.digest(key, b"muster token after " + _value(token), "sha256"))
 

@@ -31,10 +31,10 @@ OUR_UNITS = (
 
 
 def run(command: Sequence[str], timeout: float) -> "subprocess.CompletedProcess[str]":
-    """Run a command without a shell; its output is kept.
+    """Run a command without a shell; its output is captured.
 
     Raises:
-        ClientError: it is missing, or took too long.
+        ClientError: it is missing, or timed out.
     """
     try:
         return subprocess.run(  # noqa: S603 (words of this module's own)
@@ -71,7 +71,7 @@ class Eraser:
         return self.tree.root == Path("/")
 
     def cluster_runs(self) -> bool:
-        """Return True if Corosync or Pacemaker runs, starts or stops here."""
+        """Return True if Corosync or Pacemaker is running, starting or stopping on this node."""
         if not self.live:
             return False
         asked = self._run(["systemctl", "is-active", *CLUSTER_UNITS], QUICK)
@@ -117,7 +117,7 @@ class Eraser:
             ) from error
 
     def finish(self) -> None:
-        """Flush everything to the disk: a snapshot of a running instance contains nothing else."""
+        """Flush all writes to disk: a snapshot of a running instance omits cached data."""
         os.sync()
 
     def _present(self, units: Sequence[str]) -> list[str]:

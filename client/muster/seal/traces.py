@@ -1,4 +1,4 @@
-"""The traces of a used node that an image must not contain, one row each.
+"""The traces of prior use that an image must not contain, one row each.
 
 The paths are those of Debian and Red Hat (pcs/settings_default.py, Pacemaker's build defaults,
 cloud-init's paths, systemd's state folder, the files that virt-sysprep(1) resets). Patterns are
@@ -47,9 +47,9 @@ class Find:
     Attributes:
         path: as the node itself would name it.
         what: a description.
-        next: what to type.
+        next: the command to run.
         removal: how it is removed.
-        lines: what the lines begin with that go; for `Removal.LINES`.
+        lines: the prefix of the lines to remove; for `Removal.LINES`.
     """
 
     path: str
@@ -66,9 +66,10 @@ class Trace:
     Attributes:
         pattern: their paths.
         what: a description.
-        next: what to type.
+        next: the command to run.
         removal: how they are removed.
-        lines: a pattern. Only a file with a line that begins so is a trace; "" if every one is.
+        lines: a pattern. Only a file with a line that starts with it is a trace; "" matches every
+            file.
     """
 
     pattern: str

@@ -1,1 +1,1 @@
-"""One muster.toml on every member."""
+"""Keeps muster.toml identical on every member."""

@@ -10,7 +10,7 @@ from muster.errors import ClientError
 
 
 def edited(path: Path, content: bytes) -> bytes:
-    """Return the content after somebody has edited it. Raises ClientError if the editor fails."""
+    """Return the content after the user has edited it. Raises ClientError if the editor fails."""
     editor = os.environ.get("VISUAL") or os.environ.get("EDITOR") or "vi"
     with tempfile.TemporaryDirectory() as folder:
         draft = Path(folder, path.name)

@@ -37,7 +37,7 @@ class Adoption:
 
 
 def without_secrets(document: Document) -> Document:
-    """Return an export as it may be shown; "hidden" lists the keys whose value is incomplete."""
+    """Return an export redacted for display; "hidden" lists the keys whose value is incomplete."""
     spec = redaction.tree(dict(part(document, "spec")))
     return {**document, "spec": spec, "hidden": redaction.hidden_keys(spec)}
 

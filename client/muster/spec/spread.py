@@ -1,7 +1,7 @@
-"""Spreads muster.toml over the members, through Pacemaker's configuration.
+"""Distributes muster.toml to the members through the Pacemaker configuration.
 
-Root offers the file there, and root on every member takes it from there. The format is that of
-`muster_common.model.spec_offer`.
+Root publishes the file there as an offer, and root on every member installs it from there. The
+format is defined in `muster_common.model.spec_offer`.
 """
 
 import hashlib
@@ -29,26 +29,27 @@ _LARGEST = 90_000  # characters: the kernel takes 128 KiB for one argument
 
 
 def digest(content: bytes) -> str:
-    """Return what names a file's content."""
+    """Return the digest that identifies a file's content."""
     return hashlib.sha256(content).hexdigest()
 
 
 def push(content: bytes, show: cluster_change.Show, seen: str = "") -> list[str]:
-    """Have every online member take a file in the place of the one that it has.
+    """Replace the file on every online member.
 
-    The offer is left for each node that has not taken it: root there takes it on its return.
+    The offer remains for each node that has not installed it: root installs it when the node
+    returns.
 
     Args:
-        content: the new file, which this member may have already.
-        show: prints what happens.
-        seen: digest of the file that every other member must have now; "" for any, if it is the
-            same on all of them.
+        content: the new file, which this member may already have.
+        show: prints progress.
+        seen: digest of the file that every other member must have now; "" accepts any file that is
+            identical on all of them.
 
     Returns:
-        The offline members, and the remote nodes that have not taken it.
+        The offline members, and the remote nodes that have not installed it.
 
     Raises:
-        ClientError: an online member has another file, or does not take this one in time.
+        ClientError: an online member has a different file, or does not install this one in time.
     """
     _unless_secret(content)
     here, nodes = _nodes()

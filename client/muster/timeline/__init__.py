@@ -1,1 +1,1 @@
-"""The founding from boot to formed over all nodes, as text and as SVG."""
+"""Cluster formation from boot to formed across all nodes, as text and as SVG."""

@@ -33,7 +33,7 @@ NAMES = {"dc": "DC", "ec2": "EC2"}
 
 
 def named(bar: Bar) -> str:
-    """Return a bar's label for people: the helper's verbs and codes of waiting are short."""
+    """Return a human-readable label for a bar; helper verbs and wait codes are terse."""
     if bar.kind == STEP:
         return STEPS.get(bar.label, bar.label)
     if bar.kind != WAIT:
@@ -90,14 +90,14 @@ class Timeline:
 
 
 def tells_founding(history: History) -> bool:
-    """Return True if a history shows a founding, and not only a musterd that started later."""
+    """Return True if a history shows a founding, not just a later start of musterd."""
     bars = history.tracks[OWN].bars
     formed = any(bar.phase == FORMED for bar in bars)
     return bool(bars) and (not formed or any(bar.phase == "founding" for bar in bars))
 
 
 def build(histories: Sequence[tuple[str, History]], *, boot: float | None, now: float) -> Timeline:
-    """Return the timeline of one history, or of several nodes' own ones.
+    """Return the timeline of one history, or of several nodes' histories.
 
     Args:
         histories: by the names of the nodes whose events they are.

@@ -103,7 +103,7 @@ def uptime_at(moment: float, wall: float) -> float | None:
 
     Args:
         moment: seconds since 1970.
-        wall: the present, as seconds since 1970.
+        wall: the current time, in seconds since 1970.
     """
     try:
         with open("/proc/uptime", encoding="ascii") as file:

@@ -17,7 +17,7 @@ LETTERS = {"prepare": "r", "probe-fencing": "p"}
 
 
 def draw(timeline: Timeline, screen: Screen) -> list[str]:
-    """Return the lines of the picture."""
+    """Return the lines of the chart."""
     width = (screen.width or WIDEST) - LABEL - 12
     axis = _Axis(timeline.begin, timeline.end, width)
     screen.sentence(timeline.summary())
@@ -51,7 +51,7 @@ class _Axis:
         return first, max(self.column(bar.end or 0.0), first + 1)
 
     def numbers(self) -> str:
-        """Return the line of numbers below the picture."""
+        """Return the axis labels below the chart."""
         steps = (n for n in (1, 2, 5, 10, 20, 30, 60, 120) if n * self._scale >= TICK)
         every = next(steps, max(300, ceil(TICK / self._scale)))
         line = ""

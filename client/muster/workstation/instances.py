@@ -1,4 +1,4 @@
-"""A cluster's instances as EC2 sees them: whom to ask, and what to show if nobody answers."""
+"""EC2's view of a cluster's instances: the nodes to query, and a fallback if none responds."""
 
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
@@ -31,7 +31,7 @@ def tagged(aws: Aws, cluster: str) -> list[Row]:
 
 
 def detailed(aws: Aws, instances: Sequence[Row], failures: Mapping[str, str]) -> list[Row]:
-    """Add EC2's status checks, and why a running instance gave no answer."""
+    """Add EC2's status checks, and the reason why a running instance did not respond."""
     running = [one["instance_id"] for one in instances if one["state"] == RUNNING]
     checks: dict[str, str] = {}
     with suppress(ClientError):  # the states are worth showing without them

@@ -20,8 +20,8 @@ def fetch(options: argparse.Namespace, context: Context, report: str, since: str
     """Return a node's `muster REPORT --json`.
 
     Raises:
-        UnreachableError: no node answers; EC2's view has been printed.
-        ClientError: AWS refuses, or knows no such cluster or node.
+        UnreachableError: no node responds; EC2's view has been printed.
+        ClientError: AWS rejects the request, or the cluster or node does not exist.
     """
     cluster = options.cluster
     if not re.fullmatch(_NAME, cluster):

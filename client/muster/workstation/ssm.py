@@ -33,13 +33,13 @@ _NO_AGENT = (
 
 @dataclass(frozen=True)
 class Outcome:
-    """The result of asking a cluster.
+    """The result of querying a cluster.
 
     Attributes:
-        document: the best answer, None without any.
-        instance_id: who gave it.
-        failures: instance id -> why it gave none.
-        refusal: why Systems Manager would not ask any node.
+        document: the best response, None if there is none.
+        instance_id: the instance that returned it.
+        failures: instance id -> why it did not respond.
+        refusal: why Systems Manager rejected the request for all nodes.
     """
 
     document: Document | None = None
@@ -71,7 +71,7 @@ def _quality(status: Document) -> tuple[bool, bool, bool, int]:
 
 
 class Inquiry:
-    """One request for a report, which goes to more nodes until one answers well.
+    """One request for a report, sent to further nodes until one returns a usable response.
 
     Args:
         aws: the account.
@@ -97,7 +97,7 @@ class Inquiry:
         self._failures: dict[str, str] = {}
 
     def ask(self, instance_ids: Sequence[str]) -> Outcome:
-        """Ask the instances in this order, and return the best answer."""
+        """Query the instances in this order, and return the best response."""
         refusal = None
         try:
             self._run(list(instance_ids))

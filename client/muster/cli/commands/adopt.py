@@ -27,7 +27,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
 
 
 def run(options: argparse.Namespace, context: Context) -> int:
-    """Check the cluster, write the spec, and have musterd take over."""
+    """Check the cluster, write the spec, and request adoption from musterd."""
     require_root("take the cluster over")
     adoption = exported.Adoption()
     document = adoption.shown

@@ -42,7 +42,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
 
 
 def run(options: argparse.Namespace, context: Context) -> int:
-    """Apply the plan; then delete what the spec does not name, if asked to."""
+    """Apply the plan; then, if requested, delete objects that are not in the spec."""
     require_root("change the cluster")
     done = _apply(options, context)
     return done if options.prune is None or done != Exit.OK else prune.run(options.prune, context)

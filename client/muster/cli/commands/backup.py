@@ -1,4 +1,4 @@
-"""`muster backup`: the spec and Pacemaker's configuration, for the day when the cluster is gone."""
+"""`muster backup`: saves the spec and the Pacemaker configuration for disaster recovery."""
 
 import argparse
 import os

@@ -45,7 +45,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
 
 
 def add_tags(parser: argparse.ArgumentParser) -> None:
-    """Declare the options that stand for instance tags."""
+    """Declare the options that represent instance tags."""
     parser.add_argument(
         "--cluster", type=cluster_name, metavar="NAME", help="value of the tag muster:cluster"
     )

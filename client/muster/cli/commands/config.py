@@ -1,4 +1,4 @@
-"""`muster config`: the effective spec and the source of each value. Never a secret."""
+"""`muster config`: the effective spec and the source of each value. Omits secrets."""
 
 import argparse
 import json

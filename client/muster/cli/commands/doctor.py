@@ -1,4 +1,4 @@
-"""`muster doctor`: checks everything that the cluster needs; each problem comes with a fix."""
+"""`muster doctor`: checks the cluster's prerequisites and reports a fix for each problem."""
 
 import argparse
 import json

@@ -1,4 +1,4 @@
-"""`muster events`: what happened on this node since musterd started."""
+"""`muster events`: this node's events since musterd started."""
 
 import argparse
 import json

@@ -1,4 +1,4 @@
-"""`muster fence-test`: fences a node as a test; a new boot and EC2 prove that it worked."""
+"""`muster fence-test`: fences a node as a test, and verifies it by the new boot and through EC2."""
 
 import argparse
 

@@ -36,7 +36,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
 
 
 def run(options: argparse.Namespace, context: Context) -> int:
-    """Print the history, or note that it is known."""
+    """Print the history, or acknowledge it."""
     if remote_options.is_remote(options, "acknowledge"):
         return _remote(options, context)
     if options.acknowledge:
@@ -71,7 +71,7 @@ def _acknowledge(context: Context) -> int:
 
 
 def document(history: sources.History) -> dict[str, object]:
-    """Return the document of `--json`."""
+    """Return the `--json` document."""
     return {
         "schema": SCHEMA,
         "begins": text.stamp(history.begins) if history.begins is not None else "",
@@ -83,10 +83,10 @@ def document(history: sources.History) -> dict[str, object]:
 
 
 def begin(words: str, context: Context) -> float:
-    """Return the time that an option names, in seconds since 1970; 0 for none.
+    """Parse a time option to seconds since 1970; 0 if it is not given.
 
     Raises:
-        ClientError: it names none.
+        ClientError: it is not a valid time.
     """
     if not words:
         return 0.0

@@ -1,4 +1,4 @@
-"""`muster image`: makes an AMI of a disk file, and launches nodes. For a workstation or CI."""
+"""`muster image`: builds an AMI from a disk file and launches nodes. For a workstation or CI."""
 
 import argparse
 import os
@@ -190,7 +190,7 @@ def _workdir() -> Path:
 
 
 def kms_key(words: str) -> str:
-    """Return the ARN of a KMS key; IAM takes no alias and no id."""
+    """Validate the ARN of a KMS key; IAM accepts neither an alias nor an id."""
     if not re.fullmatch(r"arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-zA-Z0-9-]+", words):
         raise argparse.ArgumentTypeError(
             "use the key's ARN: aws kms describe-key --key-id KEY --query KeyMetadata.Arn"

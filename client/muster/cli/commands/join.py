@@ -49,7 +49,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
 
 
 def cluster_name(words: str) -> str:
-    """Return a valid name of a cluster; argparse reports any other."""
+    """Validate a cluster name; argparse reports the error."""
     if not CLUSTER_NAME.fullmatch(words):
         raise argparse.ArgumentTypeError(
             "use 1 to 32 letters, digits, _ and -, and no - at the start"
@@ -58,7 +58,7 @@ def cluster_name(words: str) -> str:
 
 
 def founders(words: str) -> int:
-    """Return a valid cluster size; argparse reports any other."""
+    """Validate a cluster size; argparse reports the error."""
     if not words.isascii() or not words.isdigit() or not SMALLEST <= int(words) <= LARGEST:
         raise argparse.ArgumentTypeError(f"use a number from {SMALLEST} to {LARGEST}")
     return int(words)
@@ -72,7 +72,7 @@ def _address(words: str) -> str:
 
 
 def run(options: argparse.Namespace, context: Context) -> int:
-    """Write the spec if options give one, then make musterd use it."""
+    """Write the spec if the options define one, then make musterd load it."""
     if options.elastic_ip and not options.address:
         context.complain("muster join: --elastic-ip needs --address", "  next: muster join --help")
         return Exit.USAGE

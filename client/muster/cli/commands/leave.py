@@ -28,7 +28,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
 
 
 def run(options: argparse.Namespace, context: Context) -> int:
-    """Ask musterd to remove the member, and mark it as leaving."""
+    """Request the member's removal from musterd, and mark it as leaving."""
     require_root("change the cluster")
     operation = context.client.leave(options.node)
     member = names.node(options.node)

@@ -1,4 +1,4 @@
-"""`muster maintenance`: has Pacemaker leave resources alone, or watch them again."""
+"""`muster maintenance`: suspends or resumes Pacemaker's management of resources."""
 
 import argparse
 

@@ -40,7 +40,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     left = {text(one, "node") for one in before}
 
     def again() -> Document:
-        """Return the move as the cluster shows it, for a musterd that was restarted."""
+        """Reconstruct the move from the cluster state after a restart of musterd."""
         parts = _parts(context.client.status(), resource)
         places = {text(one, "node") for one in parts}
         there = places == {to} if to else not places & left

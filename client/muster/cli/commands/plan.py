@@ -1,4 +1,4 @@
-"""`muster plan`: where the cluster differs from the spec, and the commands that change it."""
+"""`muster plan`: differences between the cluster and the spec, and commands to resolve them."""
 
 import argparse
 import json

@@ -1,4 +1,4 @@
-"""`muster policy`: prints the least IAM policy for the nodes of a spec."""
+"""`muster policy`: prints the least-privilege IAM policy for the nodes of a spec."""
 
 import argparse
 import re
@@ -55,7 +55,7 @@ def _account(text: str) -> str:
 
 
 def run(options: argparse.Namespace, context: Context) -> int:
-    """Print the policy; remarks go to the error output."""
+    """Print the policy; notes go to standard error."""
     if not (options.file or options.cluster):
         context.complain("muster policy: give FILE or --cluster", "  next: muster policy --help")
         return Exit.USAGE

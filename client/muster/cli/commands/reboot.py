@@ -1,4 +1,4 @@
-"""`muster reboot`: reboots nodes one after another, with their resources elsewhere."""
+"""`muster reboot`: reboots nodes one at a time, after moving their resources off."""
 
 import argparse
 import re

@@ -1,4 +1,4 @@
-"""`muster report`: one archive with everything that explains a trouble, without secrets."""
+"""`muster report`: collects diagnostic data into one archive, without secrets."""
 
 import argparse
 import json

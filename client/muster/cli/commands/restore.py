@@ -1,4 +1,4 @@
-"""`muster restore`: gives the running cluster the configuration of a backup."""
+"""`muster restore`: restores the configuration of a backup to the running cluster."""
 
 import argparse
 from dataclasses import asdict

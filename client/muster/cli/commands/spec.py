@@ -1,4 +1,4 @@
-"""`muster spec`: one muster.toml on every member."""
+"""`muster spec`: keeps muster.toml identical on every member."""
 
 import argparse
 from pathlib import Path
@@ -30,7 +30,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
 
 
 def run(options: argparse.Namespace, context: Context) -> int:
-    """Spread the file, after an edit or as it is."""
+    """Distribute the file, optionally after editing it."""
     require_root("change the spec")
     path = Path(context.spec_file)
     before = _read(path)

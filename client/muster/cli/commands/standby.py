@@ -1,4 +1,4 @@
-"""`muster standby`: moves all resources away from a node, and keeps them away."""
+"""`muster standby`: moves all resources off a node and keeps them off."""
 
 import argparse
 

@@ -1,4 +1,4 @@
-"""`muster status`: the cluster at a glance; if musterd is down, from the last status it wrote."""
+"""`muster status`: a cluster summary; read from the status file if musterd is down."""
 
 import argparse
 import json

@@ -1,4 +1,4 @@
-"""`muster timeline`: the founding of a cluster from boot to formed, over all nodes."""
+"""`muster timeline`: cluster formation from boot to formed, across all nodes."""
 
 import argparse
 from pathlib import Path
@@ -28,7 +28,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
 
 
 def run(options: argparse.Namespace, context: Context) -> int:
-    """Print the timeline, or write the picture."""
+    """Print the timeline, or write the SVG."""
     title, timeline = _files(options.files) if options.files else here(context)
     if options.svg:
         from muster.timeline import svg

@@ -1,4 +1,4 @@
-"""`muster token`: makes a cluster token, or exchanges the one of a running cluster."""
+"""`muster token`: generates a cluster token, or rotates the token of a running cluster."""
 
 import argparse
 import secrets
@@ -38,7 +38,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
 
 
 def run(options: argparse.Namespace, context: Context) -> int:
-    """Print a random token, or exchange the cluster's."""
+    """Print a random token, or rotate the cluster's token."""
     if options.action == "rotate":
         return _rotate(context)
     context.say(written(secrets.token_bytes(BYTES)))
