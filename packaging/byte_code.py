@@ -1,12 +1,12 @@
-"""Compiles muster's modules for the Python that runs this. The packages do so at installation.
+"""Compiles muster's modules for the running Python. The packages run this at installation.
 
-So no builder needs the Pythons of all distributions.
+The build host therefore does not need every distribution's Python.
 
-The byte code is not checked against its source (PEP 552, unchecked hash): the tree belongs to root
-and changes only as a whole, so nothing is ever stat'ed or rewritten on a node. It has no docstrings
-and assertions, nor columns of lines if Python runs with `-X no_debug_ranges`: an idle daemon is
-some MiB smaller for that. The names are the plain ones, so that the interpreter needs no flag, for
-which the distribution's own modules are not compiled.
+The byte code is not checked against its source (PEP 552, unchecked hash): the tree is owned by root
+and changes only as a whole, so nothing is ever stat'ed or rewritten on a node. It omits docstrings
+and assertions, and also column positions if Python runs with `-X no_debug_ranges`, which saves an
+idle daemon several MiB. The file names have no optimization suffix, so the interpreter needs no
+optimization flag, for which the distribution's own modules are not compiled.
 
 `--trust FILE` compiles nothing. It lists the byte code in the format of fapolicyd.trust(5).
 """

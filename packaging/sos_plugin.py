@@ -1,4 +1,4 @@
-"""`sos report` with muster's own report in it. The system's Python runs this: 3.6 on RHEL 8."""
+"""Adds muster's report to `sos report`. Runs on the system Python, which is 3.6 on RHEL 8."""
 
 from sos.report.plugins import (  # type: ignore[import-not-found]  # the package sos brings it
     DebianPlugin,

@@ -1,1 +1,1 @@
-"""Builds what is installed on a node: one staged tree, packed as a .deb or an .rpm."""
+"""Builds the node packages: one staged tree, packaged as a .deb or an .rpm."""

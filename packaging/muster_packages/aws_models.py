@@ -1,8 +1,8 @@
-"""Cuts botocore's service data down to the operations that musterd calls.
+"""Trims botocore's service data to the operations that musterd calls.
 
-Kept of each service: metadata, the named operations, every shape reachable from them, their
-paginators, the endpoint rules. Kept of the rest: partitions, the default configuration modes, retry
-rules, and the endpoints of the named services. Documentation goes.
+Kept for each service: metadata, the listed operations, every shape reachable from them, their
+paginators and the endpoint rules. Kept from the shared data: partitions, the default configuration
+modes, retry rules and the endpoints of the listed services. Documentation is removed.
 """
 
 import gzip

@@ -1,4 +1,4 @@
-"""The checkout that is packed, and what it says of itself."""
+"""The checkout being packaged, and its metadata."""
 
 import hashlib
 import os

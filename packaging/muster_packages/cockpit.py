@@ -1,4 +1,4 @@
-"""`python -m muster_packages.cockpit deb rpm` packs the page that `npm run build` has made.
+"""`python -m muster_packages.cockpit deb rpm` packages the output of `npm run build`.
 
 Both packages have the same files, for every processor and every version of Python.
 """

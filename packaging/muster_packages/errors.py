@@ -1,4 +1,4 @@
-"""The one error a person who builds a package meets."""
+"""The exception for package build failures."""
 
 
 class PackagingError(Exception):

@@ -1,7 +1,7 @@
-"""The policy for building images, from the calls that `muster image` makes.
+"""The IAM policy for building images, derived from the API calls of `muster image`.
 
-IAM's names of S3's and EC2's permissions are not always those of the calls; the table below says
-which call needs which, after the service authorization reference.
+IAM action names for S3 and EC2 do not always match the API operations; the table below maps each
+operation to its actions, following the service authorization reference.
 """
 
 import ast

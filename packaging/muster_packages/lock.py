@@ -1,4 +1,4 @@
-"""Writes packaging/requirements.lock: what pip resolves today, exactly, with hashes."""
+"""Writes packaging/requirements.lock: the exact versions that pip resolves, with hashes."""
 
 import json
 import subprocess

@@ -1,7 +1,7 @@
-"""Whose work is in a package, under which terms: read from the bundled libraries themselves.
+"""Copyright and licence notices of a package, read from the bundled libraries.
 
-What was compiled into a library stands in the bill of materials that its wheel brings (CycloneDX,
-in `sboms`; PEP 770).
+Components compiled into a library are listed in its wheel's bill of materials (CycloneDX, in
+`sboms`; PEP 770).
 """
 
 import json

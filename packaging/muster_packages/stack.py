@@ -1,7 +1,7 @@
 """Copies the policies and the Systems Manager document of packaging/aws into the templates.
 
-CloudFormation cannot include a file, so cluster.yaml holds each between two marks. The Terraform
-module has copies, so that its folder works alone.
+CloudFormation cannot include a file, so cluster.yaml holds each between two markers. The Terraform
+module has copies, so that its directory is self-contained.
 """
 
 import json

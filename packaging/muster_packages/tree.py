@@ -1,4 +1,4 @@
-"""The tree that a package installs, staged under one folder."""
+"""The tree that a package installs, staged under one directory."""
 
 import gzip
 import os

@@ -1,4 +1,4 @@
-"""A built .deb, taken apart again: what the tests look at."""
+"""Extracts a built .deb for inspection by the tests."""
 
 import subprocess
 from dataclasses import dataclass

@@ -1,1 +1,1 @@
-"""Makes the pages that follow from the code: schema, manual pages, completions, tables."""
+"""Generates documentation from the code: schema, manual pages, completions, tables."""

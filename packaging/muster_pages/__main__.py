@@ -1,4 +1,4 @@
-"""Writes every generated page of the checkout; tests compare them with what would be written."""
+"""Writes all generated pages of the checkout; tests verify that they are up to date."""
 
 import sys
 

@@ -1,4 +1,4 @@
-"""Which files are generated, and by what."""
+"""The generated files and their generators."""
 
 from collections.abc import Callable
 from functools import partial

@@ -1,4 +1,4 @@
-"""What the command line is, read off its own parsers: the one source of help, manual and shells."""
+"""The command line as read from its parsers: the single source of help, manual and completions."""
 
 import argparse
 from collections.abc import Iterator

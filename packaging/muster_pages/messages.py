@@ -1,4 +1,4 @@
-"""docs/messages.md: everything that musterd and muster-helper say, by code, with what to type."""
+"""docs/messages.md: every message of musterd and muster-helper, by code, with its fix."""
 
 import importlib
 import pkgutil

@@ -1,1 +1,1 @@
-"""`make demo`: what a newcomer runs first. Nothing is staged: every line is read from the lab."""
+"""`make demo`: an introduction for new users. Nothing is canned: all output comes from the lab."""

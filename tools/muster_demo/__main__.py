@@ -1,6 +1,6 @@
-"""The demo from the launch to the node that came back.
+"""Runs the demo, from the launch to the recovery of the failed node.
 
-Exit status: 0 everything was as promised; 1 something was not; 130 interrupted.
+Exit status: 0 all checks passed; 1 a check failed; 130 interrupted.
 """
 
 import argparse

@@ -1,4 +1,4 @@
-"""The demo's cluster: its user data, and what the nodes and the world outside say of it."""
+"""The demo cluster: its user data, and its state as seen from the nodes and from outside."""
 
 import json
 from collections.abc import Mapping

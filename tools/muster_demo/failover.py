@@ -1,4 +1,4 @@
-"""The second half: the node that holds the address dies; everything that follows, timed."""
+"""The second half of the demo: crashes the node that holds the address, and times the failover."""
 
 import subprocess
 import time

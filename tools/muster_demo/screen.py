@@ -1,4 +1,4 @@
-"""What the demo prints: headings, facts, colours where a terminal shows them."""
+"""Demo output: headings and facts, in colour if the terminal supports it."""
 
 import os
 import sys

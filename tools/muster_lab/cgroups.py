@@ -1,4 +1,4 @@
-"""The control groups of a machine: its processes, all of them, and the freezer."""
+"""A machine's control groups: the complete list of its processes, and the freezer."""
 
 import contextlib
 import os

@@ -1,4 +1,4 @@
-"""Removing all traces of a lab, also one whose server was killed."""
+"""Removes all resources of a lab, even if its server was killed."""
 
 import contextlib
 import os

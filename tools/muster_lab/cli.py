@@ -1,4 +1,4 @@
-"""The `lab` command: arguments in, one verb done, one sentence on failure."""
+"""The `lab` command: parses arguments, runs one verb, and reports a failure in one sentence."""
 
 import argparse
 import sys

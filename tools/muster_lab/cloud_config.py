@@ -1,4 +1,4 @@
-"""User data for nodes: the spec as a file, written by cloud-init, and the command that joins."""
+"""User data for nodes: the spec file, written by cloud-init, and the join command."""
 
 import json
 from collections.abc import Sequence

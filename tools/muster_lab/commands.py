@@ -1,4 +1,4 @@
-"""Running the machine's own tools, with the tool's last words in the error."""
+"""Runs host tools; an error includes the end of the tool's output."""
 
 import asyncio
 import subprocess

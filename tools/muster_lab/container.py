@@ -1,4 +1,4 @@
-"""One boot of one machine: systemd-nspawn with systemd as PID 1, watched to its end."""
+"""One boot of one machine: systemd-nspawn with systemd as PID 1, monitored until it exits."""
 
 import asyncio
 import contextlib

@@ -1,4 +1,4 @@
-"""Command lines that run something inside the lab: in a node, in the bastion, on the internet."""
+"""Builds command lines that run inside the lab: on a node, on the bastion or on the internet."""
 
 from collections.abc import Sequence
 from pathlib import Path

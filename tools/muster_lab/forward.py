@@ -1,4 +1,4 @@
-"""Ports of this machine that lead to a node: for a browser, which has no place in the VPC."""
+"""Forwards host ports to a node, for a browser, which runs outside the VPC."""
 
 import asyncio
 import contextlib

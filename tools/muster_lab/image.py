@@ -1,9 +1,9 @@
 """The node image: read-only layers, each built once and cached.
 
-`base` is Debian with the packages of the recipe (about a minute to build), `lab` makes it a
-container image of the lab (seconds), `deb` has the project's package installed (seconds). For nodes
-with the page for Cockpit, `cockpit` is below the last. Each is named by a digest of all that went
-into it. A node's disk is an overlay on top of them.
+`base` is Debian with the recipe's packages (about a minute to build), `lab` turns it into a lab
+container image (seconds), and `deb` installs the project's package (seconds). For nodes with the
+Cockpit page, `cockpit` is below the last layer. Each layer is named by a digest of its inputs. A
+node's disk is an overlay on top of them.
 """
 
 import fcntl

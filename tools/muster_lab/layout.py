@@ -1,4 +1,4 @@
-"""Where a lab keeps its things, and what they are called."""
+"""The paths and names used by a lab."""
 
 import re
 from dataclasses import dataclass

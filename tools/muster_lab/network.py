@@ -1,4 +1,4 @@
-"""A lab's network: namespaces, the bridge that plays the VPC, and its edge."""
+"""A lab's network: namespaces, the bridge that emulates the VPC, and its edge."""
 
 import asyncio
 from collections.abc import Mapping

@@ -1,4 +1,4 @@
-"""What is in the node image, by release of Debian."""
+"""The contents of the node image for each Debian release."""
 
 import os
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""What the lab needs of the machine, and how to get it."""
+"""The lab's host requirements, and how to meet them."""
 
 import os
 import shutil

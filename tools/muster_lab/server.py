@@ -1,7 +1,7 @@
 """The lab server: one process that holds a lab's region and machines.
 
-It runs in the network namespace of AWS, keeps the machine's own mount namespace, and answers on a
-control socket. It ends on SIGTERM, SIGINT or `POST /v1/shutdown`, and takes all of the lab with it.
+It runs in the AWS network namespace, keeps the host's mount namespace, and listens on a control
+socket. On SIGTERM, SIGINT or `POST /v1/shutdown` it tears down the whole lab and exits.
 """
 
 import argparse

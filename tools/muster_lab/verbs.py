@@ -1,4 +1,4 @@
-"""What each verb of the `lab` command does and prints."""
+"""The implementation and output of each verb of the `lab` command."""
 
 import argparse
 import json

@@ -1,4 +1,4 @@
-"""What the control socket tells, as values."""
+"""Typed responses of the control socket."""
 
 from dataclasses import dataclass
 from typing import Any, Self

@@ -1,8 +1,8 @@
-"""Volumes as machines see them: a loop device each, shown to a guest as EC2 shows NVMe disks.
+"""Volumes as seen by machines: one loop device each, presented to the guest as an EC2 NVMe disk.
 
 The guest gets a device node `/dev/nvmeNn1`, udev's link by serial number, and the controller in
-sysfs, which is a file system nobody can add to: a tmpfs over /sys/class, with each class bound into
-it, makes room. An overlay would be shorter, but newer kernels allow none over sysfs.
+sysfs. Entries cannot be added to sysfs, so a tmpfs is mounted over /sys/class with each class
+bind-mounted into it. An overlay would be simpler, but newer kernels do not allow one over sysfs.
 """
 
 import asyncio

@@ -1,8 +1,8 @@
-"""Rehearses a cluster in a real AWS account, prints how long each step took, and removes it all.
+"""Tests a cluster in a real AWS account, prints the duration of each step, and cleans up.
 
-It founds a cluster of three nodes, runs `muster doctor`, fences a node, replaces another, and
-removes everything that it made, also when it fails or is interrupted. The nodes report on their
-serial consoles, so it needs no way to log in to them.
+It forms a three-node cluster, runs `muster doctor`, fences a node, replaces another, and deletes
+everything that it created, even after a failure or an interruption. The nodes report on their
+serial consoles, so no login access is needed.
 """
 
 import argparse

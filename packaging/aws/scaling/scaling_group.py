@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Keeps an EC2 Auto Scaling group in step with the cluster that its instances form.
+"""Keeps an EC2 Auto Scaling group in sync with the cluster that its instances form.
 
-systemd runs it as root on every node each ten seconds (README.md). It needs only muster, the aws
+systemd runs it as root on every node every ten seconds (README.md). It needs only muster, the aws
 command and the system's Python (3.9).
 """
 

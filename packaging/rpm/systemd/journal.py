@@ -1,4 +1,4 @@
-"""An entry for the journal, by its native protocol (systemd.io/JOURNAL_NATIVE_PROTOCOL)."""
+"""Writes journal entries using the native protocol (systemd.io/JOURNAL_NATIVE_PROTOCOL)."""
 
 import socket
 import struct
