@@ -31,7 +31,7 @@ class SelfStatus:
     conductor: bool = False
     """Whether it is the conductor, which acts for the cluster."""
     alerts: bool = False
-    """Whether it sends its findings to the spec's alerts, and the latest ones were delivered."""
+    """Whether it sends findings to the spec's alert targets, and the last delivery succeeded."""
 
 
 @dataclass(frozen=True)

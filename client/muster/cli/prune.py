@@ -1,4 +1,4 @@
-"""Deletes what only the cluster has: mostly what somebody has taken out of the spec."""
+"""Deletes objects that exist only in the cluster, usually after their removal from the spec."""
 
 from collections.abc import Collection
 

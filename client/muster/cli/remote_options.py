@@ -17,7 +17,7 @@ def declare(parser: argparse.ArgumentParser) -> None:
 
 
 def is_remote(options: argparse.Namespace, *local_only: str) -> bool:
-    """Return True with --cluster. Raises UsageError for options that need or exclude it."""
+    """Return True with --cluster. Raises UsageError for dependent or conflicting options."""
     remote = options.cluster is not None
     for name in local_only if remote else ("node", "region"):
         if getattr(options, name):

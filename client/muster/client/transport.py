@@ -224,7 +224,10 @@ class Transport:
         return self._ask(self._status_socket, "GET", "/v1/preflight", seconds=limit)
 
     def members(self) -> dict[str, object]:
-        """Return `GET /v1/members`, a `Members` of muster_api. Takes seconds if one is away."""
+        """Return `GET /v1/members`, a `Members` of muster_api.
+
+        Takes seconds if a member is unreachable.
+        """
         limit = MEMBERS_SECONDS + self._seconds
         return self._ask(self._status_socket, "GET", "/v1/members", seconds=limit)
 

@@ -72,7 +72,7 @@ class History:
         self.last = 0.0
 
     def add(self, event: Document) -> None:
-        """Add an event. If it is earlier than the last one, musterd was restarted: begin again."""
+        """Add an event. If it predates the last one, musterd restarted: reset the history."""
         at = number(event, "seconds")
         if at < self.last - BACK:
             self.tracks, self.marks, self.start = {OWN: Track("")}, [], None

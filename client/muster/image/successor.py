@@ -33,7 +33,7 @@ class Successor:
     old: Answer
 
     def request(self, image_id: str) -> Answer:
-        """Return the parameters of RunInstances, after a dry run of all that needs permissions.
+        """Return the parameters of RunInstances, after a dry run of all privileged calls.
 
         Raises:
             ClientError: the instance cannot be copied, or EC2 would reject the request.

@@ -43,7 +43,7 @@ def awaited(status: Document, tokens: Tokens) -> list[str]:
 
 
 def away(status: Document) -> list[str]:
-    """Return the members that cannot follow now: offline, silent, or of an older version."""
+    """Return the members that cannot take part: offline, unresponsive, or on an older version."""
     return [
         text(one, "name") or text(one, "instance_id")
         for one in _members(status)

@@ -43,7 +43,7 @@ def named(bar: Bar) -> str:
 
 
 class Lane:
-    """One node: its name, its bars in order, whether its own events gave them, when it formed."""
+    """One node: its name, ordered bars, whether they are from its own events, when it formed."""
 
     def __init__(self, name: str, bars: list[Bar], *, own: bool, formed: float | None) -> None:
         self.name = name
