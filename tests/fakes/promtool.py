@@ -11,7 +11,10 @@ from pathlib import Path
 
 _KEPT = Path(__file__).resolve().parents[2] / "build" / "promtool"
 # It has a package of its own from Debian 13 on.
-_DOWNLOAD = "{ apt-get download promtool || apt-get download prometheus; } && dpkg-deb -x *.deb ."
+_DOWNLOAD = """
+fetch() { apt-get download promtool || apt-get download prometheus; }
+{ fetch || { apt-get update && fetch; }; } && dpkg-deb -x *.deb .
+"""
 
 
 @cache
@@ -24,7 +27,7 @@ def _program():
             done = subprocess.run(
                 ["sh", "-c", _DOWNLOAD], cwd=folder, capture_output=True, check=False
             )
-            assert done.returncode == 0, f"put promtool on PATH, or apt-get update: {done.stderr}"
+            assert done.returncode == 0, f"put promtool on PATH: {done.stderr}"
             Path(folder, "usr/bin/promtool").replace(_KEPT)
     return str(_KEPT)
 
