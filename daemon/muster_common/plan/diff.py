@@ -148,7 +148,10 @@ class _Causes:
             return True  # nothing was changed by hand
         if owner not in sides.live:  # any change of a deleted element creates it again
             return former != wanted
-        return normal(place, former.get(place, "")) != normal(place, wanted.get(place, ""))
+        was, wish = former.get(place, ""), wanted.get(place, "")
+        if place.part == Part.MEMBERS:  # a new member does not change the order of the others
+            return was.split() != [name for name in wish.split() if name in was.split()]
+        return normal(place, was) != normal(place, wish)
 
     def _has_other_edition(self, place: Place, sides: Sides) -> bool:
         if not self._editions:

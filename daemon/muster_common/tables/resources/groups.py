@@ -116,9 +116,7 @@ class Groups(Table):
     def update(self, owner: Owner, places: Collection[Place], sides: Sides) -> Iterator[PcsCommand]:
         wanted, order = sides.of(owner)[0], Place(*owner, Part.MEMBERS)
         if order in places:
-            for before, name in pairwise(wanted[order].split()):
-                argv = ("resource", "group", "add", owner.id, name, "--after", before)
-                yield PcsCommand(argv, "", owner, Stage.ORDER)
+            yield from _ordering(owner, wanted[order].split(), "")
         if meta := [place for place in places if place != order]:
             yield _meta(owner.id, assignments(meta, wanted), "")
 
@@ -167,6 +165,12 @@ def _values(side: Configuration, part: Part) -> dict[Owner, str]:
     return {owner: value for owner, value in found if value is not None}
 
 
+def _ordering(group: Owner, names: Iterable[str], why: str) -> Iterator[PcsCommand]:
+    for before, name in pairwise(names):
+        argv = ("resource", "group", "add", group.id, name, "--after", before)
+        yield PcsCommand(argv, why, group, Stage.ORDER)
+
+
 def _with_common_members(
     side: Configuration, own: Mapping[Owner, str], other: Mapping[Owner, str]
 ) -> Configuration:
@@ -199,6 +203,12 @@ def _in_position(commands: Sequence[PcsCommand], sides: Sides) -> list[PcsComman
                 argv = (*creating.argv, "--before", successor.id)
                 by_owner[new] = [replace(creating, argv=argv), *rest]
             present.add(new)
+        # Moving the existing members would displace the new ones, so these are moved too.
+        whole = Owner("resource", group)
+        if moves := [each for each in by_owner.get(whole, ()) if each.stage is Stage.ORDER]:
+            names = [each.id for each in owners if each in present]
+            others = [each for each in by_owner[whole] if each.stage is not Stage.ORDER]
+            by_owner[whole] = [*_ordering(whole, names, moves[0].why), *others]
     return [each for own in by_owner.values() for each in own]
 
 

@@ -44,6 +44,19 @@ def test_new_members_are_created_at_their_position_and_a_manual_order_stays():
     ]
 
 
+def test_a_new_member_takes_part_in_a_change_of_order():
+    found = planned(spec("a", "b"), spec("b", "z", "a"), made(spec("a", "b")))
+    assert typed(found)[1:] == [
+        "resource group add g z --after b",
+        "resource group add g a --after z",
+    ]
+
+
+def test_a_manual_order_is_still_drift_once_the_new_member_exists():
+    found = planned(spec("a", "b"), spec("z", "a", "b"), made(spec("b", "z", "a")))
+    assert (typed(found), [each.drift for each in found.differences]) == ([], [True])
+
+
 @pytest.mark.parametrize(
     ("key", "field"), [("tag", "resources"), ("acl_user", "roles"), ("acl_group", "roles")]
 )
