@@ -127,7 +127,12 @@ def test_the_linters_own_security_rules_apply_to_all_that_ships() -> None:
     ruff = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["tool"]["ruff"]["lint"]
     assert "S" in ruff["select"]
     assert [rule for rule in ruff["ignore"] if rule.startswith("S")] == ["S404"]
-    assert list(ruff["per-file-ignores"]) == ["{tests,tools}/**"]
+    shipped = {
+        path: rules
+        for path, rules in ruff["per-file-ignores"].items()
+        if path != "{tests,tools}/**"
+    }
+    assert shipped == {"daemon/muster_common/tables/**": ["ARG002", "D102"]}
 
 
 @pytest.mark.parametrize(
