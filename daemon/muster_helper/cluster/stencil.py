@@ -257,7 +257,8 @@ def _holding(
     """Return attribute, prefix and pattern of a slot if the element holds a word."""
     prefix, given = f"{key}=" if key else "", element.attrib
     if element.tag == "nvpair" and (given.get("name"), given.get("value")) == (key, value):
-        return "value", prefix, _OPTION if free else _COUNT
+        number = _COUNT if value.isdecimal() else _DURATION  # such as failure-timeout
+        return "value", prefix, _OPTION if free else number
     if element.tag == "op" and (given.get("name"), given.get(key)) == (heading, value):
         in_id = key == "interval" and not len(element) and own_id(element).endswith(f"-{value}")
         return (key, prefix, _DURATION) if key == "timeout" or in_id else None

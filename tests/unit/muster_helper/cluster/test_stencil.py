@@ -97,3 +97,11 @@ def test_another_systemd_unit_fits_if_it_is_installed():
 @pytest.mark.parametrize("after", [cib(primitive("a", "2"), B), cib(B), cib(B, A), cib(A, B)])
 def test_a_change_or_removal_is_never_repeated(after):
     assert stencil.learn(["update", "a", "ip=2"], cib(A, B), after) is None
+
+
+def test_a_duration_among_the_meta_attributes_is_replaced():
+    """Each resource has its own failure-timeout, derived from its operations."""
+    first = primitive("a", priority="600s")
+    learned = stencil.learn(create("a", priority="600s"), cib(), cib(first))
+    wanted = cib(first, primitive("b", "2", priority="604s"))
+    assert applied(learned, create("b", "2", priority="604s"), cib(first)) == tostring(wanted.root)
