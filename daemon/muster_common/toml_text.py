@@ -41,6 +41,7 @@ class TomlError(ValueError):
 
     def __init__(self, reason: str, line: int | None = None) -> None:
         super().__init__(f"{reason} (at line {line})" if line else reason)
+        self.line = line
 
 
 class LimitError(TomlError):

@@ -1,4 +1,4 @@
-"""docs/security.md says of each field of each request what root holds it against.
+"""docs/security.md says of each field of each request what validated against.
 
 A new field is a decision: no path, command, option or configuration may be one.
 """

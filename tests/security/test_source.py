@@ -60,7 +60,7 @@ ARGUED = {
     # Not of the environment: the keys of `route_table_role`, which STS gives out for an hour.
     "aws_secret_access_key=keys[1],",
     # What an administrator types whose own credentials may write the cluster's secret.
-    '" sudo --preserve-env=AWS_ACCESS_KEY_ID,AWS_SECRET_ACCESS_KEY,AWS_SESSION_TOKEN"',
+    '" --preserve-env=AWS_ACCESS_KEY_ID,AWS_SECRET_ACCESS_KEY,AWS_SESSION_TOKEN"',
 }
 BANNED_IN_SCRIPTS = {
     "TLS without verification": r"curl[^|;]*\s(?:-k|--insecure)\b|--no-check-certificate",

@@ -176,5 +176,5 @@ def of_corosync(path: Sequence[Element], name: str) -> Iterator[Argv]:
             both = (f"{key}={section.get(key)}" for key in ("host", "algorithm"))
             yield ("pcs", "quorum", "device", "add", "model", "net", *both, FORCE)
         case ["quorum", "device", "net" | "heuristics" as part]:
-            part = "model" if part == "net" else part
-            yield ("pcs", "quorum", "device", "update", part, word, FORCE)
+            group = "model" if part == "net" else part
+            yield ("pcs", "quorum", "device", "update", group, word, FORCE)

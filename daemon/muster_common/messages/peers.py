@@ -96,7 +96,7 @@ REQUEST_MALFORMED = Message(
 ALREADY_FORMED = Message(
     "peer-already-formed",
     "the cluster is already formed",
-    "this node no longer takes part in elections; its hello has the cluster's uuid",
+    "this node's cluster is formed, so it no longer takes part in elections",
 )
 HANDSHAKE_FAILED = Message(
     "peer-handshake-failed", "a TLS handshake with {address} failed", "{why}"

@@ -152,7 +152,7 @@ class Leftovers:
         return part
 
     def _report(
-        self, found: Element, what: str, *commands: recreate.Argv, temporary: bool = False
+        self, found: Element, what: str, *commands: reader.Argv, temporary: bool = False
     ) -> Unsupported:
         secret = found.tag == "nvpair" and is_secret(found.get("name", ""))
         why = "it is a secret" if secret else self.reasons.get(found, "")

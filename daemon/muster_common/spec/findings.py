@@ -1,14 +1,11 @@
 """The result of inspecting a spec offline: its settings, and each problem with key and line."""
 
-import re
 from dataclasses import dataclass, field
 from typing import Literal
 
 from muster_common.messages.message import Problem
 from muster_common.spec.lines import Lines, line_of
 from muster_common.spec.loader import Settings
-
-_LINE = re.compile(r"\bat line (\d+)")
 
 
 @dataclass(frozen=True)
@@ -43,8 +40,8 @@ class Inspection:
         return line_of(key, self.lines)
 
     def locate(self, problem: Problem) -> Finding:
-        """Return a problem with the line of its `key` parameter, or the one that its text names."""
+        """Return a problem with the line of its `key` parameter, or its `line` parameter."""
         if key := problem.params.get("key", ""):
             return Finding(problem, key, self.line(key))
-        named = _LINE.search(problem.why)
-        return Finding(problem, line=int(named[1]) if named else None)
+        line = problem.params.get("line")
+        return Finding(problem, line=int(line) if line else None)

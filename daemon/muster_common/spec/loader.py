@@ -127,10 +127,11 @@ def parse(content: bytes, name: object) -> dict[str, Any]:
     """Return the tables of a TOML source. Raises SettingsError."""
     try:
         return toml_text.loads(content)
-    except toml_text.LimitError as large:
-        raise SettingsError(SPEC_OVER_LIMIT(file=name, why=large)) from None
     except toml_text.TomlError as invalid:
-        raise SettingsError(messages.FILE_NOT_TOML(file=name, why=invalid)) from None
+        large = isinstance(invalid, toml_text.LimitError)
+        problem = (SPEC_OVER_LIMIT if large else messages.FILE_NOT_TOML)(file=name, why=invalid)
+        located = {**problem.params, "line": str(invalid.line or "")}
+        raise SettingsError(replace(problem, params=located)) from None
 
 
 def _examined(written: Sources) -> tuple[Settings | None, Problems]:

@@ -10,9 +10,8 @@ from itertools import islice
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from muster_common.errors import HelperError
 from muster_common.messages.cluster.files import SPEC_CHANGED
-from muster_common.messages.cluster.running import CONFIGURATION_REFUSED, PCS_REFUSED
+from muster_common.messages.cluster.running import CONFIGURATION_REFUSED
 from muster_common.messages.message import Problem, Problems
 from muster_common.model.cluster import Member
 from muster_common.model.config_diff import PcsCommand, Scope
@@ -84,9 +83,9 @@ def refusals(
     with TemporaryDirectory(prefix="muster-trial-") as folder:
         draft = Path(folder) / "cib.xml"
         draft.write_bytes(seed)
-        for command, problem in islice(_refused(host, draft, [*commands]), _MOST):
-            if not (found and _FOLLOWS.search(problem.why)):
-                found += _located(problem, command, spec, facts)
+        for command, error in islice(_refused(host, draft, [*commands]), _MOST):
+            if not (found and _FOLLOWS.search(error.output)):
+                found += _located(error.problem, command, spec, facts)
         if found:
             return tuple(found)
         ran = host.run(["crm_verify", "--xml-file", str(draft)], timeout=offline.TIMEOUT)
@@ -97,18 +96,16 @@ def refusals(
 
 def _refused(
     host: Host, draft: Path, commands: list[PcsCommand]
-) -> Iterator[tuple[PcsCommand, Problem]]:
+) -> Iterator[tuple[PcsCommand, offline.PcsRefusedError]]:
     """Yield each command that pcs refuses, and continue with the next one."""
     while commands:
         arguments: list[offline.Arguments] = [each.argv for each in commands]
         called: list[offline.Arguments] = []
         try:
             offline.run(host, draft, arguments, called.append)
-        except HelperError as error:
-            if error.code != PCS_REFUSED.code:
-                raise
+        except offline.PcsRefusedError as error:
             index = arguments.index(called[-1])
-            yield commands[index], error.problem
+            yield commands[index], error
             commands = commands[index + 1 :]
         else:
             return

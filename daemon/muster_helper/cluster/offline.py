@@ -9,16 +9,25 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from xml.etree import ElementTree
 
+from muster_common.errors import HelperError
 from muster_common.messages.cluster.running import PCS_REFUSED
 from muster_helper.cluster import cib, stencil
 from muster_helper.cluster.cib_index import Index
 from muster_helper.system.node import Host
-from muster_helper.system.subprocesses import must
 
 MANY = 50  # commands; pcs runs each command of a shorter list
 TIMEOUT = 90.0  # seconds each; a tenth of one at rest, more when an agent is slow
 
 Arguments = Sequence[str]
+
+
+class PcsRefusedError(HelperError):
+    """pcs rejected a command; `output` is its own error text."""
+
+    def __init__(self, words: Arguments, output: str) -> None:
+        command = " ".join(("pcs", *words[:4]))
+        super().__init__(PCS_REFUSED(command=command).because(output), refused=False)
+        self.output = output
 
 
 def run(
@@ -33,15 +42,14 @@ def run(
         before: is called before each real call of pcs, and may raise to abort.
 
     Raises:
-        HelperError: pcs refused a command.
+        PcsRefusedError: pcs refused a command.
     """
 
     def pcs(words: Arguments) -> None:
         before(words)
-        must(
-            host.run(["pcs", "-f", str(file), *words], timeout=TIMEOUT),
-            PCS_REFUSED(command=" ".join(("pcs", *words[:4]))),
-        )
+        ran = host.run(["pcs", "-f", str(file), *words], timeout=TIMEOUT)
+        if ran.code != 0:
+            raise PcsRefusedError(words, ran.words())
 
     def installed(agent: str) -> bool:
         return host.run(["crm_resource", "--show-metadata", agent], timeout=TIMEOUT).code == 0

@@ -179,7 +179,7 @@ class Instances:
         """Nothing is left once the instances are gone."""
 
     def _run(self, count: int, *, founder: bool) -> None:
-        params = request(self._options, user_data(founder=founder), count, str(SIZE))
+        params = request(self._options, user_data(founder=founder).encode(), count, str(SIZE))
         self._aws.change(f"launch {count} instances", "ec2", "run_instances", **params)
 
 

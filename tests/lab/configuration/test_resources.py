@@ -65,7 +65,7 @@ class Three:
         for node in self.ids:
             spec = f'[cluster]\nname = "three"\nsize = 3\n{rest}'
             self.lab.run(node, *INSTALL, stdin=spec)
-            self.lab.run(node, "muster", "join")
+            self.lab.run(node, "muster", "join", "--no-check")
 
 
 @pytest.fixture(scope="module")

@@ -92,7 +92,7 @@ class Disks:
         for node in nodes or self.ids:
             spec = f'[cluster]\nname = "disks"\nsize = 3\n{rest}'
             self.lab.run(node, *INSTALL, stdin=spec)
-            self.lab.run(node, "muster", "join")
+            self.lab.run(node, "muster", "join", "--no-check")
 
     def complain(self, *words: str) -> None:
         """Wait until every node says why it does not found the cluster."""
@@ -211,7 +211,7 @@ def test_instances_from_before_nitro_are_refused(world: Disks) -> None:
     spec = f'[cluster]\nname = "old"\nsize = 2\n{given(world.volume)}'
     for each in (node, other):
         world.lab.run(each, *INSTALL, stdin=spec)
-        world.lab.run(each, "muster", "join")
+        world.lab.run(each, "muster", "join", "--no-check")
     until(world.lab, node, lambda now: "built on Nitro" in now["reason"], SOON)
     for each in (node, other):
         world.lab.terminate(each)

@@ -58,7 +58,7 @@ def give(world: Addresses, nodes: tuple[Node, ...], name: str, rest: str) -> Non
     for node in nodes:
         spec = f'[cluster]\nname = "{name}"\nsize = 2\n{rest}'
         world.lab.run(node.instance_id, *install, stdin=spec)
-        world.lab.run(node.instance_id, "muster", "join")
+        world.lab.run(node.instance_id, "muster", "join", "--no-check")
 
 
 def overlay(world: Addresses, ip: str = OVERLAY) -> str:
@@ -204,13 +204,15 @@ def flagged(world: Addresses, view: str, who: str) -> None:
         return bool(address["views"].get(view) == who and not address["agrees"] and told)
 
     for node in world.pair:
-        world.lab.run(node.instance_id, "muster", "join")  # it looks by itself every minute
+        world.lab.run(
+            node.instance_id, "muster", "join", "--no-check"
+        )  # it looks by itself every minute
     until(world.lab, asker, wanted, SOON)
 
 
 def in_order(world: Addresses) -> None:
     for node in world.pair:
-        world.lab.run(node.instance_id, "muster", "join")
+        world.lab.run(node.instance_id, "muster", "join", "--no-check")
     now = until(
         world.lab, world.pair[0].instance_id, lambda now: now["addresses"][0]["agrees"], SOON
     )

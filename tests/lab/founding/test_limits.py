@@ -50,7 +50,7 @@ def test_a_cluster_forms_once_every_founder_can_be_stopped_and_hold_the_addresse
     assert found.keys() == both
     for node in ids:
         lab.run(node, "tee", SPEC, stdin=spec("10.0.0.100"))
-        lab.run(node, "muster", "join")
+        lab.run(node, "muster", "join", "--no-check")
     until(lab, ids[2], lambda now: now.get("code") == STOP_PROTECTED.code)
     command = re.search(r"`aws ([^`]*)`", found[STOP_PROTECTED.code])
     assert command is not None

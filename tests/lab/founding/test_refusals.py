@@ -57,7 +57,7 @@ def _give(lab: Lab, node: str, spec: str) -> None:
     """Put the spec there as an administrator would, and have it read."""
     install = ["install", "-o", "root", "-g", "musterd", "-m", "0640", "/dev/stdin", SPEC]
     lab.run(node, *install, stdin=spec)
-    lab.run(node, "muster", "join")
+    lab.run(node, "muster", "join", "--no-check")
 
 
 def _complains(lab: Lab, node: str, phase: str, *words: str) -> Document:
@@ -128,7 +128,7 @@ def test_a_bad_tag_is_named_and_read_again_without_a_hand(nodes: Nodes) -> None:
     lab, node = nodes.lab, nodes.bare
     _tag(lab, node, "muster:cluster=web", "muster:size=99")
     lab.run(node, "rm", SPEC)
-    lab.run(node, "muster", "join")
+    lab.run(node, "muster", "join", "--no-check")
     _complains(lab, node, "failed", "instance tag muster:size", "'99'", "change the tag")
     _tag(lab, node, "muster:size=2")
     until(lab, node, lambda now: now["phase"] == "waiting", SOON)
@@ -150,7 +150,7 @@ def test_a_secret_that_may_not_be_read_names_the_action(nodes: Nodes) -> None:
         lab, node, "waiting", "not authorized to call secretsmanager:GetSecretValue", "policy"
     )
     lab.clear_faults()
-    lab.run(node, "muster", "join")
+    lab.run(node, "muster", "join", "--no-check")
     until(lab, node, lambda now: "GetSecretValue" not in now["reason"], SOON)
 
 
@@ -173,7 +173,7 @@ def test_when_ec2_does_not_answer_the_node_waits_and_says_so(nodes: Nodes, troub
     _give(lab, node, '[cluster]\nname = "other"\nsize = 2\n')
     _complains(lab, node, "waiting", words, "ec2:DescribeInstances")
     lab.clear_faults()
-    lab.run(node, "muster", "join")
+    lab.run(node, "muster", "join", "--no-check")
     until(lab, node, lambda now: "DescribeInstances" not in now["reason"], SOON)
 
 

@@ -60,7 +60,8 @@ def web():
         grown.lab.enforce({"Statement": policy.for_spec(spec, "eu-west-1", ACCOUNT)})
         grown.lab.run(ids(grown.nodes)[0], "systemctl", "start", "muster-imds-guard")
         content = (AWS / "inspect-document.json").read_text()
-        grown.lab.aws("ssm", "create-document", "--name=muster-inspect-web", "--content", content)
+        named = ("--name=muster-inspect-web", "--document-type=Command")
+        grown.lab.aws("ssm", "create-document", *named, "--content", content)
         yield grown
 
 

@@ -56,7 +56,7 @@ def ask(node: FakeNode, request: bytes) -> list[dict[str, Any]]:
         (b'{"verb":["survey"],"params":{}}\n', "the verbs are"),
         (b'{"verb":"prepare","params":{"path":"/x"}}\n', "path"),
         (b'{"verb":"prepare","params":{"region":"us-east-1"}}\n', "region"),
-        (b"x" * (LINE_LIMIT + 1) + b"\n", "timed out after"),
+        (b"x" * (LINE_LIMIT + 1) + b"\n", "longer than"),
         (json.dumps(PREPARE).encode() * 2 + b"\n", "not JSON"),
     ],
 )

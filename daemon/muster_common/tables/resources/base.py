@@ -59,7 +59,7 @@ def exported_clone(clone: Element | None, inside: Element, reading: Reading) -> 
 
 def operation_words(actions: Iterable[tuple[str, Options]]) -> list[str]:
     """Return the pcs arguments for operations; pcs rejects one without any option."""
-    words = []
+    words: list[str] = []
     for name, options in actions:
         usual = {"interval": "60s" if name == "monitor" else "0s"}
         words += (name, *pairs(options or usual))

@@ -138,8 +138,8 @@ async def test_a_refusal_arrives_as_the_problem_that_the_helper_raised(
 @pytest.mark.parametrize(
     ("answer", "said"),
     [
-        (lines({"progress": "half way"}), "without an answer"),
-        (b'{"ok": tr', "without an answer"),
+        (lines({"progress": "half way"}), "without a response"),
+        (b'{"ok": tr', "without a response"),
         (b"Segmentation fault\n", "no JSON object"),
         (b"[]\n", "no JSON object"),
         (b"x" * (ANSWER_LIMIT + 1) + b"\n", f"{ANSWER_LIMIT} bytes"),
