@@ -206,7 +206,7 @@ def flagged(world: Addresses, view: str, who: str) -> None:
     for node in world.pair:
         world.lab.run(
             node.instance_id, "muster", "join", "--no-check"
-        )  # it looks by itself every minute
+        )  # or wait a minute
     until(world.lab, asker, wanted, SOON)
 
 
