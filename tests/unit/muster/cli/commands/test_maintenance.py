@@ -115,7 +115,7 @@ def test_of_two_standbys_at_the_same_moment_one_is_taken_back(
     accept(musterd, member="db1")  # crm_mon shows db2 on standby
     assert cli.main(["standby", "db1"], context) == 1
     assert ran.read_text().splitlines() == ["pcs node standby db1", "pcs node unstandby db1"]
-    assert "db2 has gone away at the same moment" in printed(context.err)
+    assert "db2 became unavailable at the same time" in printed(context.err)
 
 
 def test_unstandby_also_ends_a_planned_reboot(
