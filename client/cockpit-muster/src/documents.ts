@@ -6,6 +6,7 @@ export interface SelfStatus {
   address: string;
   zone: string;
   conductor: boolean;
+  alerts: boolean;
 }
 
 export interface ClusterStatus {
@@ -193,7 +194,7 @@ export interface Operation {
 
 /** One of every document, empty: what a daemon of another version does not send stays so. */
 const EMPTY = {
-  self: { instance_id: "", name: "", address: "", zone: "", conductor: false },
+  self: { instance_id: "", name: "", address: "", zone: "", conductor: false, alerts: false },
   cluster: { name: "", uuid: "", size: 0, quorate: false, dc: "", spec_digest: "" },
   fencing: { device: "", agent: "", map: {}, proved: [], rules: [] },
 };

@@ -204,9 +204,7 @@ def flagged(world: Addresses, view: str, who: str) -> None:
         return bool(address["views"].get(view) == who and not address["agrees"] and told)
 
     for node in world.pair:
-        world.lab.run(
-            node.instance_id, "muster", "join", "--no-check"
-        )  # or wait a minute
+        world.lab.run(node.instance_id, "muster", "join", "--no-check")  # or wait a minute
     until(world.lab, asker, wanted, SOON)
 
 

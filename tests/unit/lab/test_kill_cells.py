@@ -48,7 +48,7 @@ def test_the_table_tells_good_bad_all_at_once_and_not_run() -> None:
     bad = Result("lay:middle-key helper follower", "two clusters")
     both = Result("prepare:before helper all", OK, healthy_after=60.0)
     lines = table({result.key: result for result in (good, bad, both)}).splitlines()
-    assert f"{len(cells())} cells, 3 run, 2 ended with one cluster" in lines[0]
+    assert f"{len(cells())} cells, 3 run, 2 passed" in lines[0]
     assert "Not kept: lay:middle-key helper follower: two clusters" in lines
     assert "| lay:middle-hosts | not run | not run | - | - | - | not run |" in lines
     [row] = [line for line in lines if line.startswith("| lay:middle-key |")]

@@ -77,7 +77,13 @@ async def web(region, machines, running, aws, tmp_path, monkeypatch):
         monkeypatch.setenv(name, value)
     monkeypatch.setenv("AWS_DEFAULT_REGION", region.estate.region)
     monkeypatch.setattr(ssm, "POLL", 0.01)
-    await aws.call("ssm", "create_document", Name="muster-inspect-web", Content=DOCUMENT)
+    await aws.call(
+        "ssm",
+        "create_document",
+        Name="muster-inspect-web",
+        Content=DOCUMENT,
+        DocumentType="Command",
+    )
     await running(3)
     listed = (await aws.ec2("describe_instances"))["Reservations"][0]["Instances"]
     listed.sort(key=lambda one: (one["LaunchTime"], one["InstanceId"]))
