@@ -37,7 +37,10 @@ def completed(folder: Path, *words: str) -> list[str]:
         (["muster", "sta"], ["status", "standby"]),
         (["muster", ""], [*cli.VERBS]),
         (["muster", "--v"], ["--version"]),
-        (["muster", "status", "--"], ["--help", "--all", "--json", "--watch"]),
+        (
+            ["muster", "status", "--"],
+            ["--help", "--all", "--json", "--watch", "--cluster", "--node", "--region"],
+        ),
         (["muster", "wait", "--for", ""], ["formed", "healthy"]),
         (["muster", "wait", "--for", "h"], ["healthy"]),
         (["muster", "wait", "--timeout", ""], []),

@@ -76,6 +76,7 @@ def test_a_second_run_changes_nothing_and_runs_no_pcs(node: FakeNode) -> None:
 
 def test_a_torn_key_is_written_again_and_nothing_else(node: FakeNode) -> None:
     lay(node.host(), LAY)
+    survey(node.host(), SurveyParams(IDENTITY))  # the first one records the spec's history
     before = node.snapshot()
     key = node.root / "etc/corosync/authkey"
     key.unlink()
