@@ -72,7 +72,7 @@ def _content(path: Path) -> bytes:
 
 
 def _in_child(work: Callable[[], str]) -> str:
-    """Return the result of `work`, "" if it crashed. The spec loader takes 25 MiB for good."""
+    """Return the result of `work`, "" if it crashed. The spec loader would keep 25 MiB."""
     reader, writer = os.pipe()
     pid = os.fork()
     if pid == 0:

@@ -132,7 +132,7 @@ async def test_followed_events_come_as_they_happen(app: web.Application, client:
 async def test_plain_text_errors_are_told_too(tmp_path: Path) -> None:
     """An older daemon has no such route: aiohttp answers 404 in plain text."""
     client = Transport(str(tmp_path / "muster.sock"))
-    with pytest.raises(RefusedError, match="answered 404 to GET /v1/status\\?") as refused:
+    with pytest.raises(RefusedError, match="returned 404 for GET /v1/status\\?") as refused:
         await asyncio.to_thread(
             client._ask, str(tmp_path / "muster.sock"), "GET", "/v1/status?novel=1"
         )

@@ -138,6 +138,8 @@ STARTERS = {
     "muster_helper/system/subprocesses.py": {"Popen"},
     "muster_helper/system/pcs_forkserver.py": {"Popen"},
     "muster_helper/system/pcs_forkserver_main.py": {"fork"},
+    "muster_monitor/programs.py": {"Popen"},
+    "muster_monitor/settings.py": {"fork"},
     "musterd/security/issue_in_child.py": {"create_subprocess_exec"},
 }
 STARTING = {

@@ -226,7 +226,7 @@ async def test_strangers_do_not_make_the_node_ask_ec2(
         reads, began = daemon.around.ec2_reads, daemon.clock.monotonic()
         for _ in range(100):  # over two of its periods, or more on a busy machine
             daemon.clock.ahead += 2 * READ_EVERY / 100
-            with pytest.raises(PeerError, match="not a member"):
+            with pytest.raises(PeerError, match="not a known peer"):
                 await stranger.hello(OWN, "127.0.0.1", hello)
         periods = (daemon.clock.monotonic() - began) // READ_EVERY
         assert daemon.around.ec2_reads - reads <= periods + 1
