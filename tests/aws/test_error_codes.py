@@ -32,6 +32,7 @@ DOCUMENTED = {
     "InvalidInstanceID.NotFound": ACTIONS,
     "InvalidParameter": COMMON,
     "InvalidPlacementGroup.Duplicate": ACTIONS,
+    "InvalidRouteTableID.NotFound": ACTIONS,
     "InvalidSignatureException": "Secrets Manager API reference, Common error types",
     "NoSuchLifecycleConfiguration": S3,
     "PermanentRedirect": S3,
@@ -78,7 +79,7 @@ def modelled() -> frozenset[str]:
     """The codes of the modelled errors, those that botocore retries, and HTTP's for HEAD."""
     shapes = [
         model(service).shape_for(name)
-        for service in ("ec2", "iam", "route53", "s3", "secretsmanager", "sts")
+        for service in ("ec2", "iam", "route53", "s3", "secretsmanager", "ssm", "sts")
         for name in model(service).shape_names
     ]
     errors = {
