@@ -18,13 +18,11 @@ COMMON = "EC2 API reference, Error codes, Common client error codes"
 ACTIONS = "EC2 API reference, Error codes, Client error codes for specific actions"
 S3 = "S3 API reference, Error responses"
 DOCUMENTED = {
-    "AccessDeniedException": "Secrets Manager API reference, Common error types",
     "AuthFailure": COMMON,
     "BucketNotEmpty": S3,
     "DryRunOperation": COMMON,
     "ExpiredToken": "STS API reference, Common error types",
     "IdempotentInstanceTerminated": ACTIONS,
-    "IdempotentParameterMismatch": ACTIONS,
     "InstanceLimitExceeded": ACTIONS,
     "InsufficientInstanceCapacity": "EC2 API reference, Error codes, Server error codes",
     "InvalidAccessKeyId": S3,

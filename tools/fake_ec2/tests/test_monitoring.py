@@ -12,9 +12,10 @@ PUT = {
     "MetricData.member.1.Dimensions.member.1.Name": "Cluster",
 }
 DOCUMENT = {
+    "schemaVersion": "2.2",
     "parameters": {
-        "word": {"allowedPattern": "^[a-z]+$"},
-        "to": {"default": "all", "allowedValues": ["all"]},
+        "word": {"type": "String", "allowedPattern": "^[a-z]+$"},
+        "to": {"type": "String", "default": "all", "allowedValues": ["all"]},
     },
     "mainSteps": [{"inputs": {"runCommand": ["echo {{ word }} {{to}}"]}}],
 }
@@ -43,7 +44,9 @@ async def test_statistics_cover_one_series(aws):
 
 async def test_a_document_runs_only_with_the_parameters_that_it_allows(aws, running, machines):
     [one] = await running()
-    await aws.call("ssm", "create_document", Name="say", Content=json.dumps(DOCUMENT))
+    await aws.call(
+        "ssm", "create_document", Name="say", Content=json.dumps(DOCUMENT), DocumentType="Command"
+    )
     send = {"InstanceIds": [one], "DocumentName": "say"}
     for wrong in ({}, {"word": ["a b"]}, {"word": ["a"], "to": ["b"]}, {"word": ["a"], "x": ["a"]}):
         with pytest.raises(ClientError, match="InvalidParameters"):

@@ -129,9 +129,9 @@ async def test_buckets_and_roles_are_motos(aws: Aws) -> None:
 
 
 async def test_a_service_that_the_lab_lacks_says_so(aws: Aws) -> None:
-    status, body = await aws.raw({"Action": "ListTopics"}, service="sns")
+    status, body = await aws.raw({"Action": "ListQueues"}, service="sqs")
     assert status == 404
-    assert "no service &#x27;sns&#x27;" in body or "no service 'sns'" in body
+    assert "no service &#x27;sqs&#x27;" in body or "no service 'sqs'" in body
 
 
 @pytest.mark.parametrize(
@@ -185,7 +185,6 @@ async def test_a_command_runs_on_an_instance_and_its_output_comes_with_its_end(
             {"CommandId": str(uuid4()), "InstanceId": "i-00000000000000000"},
             "InvocationDoesNotExist",
         ),
-        ("list_documents", {}, "InvalidAction"),
     ],
 )
 async def test_systems_manager_refuses_in_its_own_words(
