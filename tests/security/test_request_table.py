@@ -13,7 +13,7 @@ from typing import Any, get_args, get_origin, get_type_hints
 from muster_helper.dispatcher import VERBS
 
 PAGE = Path(__file__).parents[2] / "docs/security.md"
-HEADER = "| field | in the requests of | root holds it against |"
+HEADER = "| field | in the requests of | validated against |"
 
 
 def paths(shape: Any, prefix: str = "") -> Iterator[str]:
