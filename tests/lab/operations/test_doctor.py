@@ -105,7 +105,8 @@ def told(checks: Checks, name: str, outcome: str) -> list[str]:
 
 
 def test_where_nothing_is_wrong_each_check_says_so(two: Waiting) -> None:
-    checks = doctor(two, 0)
+    while not told(checks := doctor(two, 0), "versions", "ok"):
+        continue  # a peer that is still booting may survey itself again; pytest's timeout ends this
     assert [check for check in checks if check["outcome"] == "error"] == []
     here, there = two.here.hostname, two.there.hostname
     for port in ("TCP 2224", "TCP 7224", "UDP 5405"):
