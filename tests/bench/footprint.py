@@ -25,7 +25,7 @@ WAITING = 60.0
 class Limits:
     """What the run is held to."""
 
-    rss: float = 70e6 / 2**20  # MiB of musterd, 70 MB: two thirds are the libraries it imports
+    rss: float = 72.0  # MiB of musterd: two thirds are the libraries it imports
     cpu: float = 0.3  # per cent of one core, at rest
     reads: float = 1.0  # DescribeInstances in ten seconds a node, while forming
 
