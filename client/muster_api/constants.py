@@ -11,12 +11,12 @@ STATUS_SOCKET = "/run/muster/status.sock"
 ADMIN_SOCKET = "/run/muster/admin.sock"
 ERROR = "error"  # the severity of a finding that keeps a cluster from being healthy
 REMOTE = "remote"  # the role of a node that runs resources for the cluster and has no vote
-BUSY = "busy"  # kind of the problem that refuses one event stream too many
+BUSY = "busy"  # problem kind for exceeding the limit on event streams
 STATUS_FILE = "/run/musterd/status.json"  # the last status, for when musterd is down
 SPEC_FILE = "/etc/muster/muster.toml"
-PLAN_SECONDS = 300.0  # time limit of what compares, exports or adopts: the helper may be busy
-MEMBERS_SECONDS = 5.0  # time limit of `GET /v1/members`: all are asked at once
-PREFLIGHT_SECONDS = 35.0  # time limit of `GET /v1/preflight`
+PLAN_SECONDS = 300.0  # timeout of plan, export and adopt: the helper may be busy
+MEMBERS_SECONDS = 5.0  # timeout of `GET /v1/members`: all are queried in parallel
+PREFLIGHT_SECONDS = 35.0  # timeout of `GET /v1/preflight`
 
 
 class Exit(IntEnum):
@@ -28,7 +28,7 @@ class Exit(IntEnum):
     TIMED_OUT = 3
     FAILED = 4  # the node's phase is `failed`
     UNREACHABLE = 5  # musterd does not answer
-    DRIFT = 6  # `muster plan`: there are differences, and none that `muster apply` would end
+    DRIFT = 6  # `muster plan`: there are differences, but `muster apply` would resolve none
 
 
 class Work(StrEnum):

@@ -42,7 +42,7 @@ def number(document: Document, key: str) -> float:
     value = document.get(key)
     if isinstance(value, bool) or not isinstance(value, int | float):
         return 0
-    return value if -LARGEST < value < LARGEST else 0  # JSON of Python can hold NaN and Infinity
+    return value if -LARGEST < value < LARGEST else 0  # Python's JSON allows NaN and Infinity
 
 
 def part(document: Document, key: str) -> Document:

@@ -15,14 +15,14 @@ from muster_common import saved_text
 
 CIB, SPEC, USER_DATA = "cib.xml", "muster.toml", "user-data.toml"
 COROSYNC = "corosync.conf"
-# Where each file of the archive comes from; a node has a spec file, user data, or only tags.
+# Source of each file in the archive. A node has a spec file, user data, or only tags.
 FILES: Mapping[str, str] = {
     SPEC: SPEC_FILE,
     USER_DATA: "/run/muster/user-data.toml",
     "record.json": "/var/lib/musterd/record.json",
     COROSYNC: "/etc/corosync/corosync.conf",
 }
-INHERITED = "/etc/muster/inherited.json"  # the members' user data, on a node that had other
+INHERITED = "/etc/muster/inherited.json"  # the members' user data, if this node's differed
 CIB_ON_DISK = "/var/lib/pacemaker/cib/cib.xml"
 
 
@@ -39,11 +39,11 @@ def collect() -> dict[str, str]:
         try:
             found[name] = saved_text.redecoded(plain_files.read(path))
         except OSError:
-            continue  # not every node has each
+            continue  # not every node has every file
     with suppress(OSError, ValueError, KeyError):
         found[USER_DATA] = json.loads(plain_files.read(INHERITED))["user_data"]
     if SPEC not in found and USER_DATA in found:
-        found[SPEC] = found[USER_DATA]  # a new node takes either
+        found[SPEC] = found[USER_DATA]  # a new node accepts either
     try:
         found[CIB] = programs.output("cibadmin", "--query", "--local")
     except ClientError as stopped:

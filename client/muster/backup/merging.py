@@ -22,7 +22,7 @@ SECTIONS = (
 OWN_OPTIONS = frozenset(
     {"cluster-infrastructure", "cluster-name", "dc-version", "have-watchdog", "last-lrm-refresh"}
 )
-# The spec of a new cluster has its addresses; in another region those of the old one do not exist.
+# A new cluster gets its addresses from its spec; the old ones do not exist in another region.
 _ADDRESS_AGENTS = frozenset({"IPaddr2", "awsaddress", "awsvip", "awseip", "aws-vpc-move-ip"})
 _SETS = frozenset({"cluster_property_set", "meta_attributes"})
 _CONTAINERS = frozenset({"group", "clone", "master"})
@@ -194,7 +194,7 @@ def _keep_references(here: Element, live: Element, joined: set[str]) -> None:
 
 
 def _drop_dangling(here: Element, own: set[str]) -> None:
-    """Remove what refers to a missing id, unless the cluster has it already (`own`)."""
+    """Remove references to missing ids, unless the cluster already has them (`own`)."""
     parents = [*here.iterfind("tags"), *here.iterfind("constraints"), *here.iterfind("acls/*")]
     for parent in parents:
         known = _ids(here) | {node.get("id", "") for node in here.iterfind("nodes/node")}
@@ -202,9 +202,9 @@ def _drop_dangling(here: Element, own: set[str]) -> None:
 
 
 def _add(here: Element, there: Element, own: set[str]) -> None:
-    """Add the children that an element lacks; those that both have stay as they are here."""
+    """Add the children that an element lacks; those that both have are left unchanged."""
     known = {_key(one): one for one in here}
-    position = None  # behind the previous resource of the backup's group
+    position = None  # after the previous resource of the backup's group
     for one in there:
         found = known.get(_key(one))
         if found is not None:

@@ -31,7 +31,7 @@ def files(archive: Path) -> dict[str, str]:
                     raise _too_large(archive, f"it has more than {MAX_ENTRIES} entries")
                 if entry.size > MAX_FILE:
                     raise _too_large(archive, f"{name} is larger than {MAX_FILE >> 20} MiB")
-                plain = entry.isfile() and not entry.issparse()  # a backup has no links
+                plain = entry.isfile() and not entry.issparse()  # a backup contains no links
                 if plain and (file := opened.extractfile(entry)) is not None:
                     found[name] = file.read().decode("utf-8", "replace")
     except (OSError, tarfile.TarError) as error:

@@ -11,7 +11,7 @@ from muster.errors import ClientError
 if TYPE_CHECKING:
     from muster_check.checker import Report
 
-# In the deb and the RPM, the daemon's libraries are beside the application's folder.
+# In the deb and the RPM, the daemon's libraries are beside the application's directory.
 _BUNDLED = Path(__file__).resolve().parents[3] / "lib"
 
 

@@ -53,7 +53,7 @@ class Context:
         environ: Mapping[str, str] = os.environ,
     ) -> None:
         self.out = sys.stdout if out is None else out
-        if hasattr(self.out, "reconfigure"):  # some locales cannot encode every letter
+        if hasattr(self.out, "reconfigure"):  # some locales cannot encode every character
             self.out.reconfigure(errors="backslashreplace")
         self.err = sys.stderr if err is None else err
         self.client = Transport(*sockets)

@@ -145,7 +145,7 @@ def main(arguments: Sequence[str] | None = None, context: Context | None = None)
     except BrokenPipeError:  # the reader (head, less) has exited
         _drop_output()
         return PIPE_CLOSED
-    except OSError as error:  # a full disk behind the output, or a file that cannot be used
+    except OSError as error:  # the output's disk is full, or a file is unusable
         context.complain(f"muster: {error}", "  next: free disk space, or correct the named file")
         _drop_output()
         return Exit.ERROR

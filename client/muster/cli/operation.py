@@ -9,8 +9,8 @@ from muster.errors import RefusedError, UnreachableError
 from muster_api.constants import Exit
 from muster_api.json_fields import Document, text
 
-POLL = 1.0  # seconds between requests for the progress
-NOT_FOUND = 404  # what a musterd answers that was restarted meanwhile
+POLL = 1.0  # seconds between progress requests
+NOT_FOUND = 404  # returned if musterd has restarted meanwhile
 
 Again = Callable[[], Document]
 

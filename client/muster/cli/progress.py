@@ -13,7 +13,7 @@ from muster_api.json_fields import Document, flag, part, rows, text
 
 UP = "\x1b[{}A\r\x1b[J"  # cursor up, erase below (ECMA-48)
 IN_BLOCK = {"action", "node"}  # kinds of events that the block already shows
-NOW = 22  # columns for what a node does now
+NOW = 22  # columns for a node's current activity
 BRIEF = 0.05  # seconds; shorter steps are not shown
 
 

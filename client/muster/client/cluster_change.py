@@ -22,7 +22,7 @@ ACKNOWLEDGED = "muster-acknowledged"  # muster_common.model.cluster.ACKNOWLEDGED
 LEAVES = "muster-leaves"  # node attributes; muster_common.model.cluster.LEAVES
 REBOOTS = "muster-reboots"  # muster_common.model.reboot_mark.REBOOTS, which has the format
 WITHDRAWN = "/var/lib/muster-helper/remote-withdrawn"  # muster_helper.checks.node_state
-# A constraint that `muster move` leaves behind when it is killed ends by itself (ISO 8601).
+# Expiry of the constraint, in case `muster move` is killed before removing it (ISO 8601).
 LIFETIME = "PT10M"
 _DELETABLE = frozenset(
     {
@@ -31,7 +31,7 @@ _DELETABLE = frozenset(
         *("resource defaults set", "resource op defaults set"),
     }
 )
-_TIMEOUT = 240.0  # seconds; half a second at rest, but pcs waits for a busy cluster
+_TIMEOUT = 240.0  # seconds; typically 0.5, but pcs waits for a busy cluster
 
 Show = Callable[[str], object]
 
@@ -42,7 +42,7 @@ def run(words: Command, show: Show = lambda _line: None) -> None:
     Raises:
         ClientError: it failed or timed out.
     """
-    line = command_line(words)  # a pushed spec is among the words
+    line = command_line(words)  # the arguments may include a pushed spec
     show(f"+ {line}")
     try:
         subprocess.run(  # noqa: S603 (no shell; a `Command` has only trusted words)

@@ -101,7 +101,7 @@ class Follower:
         return [event for event in map(decode, lines) if event is not None and self._new(event)]
 
     def _missed(self, error: UnreachableError) -> None:
-        """Count the time without an answer; raise `error` when it is too long."""
+        """Track the time without a response; raise `error` once it is too long."""
         now = self._clock()
         self._hang_up()
         if self._away_since is None:

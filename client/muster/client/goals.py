@@ -90,7 +90,7 @@ def wait_for(
 def _changed(
     follower: Follower, deadline: float, recheck: float, watcher: "Watcher | None"
 ) -> bool:
-    """Wait until the status may have changed; return False when the time is over."""
+    """Wait until the status may have changed; return False on timeout."""
     while _left(deadline) > 0:
         limit = min(_left(deadline), _left(recheck), inf if watcher is None else TICK)
         events = follower.take(None if limit == inf else max(limit, 0.0))

@@ -11,7 +11,7 @@ PREFIX = "MUSTER_"
 BUILT_IN = {"kind", "phase", "logger"}  # fields of an entry that are not in `fields` of the event
 # Only systemd can write a field that begins with an underscore (systemd.journal-fields(7)).
 MUSTERD = "_SYSTEMD_UNIT=musterd.service"
-PERSISTENT = "/var/log/journal"  # journald keeps entries over a reboot if it exists
+PERSISTENT = "/var/log/journal"  # journald keeps entries across reboots if it exists
 READ = ("journalctl", "--output=json", "--quiet")
 
 

@@ -10,7 +10,7 @@ from stat import S_ISREG
 
 from muster_api.json_fields import decode
 
-LIMIT = 8 * 1024 * 1024  # bytes; the files read here have some KiB
+LIMIT = 8 * 1024 * 1024  # bytes; the files read here are a few KiB
 
 
 def document(path: str) -> dict[str, object] | None:
@@ -26,7 +26,7 @@ def read(path: str, *, folder: int | None = None) -> str:
 
     Args:
         path: the file; its last part must not be a link.
-        folder: descriptor of the folder that `path` is relative to; None: the working directory.
+        folder: descriptor of the directory that `path` is relative to; None: the working directory.
 
     Raises:
         OSError: it is missing, not a regular file, or larger than `LIMIT`.

@@ -50,7 +50,7 @@ def _queue_up(connection: socket.socket, path: str, seconds: float) -> None:
     Raises:
         OSError: the queue stayed full for `seconds`.
     """
-    import struct  # late: a full queue is rare
+    import struct  # lazy import: a full queue is rare
 
     whole, part = divmod(max(seconds, 0.001), 1.0)
     connection.setblocking(True)
@@ -109,7 +109,7 @@ def _check(response: Response, body: bytes, asked: str) -> None:
 
 def _quoted(word: str) -> str:
     """Return a word as one segment of a path."""
-    from urllib.parse import quote  # late: `muster status` does not need it
+    from urllib.parse import quote  # lazy import: `muster status` does not need it
 
     return quote(word, safe="")
 
@@ -311,10 +311,10 @@ class Transport:
         """Return the JSON object that answers one request.
 
         Raises:
-            UnreachableError: musterd did not answer in time.
+            UnreachableError: musterd did not respond in time.
             NotAllowedError: this user may not use the socket.
             RefusedError: musterd refused the request.
-            UnintelligibleError: the answer is not a JSON object.
+            UnintelligibleError: the response is not a JSON object.
         """
         asked = f"{method} {target}"
         limit = self._seconds if seconds is None else seconds

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 def shown() -> "Element":
     """Return the cluster state with the full fencing history. Raises ClientError."""
-    from xml.etree import ElementTree  # late: it takes 10 ms
+    from xml.etree import ElementTree  # lazy import: it takes 10 ms
 
     try:
         return ElementTree.fromstring(output(*COMMAND))  # noqa: S314 (Pacemaker's own output)

@@ -91,7 +91,7 @@ def _resolved(cib: Element, shown: Element, resource: Trusted, to: Trusted) -> M
         if each.get("id", "").partition(":")[0] in primitives
     ]
     promoted = [each for each in instances if each.get("role") in _PROMOTED]
-    if top.tag == "bundle" and not promoted:  # the containers move, and the rest with them
+    if top.tag == "bundle" and not promoted:  # the containers move, with their contents
         instances = shown.findall(f"resources/bundle[@id='{top.get('id')}']/replica/resource")
         instances = [each for each in instances if each.get("id") not in primitives]
         primitives = frozenset(each.get("id", "") for each in instances)

@@ -11,7 +11,7 @@ from muster.cluster.programs import output
 from muster.cluster.trusted import Trusted
 from muster.errors import ClientError
 
-HOSTS = "/etc/hosts"  # root writes the address of every node into it
+HOSTS = "/etc/hosts"  # root adds every node's address to it
 _REMOTES = "resources//primitive[@class='ocf'][@provider='pacemaker'][@type='remote']"
 _MAPS = "resources//primitive[@class='stonith']/instance_attributes/nvpair[@name='pcmk_host_map']"
 RESOURCES = frozenset({"primitive", "group", "clone", "master", "bundle"})

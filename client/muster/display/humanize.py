@@ -56,7 +56,7 @@ def moment(words: str, now: float) -> float | None:
             ISO 8601 time. UTC unless it has an offset.
         now: seconds since 1970.
     """
-    import re  # late: `muster status` needs neither
+    import re  # lazy import: `muster status` needs neither
 
     from muster_common import durations
 
@@ -77,5 +77,5 @@ def moment(words: str, now: float) -> float | None:
         found = (typed if typed.tzinfo is not None else typed.replace(tzinfo=UTC)).timestamp()
     except ValueError:
         return None
-    # A time of day that is still to come means yesterday's.
+    # A time of day in the future refers to yesterday.
     return found - DAY if clock and not clock[1] and found > now else found

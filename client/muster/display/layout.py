@@ -6,7 +6,7 @@ from muster.display.humanize import ago, parse
 
 GAP = "  "
 LABEL = 11  # columns of the labels at the left edge
-SHORTEST = 9  # columns that a cut cell keeps at least
+SHORTEST = 9  # minimum columns of a truncated cell
 CUT = ".."  # marks omitted text
 
 GOOD, BAD, ODD, FAINT, STRONG = "32", "31", "33", "2", "1"  # SGR parameters (ECMA-48, 8.3.117)

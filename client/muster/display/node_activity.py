@@ -6,10 +6,10 @@ Times are seconds from the start of the musterd whose events they are.
 from muster.display.humanize import parse
 from muster_api.json_fields import Document, number, part, text
 
-STEP, WAIT = "step", "wait"  # what a stretch of time was spent on
+STEP, WAIT = "step", "wait"  # kinds of time intervals
 FORMED, FAILED = "formed", "failed"  # phases
 OWN = ""  # the key of the node whose events these are
-BACK = 0.5  # seconds: an event that is earlier than the last by more is another daemon's
+BACK = 0.5  # seconds; a larger step back in time means that musterd restarted
 
 
 class Bar:
@@ -79,7 +79,7 @@ class History:
         self.last = at
         moment = parse(text(event, "at"))
         if moment is not None:
-            # "at" is cut to whole seconds, so that the latest of all guesses is the nearest.
+            # "at" is truncated to whole seconds, so the latest estimate is the most accurate.
             self.start = max(moment - at, self.start or 0.0)
         match text(event, "kind"):
             case "phase":
@@ -99,13 +99,13 @@ class History:
         if own.now is not None and own.now.label == action:
             own.stop(at)
             if text(event, "phase") in {"starting", "waiting", "electing"}:
-                own.change(at, text(event, "phase"), {})  # it still waits, and no event says so
+                own.change(at, text(event, "phase"), {})  # still waiting; no event reports it
             return
         try:
             took = float(text(fields, "took"))
         except ValueError:
             return
-        if not took >= 0:  # nor is NaN
+        if not took >= 0:  # also rejects NaN
             return
         asked = Bar(action, STEP, text(event, "phase"), max(at - took, 0.0))
         asked.end = at

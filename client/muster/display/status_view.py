@@ -21,7 +21,7 @@ from muster_api.json_fields import Document, flag, number, part, rows, text
 KIND = 9  # columns of an event's kind
 PHASE_PAINT = {"formed": GOOD, "failed": BAD, "waiting": ODD}
 SILENT = 90.0  # seconds without a hello; members send one every 30
-MOST = 4  # problems shown on a screen that is too low for everything
+MOST = 4  # problems shown if the screen is too short for all
 DOING = 36  # columns kept for a node's reason before other columns are dropped
 UNIT_START = "sudo systemctl status musterd; sudo systemctl start musterd"
 
@@ -98,7 +98,7 @@ def _head(document: Document, screen: Screen, unreachable: str, most: int) -> No
     ages = f" since {since} ({screen.ago(since)})" if since else ""
     screen.line("Phase", phase, PHASE_PAINT.get(phase, ""), ages)
     screen.line("Reason", text(document, "reason") or "-")
-    # A problem that is the reason too is listed with its fix below.
+    # A problem that is also the phase's reason is listed below, with its fix.
     listed = {text(each, "code") for each in rows(document, "findings")} - {""}
     if text(document, "next") and text(document, "code") not in listed:
         screen.line("Next", text(document, "next"))
@@ -154,7 +154,7 @@ def _is_blind(document: Document) -> bool:
 
 
 def _findings(document: Document, screen: Screen, most: int) -> None:
-    """List what is wrong, each with its fix; at most `most`, unless that is 0."""
+    """List the problems, each with its fix; at most `most`, unless that is 0."""
     found = rows(document, "findings")
     if not found:
         if text(document, "phase") == "formed":
@@ -172,7 +172,7 @@ def _findings(document: Document, screen: Screen, most: int) -> None:
 
 
 def _unseen(document: Document, screen: Screen) -> None:
-    """Name the latest of what has happened since somebody acknowledged the history."""
+    """Add the latest incidents since the history was last acknowledged."""
     found = rows(document, "unseen")
     if found:
         more = f", and {len(found) - 1} more" if len(found) > 1 else ""
@@ -185,7 +185,7 @@ def _count(number_of: int, word: str) -> str:
 
 
 def _nodes(document: Document, screen: Screen, folded: bool) -> None:
-    """Add the nodes; their common region stands in the heading."""
+    """Add the nodes, with their common region in the heading."""
     nodes, own = rows(document, "nodes"), text(part(document, "self"), "instance_id")
     if not nodes:
         return
@@ -281,7 +281,7 @@ def _fencing(document: Document, screen: Screen) -> None:
 def _addresses(document: Document, screen: Screen, folded: bool) -> None:
     """Add the floating addresses with their holders according to Pacemaker, EC2 and the kernel."""
     addresses = rows(document, "addresses")
-    if text(document, "phase") != "formed":  # an address without a holder is normal before
+    if text(document, "phase") != "formed":  # an unassigned address is normal until then
         addresses = [each for each in addresses if any(part(each, "views").values())]
     shown = [address for address in addresses if not (folded and flag(address, "agrees"))]
     if not addresses:
@@ -299,7 +299,7 @@ def _addresses(document: Document, screen: Screen, folded: bool) -> None:
 
 
 def _views(shown: list[Document], views: tuple[str, ...]) -> Iterator[Column]:
-    """Yield a column for each view of where something is, and one that says if they agree."""
+    """Yield a column for each source's view of a location, and one for whether they agree."""
     for key in views:
         nodes = [(text(part(each, "views"), key) or "-", "") for each in shown]
         yield Column(key.upper(), nodes, brief=host)
@@ -307,10 +307,10 @@ def _views(shown: list[Document], views: tuple[str, ...]) -> Iterator[Column]:
 
 
 def _names(document: Document, screen: Screen, folded: bool) -> None:
-    """Add the DNS names, with where they lead according to Pacemaker, Route 53 and the resolver."""
+    """Add the DNS names, with their targets according to Pacemaker, Route 53 and the resolver."""
     names = rows(document, "names")
     shown = [name for name in names if not (folded and flag(name, "agrees"))]
-    # Until the cluster is formed, they lead to its first leader.
+    # Until the cluster is formed, they point to its first leader.
     if not names or text(document, "phase") != "formed":
         return
     screen.heading("DNS names")
@@ -353,7 +353,7 @@ def _resource_state(resource: Document) -> Cell:
     return ", ".join(words), ODD if len(words) > 1 and paint == GOOD else paint
 
 
-# On a low screen these are summarized, then dropped, in this order.
+# On a short screen these are summarized, then dropped, in this order.
 SECTIONS: dict[str, Section] = {
     "resources": _resources,
     "names": _names,

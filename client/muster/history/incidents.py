@@ -11,9 +11,9 @@ KINDS = ("lost", "fenced", "failover", "moved", "promoted", "recovered", "work",
 REPAIR = "repair"
 FAILOVER, FENCED, FENCE_FAILED = "failover", "fenced", "fence-failed"
 LOST, STOPPED, MOVED, PROMOTED, WORK = "lost", "stopped", "moved", "promoted", "work"
-CLUSTER = "pacemaker-controld"  # asks for the fences that nobody else wants
-UNCLEAN = "unclean"  # how Pacemaker calls a lost node that may still run
-SAME = 30.0  # seconds between what belongs together, such as a fence and its event, at most
+CLUSTER = "pacemaker-controld"  # requests the fences that the cluster itself initiates
+UNCLEAN = "unclean"  # Pacemaker's term for a lost node that may still be running
+SAME = 30.0  # maximum seconds between related records, such as a fence and its event
 
 
 @dataclass(frozen=True)
@@ -40,7 +40,7 @@ class Fence:
     succeeded: bool
     at: float
     by: str = ""
-    origin: str = ""  # the node where it was asked for
+    origin: str = ""  # the node that requested it
     reason: str = ""
 
 
@@ -156,7 +156,7 @@ class _Collector:
                 self._end_outage(event)
 
     def _repair(self, node: str, event: Event) -> None:
-        """Add a repair. Each start of musterd repeats those of the supervisor, with their time."""
+        """Add a repair. After each start, musterd repeats the supervisor's, with their times."""
         said = (text(event.fields, name) for name in ("what", "why"))
         code, detail = text(event.fields, "code"), ": ".join(filter(None, said))
         at = _seconds(event.fields, "when") or event.at
@@ -178,7 +178,7 @@ class _Collector:
         ]
 
     def _see_lost(self, node: str, event: Event) -> None:
-        """Note how a node was lost; on a busy machine its fence or a failover comes first."""
+        """Record how a node was lost; on a busy machine its fence or a failover comes first."""
         state, loss = text(event.fields, "state"), self._losses.get(node)
         if loss is None or loss.cause or loss.back is not None or event.at - loss.at > SAME:
             loss = self._lose(node, event.at, LOST if state == UNCLEAN else STOPPED)
@@ -196,19 +196,19 @@ class _Collector:
     def _fence(self, node: str, event: Event) -> None:
         completed = text(event.fields, "completed")
         if completed and (node, completed) in self._fences:
-            return  # told again after a restart of Pacemaker
+            return  # reported again after a Pacemaker restart
         self._fences.add((node, completed))
         loss = self._losses.get(node)
         if loss is None or loss.fenced is not None or loss.back is not None:
             loss = self._lose(node, event.at, FENCED)
-        # The loss and the fence both reach musterd late, and not equally so.
+        # musterd learns of the loss and of the fence with different delays.
         loss.fenced = _seconds(event.fields) or event.at - loss.at
         loss.at = min(loss.at, event.at - loss.fenced)
         loss.by = text(event.fields, "by")
         loss.kind = loss.kind if loss.kind == FAILOVER else FENCED
 
     def _take_over(self, event: Event, what: str) -> None:
-        """Add to a loss what runs elsewhere since; it may be told after the node has come back."""
+        """Add a takeover to a loss; it may be reported after the node has returned."""
         source = text(event.fields, "from")
         loss = self._losses.get(source)
         if loss is None or any(one.name == what for one in loss.started):

@@ -14,7 +14,7 @@ from muster_api.json_fields import Document, number, part, text
 from muster_common.redaction import redact
 
 LATEST = 1e11  # seconds since 1970: the year 5138
-LONGEST = 3600.0  # seconds from the loss of a node to its return, as a rule
+LONGEST = 3600.0  # seconds from the loss of a node to its return, at most, normally
 
 
 @dataclass(frozen=True)
@@ -60,10 +60,10 @@ def read(client: Transport, since: float) -> History:
 
 
 def _of_journal(since: float) -> tuple[list[Event], float | None]:
-    """Return the events, and when musterd's journal begins; None: there is none to be read."""
+    """Return the events, and the start of musterd's journal; None if it is unreadable."""
     try:
         begins = journal.begins()
-        # What began before and ended later is shown whole.
+        # Read further back, so that an incident that spans `since` is shown in full.
         words = (f"--since=@{max(since - LONGEST, 0.0):.0f}", *journal.matches(KINDS))
         found = [] if begins is None else list(journal.entries(*words))
     except OSError:
@@ -104,6 +104,6 @@ def of_pacemaker() -> list[Fence]:
 
 
 def _moment(stamp: str) -> float | None:
-    """Return a time as crm_mon writes it (2026-12-17 09:22:20Z, or with +01:00 behind a space)."""
+    """Parse a crm_mon time (2026-12-17 09:22:20Z, or with +01:00 after a space)."""
     date, _, rest = stamp.strip().partition(" ")
     return parse(f"{date}T{rest.replace(' ', '')}")

@@ -121,7 +121,7 @@ def _after(each: Started) -> str:
 
 
 def _why(one: Incident) -> str:
-    """Say what became of a node that was lost or fenced."""
+    """Describe the outcome for a node that was lost or fenced."""
     if not _by_cluster(one):
         return f"was fenced manually ({one.by})"
     if one.cause == UNCLEAN:

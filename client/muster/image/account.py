@@ -12,7 +12,7 @@ from muster_api.constants import Exit
 POLICY_NAME = "muster-image"
 KEY_POLICY = f"{POLICY_NAME}-key"
 KEPT_DAYS = 7  # until an abandoned upload is removed
-# IAM knows two versions of its language, 2012-10-17 and 2008-10-17; any other is refused.
+# IAM has two policy language versions, 2012-10-17 and 2008-10-17, and rejects any other.
 LANGUAGE = "2012-10-17"
 
 
@@ -106,7 +106,7 @@ def check_bucket(aws: Aws, bucket: str, account: str) -> bool:
         if refused.code in {"301", "PermanentRedirect"}:
             raise _elsewhere(bucket, "another region", aws.region) from None
         raise
-    # boto3 follows S3's redirect to another region, and answers as if nothing were wrong.
+    # boto3 silently follows S3's redirect to another region.
     region = str(found.get("BucketRegion", aws.region))
     if region != aws.region:
         raise _elsewhere(bucket, region, aws.region)
@@ -136,7 +136,7 @@ def _bucket(aws: Aws, bucket: str, account: str, context: Context) -> None:
     closed = dict.fromkeys(
         ("BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets"), True
     )
-    # Repeating both settings changes nothing.
+    # Both settings are idempotent.
     aws.change(
         f"block public access to bucket {bucket}",
         "s3",
@@ -223,7 +223,7 @@ def _policy(aws: Aws, role: str, name: str) -> object:
 def _trusts(document: Answer) -> bool:
     """Return True if a trust policy allows VM Import/Export."""
     stated = document.get("Statement", []) if isinstance(document, dict) else []
-    for statement in stated if isinstance(stated, list) else [stated]:  # one may stand for itself
+    for statement in stated if isinstance(stated, list) else [stated]:  # a single one needs no list
         principal = statement.get("Principal", {}) if isinstance(statement, dict) else {}
         services = principal.get("Service", []) if isinstance(principal, dict) else []
         named = [services] if isinstance(services, str) else services

@@ -26,7 +26,7 @@ _UNKNOWN = {
 }
 _DENIED = {"AccessDenied", "AccessDeniedException", "UnauthorizedOperation"}
 _ATTACH = "attach packaging/aws/{} to the user or role that runs this command"
-# Calls of `muster image roll` alone.
+# Calls that only `muster image roll` makes.
 _ROLLS = {
     "ec2:DescribeInstanceAttribute",
     "ec2:TerminateInstances",
@@ -37,7 +37,7 @@ _ASK = (
     "ask the account's administrator to allow it in the {}: no user or role policy can override"
     " that"
 )
-# Words of AWS's message (IAM user guide, "Troubleshoot access denied error messages").
+# Phrases in AWS's message (IAM user guide, "Troubleshoot access denied error messages").
 _DENIED_BY = {
     "service control policy": _ASK.format("organization's service control policy"),
     "resource control policy": _ASK.format("organization's resource control policy"),
@@ -64,7 +64,7 @@ class RefusedByAwsError(ClientError):
 
 
 class _Answered(Answer):
-    """An answer, or a part of it. To read what it lacks is a ClientError, not a KeyError."""
+    """A response, or a part of it. A missing key raises ClientError instead of KeyError."""
 
     call = ""
 
@@ -258,7 +258,7 @@ def refusal(call: str, code: str, message: str, policy: str = "") -> RefusedByAw
 
 
 def _unmade(call: str, error: Exception) -> ClientError:
-    """Return the error for a call that got no answer."""
+    """Return the error for a call that got no response."""
     from botocore.exceptions import (
         NoCredentialsError,
         ParamValidationError,

@@ -132,7 +132,7 @@ def _rights(aws: Aws, role: str, bucket: str, context: Context) -> None:
 
 
 def _removed(aws: Aws, what: str, operation: str, **params: str) -> None:
-    """Remove something of IAM's, if it is there."""
+    """Remove an IAM entity, if it exists."""
     try:
         aws.change(what, "iam", operation, **params)
     except RefusedByAwsError as refused:

@@ -52,7 +52,7 @@ def look(path: Path) -> Disk:
     """
     try:
         with path.open("rb") as file:
-            head = file.read(4096).ljust(4096, b"\0")  # a cut file has no whole header
+            head = file.read(4096).ljust(4096, b"\0")  # a truncated file has a short header
             length = file.seek(0, os.SEEK_END)
             file.seek(max(0, length - SECTOR))
             tail = file.read(SECTOR).ljust(SECTOR, b"\0")
@@ -118,11 +118,11 @@ def converted(disk: Disk, source: str, folder: Path, context: Context) -> Disk:
     Args:
         disk: the result of `look`.
         source: its digest, used as the name of the new file.
-        folder: folder for the new file.
+        folder: directory for the new file.
         context: shows the progress.
 
     Raises:
-        ClientError: qemu-img is missing or failed, or the folder has too little space.
+        ClientError: qemu-img is missing or failed, or the directory has too little space.
     """
     if disk.ready:
         return disk

@@ -21,11 +21,11 @@ from muster.image.progress_bar import Meter
 from muster.image.upload import PREFIX, Target
 from muster_api.constants import Exit
 
-POLL = 10.0  # seconds between requests for the progress of an import, which takes minutes
+POLL = 10.0  # seconds between progress requests; an import takes minutes
 ROLE_KNOWN = 60.0  # seconds until EC2 accepts a new role
 ROOT = "/dev/sda1"
 FORMATS = {"raw": "RAW", "vhd": "VHD", "vhdx": "VHDX", "vmdk": "VMDK"}
-_ATTEMPTS = 100  # with tokens of forgotten tasks, before an import is given up
+_ATTEMPTS = 100  # client tokens of expired tasks to skip before giving up
 _FAILED = {"deleted", "deleting", "cancelled", "cancelling", "error"}
 
 
@@ -148,7 +148,7 @@ def _undone(aws: Aws, task: Answer) -> bool:
     if import_status(task) != "completed" or not snapshot:
         return False
     named = [{"Name": "snapshot-id", "Values": [snapshot]}]
-    # A filter, not SnapshotIds: what is gone is then no error.
+    # Use a filter, not SnapshotIds, so that a deleted snapshot is not an error.
     found = aws.each("ec2", "describe_snapshots", "Snapshots", OwnerIds=["self"], Filters=named)
     return not any(found)
 
@@ -182,11 +182,12 @@ def _begin(
             )
             return str(answer["ImportTaskId"])
         except RefusedByAwsError as refused:
-            # EC2 remembers tokens for longer than it lists the tasks that they are made of.
+            # EC2 remembers client tokens for longer than it lists the tasks that they are derived
+            # from.
             if refused.code == "IdempotentParameterMismatch" and attempt < _ATTEMPTS:
                 attempt += 1
                 continue
-            # What EC2 says of a role that is new to it; the code stands for much else.
+            # EC2's error for a role that has not propagated yet; the code has many other causes.
             if refused.code != "InvalidParameter" or "role" not in refused.said:
                 raise
             if time.monotonic() > deadline:

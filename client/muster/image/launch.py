@@ -16,7 +16,7 @@ SMALLEST, LARGEST = 2, 16  # founders
 POLL = 2.0  # seconds
 RUNNING = 300.0  # seconds to wait until the instances run
 GONE = {"shutting-down", "terminated"}
-_ATTEMPTS = 100  # with tokens of terminated instances, before a launch is given up
+_ATTEMPTS = 100  # client tokens of terminated instances to skip before giving up
 USER_DATA_LIMIT = 16_384  # bytes (EC2 user guide)
 
 
@@ -166,7 +166,7 @@ def request(options: argparse.Namespace, user_data: bytes | None, count: int, si
             "HttpPutResponseHopLimit": 1,  # only the instance itself can read its metadata
             "InstanceMetadataTags": "enabled",
         },
-        # Interfaces and volumes do not inherit tags, and nodes can only change what has the tag.
+        # Interfaces and volumes do not inherit tags, and nodes can only change tagged resources.
         "TagSpecifications": [
             tags("instance", **marks, size=size),
             tags("network-interface", **marks),

@@ -5,7 +5,7 @@ from collections.abc import Callable
 
 from muster.cli.context import Context
 
-STEP = 10  # per cent between two lines, if it is not a terminal
+STEP = 10  # percent between lines, if the output is not a terminal
 BAR = 30  # columns
 
 

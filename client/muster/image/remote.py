@@ -13,8 +13,8 @@ from muster.errors import ClientError
 from muster.image.aws import Answer, Aws, RefusedByAwsError
 from muster_api.json_fields import Document, decode
 
-POLL = 1.0  # seconds between looks whether a command has ended
-DELIVERY = 60  # seconds in which an agent must take a command
+POLL = 1.0  # seconds between polls for a command's completion
+DELIVERY = 60  # seconds for the agent to accept a command
 LONGEST = 300.0  # seconds a command may take; musterd answers within seconds
 _ENDED = {"Success", "Failed", "Cancelled", "TimedOut"}
 # An invocation shows 24,000 characters, and a large cluster's status has more.

@@ -23,7 +23,7 @@ from muster.image.successor import REPLACES, Successor
 from muster_api.constants import Exit
 from muster_api.json_fields import Document
 
-POLL = 5.0  # seconds between looks at the cluster
+POLL = 5.0  # seconds between polls of the cluster
 PATIENCE = 900.0  # seconds for a node to join, or to leave
 GRACE = 60.0  # seconds for a cluster to be healthy before anything begins
 MOST = 16  # members of a cluster
@@ -178,7 +178,7 @@ class Rolling:
         """Return True if the successor has joined. Raises ClientError if it never will."""
         if members.has_joined(status, new_id):
             return True
-        named = [{"Name": "instance-id", "Values": [new_id]}]  # no error while the id is unknown
+        named = [{"Name": "instance-id", "Values": [new_id]}]  # an unknown id is not an error
         for each in self._aws.each("ec2", "describe_instances", "Reservations", Filters=named):
             [new] = each["Instances"]
             if new["State"]["Name"] in launch.GONE:
@@ -192,9 +192,9 @@ class Rolling:
         return False
 
     def _remove(self, old_id: str, status: Document, others: list[str]) -> None:
-        """Have an instance leave the cluster, unless it has. Raises ClientError."""
+        """Remove an instance from the cluster, if it is still in it. Raises ClientError."""
         if name := members.member(status, old_id):
-            # By EC2's id: the name is musterd's word, and may be another node's.
+            # Use the instance id: the name comes from musterd, and may be another node's.
             self._nodes.run(others, f"muster leave {shlex.quote(old_id)}")
             self._until(
                 f"{name} has left", others, lambda now: not members.member(now, old_id), _is_well
@@ -215,13 +215,13 @@ class Rolling:
         *wanted: Callable[[Document], bool],
         patience: float = PATIENCE,
     ) -> Document:
-        """Wait until the cluster's status is as wanted, and return it. Raises ClientError."""
+        """Wait until the cluster's status meets a goal, and return it. Raises ClientError."""
         deadline = time.monotonic() + patience
         while True:
             why = ""
             try:
                 status = self._nodes.status(asked)
-            except ClientError as error:  # a node may be on its way out, or musterd restarts
+            except ClientError as error:  # a node may be leaving, or musterd restarting
                 why = error.why or error.what
             else:
                 if all(each(status) for each in wanted):

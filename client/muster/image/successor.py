@@ -14,7 +14,7 @@ from muster.image.aws import Answer, Aws, RefusedByAwsError, tag
 
 REPLACES = "replaces"  # the tag; muster.image.aws adds the prefix
 POLL = 2.0  # seconds
-VISIBLE = 60.0  # seconds until EC2 knows a new interface everywhere
+VISIBLE = 60.0  # seconds for a new interface to propagate in EC2
 
 _INTERFACE_TYPES = {"interface", "efa"}
 # Described and requested in the same shape.
@@ -239,7 +239,7 @@ class Successor:
             yield {"DeviceName": device, "Ebs": ebs}
 
     def _tags(self, volumes: dict[str, Answer]) -> list[Answer]:
-        """Return the tags by resource type; EC2 gives all of one type the same at a launch."""
+        """Return the tags by resource type; a launch applies the same tags to all of one type."""
         old, primary = self.old, min(self.old["NetworkInterfaces"], key=_slot)
         [interface] = self.aws.call(
             "ec2",

@@ -16,7 +16,7 @@ def write(path: Path, folder: str, files: Mapping[str, str], moment: float) -> N
 
     Args:
         path: the archive, which must not exist.
-        folder: the folder in it that contains everything.
+        folder: the directory in it that contains everything.
         files: file contents by name.
         moment: the time of the files, in seconds since 1970.
 

@@ -99,7 +99,7 @@ def page(report: Report) -> str:
 
 
 def _safe(words: str) -> str:
-    """Return words as text of the page; others wrote most of them."""
+    """Return text escaped for the page; most of it is untrusted."""
     return escape(printable(words).encode("utf-8", "replace").decode(), quote=True)
 
 
@@ -112,14 +112,14 @@ def _state(report: Report) -> Iterable[str]:
     if words.partition(" ")[0] != text(part(status, "cluster"), "name"):  # a name stays as it is
         words = words[:1].upper() + words[1:]
     yield f'<div class="state{mood}">'
-    if errors:  # most of them do not keep a cluster from being formed
+    if errors:  # most do not prevent the cluster from forming
         yield f"<p><strong>{errors} error{'s' if errors > 1 else ''}</strong></p>"
         yield f"<p>{_safe(words)}</p>"
     else:
         yield f"<p><strong>{_safe(words)}</strong></p>"
     if report.down:
         yield f"<p>musterd does not answer: {_safe(report.down)}. This is what it wrote last.</p>"
-    if text(status, "next") and not rows(status, "findings"):  # else they say it below
+    if text(status, "next") and not rows(status, "findings"):  # otherwise the findings show it
         yield f"<p>{_fix(text(status, 'next'))}</p>"
     yield "</div>"
 
@@ -151,7 +151,7 @@ def _findings(status: Document, members: Sequence[Document]) -> Iterable[str]:
 
 
 def _fix(words: str) -> str:
-    """Return a sentence in which commands stand in backquotes."""
+    """Render a sentence that has commands in backquotes."""
     pieces = [_safe(piece) for piece in f"{words[:1].upper()}{words[1:]}".split("`")]
     pieces[1::2] = [f"<code>{piece}</code>" for piece in pieces[1::2]]
     return "".join(pieces)

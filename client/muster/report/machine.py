@@ -13,7 +13,7 @@ from muster.report.parts import Source
 LINES = 50_000  # the latest of a journal
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
 OS_RELEASE = "/etc/os-release"
-# Corosync's own key can stand in its file (corosync.conf(5), totem.key).
+# corosync.conf can contain Corosync's key (corosync.conf(5), totem.key).
 _COROSYNC_KEY = re.compile(r"^(\s*key\s*:).*", re.MULTILINE)
 
 MUSTER_UNITS = (

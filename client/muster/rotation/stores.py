@@ -102,7 +102,7 @@ def _cluster(sources: list[Document]) -> str:
 
 
 def _unless_roots(path: Path) -> None:
-    """Refuse a token file that others than root could redirect while it is replaced."""
+    """Refuse a token file that a non-root user could redirect while it is replaced."""
     try:
         weak = root_paths.open_step(path.parent)
     except OSError as error:

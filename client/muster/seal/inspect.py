@@ -198,5 +198,5 @@ def _token_file(tree: Tree, path: str) -> Find:
 
 
 def _upwards(path: str) -> set[str]:
-    """Return the path and every folder above it."""
+    """Return the path and all of its parent directories."""
     return {path, *map(str, PurePosixPath(path).parents)}

@@ -1,7 +1,7 @@
 """The traces of prior use that an image must not contain, one row each.
 
 The paths are those of Debian and Red Hat (pcs/settings_default.py, Pacemaker's build defaults,
-cloud-init's paths, systemd's state folder, the files that virt-sysprep(1) resets). Patterns are
+cloud-init's paths, systemd's state directory, the files that virt-sysprep(1) resets). Patterns are
 globs.
 """
 
@@ -31,10 +31,10 @@ BY_HOST_KEYS = "muster seal --host-keys"
 class Removal(Enum):
     """How a trace is removed."""
 
-    DELETE = "delete"  # the file, or the folder with all below
-    EMPTY = "empty"  # keep the file without content
-    LINES = "lines"  # keep the file without the lines that are a trace
-    RENEW = "renew"  # let the next boot make a new one
+    DELETE = "delete"  # the file, or the directory recursively
+    EMPTY = "empty"  # truncate the file
+    LINES = "lines"  # remove only the matching lines
+    RENEW = "renew"  # let the next boot regenerate it
     UNLIST = "unlist"  # muster's lines in the hosts file
     LOCK = "lock"  # the password of the account
     BY_HAND = "by hand"  # by the administrator
@@ -116,7 +116,7 @@ HOST = (
     Trace("/home/*/.ssh/authorized_keys", _LOGIN, lines=r"[^#\s]"),
     Trace("/var/log/journal/*", "the journal of an instance"),
 )
-# Hardware addresses, and what a DHCP server knows the host by.
+# Hardware addresses and DHCP client identifiers.
 NETWORK = (
     Trace("/etc/udev/rules.d/*-persistent-net.rules", _INTERFACE),
     Trace("/etc/netplan/50-cloud-init.yaml", "cloud-init's network configuration of an instance"),
@@ -140,7 +140,7 @@ NETWORK = (
     Trace("/var/lib/dhcpcd5/*", _LEASE),
     Trace("/etc/dhcpcd.duid", _LEASE),
 )
-# What servers know the host by, and its secrets for them.
+# The host's identities and credentials for external servers.
 REGISTRATIONS = (
     *(
         Trace(keys, "keys for time servers", removal=Removal.LINES, lines=r"\s*\d+\s+\S")
@@ -207,7 +207,7 @@ FILES = (
         MACHINE_ID,
         "the identity of this installation",
         removal=Removal.EMPTY,
-        lines=r"(?!uninitialized$)\S",  # machine-id(5): the next boot makes one
+        lines=r"(?!uninitialized$)\S",  # machine-id(5): the next boot generates one
     ),
     Trace("/var/lib/muster-monitor/*", "this node's notifications"),
     Trace("/var/lib/musterd/*", "musterd's state of this node"),

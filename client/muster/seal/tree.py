@@ -1,9 +1,9 @@
 """Files below a root, resolved as the system installed there would resolve them.
 
 In a mounted image, the kernel would follow an absolute link to a file of the host. So a path is
-walked here name by name: each folder is opened relative to the descriptor of the last one, never
-through a link. The target of a link is walked from the root or from its own folder, and `..`
-returns to the folder before. Nothing outside the root is opened, even if the image changes.
+walked here name by name: each directory is opened relative to the descriptor of the last one, never
+through a link. The target of a link is walked from the root or from its own directory, and `..`
+returns to the previous directory. Nothing outside the root is opened, even if the image changes.
 openat2(2) with RESOLVE_IN_ROOT does the same, but needs Linux 5.6, and RHEL 8 has 4.18.
 """
 
@@ -28,7 +28,7 @@ _ABSENT = (FileNotFoundError, NotADirectoryError)
 
 @dataclass(frozen=True)
 class _Place:
-    """A resolved path: descriptor of its folder, name in it, path without links."""
+    """A resolved path: descriptor of its directory, name in it, path without links."""
 
     folder: int
     name: str
@@ -99,7 +99,7 @@ class Tree:
                 file.truncate()
 
     def remove(self, path: str) -> None:
-        """Remove a file, link or folder, if it exists. Raises OSError."""
+        """Remove a file, link or directory, if it exists. Raises OSError."""
         try:
             with self._place(path) as place:
                 if S_ISDIR(place.mode):
@@ -125,9 +125,9 @@ class Tree:
         """Resolve a path; with `follow`, a link at its end too.
 
         Raises:
-            OSError: a folder on the way is missing, or is not a folder.
+            OSError: a parent is missing, or is not a directory.
         """
-        folders, names = [os.open(self.root, _FOLDER)], [""]  # from the root to the present folder
+        folders, names = [os.open(self.root, _FOLDER)], [""]  # from the root down to here
         left, links = path.split("/")[::-1], 0
         name = "."
         try:

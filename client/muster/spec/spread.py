@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 OFFER, HELD, MISSED = "muster-spec", "muster-spec-held", "muster-spec-missed"  # node attributes
 _ANY = "?"  # asks members which file they have
-PATIENCE = 60.0  # seconds; a few at rest
+PATIENCE = 60.0  # seconds; typically a few
 REMOTE_PATIENCE = 30.0  # seconds more for remote nodes; those added by hand never answer
 _POLL = 0.5  # seconds; crm_mon takes 20 ms
 _LARGEST = 90_000  # characters: the kernel takes 128 KiB for one argument
@@ -67,7 +67,7 @@ def push(content: bytes, show: cluster_change.Show, seen: str = "") -> list[str]
             seen = _common(nodes, new)
         cluster_change.run(Command([*mark, "--update", f"{seen} {new} {packed}"]))
         _wait(nodes, seen, new)
-    except SpecConflictError:  # nobody has taken it; after anything else a late member still may
+    except SpecConflictError:  # no node installed it; after other errors, a late one may
         cluster_change.run(Command([*mark, "--delete"]))
         raise
     taken, missed = _remotes(new)
@@ -116,10 +116,10 @@ def _unless_secret(content: bytes) -> None:
 
 
 def _common(nodes: set[str], new: str) -> str:
-    """Return the digest of the file that the members have which lack the new one.
+    """Return the digest of the file on the members that lack the new one.
 
     Raises:
-        ClientError: they have different ones, or a member does not answer.
+        ClientError: their files differ, or a member does not respond.
     """
     deadline = time.monotonic() + PATIENCE
     while (held := _held(nodes)).keys() != nodes:
@@ -165,7 +165,7 @@ def _unless_late(late: list[str], deadline: float) -> None:
 
 
 def _held(nodes: set[str]) -> dict[str, str]:
-    """Return the members that have said which file they have, with its digest."""
+    """Return the members that have reported their file, with its digest."""
     return {name: value for name, value in _attributes(crm_mon.shown(), HELD) if name in nodes}
 
 

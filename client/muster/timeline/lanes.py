@@ -8,7 +8,7 @@ BRIEF = 0.05  # seconds; shorter bars are not drawn
 BOOT, ASKED = "boot", "asked"  # kinds of bars, beside those of `muster.display.node_activity`
 BOOTING = 600.0  # seconds after the boot; a musterd started later was started by hand
 
-# Labels of the first queries, by the names of their actions in the events.
+# Labels of the initial queries, by action name in the events.
 QUESTIONS = {
     "identity": "metadata service (IMDS)",
     "spec": "spec and instance tags",
@@ -19,7 +19,7 @@ QUESTIONS = {
 }
 
 
-# What people call the helper's verbs.
+# Display names of the helper's verbs.
 STEPS = {
     "prepare": "prepare the node",
     "lay": "write the cluster's files",
@@ -131,7 +131,7 @@ def _lane(name: str, track: Track, shift: float, *, own: bool) -> Lane:
         if bar.phase == FORMED:
             formed = bar.begin + shift
             break
-        # While musterd starts, its queries say more than the phase.
+        # While musterd starts, its queries are more informative than the phase.
         if bar.phase != "starting" or bar.kind == STEP or not track.asked:
             bars.append(_moved(bar, shift, bar.label, bar.kind))
     return Lane(name, bars, own=own, formed=formed)

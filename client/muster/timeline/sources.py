@@ -10,7 +10,7 @@ from muster.errors import ClientError, NotAllowedError
 from muster.timeline.lanes import tells_founding
 from muster_api.json_fields import Document, decode
 
-NEW = 3600.0  # seconds
+NEW = 3600.0  # seconds of journal to read, from musterd's first entry
 
 
 def of_musterd(client: Transport) -> History:
@@ -57,7 +57,7 @@ def of_journal() -> History:
 
 
 def _first_entries() -> Iterable[journal.Entry]:
-    """Yield what musterd wrote when it was new here; the founding may be many boots ago."""
+    """Yield musterd's earliest entries on this node; the founding may be many boots ago."""
     begins = journal.begins()
     if begins is None:
         return ()

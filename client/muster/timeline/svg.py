@@ -12,8 +12,8 @@ TITLE = 54  # pixels above the axis
 WIDTH = 1000.0  # pixels of the axis, unless a second would then take more than
 PER_SECOND = 30.0  # pixels
 NUMBERS = 44.0  # pixels between two numbers of the axis, at least
-LONGEST = 60  # letters of a label
-GLYPH = 6.4  # pixels of an average letter at 12 px
+LONGEST = 60  # characters of a label
+GLYPH = 6.4  # pixels of an average character at 12 px
 FILL = {
     BOOT: "#b8bec6",
     ASKED: "#7fb4e6",
@@ -99,7 +99,7 @@ class _Picture:
         return drawn
 
     def _bar(self, bar: Bar, y: float) -> list[str]:
-        """Draw a bar with its label behind it; if there is no room, before it or on it."""
+        """Draw a bar with its label after it; if there is no room, before it or on it."""
         begin, end, label = self._x(bar.begin), self._x(bar.end or 0.0), _label(bar)
         width = max(end - begin, 1.5)
         anchor, x, room = "start", begin + width + 5, len(label) * GLYPH

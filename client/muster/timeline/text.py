@@ -12,7 +12,7 @@ TICK = 8  # columns between two numbers of the axis, at least
 FILL = {BOOT: "=", ASKED: "#", STEP: "#", WAIT: "."}
 PAINT = {BOOT: FAINT, ASKED: GOOD, STEP: GOOD, WAIT: ODD}
 LEGEND = "= boot   # at work   . waiting"
-# Steps whose letter in a strip is not their first, which another step has.
+# Steps whose initial is taken by another step, and their letter in a strip.
 LETTERS = {"prepare": "r", "probe-fencing": "p"}
 
 

@@ -35,7 +35,7 @@ def detailed(aws: Aws, instances: Sequence[Row], failures: Mapping[str, str]) ->
     running = [one["instance_id"] for one in instances if one["state"] == RUNNING]
     checks: dict[str, str] = {}
     with suppress(ClientError):  # the states are worth showing without them
-        for start in range(0, len(running), 100):  # the most that one call takes
+        for start in range(0, len(running), 100):  # the API's limit per call
             ids = running[start : start + 100]
             answer = aws.call("ec2", "describe_instance_status", InstanceIds=ids)
             checks |= {one["InstanceId"]: _checks(one) for one in answer["InstanceStatuses"]}

@@ -13,7 +13,7 @@ from muster.workstation.instances import RUNNING, Row
 from muster_api.constants import SCHEMA
 from muster_api.json_fields import Document
 
-_NAME = r"[A-Za-z0-9_][A-Za-z0-9_-]{0,31}"  # EC2's filters would take * and ? for wildcards
+_NAME = r"[A-Za-z0-9_][A-Za-z0-9_-]{0,31}"  # EC2's filters treat * and ? as wildcards
 
 
 def fetch(options: argparse.Namespace, context: Context, report: str, since: str = "") -> Document:

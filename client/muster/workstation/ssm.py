@@ -18,8 +18,8 @@ from muster.image.aws import Aws, RefusedByAwsError
 from muster_api.json_fields import Document, decode, flag, part, rows, text
 
 POLL = 0.5  # seconds
-DELIVERY = 30  # seconds for an agent to take a command; the least that Systems Manager allows
-# Seconds until further nodes are asked too. Systems Manager needs minutes to notice a dead agent.
+DELIVERY = 30  # seconds for an agent to accept a command; Systems Manager's minimum
+# Seconds until further nodes are queried too. Systems Manager needs minutes to notice a dead agent.
 HEDGE = {"status": 5.0, "history": 5.0, "doctor": 15.0}
 PATIENCE = {"status": 45.0, "history": 45.0, "doctor": 75.0}  # seconds for one page
 _HEADER = re.compile(r"muster-inspect 1 (\d{1,3}) ([A-Za-z0-9]{8}) (\d{1,8})")
@@ -121,7 +121,7 @@ class Inquiry:
                 last = self._clock()
                 continue
             if overdue and self._answers and not any(one.received for one in self._pending):
-                return  # a poor answer now is worth more than a wait for dead nodes
+                return  # prefer a poor response now to waiting for dead nodes
             self._sleep(POLL)
             self._answers |= self._poll()
 
@@ -149,7 +149,7 @@ class Inquiry:
         self._pending.append(request)
 
     def _poll(self) -> Iterator[tuple[str, Document]]:
-        """Yield the answers that have become complete."""
+        """Yield the responses that are now complete."""
         for request in self._pending.copy():
             found = self._invocation(request)
             ended = text(found, "Status") in _ENDED

@@ -9,7 +9,7 @@ from muster.cli.context import Context, require_root
 from muster_api.constants import Exit
 from muster_api.json_fields import flag, rows, text
 
-POLL = 1.0  # seconds between requests for the progress
+POLL = 1.0  # seconds between progress requests
 
 EXAMPLE = """example, on the node that `muster status` calls the conductor:
   muster plan --json | jq -r .plan      # the name of the plan you reviewed

@@ -33,7 +33,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     """Run the checks and print the result."""
     document: Document
     if remote_options.is_remote(options):
-        from muster.workstation import reports  # late: it loads boto3
+        from muster.workstation import reports  # lazy import: it loads boto3
 
         document = reports.fetch(options, context, "doctor")
     else:

@@ -50,7 +50,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
 
 
 def _remote(options: argparse.Namespace, context: Context) -> int:
-    from muster.workstation import reports  # late: it loads boto3
+    from muster.workstation import reports  # lazy import: it loads boto3
 
     since = begin(options.since, context)
     stamp = f"{text.stamp(since).replace(' ', 'T')}Z" if since > 0 else ""

@@ -34,7 +34,8 @@ def run(options: argparse.Namespace, context: Context) -> int:
     member = names.node(options.node)
     cluster_change.mark_leaving(member)
     if names.is_dc(member):
-        # The DC removes the others. Its resources move now, and the next DC removes it.
+        # The DC cannot remove itself. Stop it now, so that its resources move and the next DC
+        # removes it.
         cluster_change.run(cluster_change.stop(member), context.say)
     if options.wait:
         return follow(operation, context, options.timeout)

@@ -52,7 +52,7 @@ def draw(document: Document, screen: Screen) -> list[str]:
     for command in commands:
         restart = "  (stops the whole cluster)" if flag(command, "restart") else ""
         lines.append(f"{screen.paint('run', STRONG)}     {text(command, 'command')}{restart}")
-    if commands and "effects" in document:  # musterd of 0.1.0 predicts nothing
+    if commands and "effects" in document:  # musterd 0.1.0 makes no predictions
         effects, unknown = rows(document, "effects"), text(document, "effects_unknown")
         lines += predictions.draw(effects, unknown, screen)
     if commands:

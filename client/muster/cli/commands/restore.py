@@ -33,7 +33,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
 
 def run(options: argparse.Namespace, context: Context) -> int:
     """Show the differences, and apply them unless it is a dry run."""
-    from xml.etree import ElementTree  # late: it takes 10 ms
+    from xml.etree import ElementTree  # lazy import: it takes 10 ms
 
     from muster.backup import contents, merging
     from muster.cluster import simulation
@@ -71,7 +71,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
         after.write_bytes(ElementTree.tostring(wanted))
         files = ("--original", str(before), "--new", str(after))
         patch = output("crm_diff", "--no-version", *files, codes=_DIFFER)
-    # All of it or nothing; what Pacemaker itself has changed meanwhile stays.
+    # Atomic, and preserves Pacemaker's own changes in the meantime.
     output("cibadmin", "--patch", "--sync-call", "--xml-pipe", said=patch)
     context.say("restored", "  next: muster status --watch")
     return Exit.OK

@@ -16,7 +16,7 @@ REFRESH = 2.0  # seconds between updates of a watched screen without events
 # Cursor home; erase to the end of the line; erase below (ECMA-48). Nothing is erased before its
 # replacement is written, so that the screen does not flicker.
 HOME, END_OF_LINE, BELOW = "\x1b[H", "\x1b[K", "\x1b[J"
-# A screen of its own, without a cursor, and back (xterm's private modes 1049 and 25).
+# Enter and leave the alternate screen, with the cursor hidden (xterm's private modes 1049 and 25).
 ENTER, LEAVE = "\x1b[?1049h\x1b[?25l", "\x1b[?25h\x1b[?1049l"
 
 EXAMPLE = """examples:
@@ -51,7 +51,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
 
 
 def _remote(context: Context, options: argparse.Namespace) -> Exit:
-    from muster.workstation import reports  # late: it loads boto3
+    from muster.workstation import reports  # lazy import: it loads boto3
 
     document = reports.fetch(options, context, "status")
     node = text(part(document, "self"), "instance_id")
@@ -88,7 +88,7 @@ def _lines(
 
 def _watch(context: Context, options: argparse.Namespace) -> int:
     """Show the status after each event, and every two seconds to update the ages."""
-    from muster.client.event_follower import Follower  # late: a single status needs none
+    from muster.client.event_follower import Follower  # lazy: only for watching
 
     in_place = context.terminal and not options.json
     shown: list[str] = []

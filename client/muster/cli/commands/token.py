@@ -54,7 +54,7 @@ def _rotate(context: Context) -> int:
         _unless_complete(context)
         tokens, outcome = steps.following(tokens, store.make)
         store.write(tokens)
-        context.client.join()  # so that this node reads it at once; the others follow it
+        context.client.join()  # reload here at once; the other nodes follow
         _until_read(context, tokens, shared=store.is_shared)
         context.say(outcome)
     return Exit.OK
