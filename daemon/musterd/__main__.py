@@ -19,20 +19,20 @@ def main() -> int:
     parser.add_argument("--version", action="store_true", help="print the version and exit")
     options = parser.parse_args()
     if options.version:
-        from importlib.metadata import version  # a running daemon never needs it
+        from importlib.metadata import version  # lazy import: only for the version
 
         print(f"musterd {version('muster')}")
         return 0
-    mimetypes.knownfiles.clear()  # aiohttp reads them all, to name the types of files
+    mimetypes.knownfiles.clear()  # aiohttp would read them all to guess MIME types
     from musterd import logging_setup  # only now: it loads the libraries
     from musterd.adapters.node import systemd
     from musterd.app import run
 
-    # Python looks at old objects only when they have grown by a quarter. While the modules count
-    # among them, closed connections and failed calls stay in memory for hours.
+    # Python collects the oldest generation only when it has grown by a quarter. While that includes
+    # the modules, closed connections and failed calls stay in memory for hours.
     gc.freeze()
     gc.collect()
-    gc.set_threshold(700, 3, 3)  # few are left to look at, and failed calls hold large buffers
+    gc.set_threshold(700, 3, 3)  # few objects remain to scan, and failed calls hold large buffers
     logging_setup.configure(debug=options.debug, send=systemd.journal() or logging_setup.to_stderr)
     try:
         run()

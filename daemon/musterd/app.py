@@ -192,7 +192,7 @@ async def _until_told_to_stop(engine: Engine) -> None:
     for task in (running, dog):
         task.cancel()
         if task in done:
-            task.result()  # an engine that ended by itself is a bug: its traceback must be seen
+            task.result()  # an engine that exits by itself is a bug: show its traceback
 
 
 async def _release_memory() -> None:

@@ -51,7 +51,7 @@ def configure(*, debug: bool, send: Send = to_stderr) -> None:
     root = logging.getLogger()
     root.handlers = [_Sender(send)]
     root.setLevel(logging.DEBUG if debug else logging.INFO)
-    # Their details are about every request; botocore's even show signed headers.
+    # Their debug output covers every request; botocore's even shows signed headers.
     for library in ("botocore", "urllib3", "asyncio", "aiohttp.access"):
         logging.getLogger(library).setLevel(logging.WARNING)
 
@@ -77,7 +77,7 @@ class _Sender(logging.Handler):
         line = f"{sentence} {_logfmt(None, '', entry)}".rstrip()
         try:
             self._send(
-                # A peer's words never make a second line.
+                # Prevent a peer's text from injecting a log line.
                 line.replace("\r", "\\r").replace("\n", "\\n"),
                 SYSLOG_IDENTIFIER="musterd",
                 PRIORITY=_PRIORITIES.get(record.levelno, 6),
@@ -104,6 +104,6 @@ def _entry(record: logging.LogRecord) -> EventDict:
 
 def _shown(name: str, text: str) -> str:
     """Redact secrets, as a safety net: no code should pass any."""
-    # JSON can hold half a letter ("\ud800"), for which python3-systemd raises.
+    # JSON can hold a lone surrogate ("\ud800"), for which python3-systemd raises.
     text = text.encode("utf-8", "replace").decode()
     return HIDDEN if _TOKEN_PREFIX in text else logged(name, text)

@@ -21,7 +21,7 @@ class Needs(IntEnum):
     NOTHING = 0
     NODE = 1
     SPEC = 2
-    CLUSTER = 3  # the token, or a formed cluster: its root and EC2 need no token
+    CLUSTER = 3  # the token, or a formed cluster: calls to root and EC2 need no token
     TOKEN = 4  # to call other nodes
 
     @staticmethod
@@ -71,7 +71,7 @@ class Action(NamedTuple):
     """A pending action: its type, its target, and the retry interval in seconds."""
 
     spec: ActionSpec
-    topic: Topic  # what its attempts and troubles are kept under
+    topic: Topic  # the key for its attempts and troubles
     every: float
 
     @property

@@ -24,9 +24,9 @@ from musterd.preflight import instance_checks
 from musterd.state import cluster_peers, fences, fencing_proofs, queries, repairs, required
 from musterd.state.node_state import FencedMember, NodeState
 
-LOOK_AGAIN = 3.0  # seconds between looks at a fenced instance until it runs again
-ASK_AGAIN = 5.0  # seconds between reads of EC2 after it has denied a fence: answers can be old
-_SEEN = {"on", "off", "listed"}  # answers of a fence agent that can reach a member
+LOOK_AGAIN = 3.0  # seconds between polls of a fenced instance until it runs again
+ASK_AGAIN = 5.0  # seconds between polls after EC2 contradicts a fence: reads can be stale
+_SEEN = {"on", "off", "listed"}  # results of a fence agent that can reach a member
 
 
 async def rehearse(tools: Tools, state: NodeState) -> work.FencingRehearsed:
@@ -49,7 +49,7 @@ async def rehearse(tools: Tools, state: NodeState) -> work.FencingRehearsed:
         listed = await _described(tools, state, roster)
     _check_instances(state, (*cluster.members, *state.remotes), listed)
     tries = not stops_instances(spec) or fencing_proofs.tries(state)
-    # The conductor alone proves remote nodes.
+    # Only the conductor verifies fencing of remote nodes.
     tries = tries or bool(state.remotes and cluster_peers.conducts(state))
     if stops_instances(spec):
         if tries:

@@ -59,7 +59,7 @@ async def _recheck(tools: Tools, state: NodeState, _target: str, _: Progress) ->
         attributes = await cloud.attributes(alive)
     except CloudError as error:
         refused = error.kind is CloudErrorKind.REFUSED
-        # One refusal may be a role's keys that are being replaced, or a policy on its way.
+        # A single denial may be due to credential rotation or policy propagation.
         if refused and state.recheck_refused:
             _lost(error.problem)
         if TOPIC in state.troubles:

@@ -23,11 +23,11 @@ from musterd.status.addresses import names
 
 Due = Iterator[tuple[str, float]]
 
-HOLDERS_BEFORE = 15.0  # seconds between reads of who holds them while that keeps a cluster from it
+HOLDERS_BEFORE = 15.0  # seconds between reads of the holders while they block the founding
 HOLDERS_EVERY = 60.0  # and otherwise
-HOLDERS_DOUBTED = 10.0  # while EC2 names another holder than Pacemaker: the address has moved
-REACH_EVERY = 20.0  # seconds between calls of an address that has answered
-REACH_MISSED = 5.0  # and of one that has not
+HOLDERS_DOUBTED = 10.0  # while EC2 and Pacemaker disagree on the holder: the address has moved
+REACH_EVERY = 20.0  # seconds between probes of a reachable address
+REACH_MISSED = 5.0  # and of an unreachable one
 
 
 def _allocations_due(state: NodeState) -> Due:
@@ -190,7 +190,7 @@ async def _read_names(
         record = await zones.record_of(name)
         if not record and state.membership is not None and next_step.conductor(state):
             progress(RECORD_CREATED(name=name.name).sentence)
-            # Somebody may have deleted the record of a name that runs.
+            # The record of a running name may have been deleted externally.
             runs_on = queries.floating_node(state, name.name)
             there = (member.address for member in state.members if member.name == runs_on)
             await zones.create_record(name, next(there, node.address))

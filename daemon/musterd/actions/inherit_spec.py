@@ -25,7 +25,7 @@ from musterd.state.node_state import NodeState
 
 AGAIN = 5.0  # seconds between two attempts
 ANSWER_WITHIN = 2.5  # seconds; a call between nodes ends after four
-KEPT = 30.0  # seconds for which a signed spec waits for the newcomer's next call
+KEPT = 30.0  # seconds for which a signed spec is cached for the new node's next call
 
 
 def _due(state: NodeState) -> Iterator[tuple[str, float]]:

@@ -36,27 +36,27 @@ from musterd.status.hello import hello_of
 
 Due = Iterator[tuple[str, float]]
 
-# Seconds between hellos to a peer; news are sent at once.
+# Seconds between hellos to a peer; changes are sent at once.
 GREET_FORMING = 5.0
-PASSIVE = 1.3  # times as long the second of two nodes waits, so that the first one greets
-GREET_FAILED = 2.0  # at least, while forming and without an answer
+PASSIVE = 1.3  # interval factor for the second of two nodes, so that the first sends the hello
+GREET_FAILED = 2.0  # minimum after an unanswered hello, while forming
 READ_FORMED = 300.0  # EC2 poll interval for a healthy, formed cluster
-READ_ENDING = 2.0  # while resources wait for the end of an instance that is being terminated
+READ_ENDING = 2.0  # while resources wait for an instance to finish terminating
 SPEC_RETRY = 15.0  # seconds between reads of a spec that cannot be used
 SURVEY_EVERY = 30.0  # seconds between surveys of this node while forming
 SURVEY_DEVICE = 60.0  # with a quorum device: only the helper sees whether it votes
-SURVEY_FORMED = 300.0  # and once formed: somebody may have changed the stonith device
+SURVEY_FORMED = 300.0  # once formed: the stonith device may have been changed
 TOKEN_EVERY = 3600.0  # seconds between reads of the token's source
-TOKEN_DOUBTED = 60.0  # between two of them when the token may have changed
+TOKEN_DOUBTED = 60.0  # the same when the token may have changed
 NOTICES_EVERY = 30.0  # seconds; a Spot Instance has two minutes after its notice
-LIMITS_EVERY = 15.0  # seconds between looks at what EC2 does not let founders do
-LIMITS_WELL = 300.0  # the same if it lets them do everything
+LIMITS_EVERY = 15.0  # seconds between checks of the founders' EC2 limits
+LIMITS_WELL = 300.0  # the same if there are none
 PREFLIGHT_AFTER = 20.0  # seconds with the token; without problems the founders agree by then
-PREFLIGHT_LATE = 120.0  # and then they have work to do, which it would slow down
+PREFLIGHT_LATE = 120.0  # after this they have work to do, which preflight would slow down
 PREFLIGHT_EVERY = 60.0
 
 
-# --- who and what -----------------------------------------------------------------------------
+# --- identity, spec and token -----------------------------------------------------------------
 
 
 def _identity_due(state: NodeState) -> Due:
@@ -109,7 +109,7 @@ async def _read_spec(tools: Tools, _state: NodeState, _target: str, _: Progress)
         raise NoClusterError(problem) from off
     unsaid = settings.origins["cluster.size"] == DEFAULT
     if off is not None and unsaid and not isinstance(off, TagsOffError):
-        raise off  # a silent service is no answer: the tag may say another size
+        raise off  # no response is inconclusive: the tag may set another size
     if unsaid and (named := misspelled(given, SIZE_TAG)):
         settings = replace(settings, misread=(*settings.misread, *named))
     return SpecRead(tags, settings, tools.addresses_here(settings.spec))
@@ -135,24 +135,21 @@ def _survey_due(state: NodeState) -> Due:
         # offline one has been marked as leaving.
         whole = state.cluster is not None and not state.cluster.offline
         settled = state.formed and whole and not cluster_peers.is_behind(state)
-        settled = settled and not state.facts.moves  # they end without anything else to see
+        settled = settled and not state.facts.moves  # their removal causes no other visible change
         seldom = SURVEY_DEVICE if state.facts.device.algorithm else SURVEY_FORMED
         often = SURVEY_EVERY * (queries.sharing(state) if _founds_well(state) else 1.0)
         yield "", seldom if settled else often
 
 
 def _founds_well(state: NodeState) -> bool:
-    """Return True while a cluster forms that has quorum and all its nodes.
-
-    A larger one takes longer from there, and checking for obstacles would only slow it down.
-    """
+    """Return True while a forming cluster has quorum and all of its nodes."""
     cluster = state.cluster
     whole = cluster is not None and cluster.quorate and not cluster.offline
     return whole and queries.founding(state)
 
 
 def _works_on(state: NodeState) -> bool:
-    """Return True while the founding soon has another step for this node, which a survey delays."""
+    """Return True if this node soon has another founding step, which a survey would delay."""
     facts = state.facts
     return queries.founding(state) and facts is not None and not (facts.running and facts.trusted)
 
@@ -208,7 +205,7 @@ async def _read_token(tools: Tools, state: NodeState, _target: str, _: Progress)
 TOKEN = ActionSpec("token", _token_due, _read_token, Needs.SPEC, done=phases.TOKEN_READ, reports=1)
 
 
-# --- who else ---------------------------------------------------------------------------------
+# --- other instances --------------------------------------------------------------------------
 
 
 def _instances_due(state: NodeState) -> Due:
@@ -318,7 +315,7 @@ async def _read_notices(
 ) -> notices.NoticesRead:
     try:
         documents = await tools.ports.metadata.documents(interruption.PATHS)
-    except MetadataError:  # a formed cluster needs no metadata; what was announced stays
+    except MetadataError:  # a formed cluster needs no metadata; keep the known notices
         return notices.NoticesRead(state.notices, state.interruption)
     found = interruption.announced(documents)
     automatic = queries.spec_of(state).scheduled_events.mode is ScheduledEventsMode.STANDBY
@@ -353,7 +350,7 @@ def _greetings_due(state: NodeState) -> Due:
 def _since_greeted(state: NodeState, peer: str, topic: Topic) -> float:
     """Return the seconds from this node's last hello to the peer until the peer's last one."""
     heard, attempt = state.hellos.get(peer), state.attempts.get(topic)
-    if heard is None or attempt is None or attempt.began == -inf:  # there is news for it
+    if heard is None or attempt is None or attempt.began == -inf:  # it needs an update
         return 0.0
     return max(0.0, heard.at - attempt.began)
 
@@ -366,7 +363,7 @@ async def greet(tools: Tools, state: NodeState, peer: str, address: str = "") ->
     known = queries.peers(state).get(peer, "")
     answer = await tools.ports.peers.hello(peer, address or known, own)
     if known and answer.address != known:
-        # The founding decision is made of these addresses.
+        # The founding decision contains these addresses.
         differs = PEER_ADDRESS_DIFFERS(peer=peer, address=known, given=answer.address)
         raise PeerError(differs, rejected=True)
     return HelloReceived(peer, answer)
@@ -384,7 +381,7 @@ def _preflight_due(state: NodeState) -> Due:
         return
     patience = PREFLIGHT_AFTER if state.membership is None else PREFLIGHT_LATE
     if _founds_well(state) or not provisioned.reads_for_all(state):
-        patience *= queries.sharing(state)  # each tries the ways to all others
+        patience *= queries.sharing(state)  # each probes its paths to all others
     if state.moment.passed(state.token.read_at, patience):
         yield "", PREFLIGHT_EVERY
 

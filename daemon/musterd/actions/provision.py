@@ -21,10 +21,10 @@ from musterd.state.node_state import NodeState, SharedDisks
 
 Due = Iterator[tuple[str, float]]
 
-LOOK_BEFORE = 15.0  # seconds between looks at the volumes before founding
+LOOK_BEFORE = 15.0  # seconds between polls of the volumes before founding
 LOOK_MAKING = 3.0  # while one is still to be created, attached or seen
 LOOK_AFTER = 60.0
-SETTLED = 2.5  # seconds between two looks at EC2 that found no address, before one is allocated
+SETTLED = 2.5  # seconds between two empty EC2 lookups before an address is allocated
 
 
 # --- elastic addresses ------------------------------------------------------------------------

@@ -36,7 +36,7 @@ async def _offer(tools: Tools, state: NodeState, spare: str) -> Offer | None:
     try:
         token = await tools.ports.peers.offer(spare, state.hellos[spare].hello.address)
     except PeerError:
-        return None  # root then takes it for a possible member
+        return None  # root then treats it as a possible member
     return Offer(spare, token)
 
 

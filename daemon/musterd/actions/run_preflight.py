@@ -37,8 +37,8 @@ from musterd.preflight.observations import (
 from musterd.state import fencing_proofs, provisioned, queries
 from musterd.state.node_state import NodeState
 
-_LONGEST = 12.0  # seconds that any one part of an examination may take
-_ASKED = 2.0  # seconds that the asked side exchanges datagrams; the asking side until the answer
+_LONGEST = 12.0  # timeout in seconds of each part of the checks
+_ASKED = 2.0  # seconds the responder exchanges datagrams; the requester does until the reply
 _ARRIVING = 1.0  # seconds for the last datagrams to arrive
 
 Found = TypeVar("Found")
@@ -220,14 +220,14 @@ class Examiner:
             _, answer = await _tried(cloud.rehearse(action, resource, where), action)
             found[f"{action} with {resource}"] = answer
         for table, role in _routes(spec):
-            # As the agent does: EC2 refuses an instance's id where it has several interfaces.
+            # As the agent does: EC2 rejects the id of an instance with several interfaces.
             asking = cloud.rehearse("ec2:ReplaceRoute", table, state.node.interface_id, role=role)
             _, answer = await _tried(asking, "ec2:ReplaceRoute")
             found[f"ec2:ReplaceRoute with {table}"] = answer
         for name in spec.dns_names:
             if name.name in provisioned.unrecorded(state):
                 continue
-            # Creating what is there changes nothing, and Route 53 has no DryRun.
+            # Creating an existing record changes nothing, and Route 53 has no DryRun.
             asking = self._zones(state.node).create_record(name, state.node.address)
             action = preflight.CHANGES_NAME
             _, found[f"{action} of {name.name}"] = await _tried(asking, action)
@@ -247,7 +247,7 @@ class Examiner:
             there, (asked, answer) = await asyncio.gather(
                 self._tcp(state, address), _tried(self._ask(peer, address, nonce), peer)
             )
-            # The peer has answered, so it sends no more: what is still on its way arrives now.
+            # The peer has replied, so it has stopped sending: wait for datagrams in flight.
             await asyncio.wait({listening}, timeout=_ARRIVING)
             udp_back = listening.result() if listening.done() else False
         finally:

@@ -36,7 +36,7 @@ class SharedRuns(Generic[Answer]):
             self._next = asyncio.create_task(self._run())
             self._runs.add(self._next)
             self._next.add_done_callback(self._runs.discard)
-        return await asyncio.shield(self._next)  # a caller that leaves ends it for nobody else
+        return await asyncio.shield(self._next)  # cancelling one caller does not affect the others
 
     def close(self) -> None:
         """Cancel all runs."""

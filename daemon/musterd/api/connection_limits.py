@@ -15,10 +15,10 @@ from aiohttp import web
 from musterd.api.auth import credentials
 from musterd.api.refusal_log import CALL, Call, Refusals
 
-HANDSHAKE_SECONDS = 16.0  # as long as a busy peer goes on with it; asyncio's own limit is 60
+HANDSHAKE_SECONDS = 16.0  # as long as a busy peer keeps trying; asyncio's default is 60
 REQUEST_SECONDS = 15.0  # from the handshake to the end of the first request's header
-_QUEUE = 1024  # connections that wait in the kernel
-_ROOT = "uid 0"  # as a source: a crowd must not keep the administrator out
+_QUEUE = 1024  # listen backlog
+_ROOT = "uid 0"  # as a source: a flood must not lock out the administrator
 
 log = structlog.get_logger("musterd.access")
 
@@ -36,9 +36,9 @@ class Limits:
     of_one_source: int
 
 
-# An honest peer keeps a connection or two for a minute.
+# A legitimate peer keeps a connection or two for a minute.
 PEER_LIMITS = Limits(connections=128, of_one_source=16)
-# A local caller that was let in may have to wait for a processor before it asks.
+# An accepted local caller may have to wait for CPU before it sends its request.
 CONTROL_LIMITS = Limits(connections=256, of_one_source=256)
 
 
@@ -71,7 +71,7 @@ class LimitedSite(web.BaseSite):
         self._listener = listener
         self._limits = limits
         self._refusals = refusals
-        self._living: dict[socket.socket, str] = {}  # in the order they came -> their source
+        self._living: dict[socket.socket, str] = {}  # in arrival order -> their source
         self._tasks: set[asyncio.Task[None]] = set()
 
     @property
@@ -102,12 +102,12 @@ class LimitedSite(web.BaseSite):
     async def _accept(self) -> None:
         loop = asyncio.get_running_loop()
         while True:
-            await asyncio.sleep(0)  # others first: a crowd waits in the kernel, not as connections
+            await asyncio.sleep(0)  # yield, so that a flood waits in the kernel's backlog
             try:
                 connection, address = await loop.sock_accept(self._listener)
             except ConnectionAbortedError:
                 continue
-            except OSError as error:  # no descriptor is left, say
+            except OSError as error:  # such as running out of descriptors
                 log.warning("no connection can be accepted", why=str(error))
                 await asyncio.sleep(1)
                 continue
@@ -132,8 +132,8 @@ class LimitedSite(web.BaseSite):
             crowd = counts.most_common(1)[0][0]
             oldest = next(each for each, of in self._living.items() if of == crowd)
             del self._living[oldest]
-            with suppress(OSError):  # the other side was faster
-                oldest.shutdown(socket.SHUT_RDWR)  # its transport sees the end and cleans up
+            with suppress(OSError):  # the other side closed first
+                oldest.shutdown(socket.SHUT_RDWR)  # its transport sees EOF and cleans up
             self._tell_crowded(crowd)
         return True
 
@@ -145,7 +145,7 @@ class LimitedSite(web.BaseSite):
         """Hand a connection to the application, after its handshake."""
         loop, context = asyncio.get_running_loop(), self.context
         call = Call(source, lambda: self.context is context, loop.time())
-        CALL.set(call)  # for all that runs for this connection
+        CALL.set(call)  # inherited by all tasks of this connection
         tls = context is not None
         try:
             transport, _ = await loop.connect_accepted_socket(

@@ -26,8 +26,8 @@ from musterd.interfaces.engine_api import ControlDoor
 BODY_LIMIT = 16_384  # bytes
 BODY_SECONDS = 5.0
 LINES = "application/x-ndjson"
-STREAMS = 4  # followers of events at once, on each socket
-BEAT = 0.5  # seconds between the empty lines by which a follower knows that musterd is there
+STREAMS = 4  # concurrent event streams per socket
+BEAT = 0.5  # seconds between keep-alive empty lines on an event stream
 _LONGEST_PATH = 200  # characters of a path that go into the log
 
 _DESCRIPTION = Path(__file__).with_name("openapi.json")  # written by `make pages`
@@ -127,7 +127,7 @@ async def _stream(
     response.content_type = LINES
     await response.prepare(request)
     beating = asyncio.create_task(_beat(response)) if beat else None
-    with suppress(ConnectionResetError):  # the follower has left
+    with suppress(ConnectionResetError):  # the client has disconnected
         try:
             async for event in door.follow(since):
                 await response.write(adapter(Event).dump_json(event) + b"\n")
@@ -393,7 +393,7 @@ def control_applications(door: ControlDoor) -> tuple[web.Application, web.Applic
 
 
 def _application(door: ControlDoor, granted: set[Access]) -> web.Application:
-    # The audit is outermost: it sees refusals and errors as the answers they become.
+    # The audit is outermost: it sees rejections and errors as their final responses.
     application = web.Application(client_max_size=BODY_LIMIT, middlewares=[_audited, as_problems])
     application[_STREAMS] = _Streams()
     for route in (each for each in ROUTES if each.access in granted):
@@ -406,10 +406,11 @@ def _bound(
 ) -> Callable[[web.Request], Awaitable[web.StreamResponse]]:
     async def handle(request: web.Request) -> web.StreamResponse:
         if route.access is Access.ADMIN and (uid := caller_of(request).uid) != 0:
-            # The file mode says so already; a wrong mode must not be a way in.
+            # The socket's mode already enforces this, but a wrong mode must not grant access.
             return problem_response(403, messages.NOT_ROOT(uid=uid), "forbidden")
         if route.method == "POST" and await _has_body(request):
-            # A member that is named there, not in the query, would see this node leave instead.
+            # A member named in the body instead of the query would be ignored, and this node would
+            # leave.
             asked = f"{route.method} {route.path}"
             return problem_response(400, messages.BODY_NOT_EMPTY(request=asked), "request")
         return await route.handler(door, request)
@@ -423,7 +424,7 @@ async def _audited(request: web.Request, handler: Handler) -> web.StreamResponse
     if request.method in {"GET", "HEAD"}:
         return await handler(request)
     caller = caller_of(request)
-    status = web.HTTPInternalServerError.status_code  # unless there is an answer
+    status = web.HTTPInternalServerError.status_code  # unless there is a response
     try:
         response = await handler(request)
         status = response.status

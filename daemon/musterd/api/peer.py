@@ -15,8 +15,8 @@ from musterd.interfaces import peer_protocol, peer_sizes
 from musterd.interfaces.engine_api import PeerDoor
 from musterd.interfaces.peer_protocol import BODY_LIMIT, MISDIRECTED, Envelope, Kind, Offered
 
-BODY_SECONDS = 3.0  # aiohttp itself waits for the rest of a body for ever
-KEPT_SECONDS = 55.0  # after these the answer is the last one on its connection
+BODY_SECONDS = 3.0  # aiohttp has no timeout for the rest of a body
+KEPT_SECONDS = 55.0  # after this, the connection closes with the next response
 
 _DOOR = web.AppKey("door", PeerDoor)
 _REFUSALS = web.AppKey("refusals", Refusals)
@@ -66,7 +66,7 @@ async def _refuse(request: web.Request, handler: Handler) -> web.StreamResponse:
     except ValueError as error:
         status, kind, problem = 400, "malformed", REQUEST_MALFORMED(why=error)
     request.app[_REFUSALS].log(problem)
-    # The caller repeats `detail` alone.
+    # The caller reports only `detail`.
     return problem_response(status, replace(problem, why=problem.sentence), kind)
 
 
@@ -104,7 +104,7 @@ async def _spec(request: web.Request) -> web.Response:
     wanted = peer_protocol.read_spec_wanted(envelope.body)
     try:
         shared = await door.share_spec(peer, wanted.challenge)
-    except MusterError as error:  # the caller repeats `detail` alone
+    except MusterError as error:  # the caller reports only `detail`
         status = 409 if error.code == SPEC_NOT_SHARED.code else 503
         return problem_response(status, replace(error.problem, why=error.sentence), "spec")
     return _answer(door, peer, envelope, peer_protocol.spec_body(shared))

@@ -12,7 +12,7 @@ from muster_common.messages import peers as messages
 from muster_common.messages.message import Problem
 from musterd.security import cluster_token
 
-_QUIET = 60.0  # seconds in which one reason is logged once
+_QUIET = 60.0  # each reason is logged at most once in this many seconds
 _REMEMBERED = 256  # reasons; more within `_QUIET` are counted only
 _SHOWN = 300  # characters
 # OpenSSL's error reason -> a sentence.
@@ -45,7 +45,7 @@ class Call:
     asked: bool = False
 
 
-# Known to all that runs for a connection, from before its first byte.
+# Visible to all code that runs for a connection, from before its first byte.
 CALL: ContextVar[Call] = ContextVar("call")
 
 log = structlog.get_logger("musterd.access")

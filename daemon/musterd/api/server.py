@@ -11,9 +11,9 @@ from musterd.api.connection_limits import CONTROL_LIMITS, PEER_LIMITS, LimitedSi
 from musterd.api.refusal_log import Refusals
 from musterd.interfaces.peer_protocol import PORT
 
-_KEEPALIVE = 15.0  # also ends connections that never send a whole head; the default is an hour
-_PEER_KEEPALIVE = 45.0  # members greet each other every 30 s
-_SHUTDOWN = 1.0  # spent twice where a handler does not end
+_KEEPALIVE = 15.0  # also closes connections with an incomplete header; the default is an hour
+_PEER_KEEPALIVE = 45.0  # members exchange hellos every 30 s
+_SHUTDOWN = 1.0  # spent twice if a handler does not finish
 
 
 class PeerListener:
@@ -83,8 +83,8 @@ def _runner(application: web.Application, keepalive: float | None = None) -> web
         access_log=None,
         keepalive_timeout=keepalive or _KEEPALIVE,
         shutdown_timeout=_SHUTDOWN,
-        handler_cancellation=True,  # a follower that hung up must not keep its place
-        auto_decompress=False,  # nobody here compresses; a wrong one would be a server error
+        handler_cancellation=True,  # a disconnected client must free its stream
+        auto_decompress=False,  # no client compresses; bad data would be a server error
     )
 
 

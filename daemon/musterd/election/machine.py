@@ -53,9 +53,9 @@ from musterd.election.messages import (
     VoteRequest,
 )
 
-HEARTBEAT = 1.0  # seconds between a leader's repetitions
-PATIENCE = 4.0  # seconds without a message of the leader before others stand
-RANK_DELAY = 1.0  # seconds a founder lets each earlier one go first
+HEARTBEAT = 1.0  # seconds between a leader's heartbeats
+PATIENCE = 4.0  # seconds without a message from the leader before others stand for election
+RANK_DELAY = 1.0  # seconds a founder waits for each one ahead of it
 FIRST_DELAY = 0.1  # seconds the first of the roster waits
 
 Result = tuple[State, list[Effect]]
@@ -180,8 +180,8 @@ def _ask_for_votes(state: State) -> list[Effect]:
     requests: list[Effect] = [Send(peer, request) for peer in asked]
     if state.durable.decided is None:
         return requests
-    # A member that had not heard the decision when the leader died may see no roster now, and then
-    # it would vote for nobody.
+    # A member that missed the decision when the leader died may have no roster now, and would then
+    # not vote.
     return [*(_told(peer, state.durable.decided) for peer in asked), *requests]
 
 
@@ -205,7 +205,7 @@ def _peers_seen(state: State, seen: PeersSeen) -> Result:
     if state.durable.decided is not None:
         return state, []
     if before is None or seen.view is None or _votes_differ(before, seen.view):
-        # What was voted was for another roster or spec: none of it counts for this one.
+        # The votes were for another roster or spec, and do not count for this one.
         return _follow(state, leader="", deadline=None), []
     return _advance(state, seen.now) if leads(state) else (state, [])
 
@@ -285,7 +285,7 @@ def _vote_reply(state: State, sender: str, reply: VoteReply, now: float) -> Resu
         return _bump(state, reply.term), []
     stale = reply.term < state.durable.term or state.role is Role.FOLLOWER
     if reply.spent and not stale and _waits_to_hear(state, sender):
-        # It cannot be heard in this term, and while we lead nobody else begins another one.
+        # It cannot vote in this term, and no other node starts a new one while we lead.
         return _follow(state, leader="", deadline=None), []
     if stale or not reply.granted or sender not in _to_hear(state):
         return state, []
@@ -347,7 +347,7 @@ def _propose_reply(state: State, sender: str, reply: ProposeReply, now: float) -
     if not reply.accepted:
         if reply.held is None:
             return state, []
-        # Somebody holds a proposal of another roster that our majority did not know of.
+        # A node holds a proposal of another roster that our majority did not know of.
         state = replace(state, read_all=True, proposal=None, acks=frozenset())
         votes = tuple((voter, seen) for voter, seen in state.votes if voter != sender)
         state = replace(state, votes=(*votes, (sender, reply.held)))
@@ -390,12 +390,12 @@ def _outdated(state: State, decision: FoundingDecision) -> bool:
     held = state.durable.accepted
     if held is None:
         return False
-    # The same cluster of the same instances is decided, whatever they are called by now.
+    # Compare only uuid and instances: names may have changed since.
     return (held.proposal.uuid, held.proposal.roster) != (decision.uuid, decision.roster)
 
 
 def _learn(state: State, decision: FoundingDecision) -> State:
-    """Store the decision; votes for another roster make no leader of this one."""
+    """Store the decision; votes for another roster do not count for this one."""
     if electorate(state) != decision.roster:
         state = _follow(state, leader="", deadline=None)
     return replace(state, durable=replace(state.durable, decided=decision))
@@ -459,7 +459,7 @@ def _to_hear(state: State) -> tuple[str, ...]:
     return tuple(asked)
 
 
-# --- small moves ------------------------------------------------------------------------------
+# --- small transitions ------------------------------------------------------------------------
 
 
 def _told(peer: str, decision: FoundingDecision) -> Effect:

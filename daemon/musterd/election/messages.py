@@ -9,8 +9,8 @@ from pydantic import Field
 from muster_common.model.cluster import FoundingDecision, Member
 from muster_common.spec.bounds import InstanceId, Many, Sentence, Term, Word
 
-# The key of a proposal or decision in JSON, between nodes and in record.json. It is the word of the
-# first versions: nodes of different versions must understand each other during an upgrade.
+# The key of a proposal or decision in JSON, between nodes and in record.json. It keeps its original
+# name, because different versions must interoperate during an upgrade.
 DECISION_KEY = "decree"
 _Value = Annotated[FoundingDecision, Field(alias=DECISION_KEY)]
 
@@ -209,12 +209,12 @@ class State:
     view: View | None = None
     role: Role = Role.FOLLOWER
     leader: str = ""
-    # votes of the present term: voter -> what it had accepted
+    # votes of the current term: voter -> what it had accepted
     votes: tuple[tuple[str, Accepted | None], ...] = ()
-    read_all: bool = False  # a proposal unlike the one wanted was reported: hear everybody first
+    read_all: bool = False  # a different proposal was reported: wait for all nodes first
     proposal: FoundingDecision | None = None
     acks: frozenset[str] = frozenset()
     deadline: float | None = None  # when to stand for election unless a leader is heard
-    heartbeat: float = 0.0  # when the leader repeats itself
+    heartbeat: float = 0.0  # when the leader next resends
     fresh_uuid: str = ""
     fresh_seed: str = field(default="", repr=False)

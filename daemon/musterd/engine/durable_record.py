@@ -13,7 +13,7 @@ from musterd.state import fencing_proofs
 from musterd.state.moment import Moment
 from musterd.state.node_state import Fence, FencingProof, NodeState
 
-RETRY = 2.0  # seconds between attempts to write a record that could not be written
+RETRY = 2.0  # seconds between retries of a failed write
 
 
 class DurableRecord:
@@ -72,7 +72,7 @@ class DurableRecord:
     def keep(self, state: NodeState) -> bool:
         """Persist the durable part of a state. If this returns False, do not act on the state."""
         if self.broken is not None or not state.own_id:
-            return True  # this node takes part in nothing (yet)
+            return True  # with a broken record or no identity, this node takes no part
         part = _durable_part(state)
         # After a failed write the file may have either content, so it is written in any case.
         due = part != self._kept if self.unwritten is None else state.now >= self.retry_at

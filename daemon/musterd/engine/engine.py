@@ -29,14 +29,14 @@ from musterd.status.metrics import metrics_of
 from musterd.status.public_status import config_of, preflight_of
 
 SURVEY_WITHIN = 10.0  # max. seconds preflight waits for a fresh survey (usually 0.5 s)
-PEER_SURVEY_WITHIN = 2.5  # the same when a peer asks, which has its own timeout
+PEER_SURVEY_WITHIN = 2.5  # the same for a peer's request, which has its own timeout
 HELLO_WITHIN = 0.2  # seconds for a hello with the new facts to arrive
 
 
 class Engine(Loop):
     """One node's daemon. `run` ends only when cancelled; the other methods never block."""
 
-    # --- people -----------------------------------------------------------------------------
+    # --- administrators ---------------------------------------------------------------------
 
     def events(self, since: float) -> tuple[Event, ...]:
         """Return the retained events later than `since` (seconds from the daemon's start)."""

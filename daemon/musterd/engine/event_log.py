@@ -15,14 +15,14 @@ from musterd.interfaces.peer_protocol import Hello
 from musterd.interfaces.ports import Clock
 from musterd.status.timestamps import rfc3339
 
-KEPT = 2000  # events; a founding writes some dozens
-# A member can cause the other kinds as often as it likes: a token bucket for each kind, phase and
-# node bounds memory and the journal.
+KEPT = 2000  # events; a founding writes a few dozen
+# A member can trigger the other kinds at any rate: a token bucket for each kind, phase and node
+# bounds memory and the journal.
 UNLIMITED = frozenset({"action", "step"})
 BURST = 60  # events
 REFILL = 10.0  # seconds for one more event
 LONGEST = 1000  # characters of an event's sentence
-QUOTED = 300  # characters of what another node says
+QUOTED = 300  # characters quoted from another node
 
 log = structlog.get_logger("musterd")
 
@@ -94,7 +94,7 @@ class Journal:
 
     def node(self, hello: Hello, phase: Phase) -> None:
         """Record the progress of another node when its phase, step or reason has changed."""
-        reason = redact(hello.reason)[:QUOTED]  # half a secret would not be recognized
+        reason = redact(hello.reason)[:QUOTED]  # redact first: half a secret would not match
         doing = hello.step or reason
         if self._nodes.get(hello.instance_id) == (hello.phase, doing):
             return

@@ -97,7 +97,7 @@ class Loop:
         self._publish_status = publish
         self._inbox: asyncio.Queue[Incoming] = asyncio.Queue(maxsize=1024)
         self._agenda: tuple[Action, ...] = ()  # as of the last turn
-        self._changes_at = inf  # when time alone makes the last turn's answers untrue
+        self._changes_at = inf  # when the passage of time invalidates the last turn's results
         self._under_way: dict[Action, asyncio.Task[None]] = {}
         self._sending: set[asyncio.Task[None]] = set()
         self._last_hello: Hello | None = None
@@ -129,7 +129,7 @@ class Loop:
     def _become(self, state: NodeState) -> bool:
         """Adopt a state once it is durable; if this returns False, send nothing based on it."""
         if state == self._state and state.moment is self._state.moment:
-            return True  # the present one has answers cached
+            return True  # the current state has cached answers
         state = self._record.forget_captured(state)
         kept = self._record.keep(state)
         self._state = state if kept else self._state
@@ -137,7 +137,7 @@ class Loop:
         return kept
 
     def _happened(self, event: Event) -> bool:
-        """Adopt the state after an event; return False if nothing can follow from it."""
+        """Adopt the state after an event; return False if it needs no further processing."""
         now = self._now()
         before, news = self._state, event.is_news(self._state, now)
         self._become(event.reduce(before, now))
@@ -168,7 +168,8 @@ class Loop:
         due = self._wakes_at(now) - now
         write = self._published + PUBLISH_EVERY - now if self._unpublished else due
         try:
-            # Not wait_for: before Python 3.12 that can swallow the cancellation that ends us.
+            # Not wait_for: before Python 3.12 that can swallow the cancellation that stops the
+            # loop.
             async with asyncio.timeout(max(SHORTEST, min(due, write))):
                 incoming = await self._inbox.get()
         except TimeoutError:
@@ -373,7 +374,7 @@ class Loop:
         if self._state.formed or self._record.error is not None:
             return False
         if identity.follow_name(self._state, self._ports.host_name()) is not self._state:
-            return True  # no vote under the old name: the sender repeats what is lost
+            return True  # no vote under the old name; the sender retries
         if machine.usurps(before, sender, message):
             claim = phases.USURPER_IGNORED(instance=sender, term=message.term, leader=before.leader)
             self._say("peer", claim, instance_id=sender)
@@ -387,7 +388,7 @@ class Loop:
 
     def _step(self, event: PeersSeen | PeerSaid | Tick) -> None:
         if self._record.error is not None:
-            return  # a write has just failed: the election has not seen what came before
+            return  # a write has just failed, so the election has missed earlier events
         election = self._state.election
         if not election.own_id:
             election = replace(election, own_id=self._state.own_id)

@@ -26,7 +26,7 @@ from musterd.actions.steps import REBOOT, STEP, TAKE_SPEC
 from musterd.actions.validate_spec import VALIDATE
 from musterd.state.node_state import NodeState, Topic
 
-# In this order the helper serves those that need it.
+# The order in which actions get the helper.
 ACTIONS = (
     IDENTITY, SPEC, SURVEY, INHERIT_SPEC, VALIDATE,
     TOKEN, INSTANCES, GREET, LIMITS, PREFLIGHT, ELASTICS, DISKS, ALLOCATION,
@@ -34,7 +34,7 @@ ACTIONS = (
     REPAIR,
     RECHECK_FENCING,
 )  # fmt: skip
-BACK_OFF = (0.0, 1.0, 2.0, 4.0, 8.0, 15.0)  # seconds, by failures in a row; the last for any more
+BACK_OFF = (0.0, 1.0, 2.0, 4.0, 8.0, 15.0)  # seconds, by consecutive failures; the last repeats
 
 
 def agenda(state: NodeState) -> tuple[Action, ...]:

@@ -31,7 +31,7 @@ class InstancesRead(Event):
 
     def _after(self, state: NodeState) -> NodeState:
         if state.settings is None or state.settings.spec != self.spec:
-            return state  # asked for a spec that is no longer wanted
+            return state  # the result is for an outdated spec
         before = state.candidates
         found = discovery.candidates(self.instances, self.spec, state.own_id, before)
         reads = (*state.reads, Read(found.roster, state.now))[-KEPT_READS:]
@@ -42,7 +42,7 @@ class InstancesRead(Event):
 def _without_terminated(state: NodeState) -> NodeState:
     """Forget the hellos of terminated instances outside the cluster: they would never expire.
 
-    Not before the cluster is formed: then such a hello may be all that shows that there was one.
+    Only once formed: before that, such a hello may be the only evidence of an existing cluster.
     """
     ended = state.candidates.gone - {node.instance_id for node in cluster_peers.everybody(state)}
     hellos = {peer: hello for peer, hello in state.hellos.items() if peer not in ended}
@@ -84,7 +84,7 @@ class ElasticIpsFound(Event):
 
     def _after(self, state: NodeState) -> NodeState:
         if state.settings is None or state.settings.spec != self.spec:
-            return state  # the tags are there all the same
+            return state  # outdated spec; the tags remain in EC2
         missing = self.missing if next_step.conductor(state) else {}
 
         def updated(address: str, known: FloatingIp) -> FloatingIp:
@@ -164,7 +164,7 @@ class LimitsRead(Event):
 
     def _after(self, state: NodeState) -> NodeState:
         if state.settings is None or state.settings.spec != self.spec:
-            return state  # looked at for a spec that is no longer wanted
+            return state  # the result is for an outdated spec
         return evolve(state, limits=self.limits)
 
 
@@ -177,5 +177,5 @@ class DisksRead(Event):
 
     def _after(self, state: NodeState) -> NodeState:
         if state.settings is None or state.settings.spec.shared_disk != self.spec.shared_disk:
-            return state  # looked at for a spec that is no longer wanted
+            return state  # the result is for an outdated spec
         return evolve(state, disks=self.disks)

@@ -15,7 +15,7 @@ from musterd.events.repairs import Repaired
 from musterd.state import queries
 from musterd.state.node_state import Moving, NodeState
 
-_OLD = 120.0  # seconds after which a fence is no news
+_OLD = 120.0  # seconds after which a fence is too old to report
 
 
 @dataclass(frozen=True)
@@ -77,12 +77,12 @@ def _fenced_after(state: NodeState, fence: PastFence, wall: float) -> str:
         return ""
     ended += outages.ROUNDING if ended.is_integer() else 0.0
     seconds = state.now - left.noticed - max(0.0, wall - ended)
-    return f"{seconds:.1f}" if seconds > 0 else ""  # else the fence made it leave
+    return f"{seconds:.1f}" if seconds > 0 else ""  # else the fence caused the loss
 
 
 def _of_nodes(before: NodeState, after: NodeState, wall: float) -> Iterator[News]:
     if before.cluster is None or after.cluster is None:
-        return  # nobody saw when it happened
+        return  # the time of the change is unknown
     for node in sorted(after.lost - before.lost):
         state = str(after.cluster.node(node).state)
         yield News("lost", messages.NODE_LOST(node=node), {"node": node, "state": state})

@@ -60,7 +60,7 @@ def with_spec(state: NodeState, tags: Tags, settings: Settings, here: Set[str]) 
     settings = settings.in_edition(edition.of_cluster(state))
     spec, before = settings.spec, state.settings.spec if state.settings else None
     if before is not None and _discovers_otherwise(before, spec):
-        # Listed under another name; only what EC2 called terminated stays known.
+        # Discovery has changed; keep only the instances that EC2 reported as terminated.
         state = evolve(state, candidates=Candidates(gone=state.candidates.gone), reads=())
     same_disks = before is not None and before.shared_disk == spec.shared_disk
     return evolve(
@@ -124,7 +124,7 @@ class SurveyDone(Event):
             return state
         if next_step.of(state).step is not None:
             return state
-        return mended(state, {Topic("step")})  # it failed at its very end: the survey shows it done
+        return mended(state, {Topic("step")})  # it failed late: the survey shows it done
 
 
 def _with_terminated(state: NodeState, facts: NodeFacts) -> NodeState:
@@ -160,7 +160,7 @@ class TokenRead(Event):
     """The token was read from its source, and the peer port is open."""
 
     text: str = field(repr=False)
-    names: tuple[str, ...] = ()  # of all that are trusted, this one's first
+    names: tuple[str, ...] = ()  # of all trusted tokens, this one's first
 
     def _after(self, state: NodeState) -> NodeState:
         before = state.token

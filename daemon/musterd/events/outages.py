@@ -15,8 +15,8 @@ from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState, Outage
 
 ROUNDING = 0.5  # seconds; Pacemaker truncates its times to whole ones
-# Before 2.1.10 and 3.0.1, Pacemaker asks systemd every two seconds whether a unit has started, and
-# records the time of its last question as that of the start (`action_complete`, execd_commands.c).
+# Before 2.1.10 and 3.0.1, Pacemaker polls systemd every two seconds for a unit's start, and records
+# the last poll as the start time (`action_complete`, execd_commands.c).
 SYSTEMD_POLL = 2.0
 
 
@@ -84,7 +84,7 @@ def _group(state: NodeState, address: str) -> list[ClusterResource]:
     for one in shown:
         if one.id == own or one.group == group != "":
             if one.disabled:
-                break  # what follows it in the group is not started either
+                break  # later members of the group are not started either
             found.append(one)
     return found
 

@@ -19,7 +19,7 @@ from musterd.state.node_state import (
     ReceivedHello,
 )
 
-SAME_READ = 1.0  # seconds by which a hello's way may shift the time of the read it reports
+SAME_READ = 1.0  # seconds by which a hello's latency may shift the time of the read it reports
 STRANGERS_KEPT = 16
 
 Followed = TypeVar("Followed", bound=Moving)
@@ -35,12 +35,12 @@ class HelloReceived(Event):
     def _after(self, state: NodeState) -> NodeState:
         received, token = ReceivedHello(self.hello, state.now), state.token
         if token is not None and self.hello.tokens not in {(), token.names}:
-            # One is being exchanged for another: who has not read that yet does it now.
+            # A token rotation is in progress: reread the token if this node is behind.
             state = evolve(state, token=replace(token, doubted=True))
         return evolve(state, hellos={**state.hellos, self.peer: received})
 
     def is_news(self, before: NodeState, now: float) -> bool:
-        """Return False if it repeats the last one in time, from the same read of EC2."""
+        """Return False for a timely repeat of the last hello, from the same read of EC2."""
         last, received = before.hellos.get(self.peer), ReceivedHello(self.hello, now)
         if last is None or received.at - last.at > RECENT:
             return True
@@ -99,7 +99,7 @@ class StrangerCalled(Event):
         return evolve(state, strangers=dict(latest))
 
     def is_news(self, before: NodeState, now: float) -> bool:
-        """Return False if it called a moment ago as well."""
+        """Return False if it has also called very recently."""
         last = before.strangers.get(self.instance_id)
         return last is None or now - last > STRANGER_FOR
 
@@ -117,8 +117,8 @@ class ClusterSeen(Event):
             state,
             cluster=self.cluster,
             supervision=self.supervision,
-            # Members came or went, or the cluster stopped: survey who is who. Or somebody holds
-            # something: survey who does.
+            # Survey again if the membership changed, the cluster stopped, or a temporary state was
+            # set (to learn by whom).
             facts_stale=state.facts_stale
             or (
                 state.formed

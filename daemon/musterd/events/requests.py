@@ -47,7 +47,7 @@ class JoinAsked(Event):
             node_stale=not identity.name_is_final(state),
             spec_stale=True,
             facts_stale=state.facts_stale or not state.formed,
-            # What was seen before must not found a cluster now.
+            # Outdated facts must not be used to found a cluster.
             facts=state.facts if state.membership is not None else None,
         )
 

@@ -45,7 +45,7 @@ from musterd.election.messages import (
 VERSION: Literal[1] = 1
 BODY_LIMIT = 65_536  # bytes
 PORT = 7224  # TCP
-MISDIRECTED = 421  # RFC 9110: ask again on another connection; this one is of an earlier token
+MISDIRECTED = 421  # RFC 9110: retry on a new connection; this one uses an earlier token
 
 Kind = Literal["hello", "message", "probe", "offer", "status", "spec"]
 Shape = TypeVar("Shape")
@@ -71,7 +71,7 @@ class Hello:
     roster_age: Seconds
     spec_digest: Word
     spec_keys: ByWord[Word]
-    uuid: Uuid  # of the cluster this node knows to be decided, "" before
+    uuid: Uuid  # of the decided cluster, "" until this node knows it
     facts: NodeFacts | None  # None until the first survey
     online: Many[Word]  # names this node's Pacemaker counts as online
     # fencing proven from here: member's instance id -> how, and when
@@ -80,22 +80,22 @@ class Hello:
     reaches: Many[Word]  # floating addresses it has reached on another node, over mutual TLS
     real: ByWord[WallTime] = field(default_factory=dict)  # id -> when really fenced
     real_for: Word = ""  # the fingerprint of the fencing these prove
-    disks: Many[VolumeId] = ()  # shared disks that its kernel shows
-    fence_me: bool = False  # it has seen all others fenced, and asks for the same
+    disks: Many[VolumeId] = ()  # shared disks visible to its kernel
+    fence_me: bool = False  # it has seen all others fenced, and requests its own fence
     awaits: Many[InstanceId] = ()  # nodes that it has fenced for a proof and not seen back yet
-    # the members of the formed cluster, as this node knows them; nobody before
+    # the members of the formed cluster, as this node knows them; empty until then
     members: Many[WireMember] = ()
     conductor: bool = False  # whether this node acts for the cluster
     # The spec that the cluster follows (as spec_keys), if the sender has read another one. Only the
-    # conductor's is believed.
+    # conductor's is trusted.
     applied: ByWord[Word] = field(default_factory=dict)
-    # instances that it has yet to hear, as the election's leader, before it may propose
+    # instances that the leader must still hear from before it may propose
     unheard: Many[InstanceId] = ()
     step: Word = ""  # the verb that `reason` is about, "" for none
     code: Word = ""  # of the message that matters most in `reason`
     tokens: Many[Word] = ()  # names of the cluster tokens that it trusts, the issuing one first
     remotes: Many[WireMember] = ()  # the cluster's remote nodes; only members send them
-    misses: Many[Word] = ()  # floating addresses that do not answer it, although their node does
+    misses: Many[Word] = ()  # floating addresses it cannot reach, although their node responds
     spec_sources: Word = ""  # `Settings.sources`; "" from a release that cannot share its spec
 
 
@@ -118,10 +118,10 @@ class Probed:
     """The peer's results from probing the sender's ports, and its clock."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
-    tcp: ByWord[Contact]  # port -> what became of its attempt
-    heard: bool | None  # whether the datagram came; None when its port is taken
-    asked_at: WallTime  # its wall clock when the request came
-    answered_at: WallTime  # and when it answered
+    tcp: ByWord[Contact]  # port -> result of the connection attempt
+    heard: bool | None  # whether the datagram arrived; None if its port is in use
+    asked_at: WallTime  # its wall clock when the request arrived
+    answered_at: WallTime  # and when it responded
 
 
 @dataclass(frozen=True)

@@ -328,7 +328,7 @@ class Record:
     joining: FoundingDecision | None = None
     left: bool = False
     instance_id: str = ""  # of the writer: an image may carry the file to another instance
-    remotes: tuple[Member, ...] = ()  # the cluster's nodes of Pacemaker Remote
+    remotes: tuple[Member, ...] = ()  # the cluster's remote nodes
 
 
 class Store(Protocol):

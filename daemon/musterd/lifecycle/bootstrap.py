@@ -38,12 +38,12 @@ class Founding:
     cluster: ClusterState | None
     conductor: bool
     wanted: tuple[str, ...]  # resource ids the spec asks for
-    stragglers_late: bool  # the last member was waited for long enough
+    stragglers_late: bool  # the wait for the last member has timed out
     need_proof: bool  # fencing is still to be proven from here
     pushed: bool  # this node has just pushed the configuration: it may not show yet
-    gone: frozenset[str] = frozenset()  # instance ids that EC2 calls terminated
-    unmade: Problems = ()  # what of EC2 must be known before the configuration is built
-    unseen: Problems = ()  # which member does not show a shared disk yet
+    gone: frozenset[str] = frozenset()  # instance ids that EC2 reports as terminated
+    unmade: Problems = ()  # EC2 resources still needed to build the configuration
+    unseen: Problems = ()  # members that do not see a shared disk yet
     # resource id -> the resources without which it does not start
     needs: Mapping[str, frozenset[str]] = field(default_factory=dict)
 
@@ -72,7 +72,7 @@ def after(verb: Verb, facts: NodeFacts) -> NodeFacts:
     """
     match verb:
         case Verb.PREPARE:
-            stub = facts.corosync is CorosyncConfig.STUB  # a member's own stays where it is
+            stub = facts.corosync is CorosyncConfig.STUB  # a member's own is kept
             left = CorosyncConfig.ABSENT if stub else facts.corosync
             return replace(facts, prepared=True, corosync=left)
         case Verb.LAY:
@@ -108,8 +108,8 @@ def next_step(now: Founding) -> NextStep:
             return found
     if not configured(now.cluster, now.wanted):
         waiting = NextStep(waiting_for=settled(now.cluster, now.wanted))
-        # While Pacemaker elects its DC, processors idle; afterwards the agents need them. The
-        # conductor has the configuration to build and to push at once.
+        # While Pacemaker elects its DC the CPUs are idle; afterwards the agents need them. The
+        # conductor must build and push the configuration first.
         return waiting if now.conductor else own_rest(facts, need_proof=now.need_proof) or waiting
     return own_rest(facts, need_proof=now.need_proof) or _settled(now, founded)
 
@@ -210,7 +210,7 @@ def _runs(instances: list[ClusterResource], cluster: ClusterState) -> bool:
 
 
 def _start(now: Founding, founded: Membership) -> NextStep:
-    """Corosync is started once a majority of the founders could follow at once."""
+    """Start Corosync once a majority of the founders is ready to follow."""
     laid = {now.own_id} | {
         peer for peer, facts in now.peers.items() if facts.laid and peer in founded.roster
     }
@@ -257,6 +257,7 @@ def _settled(now: Founding, founded: Membership) -> NextStep:
     name = next((m.name for m in founded.members if m.instance_id == now.own_id), "")
     if now.cluster is not None and name not in now.cluster.online:
         return NextStep(waiting_for=(phases.MEMBERS_AWAITED(members=name),))
-    # What waits for the fence of a terminated founder is the formed cluster's to see to.
+    # Resources that wait for the fence of a terminated founder are handled once the cluster is
+    # formed.
     started = not terminated(founded, now.cluster, now.gone)
     return NextStep(waiting_for=settled(now.cluster, now.wanted, now.needs, started=started))

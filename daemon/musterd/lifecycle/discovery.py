@@ -13,10 +13,10 @@ from muster_common.model.cloud import Instance, InstanceState
 from muster_common.model.cluster import Candidates, Read
 from muster_common.spec.schema import Spec, StaticPeer
 
-CONFIRM_AFTER = 2.0  # seconds two equal reads must lie apart
+CONFIRM_AFTER = 2.0  # minimum seconds between two matching reads
 STAGGER = 2.2  # seconds by which later instances of one launch delay their first read
 READ_EVERY = 10.0  # seconds between a node's own reads while forming
-STALE_AFTER = 60.0  # seconds after which a read confirms nothing any more
+STALE_AFTER = 60.0  # seconds after which a read is too old to confirm anything
 
 _NOTHING = Candidates()
 

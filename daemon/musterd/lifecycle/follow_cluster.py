@@ -131,7 +131,7 @@ def _joined(state: NodeState) -> tuple[NodeState, Problem | None]:
     own = Member(state.own_id, state.node.name, state.node.address)
     joining = membership.joining(own, reported)
     if cluster_peers.lists_as_remote(state):
-        joining = reported  # it belongs to the cluster, and is no member
+        joining = reported  # it belongs to the cluster, but is not a member
     if joining == present:
         return state, None
     return evolve(state, membership=joining, joining=True), messages.JOINS(members=_names(joining))
@@ -181,7 +181,7 @@ def _changed(state: NodeState, *, removed: bool) -> NodeState:
     return evolve(
         state,
         removed=removed,
-        facts_stale=True,  # what was found so far was compared with other members
+        facts_stale=True,  # the existing facts were compared with other members
         proofs={one: proof for one, proof in state.proofs.items() if one in roster},
     )
 

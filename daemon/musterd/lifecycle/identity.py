@@ -19,7 +19,7 @@ from muster_common.spec.schema import is_host_name, names_a_host
 from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState
 
-# What must be read below /latest/meta-data/; {mac} is the primary interface's.
+# Paths to read below /latest/meta-data/; {mac} is the primary interface's.
 PATHS = {
     "instance_id": "instance-id",
     "launch_index": "ami-launch-index",
@@ -48,7 +48,7 @@ def node_from(documents: Mapping[str, str], host_name: str) -> Node:
     values = {key: documents.get(key, "").strip() for key in PATHS}
     absent = [PATHS[key] for key in values if not values[key] and key not in OPTIONAL]
     if absent == _OF_IPV4:
-        # In an IPv6-only subnet these two, and only these, are absent for good.
+        # In an IPv6-only subnet these two, and only these, are absent permanently.
         instance, subnet = values["instance_id"], values["subnet_id"]
         raise UnfitError(IPV4_MISSING(instance=instance, subnet=subnet))
     if absent:

@@ -10,7 +10,7 @@ from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState, Topic
 
 TOPIC = Topic("inherit-spec")
-ATTEMPTS = 10  # some two minutes; then a node whose spec says the same joins with its own files
+ATTEMPTS = 10  # about two minutes; then a node with an equivalent spec joins with its own files
 
 
 def source(state: NodeState) -> Hello | None:
@@ -42,7 +42,7 @@ def obstacle(state: NodeState) -> Problems:
     lasts = failed is not None and (failed.fatal or (attempt and attempt.failures >= ATTEMPTS))
     if giver is not None and not lasts:
         return (SPEC_INHERITING(member=giver.name),)
-    # Without quorum nobody shares a spec or adds a node, and a survivor may need this one's offer.
+    # Without quorum no node shares a spec or adds a node, and a survivor may need this one's offer.
     laid = state.facts is not None and state.facts.laid
     if not (keys or _digests_differ(state)) or not (laid or cluster_peers.conductor_hello(state)):
         return ()

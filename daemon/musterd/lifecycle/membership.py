@@ -29,8 +29,8 @@ from muster_common.spec.schema import may_join_as
 from muster_common.tables.remote import LARGEST, can_be
 from musterd.lifecycle.bootstrap import own_rest
 
-OUTDATED_PATIENCE = 45.0  # seconds in which members by themselves come to list the same ones
-UNLISTED_PATIENCE = 60.0  # seconds an admitted node waits for the cluster to name it
+OUTDATED_PATIENCE = 45.0  # seconds for the members' lists to converge on their own
+UNLISTED_PATIENCE = 60.0  # seconds an admitted node waits for the cluster to list it
 
 
 @dataclass(frozen=True)
@@ -50,7 +50,7 @@ class Remotes:
 
     nodes: tuple[Member, ...] = ()
     most: int = 0
-    members: int = LARGEST  # a cluster with as many takes the next instance as a remote node
+    members: int = LARGEST  # at this size, the next instance joins as a remote node
     # Those that have asked to join for too long: their disk was replaced.
     blank: tuple[str, ...] = ()
 
@@ -70,20 +70,20 @@ class Register:
     membership: Membership
     own_id: str
     cluster: ClusterState
-    newcomers: tuple[Newcomer, ...]  # those heard lately
-    formed: Set[str]  # members that say they are formed; this node among them
-    gone: Set[str]  # instances that EC2 calls terminated
-    asked: Set[str]  # members whose administrator asked that they leave
-    automatic: bool  # whether a terminated member is removed unasked
-    lingering: tuple[str, ...] = ()  # instances that only the fencing map still knows
-    outdated: tuple[str, ...] = ()  # members that have listed other members for too long
+    newcomers: tuple[Newcomer, ...]  # those heard from recently
+    formed: Set[str]  # members that report `formed`, including this node
+    gone: Set[str]  # instances that EC2 reports as terminated
+    asked: Set[str]  # members whose removal an administrator requested
+    automatic: bool  # whether a terminated member is removed automatically
+    lingering: tuple[str, ...] = ()  # instances that remain only in the fencing map
+    outdated: tuple[str, ...] = ()  # members whose member list has differed for too long
     # Members that have asked to join for too long: their disk was replaced, or they never heard of
     # the founding. pcs adds only nodes that are not listed, so each is removed first.
     blank: tuple[str, ...] = ()
     device: DeviceVote = NO_DEVICE
     remotes: Remotes = NO_REMOTES
-    confirmed: Set[str] = frozenset()  # terminated, and their fence has ended a moment ago
-    recovering: bool = False  # Pacemaker is starting what a fenced node ran
+    confirmed: Set[str] = frozenset()  # terminated, and their fence has just completed
+    recovering: bool = False  # Pacemaker is recovering a fenced node's resources
 
 
 def next_change(now: Register) -> NextStep:
@@ -135,7 +135,7 @@ def _change(now: Register) -> NextStep:
         _admit(now),
         _refused(now),
     )
-    # What waits, or only a person can end, must keep nothing else from being done.
+    # A step that is waiting, or needs an administrator, must not block the others.
     waiting = next((one for one in found if one != NextStep()), NextStep())
     return next((one for one in found if one.step is not None), waiting)
 
@@ -217,7 +217,7 @@ def member_step(facts: NodeFacts | None, *, need_proof: bool) -> NextStep:
         return NextStep(Step(Verb.START, phases.CLUSTER_STOPPED()))
     if not facts.running:
         return NextStep()
-    # A move to another edition or fence agent can ask for it after the founding.
+    # A change of edition or fence agent can require it after the founding.
     if not facts.prepared and any(one.code == FENCE_AWS_UNLIMITED.code for one in facts.unprepared):
         return NextStep(Step(Verb.PREPARE, phases.NOT_PREPARED()))
     return own_rest(facts, need_proof=need_proof) or NextStep()
@@ -238,7 +238,7 @@ def compatible(cluster: str, newcomer: str) -> bool:
 def _outside(facts: NodeFacts, barred: Problems) -> NextStep:
     if facts.offered:
         return NextStep(waiting_for=(messages.ADDITION_AWAITED(),))
-    if facts.is_remote:  # pcs was cut off after it had started Pacemaker Remote here
+    if facts.is_remote:  # pcs was interrupted after starting Pacemaker Remote here
         return NextStep(Step(Verb.WITHDRAW, phases.JOIN_CUT_OFF()))
     if barred:
         return NextStep(waiting_for=barred)
@@ -291,7 +291,7 @@ def _start_over(now: Register, member: Member) -> NextStep:
 def _admit(now: Register) -> NextStep:
     """Add the first node that has requested to join and may, once every member is online and done.
 
-    A cluster that has its members adds a remote node, which no member has to know from a file.
+    A full cluster adds it as a remote node, which needs no change to the members' files.
     """
     inside = {*now.membership.roster, *now.remotes.ids}
     outside = (one for one in now.newcomers if one.instance_id not in inside)
@@ -395,8 +395,8 @@ def _expel(now: Register, member: Member, why: Problem) -> NextStep:
     return NextStep(Step(Verb.EXPEL, why, member.instance_id))
 
 
-# --- remote nodes: without a vote and without files that list the members, they come and go
-# whatever members are away
+# --- remote nodes: they have no vote and no member list, so they can join and leave while members
+# are offline
 
 
 def remote_step(facts: NodeFacts, *, online: bool) -> NextStep:

@@ -196,8 +196,8 @@ def need_proof(state: NodeState) -> bool:
     remotes = {node.instance_id for node in state.remotes} - leaving
     if others - proven or (cluster_peers.conducts(state) and remotes - proven):
         return True
-    # The node that was to ask EC2 for this one too may have died before it could. A daemon that has
-    # just started does not know yet who has the same role, and who is there.
+    # The node that was to make the dry run for this one may have died first. A daemon that has just
+    # started does not know yet which nodes share its role, or which are online.
     described = any(one.instance_id == state.own_id for one in state.candidates.known)
     if state.cluster is None or not described or not fencing_proofs.tries(state):
         return False

@@ -33,7 +33,7 @@ from musterd.state.evolve import evolve
 from musterd.state.node_state import STRANGER_FOR, NodeState, Topic, once
 from musterd.state.queries import greeted, peers
 
-REACH = 1_000_000  # terms; a founder that stands alone begins one every few seconds: weeks
+REACH = 1_000_000  # terms; weeks' worth for a lone founder, which starts one every few seconds
 CLIMB_EVERY = 1.0  # seconds
 
 
@@ -78,7 +78,7 @@ def within_reach(state: NodeState, message: Message) -> tuple[NodeState, Message
         return state, message
     if state.now - state.climbed_at < CLIMB_EVERY:
         return state, None
-    # It says nothing but that there is such a term.
+    # This reply only conveys the term.
     return evolve(state, climbed_at=state.now), VoteReply(farthest, granted=False)
 
 
@@ -132,13 +132,13 @@ def disagreement(state: NodeState) -> Problems:
         return mistaken
     found = state.candidates
     if not found.roster:
-        # Callers first: "launch more" is the wrong advice where the others exist.
+        # Callers first: "launch more" is the wrong advice if the others exist.
         few = (*_unlisted_callers(state), *found.trouble) or (phases.EC2_AWAITED(),)
-        # Other founders may wait for a silent one alone: they have seen the whole roster before
-        # somebody lost its tag; this node never has.
+        # Other founders may be waiting only for a silent one: they saw the whole roster before an
+        # instance lost its tag, and this node never did.
         return (*few, *_silence(state, greeted(state)))
     others = [peer for peer in found.roster if peer != state.own_id]
-    # A silent founder is silent for all: named first, every node names the same one.
+    # Report a silent founder first, so that every node names the same one.
     if hindered := obstacle(state) or _silence(state, others):
         return hindered
     if unfit := _unfit_name(state, others):
@@ -201,7 +201,7 @@ def obstacle(state: NodeState) -> Problems:
         trouble = state.troubles.get(allocation) or state.troubles.get(Topic("holders"))
         if trouble is not None:
             return (trouble.problem,)
-        # What is to be allocated comes later.
+        # Addresses that muster allocates come later.
         unknown = address.elastic_ip not in {None, ALLOCATE} and not ip.allocation
         if ip.holder is None or unknown:
             return (phases.HOLDER_AWAITED(address=address.private_ip),)

@@ -33,7 +33,7 @@ def follow(state: NodeState) -> NodeState:
         state = evolve(state, was_conductor=conducts, spec_stale=state.spec_stale or conducts)
     hello = cluster_peers.dc_hello(state)
     keys = (hello.applied or hello.spec_keys) if hello is not None else state.applied
-    if keys != state.applied:  # it may stand on disk already
+    if keys != state.applied:  # it may already be on disk
         state = replace(_with_applied(state, keys), spec_stale=keys != settings.keys)
     return state if state.applied else _with_applied(state, settings.keys)
 

@@ -22,10 +22,10 @@ from musterd.state import cluster_peers, fencing_proofs, queries
 from musterd.state.evolve import evolve
 from musterd.state.node_state import FenceTest, NodeState, Topic, Trouble, once
 
-CONFIRMATIONS = 4  # reads of EC2 that must deny a restart: answers can be old
+CONFIRMATIONS = 4  # EC2 reads that must show no restart: reads can be stale
 PATIENCE = 600.0  # seconds a fenced member may take to come back
 _ON_THE_WAY = (Phase.FOUNDING, Phase.JOINING)
-ASKED_WITHIN = 60.0  # seconds; a member asks again in each hello
+ASKED_WITHIN = 60.0  # a member repeats the request in each hello
 
 
 @once
@@ -66,7 +66,7 @@ def returned(state: NodeState) -> str:
         name, heard = names.get(instance_id, ""), state.hellos.get(instance_id)
         if heard is None or heard.hello.facts is None or name not in online:
             continue
-        # A remote node sees members alone, and those only while it is connected.
+        # A remote node sees only members, and those only while it is connected.
         seen = heard.hello.online if instance_id in remotes else name in heard.hello.online
         if heard.hello.facts.boot_id not in {"", fenced.boot_id} and seen:
             return instance_id
@@ -128,7 +128,7 @@ def check(state: NodeState) -> NodeState:
     # A member that was terminated or removed does not come back.
     fenced = {member: one for member, one in state.fenced.items() if member in members}
     for member in [m for m, one in fenced.items() if one.denials >= CONFIRMATIONS]:
-        del fenced[member]  # no fence rebooted it: it is fenced again
+        del fenced[member]  # the fence did not reboot it: fence it again
         trouble = Trouble(messages.FENCE_UNCONFIRMED(instance=member))
         state = evolve(state, troubles={**state.troubles, Topic("fence"): trouble})
     if len(fenced) < len(state.fenced):
@@ -237,7 +237,7 @@ def _awaited_by_others(state: NodeState) -> Iterator[str]:
     """Yield the nodes whose proof another member is about to give.
 
     Such a node is online before its fencer has queried EC2 about it. If the conductor has changed
-    meanwhile, the new one would take it for a node that nobody has fenced.
+    meanwhile, the new one would treat it as not yet fenced.
     """
     for member in state.members:
         heard = state.hellos.get(member.instance_id)

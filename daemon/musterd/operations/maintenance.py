@@ -20,7 +20,7 @@ from muster_common.model.reboot_mark import Stage
 from musterd.state import cluster_peers, queries
 from musterd.state.node_state import NodeState
 
-MARKED = 60.0  # seconds within which Pacemaker shows that root has asked for a reboot
+MARKED = 60.0  # seconds for root's reboot mark to appear in Pacemaker
 
 
 @dataclass(frozen=True)
@@ -240,8 +240,8 @@ def _rebooting(state: NodeState, cluster: ClusterState, request: Request) -> tup
     if left:
         held = pinned.on_nodes(cluster, left, f"reboot {', '.join(left)}")
         return "running", (held or messages.REBOOTS_AWAITED(nodes=", ".join(left)),)
-    # Root marks the nodes only after musterd has agreed. If the mark stays away, the reboot was
-    # over before this musterd started, and it is asked for the rest.
+    # Root marks the nodes only after musterd has agreed. If the mark never appears, the reboot
+    # finished before this musterd started, and the request is for the remaining steps.
     if not request.marked and not state.moment.passed(request.at, MARKED):
         return "running", (messages.PACEMAKER_TO_FOLLOW(),)
     return "done", (messages.WORK_DONE(),)

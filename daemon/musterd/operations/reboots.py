@@ -46,7 +46,7 @@ def check(state: NodeState) -> NodeState:
     """Return the state without the remains of a completed, cancelled or failed reboot."""
     mark = state.cluster.reboots.get(state.own_name) if state.cluster is not None else None
     if state.reboot_begun and mark is not None and mark.stage in {Stage.ASKED, Stage.FAILED}:
-        state = evolve(state, reboot_begun=False)  # the next one is another
+        state = evolve(state, reboot_begun=False)  # reset for the next reboot
     marked = state.cluster is not None and state.cluster.reboots
     if marked or TOPIC not in state.troubles or next_step_of(state).step is not None:
         return state
@@ -99,7 +99,7 @@ def _next(state: NodeState, cluster: ClusterState) -> NextStep:
         for node in everybody
         if node.instance_id != state.own_id and not _is_formed(state, node.instance_id)
     ]
-    # A node that is on standby already is the next one: no second one may join it.
+    # A node already on standby goes next, so that two are never on standby at once.
     asked = [name for name in asked if name in cluster.standby] or asked
     if waiting := {*under_way, *_away(state, cluster, asked[0]), *joining}:
         return NextStep(waiting_for=(messages.REBOOTS_AWAITED(nodes=", ".join(sorted(waiting))),))
@@ -119,7 +119,7 @@ def _next(state: NodeState, cluster: ClusterState) -> NextStep:
             name in cluster.online,  # a remote node has no vote to lose
         ),
     )
-    # Before an event of EC2, whatever can move is moved.
+    # Before an EC2 event, move whatever can move.
     problem = pinned.on_nodes(cluster, [node], f"reboot {node}")
     if problem is not None and not cluster.reboots[node].event:
         return NextStep(waiting_for=(problem,))

@@ -1,4 +1,4 @@
-"""Checks of what a cluster needs on a bad day, though it forms without: see AWS's SAP guides."""
+"""Checks of what a cluster needs in a failure, but not to form: see AWS's SAP guides."""
 
 from collections.abc import Iterator
 

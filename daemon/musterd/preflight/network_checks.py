@@ -17,7 +17,7 @@ from musterd.preflight.observations import (
 )
 
 CLOCK_WARNING = 2.0  # seconds; the logs of two nodes can no longer be compared
-CLOCK_ERROR = 240.0  # seconds; AWS refuses requests signed 300 s away from its own time
+CLOCK_ERROR = 240.0  # seconds; AWS rejects requests with a clock skew of 300 s
 
 
 def ports(seen: Observations) -> Iterator[Problem]:

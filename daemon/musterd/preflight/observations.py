@@ -10,7 +10,7 @@ from muster_common.spec.schema import Spec
 
 TCP_PORTS = {2224: "pcsd", 7224: "musterd"}
 UDP_PORT = 5405  # knet
-REMOTE_PORT = 3121  # Pacemaker Remote; nothing listens there before a node is a remote one
+REMOTE_PORT = 3121  # nothing listens until the node becomes a remote node
 DEVICE_PORTS = {2224: "pcsd", 5403: "corosync-qnetd"}  # of a quorum device
 
 

@@ -80,7 +80,7 @@ def authority(token: Token, cluster: str) -> Authority:
     key = derive_private_key(scalar, SECP256R1())
     public = key.public_key()
     identifier = _key_identifier(public)
-    # The key id keeps two authorities of one cluster apart while tokens are exchanged.
+    # The key id distinguishes a cluster's two authorities during a token rotation.
     name = _common_name(f"musterd {cluster} {identifier.digest.hex()[:12]}")
     certificate = (
         x509.CertificateBuilder()

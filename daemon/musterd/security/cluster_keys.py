@@ -4,7 +4,7 @@ from dataclasses import dataclass, field
 
 from musterd.security.cluster_token import Token, derive
 
-_KEY_BYTES = 256  # both authkeys: what `pcs cluster setup` makes
+_KEY_BYTES = 256  # both authkeys, as in `pcs cluster setup`
 
 
 @dataclass(frozen=True)

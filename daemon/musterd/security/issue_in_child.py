@@ -10,7 +10,8 @@ from muster_common.errors import PeerError
 from muster_common.messages.peers import CERTIFICATE_NOT_MADE
 from musterd.security.cluster_token import Token
 
-# With -I the child would look in the interpreter's own folders only; it gets ours as arguments.
+# With -I the child would search only the interpreter's own directories; ours are passed as
+# arguments.
 _PROGRAM = """\
 import sys
 sys.path[:] = sys.argv[1:]
@@ -71,7 +72,7 @@ async def mint(
         if child.returncode is None:
             child.kill()
     if child.returncode != 0:
-        # The last line only: a traceback names no values, but there is no need to try.
+        # Report only the last line: a traceback shows no values, but there is no need to risk it.
         lines = complaint.decode("utf-8", "replace").strip().splitlines()
         raise _failed(lines[-1] if lines else f"exit status {child.returncode}")
     return Minted(**json.loads(made))

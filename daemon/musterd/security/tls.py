@@ -24,7 +24,7 @@ class Credentials:
     own_id: str
     authority: str  # the issuing authority's name; it holds its key's id, and no secret
     issuer: Token = field(repr=False)
-    tokens: tuple[str, ...]  # the names of those whose authorities are believed, the issuer first
+    tokens: tuple[str, ...]  # names of the tokens with trusted authorities, the issuer first
     server: ssl.SSLContext = field(repr=False)
     client: ssl.SSLContext = field(repr=False)
 
@@ -82,7 +82,7 @@ class Tls:
         minted = await mint(token, trusted, cluster, own_id, now)
         server = _context(ssl.PROTOCOL_TLS_SERVER)
         server.sslobject_class = _reporting(self._judged, self._doubted)
-        # A resumed session would outlive the exchange of the token.
+        # A resumed session would outlive a token rotation.
         server.num_tickets = 0
         client = _context(ssl.PROTOCOL_TLS_CLIENT)
         client.sslobject_class = _reporting(lambda _error: None, self._doubted)
@@ -112,7 +112,7 @@ class Tls:
         try:
             for context in (mine.server, mine.client):
                 _present(context, minted.leaf)
-        except OSError as error:  # no descriptor is left, say
+        except OSError as error:  # such as running out of descriptors
             why = error.strerror or error
             raise PeerError(CERTIFICATE_NOT_LOADED(why=why), rejected=False) from error
 
@@ -159,7 +159,7 @@ def _reporting(
             try:
                 super().do_handshake()
             except (ssl.SSLWantReadError, ssl.SSLWantWriteError):
-                raise  # not over yet
+                raise  # not finished yet
             except ssl.SSLError as error:
                 judged(error)
                 if _strangers(error):

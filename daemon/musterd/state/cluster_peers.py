@@ -80,7 +80,7 @@ def recent_conductors(state: NodeState) -> set[str]:
 def is_removed_while_away(state: NodeState) -> bool:
     """Return True if this node has no quorum and was removed from the cluster while offline.
 
-    Its files alone do not show it: nobody could change them while it was off.
+    Its files alone do not show it: they could not be updated while it was off.
     """
     if not state.formed or (state.cluster is not None and state.cluster.quorate):
         return False

@@ -25,14 +25,14 @@ from musterd.state.node_state import Fence, NodeState
 
 START = "start-fenced"  # the kind of action that starts one
 # Seconds from a fence until its instance is started. Pacemaker may fence a node a second time if it
-# hears of the loss before it hears of the fence (ADR 7). That costs nothing while the node is off.
+# learns of the loss before the fence (ADR 7). That costs nothing while the node is off.
 SETTLED = 3.0
 # Seconds from a fence for which the start waits until all resources run again. A node that joins
 # makes Pacemaker's DC cancel the recovery and plan it again (`do_dc_join_offer_one`, 2.1.5).
 RECOVERED = 30.0
 DC_LATE = 60.0  # seconds after which the other members start it as well
-# Seconds for which EC2 may show that an instance runs as before its fence. If it still does then,
-# the fence itself has started it again: an older cluster is configured so.
+# Seconds for which EC2 may still show an instance as running after its fence. After that, the fence
+# itself must have restarted it, as older clusters are configured to do.
 ANSWERS_LAG = 60.0
 RETURN = 300.0  # seconds that a member may take from its fence until it is back
 SHOWN = 5.0  # seconds until this node sees the end of a fence that it has confirmed
@@ -66,7 +66,7 @@ def noted(state: NodeState, before: ClusterState | None) -> NodeState:
 def to_start(state: NodeState) -> Iterator[str]:
     """Yield the instance ids of the fenced nodes whose restart this node must ensure.
 
-    Not those that are to leave or are terminated: nobody waits for them. Members start them.
+    Leaving and terminated nodes are excluded: they are not expected back. Members do the starting.
     """
     if state.removed or state.settings is None or cluster_peers.is_remote(state):
         return

@@ -14,9 +14,9 @@ from musterd.state import cluster_peers, fences
 from musterd.state.evolve import evolve
 from musterd.state.node_state import FencingProof, NodeState, once
 
-TRIED = "permissions"  # EC2 was asked by DryRun from here, and the agent for its status
-SHARED = "status"  # the agent was; the DryRun was another node's
-_AHEAD = 300.0  # seconds by which a member's clock may be ahead; AWS refuses who is further off
+TRIED = "permissions"  # this node made the DryRun and checked the agent's status
+SHARED = "status"  # this node checked the agent's status; another made the DryRun
+_AHEAD = 300.0  # seconds by which a member's clock may be ahead; AWS rejects a larger skew
 
 
 @once
@@ -96,8 +96,8 @@ def tries(state: NodeState) -> bool:
 def _is_there(state: NodeState, member: str) -> bool:
     if member == state.own_id or state.recent(member) is not None:
         return True
-    # A daemon that has just started has heard nobody yet, while Pacemaker knows who is online. Of a
-    # formed cluster the others may have been rebooted along with this node, and still be booting.
+    # A daemon that has just started has no hellos yet, while Pacemaker knows which nodes are
+    # online. In a formed cluster, the others may have rebooted with this node and still be booting.
     unheard = state.formed and member not in state.hellos
     if unheard and not state.moment.passed(state.started, fences.RETURN):
         return True
@@ -114,7 +114,7 @@ def tried(state: NodeState, member: str) -> frozenset[str]:
         if one == state.own_id:
             proofs = rehearsed(state.proofs)
         asked = {target for target, (how, _) in proofs.items() if how == TRIED}
-        found |= asked | ({one} if asked else set())  # who asks for others names itself as well
+        found |= asked | ({one} if asked else set())  # a dry run includes its caller
     return frozenset(found)
 
 

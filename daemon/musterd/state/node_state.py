@@ -87,7 +87,7 @@ class Token:
 
     text: str = field(repr=False)
     read_at: float  # monotonic seconds
-    doubted: bool = False  # it may have been exchanged: read it again
+    doubted: bool = False  # it may have been rotated: read it again
     names: tuple[str, ...] = ()  # of all tokens that are trusted, this one's first
 
 
@@ -108,7 +108,7 @@ class FencedMember:
     boot_id: str  # its boot before that
     started: float  # when EC2 had started it (seconds since 1970)
     at: float  # when the fence was done (monotonic seconds)
-    denials: int = 0  # how often EC2 said, since it booted, that it was not started again
+    denials: int = 0  # reads since its boot in which EC2 showed no restart
 
 
 @dataclass(frozen=True)
@@ -117,7 +117,7 @@ class Fence:
 
     at: float  # when it was done (seconds since 1970)
     noticed: float  # when this node learned of it (monotonic seconds)
-    started: bool = False  # EC2 has started the instance since: if it is off, somebody stopped it
+    started: bool = False  # EC2 has started it since: if it is off, it was stopped externally
 
 
 @dataclass(frozen=True)
@@ -126,9 +126,9 @@ class FenceTest:
 
     operation: str
     targets: tuple[str, ...]  # instance ids, this node's own last
-    since: float  # proofs after this (seconds since 1970) are its own
+    since: float  # proofs after this time (seconds since 1970) belong to this test
     failure: Problems = ()  # why nothing more is fenced
-    done: bool = False  # for good: a proof that expires later does not begin it again
+    done: bool = False  # final: a proof that expires later does not restart it
 
 
 @dataclass(frozen=True)
@@ -146,8 +146,8 @@ class ApplyRequest:
 class Moving:
     """An address or name that Pacemaker moves between nodes."""
 
-    # The node where Pacemaker last had it started and since when, since when it is not (monotonic),
-    # and whether that node was lost.
+    # The node where Pacemaker last started it, when it started and stopped (monotonic), and whether
+    # that node was lost.
     runs_on: str = ""
     runs_since: float | None = None
     down_since: float | None = None
@@ -170,7 +170,7 @@ class NameRecord(Moving):
 
     name: DnsName
     record: str | None = None  # in Route 53, "" for no record; None: not read
-    resolved: str = ""  # what this node's resolver answers, "" for nothing
+    resolved: str = ""  # this node's resolver result, "" for none
 
 
 @dataclass(frozen=True)
@@ -181,13 +181,13 @@ class FloatingIp(Moving):
     elastic_ip: str = ""  # "" for none, or none yet
     allocation: str = ""  # the elastic address's allocation id
     missing_since: float | None = None  # when EC2 first had no elastic address for it (monotonic)
-    # The instance that has it; of an overlay address what its route tables say. None: not read.
+    # The instance that holds it (for an overlay address, per its route tables). None: not read.
     holder: str | None = None
-    elastic_holder: str | None = None  # where the elastic address leads
+    elastic_holder: str | None = None  # the Elastic IP's target
     missing_tables: tuple[str, ...] = ()  # its route tables that do not exist
     here: bool = False  # this node's kernel has it
     reached: bool = False  # this node has reached it on another one
-    unreachable: bool = False  # its node answers this one, but not at this address
+    unreachable: bool = False  # its node is reachable, but not at this address
 
     @property
     def faults(self) -> tuple[Problem, ...]:
@@ -206,18 +206,18 @@ class FloatingIp(Moving):
 class SharedDisks:
     """The shared disks of the spec, as EC2 and this node's kernel show them."""
 
-    read: bool = False  # whether EC2 was asked at all
-    volumes: Mapping[str, Volume] = field(default_factory=dict)  # by what the disk is called
+    read: bool = False  # whether EC2 was queried at all
+    volumes: Mapping[str, Volume] = field(default_factory=dict)  # by disk name
     faults: tuple[Problem, ...] = ()  # why disks must not be attached
-    visible: tuple[str, ...] = ()  # volumes that this node's kernel shows
+    visible: tuple[str, ...] = ()  # volumes visible to this node's kernel
 
 
 @dataclass(frozen=True)
 class Limits:
     """The limits that EC2 imposes on instances regardless of their IAM role."""
 
-    about: frozenset[str] = frozenset()  # the instances that were looked at
-    errors: Problems = ()  # what keeps them from founding or joining a cluster
+    about: frozenset[str] = frozenset()  # the instances that were checked
+    errors: Problems = ()  # problems that block founding or joining a cluster
 
 
 @dataclass(frozen=True)
@@ -226,7 +226,7 @@ class Validation:
 
     subject: str = ""  # identifies the spec
     problems: Problems = ()
-    refused: bool = False  # the problems are the spec's, and need a person
+    refused: bool = False  # the problems are in the spec, and need an administrator
 
 
 @dataclass(frozen=True)
@@ -277,13 +277,13 @@ class NodeState:
     tags: Tags | None = None
     settings: Settings | None = None
     spec_stale: bool = True  # read the sources (again)
-    conflict: Problems = ()  # why the spec cannot be carried out on this network
+    conflict: Problems = ()  # why the spec cannot be implemented on this network
     validation: Validation = field(default_factory=Validation)
     token: Token | None = None
     facts: NodeFacts | None = None
     facts_stale: bool = True  # survey before doing anything
-    facts_assumed: bool = False  # what the last step made true; survey before `formed`
-    surveying: bool = False  # the helper looks at this node now
+    facts_assumed: bool = False  # predicted from the last step; survey before `formed`
+    surveying: bool = False  # a survey is in progress
 
     # --- EC2
     candidates: Candidates = field(default_factory=Candidates)
@@ -294,8 +294,8 @@ class NodeState:
     disks: SharedDisks = field(default_factory=SharedDisks)
     limits: Limits = field(default_factory=Limits)
 
-    notices: Problems = ()  # what EC2 will do to this instance
-    # The id of what it will do within minutes, "" for nothing; None: not read yet.
+    notices: Problems = ()  # EC2's scheduled events for this instance
+    # The id of an interruption due within minutes, "" for none; None: not read yet.
     interruption: str | None = None
 
     # --- peers
@@ -305,16 +305,16 @@ class NodeState:
 
     # --- the cluster this node founds, asks to join, or belongs to
     membership: Membership | None = None
-    remotes: tuple[Member, ...] = ()  # its nodes of Pacemaker Remote, which are no members
+    remotes: tuple[Member, ...] = ()  # its remote nodes, which are not members
     joining: bool = False  # this node asks to join it
     formed: bool = False  # this node belongs to it, and it is complete
-    removed: bool = False  # the members took this node out: it joins again only when asked to
+    removed: bool = False  # the members removed this node: it rejoins only on request
     listed: bool = False  # the members count this node among them
     mismatch_since: float | None = None  # when a member first listed others, or none at all
-    offer: str = field(default="", repr=False)  # the token by which pcsd lets the conductor in
+    offer: str = field(default="", repr=False)  # the conductor's token for this node's pcsd
     files_since: float | None = None  # while joining: when the cluster's files were first seen here
-    was_conductor: bool = False  # this node acted for the formed cluster when it last looked
-    # The spec that the cluster was last made to follow: dotted key -> short hash.
+    was_conductor: bool = False  # this node was the formed cluster's conductor at the last check
+    # The spec last applied to the cluster: dotted key -> short hash.
     applied: Mapping[str, str] = field(default_factory=dict)
     cluster: ClusterState | None = None
     supervision: Supervision | None = None  # None: not read yet
@@ -324,33 +324,33 @@ class NodeState:
 
     # --- the helper's work, and fencing
     step: Step | None = None  # being performed by the helper now
-    progress: str = ""  # the helper's latest sentence on it
+    progress: str = ""  # the helper's latest progress message
     pushed_at: float | None = None  # when this node last pushed the configuration
     proofs: Mapping[str, FencingProof] = field(default_factory=dict)  # by instance id
     fenced: Mapping[str, FencedMember] = field(default_factory=dict)  # by instance id
     fences: Mapping[str, Fence] = field(default_factory=dict)  # the latest, by instance id
     rechecked_at: float | None = None  # when the daily dry run last succeeded (monotonic)
-    recheck_refused: bool = False  # EC2 has refused it since
+    recheck_refused: bool = False  # EC2 has denied it since
     # terminated instance -> when this node told Pacemaker that it is off (monotonic)
     confirmed: Mapping[str, float] = field(default_factory=dict)
     fence_ended: float | None = None  # when Pacemaker last knew a lost node to be off (monotonic)
-    repair: RepairResult = field(default_factory=RepairResult)  # root's latest answer
+    repair: RepairResult = field(default_factory=RepairResult)  # root's latest result
     repair_asked: tuple[object, ...] = ()  # the situation that it is about
 
-    # --- what administrators asked for on this node
+    # --- administrators' requests on this node
     fence_test: FenceTest | None = None  # the latest
     apply_request: ApplyRequest | None = None  # the latest
     reboot_begun: bool = False  # the helper has begun a planned reboot of this node
-    avoided: str = ""  # the interruption for which this node has asked to run no resources
+    avoided: str = ""  # the interruption for which this node has requested evacuation
 
-    # --- how it goes
-    preflight: tuple[Check, ...] = ()  # the latest look at what the cluster needs, while forming
+    # --- progress
+    preflight: tuple[Check, ...] = ()  # the latest preflight results, while forming
     troubles: Mapping[Topic, Trouble] = field(default_factory=dict)
     attempts: Mapping[Topic, Attempt] = field(default_factory=dict)
     outlook: Outlook = Outlook(Phase.STARTING, (phases.STARTED(),))
     phase_since: float = 0.0  # wall time the phase was entered
 
-    # To questions that are asked `once`; each new state begins without.
+    # Cached results of `once` functions; each new state starts empty.
     answers: dict[object, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
 
     @property

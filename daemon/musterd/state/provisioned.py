@@ -15,7 +15,7 @@ from muster_common.spec.schema import ALLOCATE, Address, Spec
 from muster_common.tables import shared_disks
 from musterd.state.node_state import FloatingIp, NodeState, Topic
 
-_READERS = 3  # founders that read what EC2 tells all alike
+_READERS = 3  # founders that read the EC2 data that is the same for all
 _WATCHED = 5  # founders that all read each other's limits; with more, each reads its own
 
 

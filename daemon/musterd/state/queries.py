@@ -13,8 +13,8 @@ from musterd.state.node_state import NodeState, Topic, once
 
 GREETED_NEXT = 16  # instances greeted beside members and founders: as many as a cluster can have
 
-# States in which an instance gives its addresses up. A stopped one keeps them (EC2's user guide),
-# so a caller from there has been started since, and EC2's answers lag or leave it out.
+# States in which an instance releases its addresses. A stopped one keeps them (EC2 user guide), so
+# a caller from there has been started since, and EC2's data is stale or incomplete.
 _LEAVING = {InstanceState.SHUTTING_DOWN, InstanceState.TERMINATED}
 
 

@@ -11,7 +11,7 @@ from musterd.state import cluster_peers, fences
 from musterd.state.node_state import NodeState, once
 
 KIND = "repair"  # of the action
-CHANGED = 1.0  # seconds between two looks while things change
+CHANGED = 1.0  # seconds between checks while the state is changing
 PENDING = 15.0  # while time alone may change root's decision
 ABSENT = 60.0  # while a member is absent
 WHOLE = 900.0  # otherwise

@@ -14,7 +14,7 @@ from musterd.state import cluster_peers, fencing_proofs
 from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState, once
 
-_CAN_WAIT = ("roster_age", "reason", "code", "online")  # for the next regular hello
+_CAN_WAIT = ("roster_age", "reason", "code", "online")  # these can wait for the next regular hello
 
 
 @once

@@ -12,7 +12,7 @@ from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState, Topic
 from musterd.status.timestamps import rfc3339
 
-# Made once: the tag may be on thousands of instances that run no musterd.
+# Created once: the tag may be on thousands of instances that run no musterd.
 _UNHEARD = phases.PEER_UNHEARD()
 
 
@@ -67,7 +67,7 @@ def _node(
             tokens=state.token.names if state.token is not None else (),
         )
     if cluster_peers.is_remote(state) and member in state.remotes:
-        # Remote nodes say hello to members alone; an older hello would only mislead.
+        # Remote nodes send hellos only to members; an older hello would mislead.
         online_there = member.name in online
         return NodeStatus(peer, member.name, member.address, "", "", online_there, "")
     heard = state.hellos.get(peer)

@@ -21,9 +21,9 @@ from musterd.state.node_state import RECENT, NodeState, Outlook, Topic, Trouble
 from musterd.status import stack
 from musterd.status.problems import absence, without_quorum
 
-SEEN_WITHIN = 20.0  # seconds after the daemon's start until Pacemaker must have answered
+SEEN_WITHIN = 20.0  # seconds after the daemon's start by which Pacemaker must respond
 ELECTED_WITHIN = 20.0  # seconds with the token; without problems there is a leader by then
-STUCK_AFTER = 5  # failures of a founding's step in a row, which take half a minute
+STUCK_AFTER = 5  # consecutive failures of a founding step, which take half a minute
 PAIR = 2  # members
 
 
@@ -51,7 +51,7 @@ def outlook(state: NodeState) -> Outlook:
 def _first_trouble(state: NodeState) -> Trouble | None:
     """Return the failure that prevents the node from reading its identity or spec."""
     kinds = ["store", "identity", "spec"]
-    if state.token is None:  # else it could not be read again, and the known one stays in use
+    if state.token is None:  # otherwise a reread failed, and the known token stays in use
         kinds.append("token")
     found = (state.troubles.get(Topic(kind)) for kind in kinds)
     return next((trouble for trouble in found if trouble is not None), None)
@@ -149,7 +149,7 @@ def _electing(state: NodeState) -> Problem:
     if leader is not None and leader.hello.phase is Phase.ELECTING and leader.hello.unheard:
         return phases.LEADER_WAITS(node=leader.hello.name, reason=leader.hello.reason)
     if state.token is not None and state.moment.passed(state.token.read_at, ELECTED_WITHIN):
-        # Only some founders read who has the addresses, and only itself what EC2 lets it do.
+        # Only some founders read the address holders, and each knows only its own EC2 limits.
         for peer in state.candidates.roster:
             hello = state.recent(peer)
             if hello is not None and hello.phase is Phase.WAITING:
@@ -164,7 +164,7 @@ def _founding(state: NodeState) -> Outlook:
         return Outlook(Phase.FAILED, _for_good(state, ahead.blocked))
     troubles = (state.troubles.get(Topic(kind)) for kind in ("step", "fence", "fenced"))
     failed = next((trouble for trouble in troubles if trouble is not None), None)
-    if failed is not None and not ahead.waiting_for:  # else it is not what keeps the node now
+    if failed is not None and not ahead.waiting_for:  # otherwise it is not the current blocker
         found: Problems = (failed.problem,)
         attempt = state.attempts.get(Topic("step"))
         lasts = failed.fatal or (attempt is not None and attempt.failures >= STUCK_AFTER)
@@ -312,4 +312,4 @@ class Since:
             then = datetime.fromisoformat(before.since).timestamp()
         except ValueError:
             return wall
-        return min(then, wall)  # a clock that was set back in between
+        return min(then, wall)  # the clock may have been set back

@@ -40,12 +40,12 @@ _SHOWN_AS_REASON = frozenset({"identity", "spec", "token", "store"})
 # Groups of checks that are reported elsewhere, or cannot hold up a founding.
 _NOT_FINDINGS = frozenset({"musterd", "monitoring", "host", "auto-recovery"})
 
-_MISTAKES = 10  # of the spec that are listed
-_MOVE = 60.0  # seconds until every node and EC2 have said where an address is, also on a busy node
+_MISTAKES = 10  # spec errors to list
+_MOVE = 60.0  # seconds for all nodes and EC2 to report an address's location, even under load
 
 
 def _is_over(state: NodeState, topic: Topic) -> bool:
-    """Return True if what failed is no longer needed: a start, or a call of an address."""
+    """Return True if the failed action is no longer needed: a start, or an address probe."""
     if topic.kind == "reach":
         return queries.floating_node(state, topic.target) in {"", state.own_name}
     return topic.kind == fences.START and topic.target not in fences.to_start(state)
@@ -78,7 +78,7 @@ def _awaited_stopped(state: NodeState) -> Iterator[Problem]:
         yield phases.AWAITED_STOPPED(instances=" ".join(stopped))
 
 
-# What is said of a state that somebody began -> its kind, and the parameter that names it.
+# Message code of a temporary state -> its kind, and the parameter that names its subject.
 _HELD = {
     NODE_ON_STANDBY.code: ("standby", "node"),
     NODE_IN_MAINTENANCE.code: ("maintenance", "node"),
@@ -117,7 +117,7 @@ def _troubles(state: NodeState) -> Iterator[Problem]:
         if not _is_shown_as_reason(state, topic):
             yield trouble.problem.having(Severity.ERROR if trouble.fatal else Severity.WARNING)
     if not state.formed:
-        for problem in state.outlook.problems[1:]:  # `next` says what to do about the first
+        for problem in state.outlook.problems[1:]:  # `next` has the fix for the first
             if problem.fix and problem.severity is not Severity.OK:
                 yield problem
         for check in state.preflight:
@@ -191,7 +191,7 @@ def _members(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
 
 
 def without_quorum(state: NodeState) -> Problem:
-    """Return the loss of quorum. Its general advice gives way to root's, and to `terminated`."""
+    """Return the loss of quorum; advice from root or `terminated` replaces the generic fix."""
     problem, gone = phases.CLUSTER_NOT_QUORATE(), state.candidates.gone
     online = state.cluster.online if state.cluster is not None else ()
     away = {member.instance_id for member in state.members if member.name not in online}
@@ -272,7 +272,7 @@ def _misplaced(state: NodeState, running: Set[str]) -> Iterator[Problem]:
 
 
 def _has_moved(state: NodeState, known: Moving | None) -> bool:
-    """Return True if Pacemaker has had something on its node for less than a minute."""
+    """Return True if Pacemaker placed it on its node less than a minute ago."""
     since = known.runs_since if known is not None else None
     return since is not None and not state.moment.passed(since, _MOVE)
 
@@ -281,7 +281,7 @@ def _held(cluster: ClusterState) -> Iterator[Problem]:
     """Yield the disabled and the unmanaged resources, each once."""
     for name in dict.fromkeys(one.disabled for one in cluster.resources if one.disabled):
         yield RESOURCE_DISABLED(resource=name)
-    if cluster.maintained:  # which is said already, and leaves nothing managed
+    if cluster.maintained:  # already reported, and makes everything unmanaged
         return
     unmanaged = (
         resource.unmanaged

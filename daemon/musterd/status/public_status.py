@@ -109,7 +109,7 @@ def _resources(state: NodeState) -> tuple[ResourceStatus, ...]:
 def _held(state: NodeState) -> tuple[HeldStatus, ...]:
     """Return the current administrative states; the next survey adds who set them."""
     known = {(one.kind, one.name): one for one in (state.facts.held if state.facts else ())}
-    # crm_mon shows bans alone; what `move` prefers comes with the survey.
+    # crm_mon shows only bans; the preferences left by `move` come from the survey.
     preferred = {one for one in known if one[1].startswith("cli-prefer-")}
     found = ((one, known.get(one)) for one in sorted(queries.held(state.cluster) | preferred))
     return tuple(

@@ -33,14 +33,14 @@ def fences(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
 
 
 def strangers(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
-    """Yield the unclean or pending nodes that only Pacemaker knows; they hold it up too."""
+    """Yield the unclean or pending nodes that only Pacemaker knows; they block it too."""
     known = {node.name for node in cluster_peers.everybody(state)}
     for node in cluster.nodes:
         if node.name not in known and node.state is NodeCondition.UNCLEAN:
             yield health.STRANGER_UNSETTLED(node=node.name, state=node.state)
         elif node.name not in known and node.state is NodeCondition.UNSETTLED:
             yield health.STRANGER_UNSETTLED(node=node.name, state="pending").having(
-                Severity.WARNING  # a newcomer, for a moment
+                Severity.WARNING  # normal briefly for a new node
             )
 
 

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 _PAGE = 200
 # An account may start 1000 instances at once, and then two a second (EC2 API, request throttling).
-# What is denied for one instance of a cluster is denied for all: its policy names their tag.
+# A denial for one instance of a cluster applies to all, because the policy matches their tag.
 STARTED = 8
 _SCALING_GROUP = "aws:autoscaling:groupName"  # EC2 Auto Scaling user guide, "Tag your groups"
 # EC2 may list instances in these states without an interface.
@@ -56,7 +56,7 @@ class Ec2(Cloud):
     def __init__(self, aws: Aws, *, vpc_id: str) -> None:
         self._aws = aws
         self._vpc_id = vpc_id
-        self._types: dict[str, InstanceType] = {}  # what a type can have never changes
+        self._types: dict[str, InstanceType] = {}  # a type's limits never change
 
     @override
     async def instances(self, tag: str, value: str) -> tuple[Instance, ...]:
@@ -64,7 +64,7 @@ class Ec2(Cloud):
 
     @override
     async def described(self, instance_ids: tuple[str, ...]) -> tuple[Instance, ...]:
-        # By filter: with ids as arguments, one unknown id makes the whole answer an error.
+        # Use a filter: with ids as arguments, one unknown id fails the whole request.
         return await self._listed("instance-id", instance_ids)
 
     async def _listed(self, filter_name: str, values: tuple[str, ...]) -> tuple[Instance, ...]:
@@ -239,7 +239,7 @@ class Ec2(Cloud):
             try:
                 _attempt(self._aws.ec2(role), action, about, where, volume)
             except ClientError as error:
-                # A lack of capacity is no lack of permission, and must not keep a spare out.
+                # Insufficient capacity is not a permission error, and must not block a spare.
                 if error_code(error) not in {"DryRunOperation", "InsufficientInstanceCapacity"}:
                     raise
 
@@ -312,7 +312,7 @@ def _attempt(client: "EC2Client", action: str, about: str, where: str, volume: N
         case "ec2:AssociateAddress":
             client.associate_address(AllocationId=about, NetworkInterfaceId=where, DryRun=True)
         case "ec2:ReplaceRoute":
-            # Never carried out; the block is the documentation's (RFC 5737).
+            # Never executed; the block is reserved for documentation (RFC 5737).
             client.replace_route(
                 RouteTableId=about,
                 DestinationCidrBlock="192.0.2.1/32",

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     )
 
 _ATTACHED = {"attached", "attaching", "busy"}
-_ATTEMPTS = 20  # with tokens of deleted volumes, before it reports the error
+_ATTEMPTS = 20  # client tokens of deleted volumes to skip before reporting the error
 
 
 class Ec2Provision(Provision):
@@ -57,7 +57,7 @@ class Ec2Provision(Provision):
 
     @override
     async def volumes(self, volume_ids: tuple[str, ...]) -> tuple[Volume, ...]:
-        # By filter: with ids as arguments, one unknown id makes the whole answer an error.
+        # Use a filter: with ids as arguments, one unknown id fails the whole request.
         if not volume_ids:
             return ()
         return await self._listed([{"Name": "volume-id", "Values": list(volume_ids)}])
@@ -91,7 +91,7 @@ class Ec2Provision(Provision):
                     )
                 )
             except ClientError as error:
-                # EC2 remembers the token of a volume that was deleted, and refuses it.
+                # EC2 remembers the token of a volume that was deleted, and rejects it.
                 if error_code(error) != "IdempotentParameterMismatch" or attempt == _ATTEMPTS:
                     raise
             return create(attempt + 1)
@@ -105,7 +105,7 @@ class Ec2Provision(Provision):
             try:
                 client.attach_volume(VolumeId=volume_id, InstanceId=instance_id, Device=device)
             except ClientError as error:
-                # EC2 answers this also when the volume is attached to this very instance.
+                # EC2 also returns this if the volume is attached to this instance.
                 if error_code(error) != "VolumeInUse":
                     raise
                 [volume] = client.describe_volumes(VolumeIds=[volume_id])["Volumes"]

@@ -25,7 +25,7 @@ _ATTEMPT = aiohttp.ClientTimeout(total=2.0)
 _FIRST_PAUSE = 0.25
 _LONGEST_PAUSE = 4.0
 # A tag's key is letters, digits and these (EC2 User Guide, "Work with instance tags in instance
-# metadata"). They are sent as they are: a service that compares paths as sent knows no `%3A`.
+# metadata"). They are sent unescaped: a service that compares raw paths would not match `%3A`.
 _KEY_MARKS = "-_+=,.@:"
 
 

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from botocore.client import BaseClient
 
 _SAME_NAME = "10"  # record sets: a name has one for each of a few types
-_NO_ZONE = {"NoSuchHostedZone", "InvalidInput"}  # the latter for an id that none can have
+_NO_ZONE = {"NoSuchHostedZone", "InvalidInput"}  # the latter for a malformed id
 
 
 class Route53(HostedZones):
@@ -61,13 +61,13 @@ class Route53(HostedZones):
                     HostedZoneId=name.hosted_zone, ChangeBatch={"Changes": [change]}
                 )
             except ClientError as error:
-                if error_code(error) != "InvalidChangeBatch":  # it is there
+                if error_code(error) != "InvalidChangeBatch":  # it already exists
                     raise
 
         await self._aws.run(create, "route53:ChangeResourceRecordSets")
 
     def _sets(self, name: DnsName, most: str, start: str = "") -> list[dict[str, Any]]:
-        """Return the record sets of the name's zone from a name on, at first the zone's own."""
+        """Return the zone's record sets from `start` on, by default from the zone's apex."""
         client: Any = self._client()
         begin = {"StartRecordName": start} if start else {}
         try:

@@ -44,8 +44,8 @@ if TYPE_CHECKING:
 Answer = TypeVar("Answer")
 
 DENIED = {"UnauthorizedOperation", "AccessDenied", "AccessDeniedException"}
-# AWS names the policy that decided in its text only (IAM User Guide, "Troubleshoot access denied
-# error messages").
+# Only the message text names the denying policy (IAM User Guide, "Troubleshoot access denied error
+# messages").
 _DENIED_BY: dict[str, Message] = {
     "service control policy": messages.DENIED_BY_ORGANIZATION,
     "resource control policy": messages.DENIED_BY_ORGANIZATION,
@@ -55,9 +55,9 @@ _DENIED_BY: dict[str, Message] = {
     "resource-based policy": messages.DENIED_BY_RESOURCE,
     "explicit deny in an identity-based policy": messages.DENIED_EXPLICITLY,
 }
-# Some hundred characters that only `aws sts decode-authorization-message` can read.
+# Several hundred characters that only `aws sts decode-authorization-message` can read.
 _ENCODED = re.compile(r"\s*Encoded authorization failure message: \S*")
-_LONGEST = 2000  # characters of AWS's text, whose last words may be the ones that matter
+_LONGEST = 2000  # characters of AWS's message, whose end may be the important part
 _IDENTITY = {
     "AuthFailure",
     "ExpiredToken",
@@ -68,7 +68,7 @@ _IDENTITY = {
     "SignatureDoesNotMatch",
     "UnrecognizedClientException",
 }
-# How `work` ends when something that AWS always sends is not there, or of another type.
+# Raised by `work` if a required field of AWS's response is missing or has another type.
 _INCOMPLETE = (LookupError, TypeError, ValueError, AttributeError)
 _THROTTLED = {
     "EC2ThrottledException",
@@ -80,7 +80,7 @@ _THROTTLED = {
 }
 _SERVER_ERROR = 500
 _THREADS = 4  # one is free if a call hangs for the daemon and for two runs of the checks
-ROLE_SECONDS = 3600  # the most that AWS allows where one role assumes another
+ROLE_SECONDS = 3600  # AWS's maximum for role chaining
 _NAMES = {"ec2": "EC2", "route53": "Route 53", "secretsmanager": "Secrets Manager", "sts": "STS"}
 
 
@@ -110,8 +110,8 @@ class Aws:
         self._executor = ThreadPoolExecutor(max_workers=_THREADS, thread_name_prefix="aws")
         self._session = Session()
         self._session.get_component("data_loader").file_loader = _LeanModels()
-        self._ec2: dict[str, tuple[EC2Client, float]] = {}  # by role; when made (monotonic)
-        self._making = threading.Lock()  # botocore's clients may be shared by threads, not this
+        self._ec2: dict[str, tuple[EC2Client, float]] = {}  # by role; creation time (monotonic)
+        self._making = threading.Lock()  # botocore's clients are thread-safe, creating them is not
         # Defaults are one attempt of one second, which an early boot can miss.
         self._session.set_config_variable("metadata_service_timeout", 2)
         self._session.set_config_variable("metadata_service_num_attempts", 3)
@@ -133,7 +133,7 @@ class Aws:
             ClientError: the instance's role may not assume that one.
             NoCredentialsError: there are none yet. A client created now would never have any.
         """
-        # Two threads may both make one: the second wins, which does no harm.
+        # Two threads may both create one; the second wins, which is harmless.
         made = self._ec2.get(role)
         if made is None or (role and monotonic() - made[1] > ROLE_SECONDS / 2):
             made = self._ec2[role] = self._new_ec2(role), monotonic()

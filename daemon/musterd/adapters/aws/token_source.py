@@ -35,12 +35,12 @@ _UNOPENED = {
     errno.ELOOP: "it is a symbolic link",
     errno.EACCES: f"musterd is not root: its group {GROUP} must be allowed to read it",
 }
-# Secrets Manager has no code of its own for trouble with a secret's KMS key ("Access to KMS is not
+# Secrets Manager has no error code for problems with a secret's KMS key ("Access to KMS is not
 # allowed" comes as AccessDeniedException).
 _OF_KMS = re.compile(r"Access to KMS|KMS key|customer master key|perform: kms:|:kms:\S+:key/")
-# It names no value, though the code is that of a missing secret.
+# The secret has no value, although the error code is that of a missing secret.
 _WITHOUT_VALUE = "secret value"
-_RESOURCE = "on resource: "  # before what a denied call was about
+_RESOURCE = "on resource: "  # precedes the resource of a denied call
 _KINDS = {stat.S_IFDIR: "a folder", stat.S_IFIFO: "a named pipe"}
 
 
@@ -145,10 +145,10 @@ def _ask(aws: Aws, name: str, *, may_create: bool, last: bool) -> str | None:
         exists = error_code(error) == "ResourceExistsException"
         if exists and not (denied and last):
             return None
-        # Where AWS names the resource, it is the secret's absence that the role was denied for.
+        # If AWS names the resource, the read was denied because the secret does not exist.
         to_read = denied and (exists or _RESOURCE not in str(unread))
         raise unread if to_read else error from None
-    # A role that may create secrets, but not read them, is found now and not at the next boot.
+    # Detect a role that can create secrets but not read them now, rather than at the next boot.
     return None if denied else value
 
 
@@ -165,7 +165,7 @@ def _may_be_missing(error: ClientError, name: str) -> bool:
 
 
 def _get(client: "SecretsManagerClient", name: str) -> str:
-    # A secret of bytes reads as no token, which is what it is.
+    # A binary secret is not a token, so it reads as empty.
     return client.get_secret_value(SecretId=name).get("SecretString", "")
 
 
@@ -195,7 +195,7 @@ def read_token_file(path: Path, *, group: str = GROUP) -> str:
         SecretError: it is missing, too permissive, owned by another user, or not a regular file.
     """
     try:
-        # Not through a link: what is checked and what is read must be one file.
+        # Do not follow links: the file that is checked must be the file that is read.
         descriptor = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_CLOEXEC)
     except FileNotFoundError as error:
         raise SecretError(messages.TOKEN_FILE_MISSING(path=path, group=group)) from error
@@ -203,7 +203,7 @@ def read_token_file(path: Path, *, group: str = GROUP) -> str:
         why = _UNOPENED.get(error.errno or 0, error.strerror or "")
         unreadable = messages.TOKEN_FILE_UNREADABLE(path=path, why=why, group=group)
         raise SecretError(unreadable) from error
-    try:  # not fdopen, which leaves the descriptor of a folder open
+    try:  # not fdopen, which leaks the descriptor of a directory
         status = os.fstat(descriptor)
         if not stat.S_ISREG(status.st_mode):
             kind = _KINDS.get(stat.S_IFMT(status.st_mode), "a device")
@@ -221,7 +221,7 @@ def read_token_file(path: Path, *, group: str = GROUP) -> str:
 
 
 def _unsafe(status: os.stat_result, group: str) -> str:
-    """Return who besides root and the group can access the file, "" if nobody can."""
+    """Return who besides root and the group can access the file, "" for no one."""
     if status.st_uid != 0:
         return f"its owner is uid {status.st_uid}, not root"
     mode = stat.S_IMODE(status.st_mode)

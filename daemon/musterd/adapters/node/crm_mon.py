@@ -29,7 +29,7 @@ class CrmMonFile(Cluster):
     def __init__(self, path: Path = CRM_MON_FILE, report: Path = Path(REPORT_FILE)) -> None:
         self._path, self._report = path, report
         self._supervision = Supervision(running=False)
-        self._read: object = None  # what the files were when `state` read them
+        self._read: object = None  # the files' signature when `state` last read them
         self._latest: ClusterState | None = None
 
     @override
@@ -45,15 +45,15 @@ class CrmMonFile(Cluster):
         try:
             document = self._path.read_bytes()
         except OSError:
-            # The folder exists only while Pacemaker runs, and is unreadable for its first instant.
-            # Any other reason also means that nothing is known.
+            # The directory exists only while Pacemaker runs, and is briefly unreadable at first.
+            # Any other error also means that nothing is known.
             self._latest = None
             return None
         try:
             # The user hacluster writes it, and controls the cluster anyway.
             root = ElementTree.fromstring(document)  # noqa: S314
         except ElementTree.ParseError:
-            return self._latest  # being rewritten: its end is another change
+            return self._latest  # being rewritten; completion triggers another read
         self._latest = read(root)
         return self._latest
 

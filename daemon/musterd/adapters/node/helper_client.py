@@ -30,7 +30,7 @@ from muster_common.shapes import adapter
 from musterd.interfaces.ports import Helper
 
 SOCKET = Path("/run/muster/helper.sock")
-# Seconds a verb may take before it is given up; its unit ends it at 960 s.
+# Timeout of each verb in seconds; the helper's unit stops it at 960 s.
 TIMEOUTS: Mapping[Verb, float] = {
     Verb.SURVEY: 60.0,
     Verb.PREPARE: 240.0,  # clearing the distribution's stub cluster takes 26 s by itself
@@ -40,33 +40,33 @@ TIMEOUTS: Mapping[Verb, float] = {
     Verb.START: 240.0,
     Verb.BUILD: 240.0,
     Verb.CONFIGURE: 240.0,
-    Verb.PROBE_FENCING: 240.0,  # one agent after another, each with a time-out of its own
+    Verb.PROBE_FENCING: 240.0,  # agents run in sequence, each with its own timeout
     Verb.FENCE: 590.0,  # EC2 can take minutes to stop a hung system
     Verb.OFFER: 120.0,
-    Verb.ADMIT: 600.0,  # pcs talks to every member, and some may be slow to answer
+    Verb.ADMIT: 600.0,  # pcs contacts every member, and some may be slow
     Verb.EXPEL: 900.0,  # resources may take minutes to leave a member
-    Verb.WITHDRAW: 120.0,  # Pacemaker Remote ends on a node that was one
+    Verb.WITHDRAW: 120.0,  # stops Pacemaker Remote on a former remote node
     Verb.ADD_REMOTE: 600.0,  # as admit
     Verb.REMOVE_REMOTE: 900.0,  # as expel
     Verb.COMPARE: 240.0,  # as build
-    Verb.APPLY: 900.0,  # a restart of the whole cluster is among it
+    Verb.APPLY: 900.0,  # may include a restart of the whole cluster
     Verb.DRAIN: 900.0,  # as expel
-    Verb.REBOOT: 60.0,  # it only begins
+    Verb.REBOOT: 60.0,  # only initiates the reboot
     Verb.RESUME: 60.0,
-    Verb.EXPORT: 120.0,  # each agent is asked for its metadata
+    Verb.EXPORT: 120.0,  # queries each agent's metadata
     Verb.TAKE_SPEC: 60.0,
     Verb.SHARE_SPEC: 60.0,
-    Verb.INHERIT_SPEC: 120.0,  # EC2 and a member's pcsd are asked
+    Verb.INHERIT_SPEC: 120.0,  # queries EC2 and a member's pcsd
     Verb.ADOPT: 300.0,  # as configure, and a fencing device starts
     Verb.AVOID: 60.0,
     Verb.REPAIR: 600.0,  # as admit
 }
-# systemd resets a connection too many, and counts one until its process is gone.
-_PAUSES = (0.2, 0.5, 1.0, 2.0)  # seconds before asking again after a reset
-_FAREWELL = 5.0  # seconds that a helper may take to exit after its answer
-# To start a helper costs more than most verbs. It stays for the next one, but root has no process
-# of ours at rest. The unit's limit, RuntimeMaxSec=, begins with the connection.
-_IDLE, _OLDEST = 15.0, 60.0  # seconds since the last answer; since the connection was made
+# systemd resets connections over its limit, and counts each until its process has exited.
+_PAUSES = (0.2, 0.5, 1.0, 2.0)  # seconds before retrying after a reset
+_FAREWELL = 5.0  # seconds that a helper may take to exit after its response
+# Starting a helper costs more than most verbs, so it is reused, but no root process of ours stays
+# around when idle. The unit's RuntimeMaxSec= counts from the connection.
+_IDLE, _OLDEST = 15.0, 60.0  # seconds since the last response; since connecting
 Result = TypeVar("Result")
 
 
@@ -94,7 +94,7 @@ class _Connection:
                 while await self.reader.read(ANSWER_LIMIT):
                     continue
         except (TimeoutError, OSError):
-            return  # its answer counts all the same
+            return  # its response is still valid
         finally:
             self.writer.close()
 
@@ -117,7 +117,7 @@ class SocketHelper(Helper):
         self._comparing = asyncio.Lock()
         self._probing = asyncio.Lock()
         self._validating = asyncio.Lock()
-        self._kept: _Connection | None = None  # of the last verb that had its turn
+        self._kept: _Connection | None = None  # of the last serialized verb
         self._leaving: asyncio.TimerHandle | None = None
 
     @override

@@ -10,7 +10,7 @@ from muster_common.shapes import adapter
 
 
 class StatusFile:
-    """`/run/musterd/status.json`: mode 0640, in the group of its folder, which is set-group-id."""
+    """`/run/musterd/status.json`: mode 0640, with the group of its setgid directory."""
 
     def __init__(self, path: Path = Path(STATUS_FILE)) -> None:
         self._path = path

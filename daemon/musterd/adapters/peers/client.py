@@ -31,9 +31,9 @@ from musterd.security.tls import Credentials, Tls
 
 _OK, _NO_CONTENT, _CLIENT_ERROR, _SERVER_ERROR = 200, 204, 400, 500
 _RENEWAL = 24 * 3600.0  # seconds; a leaf lives 30 days
-_SET = 60.0  # seconds by which the wall clock must have been set to renew the leaf
-_AGAIN = 60.0  # seconds between two renewals, whatever they are for
-_REASON_LENGTH = 300  # characters of a peer's sentence that are repeated
+_SET = 60.0  # seconds; a larger step of the wall clock renews the leaf
+_AGAIN = 60.0  # minimum seconds between renewals, whatever the cause
+_REASON_LENGTH = 300  # characters quoted from a peer's message
 
 log = structlog.get_logger("musterd.peers")
 
@@ -72,8 +72,8 @@ class HttpPeers(Peers):
         self._listening = False
         self._renewing = asyncio.Lock()
         self._made = self._times()
-        self._renewed = float("-inf")  # when it was last tried (monotonic seconds)
-        self._refused = False  # a peer may have refused the leaf since, or one was out of date
+        self._renewed = float("-inf")  # last attempt (monotonic seconds)
+        self._refused = False  # a peer may have rejected the leaf since, or one had expired
 
     @override
     async def open(self, token: str, cluster: str, own_id: str) -> tuple[str, ...]:
@@ -184,7 +184,7 @@ class HttpPeers(Peers):
             try:
                 await self._tls.renew(self._clock.wall())
             except PeerError as error:
-                # The old leaf may do, and the next call tries again.
+                # The old leaf may still work, and the next call retries.
                 log.warning("the certificate was not renewed", why=error.why, cure=error.fix)
             else:
                 self._made, self._refused = (now, ahead_now), False
@@ -220,7 +220,7 @@ class HttpPeers(Peers):
             except aiohttp.ClientConnectionError as error:
                 if not _has_ended(error):
                     raise
-            # It may have ended while nobody used it. A peer can be asked the same thing twice.
+            # The connection may have closed while idle. Requests to peers are idempotent.
             return await self._exchange(self._connections.new(), credentials, address, envelope)
 
         try:

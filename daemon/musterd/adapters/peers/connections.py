@@ -21,13 +21,13 @@ from typing_extensions import override
 
 from musterd.interfaces.ports import Clock
 
-PATIENCE = 4.0  # seconds that a caller waits for an answer
-_ENDS = 16.0  # seconds after which a handshake ends in any case, and so does an answer
+PATIENCE = 4.0  # seconds that a caller waits for a response
+_ENDS = 16.0  # hard timeout in seconds of a handshake, and of a response
 _LIMITS = aiohttp.ClientTimeout(total=None, sock_connect=2.0, sock_read=_ENDS)
-_IDLE = 40.0  # seconds; less than the other side waits for the next request
-_FORGET = 120.0  # seconds after which a peer that is not called any more is forgotten
+_IDLE = 40.0  # seconds; below the server's keep-alive timeout
+_FORGET = 120.0  # seconds after which an unused peer is forgotten
 _AT_ONCE = 4  # exchanges with one peer; it accepts 16 connections from one address
-_HANDSHAKES = 8  # with different peers at once; a dead one holds its turn for `sock_connect`
+_HANDSHAKES = 8  # concurrent, with different peers; a dead one holds a slot for `sock_connect`
 
 _Exchange = Callable[[aiohttp.ClientSession], Coroutine[None, None, bytes]]
 
@@ -68,7 +68,7 @@ class _Connector(aiohttp.TCPConnector):
     async def _create_connection(
         self, req: aiohttp.ClientRequest, *request: Any, **limits: Any
     ) -> ResponseHandler:
-        one_by_one = self._opening[req.url.host]  # a silent peer must not take all turns
+        one_by_one = self._opening[req.url.host]  # a silent peer must not take all slots
         async with one_by_one, self._handshakes, asyncio.timeout(_ENDS):
             return await super()._create_connection(req, *request, **limits)
 
@@ -125,7 +125,7 @@ class Connections:
     async def _to(self, instance_id: str, address: str) -> _Kept:
         now, key = self._clock.monotonic(), (instance_id, address)
         if key not in self._kept:
-            # Not more than one connects in a moment: a good time to look who is gone.
+            # Evict idle peers when a new one is added.
             idle = [each for each, one in self._kept.items() if now - one.used > _FORGET]
             gone = [self._kept.pop(each) for each in idle]
             connector = self._connector(keepalive_timeout=_IDLE, limit=_AT_ONCE)
@@ -144,7 +144,7 @@ class Connections:
         self._given_up.discard(task)
         kept.places.release()
         if not task.cancelled():
-            task.exception()  # asyncio complains of errors that nobody has read
+            task.exception()  # asyncio logs exceptions that are never retrieved
 
 
 def _session(connector: aiohttp.TCPConnector) -> aiohttp.ClientSession:

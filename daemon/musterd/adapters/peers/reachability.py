@@ -17,7 +17,7 @@ UDP_PORT = 5405  # knet's first port (corosync.conf(5), mcastport)
 _CONNECT = 2.0  # seconds
 _RESOLVE = 5.0  # seconds; resolv.conf(5): the time for one server
 _REPEAT = 0.1  # seconds between two datagrams
-_AFTERWARDS = 0.5  # seconds to go on once heard, so that the peer hears us too
+_AFTERWARDS = 0.5  # seconds to keep sending after a receipt, so that the peer receives one too
 
 
 def _got_icmp_error(probe: socket.socket) -> bool:
@@ -65,7 +65,7 @@ class Reachability(Network):
         try:
             async with asyncio.timeout(_RESOLVE):
                 found = await loop.getaddrinfo(name, None, family=socket.AF_INET)
-        except OSError:  # TimeoutError is one
+        except OSError:  # includes TimeoutError
             return ""
         return str(found[0][4][0])
 
@@ -78,7 +78,7 @@ class Reachability(Network):
                     await asyncio.get_running_loop().sock_connect(probe, (address, port))
             except ConnectionRefusedError:
                 return Contact.SILENT if _got_icmp_error(probe) else Contact.REFUSED
-            except OSError:  # TimeoutError is one: no route, or nothing came back
+            except OSError:  # includes TimeoutError: no route, or no response
                 return Contact.SILENT
         return Contact.OPEN
 
@@ -135,7 +135,7 @@ class Reachability(Network):
             mouth.setblocking(False)
             known = False
             while (left := end - loop.time()) > 0:
-                with suppress(OSError):  # no way there: the silence says so
+                with suppress(OSError):  # no route: shows as no response
                     mouth.sendto(word, peer)
                 await asyncio.sleep(min(_REPEAT, left))
                 if heard.is_set() and not known:
