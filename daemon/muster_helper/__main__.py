@@ -32,12 +32,12 @@ from muster_helper.system.node import CallerGone, Host
 from muster_helper.system.paths import Paths
 from muster_helper.system.subprocesses import Children
 
-# They change nothing, and answer while another verb runs.
+# Read-only verbs, which may run concurrently with another verb.
 _LOOKS = {Verb.SURVEY, Verb.PROBE_FENCING, Verb.VALIDATE}
 _LOCK_PATIENCE = 300  # seconds; longer than the slowest verb
-_IDLE = 60.0  # seconds without a request; the daemon leaves earlier
+_IDLE = 60.0  # seconds without a request; the daemon disconnects earlier
 _DAEMON = "musterd"
-_LONGEST = 4_000  # characters of each text of an error; a spec may have made one long
+_LONGEST = 4_000  # characters per text of an error; a spec can make one long
 
 
 def main() -> None:
@@ -98,7 +98,7 @@ def serve(caller: Caller, paths: Paths, *, more: bool = False) -> int:
 
 
 def _answer_root(caller: Caller, paths: Paths, question: list[str]) -> int:
-    """Answer a question of root's own client; return the exit status."""
+    """Serve a query from root's own client; return the exit status."""
     try:
         with _only_one(paths.state) as lock:
             result = for_root.answer(Host(paths, Children((lock,))), question)
@@ -134,7 +134,7 @@ def _fail(caller: Caller, told: str, problem: Problem, *, refused: bool) -> int:
 
 @contextmanager
 def _only_one(state: Path) -> Iterator[int]:
-    """Hold the lock under which one changing verb runs at a time; yield its descriptor.
+    """Hold the lock under which one mutating verb runs at a time; yield its descriptor.
 
     Raises:
         HelperError: another verb, or a child it left, held it all the time.
@@ -144,7 +144,7 @@ def _only_one(state: Path) -> Iterator[int]:
         raise HelperError(HELPER_BUSY(seconds=_LOCK_PATIENCE), refused=False)
 
     state.mkdir(mode=0o700, exist_ok=True)
-    # Not for writing: a fence must be confirmed on a file system that has become read-only too.
+    # Open read-only: a fence must be confirmed even if the file system has become read-only.
     lock = os.open(state / "lock", os.O_RDONLY | os.O_CREAT | os.O_CLOEXEC, 0o600)
     try:
         before = signal.signal(signal.SIGALRM, give_up)

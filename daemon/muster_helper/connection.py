@@ -19,7 +19,7 @@ from muster_helper.checks.guards import malformed
 from muster_helper.system.node import CallerGone
 
 _READ_TIMEOUT = 10.0  # seconds for the whole request line
-_WRITE_TIMEOUT = 30.0  # seconds until an answer's whole line is taken; musterd reads at once
+_WRITE_TIMEOUT = 30.0  # seconds to write a response line; musterd reads at once
 _PEERCRED = struct.Struct("3i")  # struct ucred of unix(7): pid, uid, gid
 
 
@@ -99,7 +99,7 @@ class Caller:
             while rest:
                 left = max(deadline - time.monotonic(), 0.0)
                 if not select.select([], [self._taken], [], left)[1]:
-                    raise CallerGone  # it may be there, but it does not listen
+                    raise CallerGone  # it may still be connected, but is not reading
                 with suppress(BlockingIOError):
                     rest = rest[os.write(self._taken, rest) :]
         except (BrokenPipeError, ConnectionResetError):

@@ -167,7 +167,7 @@ def _unless_allowed(host: Host, verb: Verb, identity: Identity | None) -> None:
     The identity only chooses the message.
     """
     entry = VERBS[verb]
-    if entry.states == ANY:  # `survey` must answer without waiting for anything more
+    if entry.states == ANY:  # `survey` must respond without further waiting
         return
     found = Snapshot(host, identity)
     state = state_of(found)
@@ -176,7 +176,7 @@ def _unless_allowed(host: Host, verb: Verb, identity: Identity | None) -> None:
     if entry.refusal is not None:
         refuse(entry.refusal(node=host.name))
     if NodeState.BLANK in entry.states:
-        unless_free(found)  # says whose node it is
+        unless_free(found)  # raises a more specific error
     if state in BLANK | FOUNDER and NodeState.MEMBER in entry.states:
         refuse(CLUSTER_NOT_RUNNING())
     refuse(VERB_NOT_FOR_NODE(verb=verb, node=host.name, state=state))
@@ -195,7 +195,8 @@ def validate(request: object) -> Request:
     except ValueError:
         raise malformed(f"the verbs are {', '.join(VERBS)}") from None
     try:
-        # As JSON, because only there strict means: an array is a tuple, "1" is no number.
+        # Validate as JSON: only then does strict mode accept an array as a tuple and reject "1" as
+        # a number.
         given = json.dumps(request["params"])
         params = adapter(VERBS[verb].params).validate_json(given, strict=True)
     except ValidationError as invalid:

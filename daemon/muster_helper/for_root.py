@@ -48,7 +48,7 @@ def answer(host: Host, question: Sequence[str]) -> dict[str, Any]:
 
 
 def _surplus(host: Host) -> list[dict[str, str]]:
-    """Return what the cluster has and root's spec lacks."""
+    """Return the cluster objects that are not in root's spec."""
     found = Snapshot(host)
     unless_running(found)
     live = export_cluster.read(found)

@@ -15,7 +15,7 @@ from muster_common import corosync_timeouts
 from muster_common.cib.corosync_conf import BrokenConfigError, nodes, parse
 from muster_helper.system.paths import Paths
 
-_MARGIN = 1.0  # seconds, for what the peers do once the new membership stands
+_MARGIN = 1.0  # seconds for the peers to act on the new membership
 
 
 def main() -> None:
@@ -46,12 +46,12 @@ def to_wait(paths: Paths, seconds_awake: float) -> float:
     if mark.exists():
         mark.unlink()
         return 0.0
-    if not any(paths.corosync_state.glob("ringid_*")):  # never was in a ring
+    if not any(paths.corosync_state.glob("ringid_*")):  # has never been in a ring
         return 0.0
     try:
         silence = given_up_after(paths.corosync_conf.read_text(encoding="utf-8"))
     except (OSError, UnicodeDecodeError, BrokenConfigError):
-        return 0.0  # Corosync does not start from it either, and says why
+        return 0.0  # Corosync also fails on this file, and reports why
     return max(0.0, silence + _MARGIN - seconds_awake)
 
 

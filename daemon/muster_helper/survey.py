@@ -114,7 +114,7 @@ def _blocked(found: Snapshot) -> tuple[Problem, ...]:
 def _terminated(found: Snapshot, params: SurveyParams) -> tuple[str, ...]:
     """Return the cluster's nodes that root has seen terminated, now or before."""
     host = found.host
-    with suppress(HelperError):  # the next survey asks again
+    with suppress(HelperError):  # the next survey retries
         terminated.among(host, params.terminated)
     known = terminated.remembered(host)
     if not known or params.identity is None:
@@ -221,7 +221,7 @@ def _settings(
     try:
         return host.settings(params.tags).in_edition(edition or params.edition), ()
     except NoClusterError:
-        return None, ()  # a node without a wish lacks nothing
+        return None, ()  # without a spec, nothing is missing
     except SettingsError as unusable:
         return None, (unusable.problem,)
 
@@ -255,7 +255,7 @@ def _printed(host: Host, argv: list[str]) -> str:
     try:
         return host.run(argv, timeout=_VERSION_TIMEOUT).out
     except HelperError:
-        return ""  # said in `missing`
+        return ""  # reported in `missing`
 
 
 def _found(pattern: str, text: str) -> str:

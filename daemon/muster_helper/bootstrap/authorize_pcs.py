@@ -31,7 +31,7 @@ def trust(host: Host, params: TrustParams) -> Done:
         return _trust_members(found, identity)
     unless_ours(found, identity)
     known = _known(host, identity)
-    # The least of those in use, so that every member gives the same one to a new member.
+    # Pick the smallest token in use, so that every member gives a new member the same one.
     given = filter(pcs_tokens.is_from_file, known.values())
     shared = b64decode(min(given, default=_derived(host, identity)))
     if known.get(host.name) not in found.accepted_tokens:

@@ -31,8 +31,8 @@ from muster_helper.cluster import agent_metadata, cib, offline
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
-_NOTE = "built.json"  # which cluster and spec the kept file is for
-# crm_verify has one exit status for warnings and errors; only its words differ (2.1.5, 3.0.0 and
+_NOTE = "built.json"  # the cluster and spec that the cached file is for
+# crm_verify has one exit status for warnings and errors; only its output differs (2.1.5, 3.0.0 and
 # 3.0.2).
 ONLY_WARNS = re.compile(
     r"^(crm_verify: )?(Warnings found during check\b|Configuration invalid \(with warnings\)"
@@ -77,7 +77,7 @@ def built(
     host.reach("build:middle-made")
     atomic_files.replace(target, made, 0o600)
     host.reach("build:middle-kept")
-    # The note last: it says that the file is there and complete.
+    # Write the note last: it marks the file as complete.
     atomic_files.replace(host.paths.state / _NOTE, json.dumps(note).encode(), 0o600)
     for old in host.paths.state.glob("cib-*.xml"):
         if old != target:
@@ -122,7 +122,7 @@ def wanted(host: Host, params: ConfigureParams) -> Spec:
     spec = own_spec(host, params.identity, params.tags, params.spec_digest)
     subnet = host.subnet()
     if_found(validate(spec, Facts(subnet=subnet)))
-    if spec.edition != editions.FIRST:  # there a running cluster may have such values
+    if spec.edition != editions.FIRST:  # a first-edition cluster may run with such values
         if_found(tuple(p for p in option_values.problems(spec) if p.severity is Severity.ERROR))
     spec = node_names.resolved(spec, members_of(params.identity))
     taken = {member.address: member.name for member in params.identity.members}

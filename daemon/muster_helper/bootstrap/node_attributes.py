@@ -18,7 +18,7 @@ from muster_helper.system.ec2_instance import Described
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
-_TIMEOUT = 60.0  # seconds; half a second at rest
+_TIMEOUT = 60.0  # seconds; typically 0.5
 
 
 def placements(host: Host, members: Collection[Member]) -> dict[str, Placement]:

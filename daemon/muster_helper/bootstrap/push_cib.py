@@ -27,8 +27,8 @@ from muster_helper.cluster.stonith_device import map_faults
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
-_DEVICE_TIMEOUT = 120.0  # seconds; five at rest: certificates for every node
-_CIB_TIMEOUT = 60.0  # seconds; 20 ms at rest, but the CIB waits for every member
+_DEVICE_TIMEOUT = 120.0  # seconds; typically 5, to create certificates for every node
+_CIB_TIMEOUT = 60.0  # seconds; typically 20 ms, but the CIB waits for every member
 
 
 def configure(host: Host, params: ConfigureParams) -> Done:
@@ -38,7 +38,7 @@ def configure(host: Host, params: ConfigureParams) -> Done:
     unless_running(found)
     spec = wanted(host, params)
     wrong = map_faults(found.cib, found.nodes, spec, members_of(params.identity))
-    if wrong:  # nothing is made of members that a configured cluster does not have
+    if wrong:  # never build for members that a configured cluster does not have
         _unless_configured(found, tuple(each.why for each in wrong))
     changed: tuple[str, ...] = ()
     file = kept(host, params.identity, params.spec_digest)
@@ -50,7 +50,7 @@ def configure(host: Host, params: ConfigureParams) -> Done:
         return Done(changed)
     _unless_configured(found, difference)
     changed += tuple(_add_device(found, spec, params))
-    # First: a location rule about zones holds from the first start.
+    # Do this first, so that location rules about zones apply from the first start.
     online = reader.node_names(found.cib)
     members = [member for member in members_of(params.identity) if member.name in online]
     changed += tuple(node_attributes.apply(host, spec, members))

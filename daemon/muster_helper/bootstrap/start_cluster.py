@@ -14,9 +14,9 @@ from muster_helper.cluster.stonith_device import map_faults
 from muster_helper.system import systemd
 from muster_helper.system.node import Host
 
-_TIMEOUT = 120.0  # seconds; corosync's own start limit is 90, both take about two at rest
+_TIMEOUT = 120.0  # seconds; corosync's own start timeout is 90, both typically take 2
 
-_ONLINE = 60  # seconds until this node must be online; two at rest
+_ONLINE = 60  # seconds for this node to come online; typically 2
 
 
 def start(host: Host, params: StartParams) -> Done:
@@ -37,7 +37,7 @@ def start(host: Host, params: StartParams) -> Done:
         own = [member for member in members_of(params.identity) if member.name == host.name]
         spec = own_spec(host, params.identity, params.tags)
         pcs_cluster.run(host, "start", f"--wait={_ONLINE}")  # until Pacemaker knows this node
-        # The fencing device says which instance this node is; musterd could name another.
+        # The fencing device determines this node's instance; musterd could name another.
         if not map_faults(cib.live(host), [host.name], spec, own):
             done += tuple(node_attributes.apply(host, spec, own))
     if full_restart.owed(host):

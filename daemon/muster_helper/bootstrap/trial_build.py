@@ -27,8 +27,8 @@ from muster_helper.checks.guards import refuse
 from muster_helper.cluster import agent_metadata, cib, offline
 from muster_helper.system.node import Host
 
-_MOST = 20  # problems in one answer
-_FOLLOWS = re.compile(r"do(es)? not exist|[Uu]nable to find")  # from an earlier refusal
+_MOST = 20  # problems per response
+_FOLLOWS = re.compile(r"do(es)? not exist|[Uu]nable to find")  # caused by an earlier error
 
 
 def validate(host: Host, params: ValidateParams) -> ValidateResult:

@@ -41,7 +41,7 @@ from muster_helper.system.ec2_instance import Described
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
-_SETUP_TIMEOUT = 60.0  # seconds; half a second at rest
+_SETUP_TIMEOUT = 60.0  # seconds; typically 0.5
 
 
 def lay(host: Host, params: LayParams) -> Done:

@@ -15,8 +15,8 @@ from muster_helper.cluster import agent_metadata
 from muster_helper.system import systemd
 from muster_helper.system.node import Host
 
-_SUFFIXES = (".service", ".socket", ".mount", ".timer", ".path")  # that Pacemaker takes as given
-_ASK = 15.0  # seconds; Pacemaker's library lists a folder
+_SUFFIXES = (".service", ".socket", ".mount", ".timer", ".path")  # Pacemaker keeps these
+_ASK = 15.0  # seconds; Pacemaker's library lists a directory
 
 
 def missing(host: Host, resource: Resource) -> Iterator[Problem]:

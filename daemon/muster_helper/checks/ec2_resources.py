@@ -74,7 +74,7 @@ def _only(what: str, matching: Sequence[Owned]) -> Owned:
 
 
 def _unless_apart(meant: Mapping[str, str]) -> None:
-    """Refuse where two parts of the spec mean one elastic address or volume."""
+    """Refuse if two parts of the spec refer to the same Elastic IP or volume."""
     for one, times in Counter(meant.values()).items():
         if times > 1:
             names = " and ".join(name for name, what in meant.items() if what == one)

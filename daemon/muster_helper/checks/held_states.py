@@ -17,7 +17,7 @@ from muster_common.spec.bounds import MANY
 _YES = frozenset({"true", "on", "yes", "y", "1"})
 _WRITTEN = "%a %b %d %H:%M:%S %Y"  # of `cib-last-written`, in the node's time zone
 
-State = tuple[str, str]  # its kind and what is held, as `HeldState` has them
+State = tuple[str, str]  # kind and subject, as in `HeldState`
 
 
 def states(root: Element) -> frozenset[State]:
@@ -67,7 +67,7 @@ def begun(folder: Path, live: Element) -> tuple[HeldState, ...]:
         try:
             older = fromstring(file.read_text(encoding="utf-8"))  # noqa: S314 - Pacemaker's own
         except (OSError, ParseError):
-            break  # it is being replaced: what is older proves nothing
+            break  # it is being replaced, so older versions prove nothing
         there = states(older)
         first |= dict.fromkeys(unsure & there, older)
         unsure &= there
@@ -79,7 +79,7 @@ def begun(folder: Path, live: Element) -> tuple[HeldState, ...]:
 
 
 def _moment(text: str) -> str:
-    """Return a time of Pacemaker in RFC 3339, "" if it cannot be read."""
+    """Convert a Pacemaker time to RFC 3339, "" if it cannot be parsed."""
     try:
         local = datetime.strptime(text, _WRITTEN).astimezone()
     except ValueError:

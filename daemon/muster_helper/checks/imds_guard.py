@@ -8,7 +8,7 @@ from muster_helper.system.node import Host
 
 _TIMEOUT = 15.0  # seconds
 _NO_RULES = 3
-# The unit stays active after `nft flush ruleset`, so only the kernel can tell. Asking it takes
+# The unit stays active after `nft flush ruleset`, so only the kernel can tell. Querying it needs
 # CAP_NET_ADMIN, which the helper does not have: systemd runs this fixed command instead.
 _LIST = (
     "systemd-run",

@@ -33,7 +33,7 @@ def state_of(found: Snapshot) -> NodeState:
         remote = found.units[systemd.REMOTE]
         if remote.enabled or not remote.stopped or (found.host.paths.state / WITHDRAWN).exists():
             return NodeState.REMOTE
-        # The example cluster runs from installation on, and counts once somebody configures it.
+        # The example cluster runs from installation, and counts only once it has been configured.
         used = found.foreign_cib if found.kind is CorosyncConfig.STUB else found.active
         return NodeState.MEMBER if used else NodeState.BLANK
     return NodeState.MEMBER if found.foreign_cib or found.active else NodeState.FOUNDER

@@ -7,7 +7,7 @@ from muster_helper.system.node import Host
 _TIMEOUT = 20.0  # seconds; apt-cache reads its lists first if they are not cached
 
 
-# tar must not take the place of Debian's link from /lib to /usr/lib.
+# tar must not replace Debian's link from /lib to /usr/lib.
 _UNPACK = (
     "cd /tmp && apt update && apt-get download {name} && dpkg-deb --fsys-tarfile {name}_*.deb"
     " | tar --extract --directory / --keep-directory-symlink --wildcards '*/sbin/*' '*.service'"

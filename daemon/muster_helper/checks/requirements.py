@@ -38,7 +38,7 @@ _QDEVICE = "corosync-qdevice"
 _REMOTE = "pacemaker-remoted"
 _REMOTE_PACKAGE = Package(("pacemaker-remote",), "pacemaker-remote", beside=True)
 _AGENTS = Package.called("resource-agents")
-# Red Hat's release 8 has them among the others.
+# RHEL 8 ships them with the other agents.
 _CLOUD_AGENTS = Package(("resource-agents",), "resource-agents-cloud", "resource-agents")
 # The sources are in tests/packaging/rhel_packages.toml.
 _NO_ARM_FENCE_AWS = ("el8", "el9")
@@ -157,7 +157,7 @@ def _kernel_missing(host: Host, resource: Resource) -> Iterator[Problem]:
     else:
         return
     if not _module(host.paths, module):
-        # Where the kernel has none, no repository has the program.
+        # If the kernel lacks the module, no repository has the program.
         yield KERNEL_MODULE_MISSING(module=module, resource=resource.id)
     elif not _program(host.paths, program):
         what = f"{program}, which the agent of [[resource]] {resource.id} calls,"

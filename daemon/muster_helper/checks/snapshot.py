@@ -17,10 +17,10 @@ from muster_helper.cluster import cib, crm_mon, pcs_tokens
 from muster_helper.system import systemd
 from muster_helper.system.node import Host
 
-_ASK = 15.0  # seconds; corosync-quorumtool answers in some milliseconds
+_ASK = 15.0  # seconds; corosync-quorumtool typically takes a few milliseconds
 # Its node id is 0, and it has no votes while it is silent (corosync-quorumtool(8)).
 _DEVICE_VOTES = re.compile(r"^\s*0\s+[1-9]\d*\s+Qdevice\b", re.MULTILINE)
-SHORTEST_KEY = 128  # bytes that Corosync takes (KNET_MIN_KEY_LEN, libknet.h); pcs makes 256
+SHORTEST_KEY = 128  # Corosync's minimum bytes (KNET_MIN_KEY_LEN, libknet.h); pcs writes 256
 
 
 @dataclass(frozen=True)

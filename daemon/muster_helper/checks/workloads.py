@@ -74,7 +74,7 @@ def _drbd(host: Host, resource: Resource) -> Iterator[Problem]:
     name = resource.options.get("drbd_resource")
     values = {key: " ".join(rest) for key, *rest in _drbd_statements(host, resource)}
     handler = values.get("fence-peer", "").strip().partition(" ")[0]
-    if values.get("quorum", "off") in {"off", "0", "1"}:  # a quorum of one is always there
+    if values.get("quorum", "off") in {"off", "0", "1"}:  # a quorum of one is always met
         if values.get("fencing") != "resource-and-stonith" or not handler:
             yield messages.DRBD_UNFENCED(name=name)
         elif handler.startswith("/") and not host.paths.below(handler).exists():

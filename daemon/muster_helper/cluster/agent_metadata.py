@@ -98,7 +98,7 @@ def _asked(
         if key and known.get("key") == key:
             return adapter(Metadata).validate_python(known["metadata"])
     except (ValueError, AttributeError, KeyError, ValidationError):
-        pass  # written by another version, or torn: asked again
+        pass  # written by another version, or torn: query the agent again
     ran = must(ask(), AGENT_METADATA_MISSING(agent=agent, command=command))
     try:
         found = parse(ran.out)
@@ -121,7 +121,7 @@ def parse(text: str) -> Metadata:
             unique.setdefault(group, []).append(entry.get("name", ""))
     return Metadata(
         parameters=frozenset(entry.get("name", "") for entry in entries),
-        # A deprecated one has a successor, which is asked for instead.
+        # A deprecated parameter has a successor, which is required instead.
         required=frozenset(
             entry.get("name", "")
             for entry in entries

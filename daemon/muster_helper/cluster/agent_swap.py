@@ -116,7 +116,7 @@ def _primitives(root: Element, address: Address) -> tuple[Element, ...]:
 
 
 def _referenced(root: Element, names: Collection[str]) -> bool:
-    """Return True if a constraint, tag or ACL names one of these: a person must decide then."""
+    """Return True if a constraint, tag or ACL names one of these: that needs an administrator."""
     own = {f"{name}{resource_ids.START_BAN}" for name in names}
     parts = (each for path in _REFERENCES for each in root.iterfind(f"{path}//*"))
     others = (each for each in parts if each.get("id") not in own)

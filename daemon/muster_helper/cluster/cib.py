@@ -29,7 +29,7 @@ class OnDisk(StrEnum):
 
     NONE = "none"
     SEED = "seed"
-    BARE = "bare"  # no resources and no constraints, at most one node: a lone start's
+    BARE = "bare"  # no resources or constraints, at most one node: left by a standalone start
     OTHER = "other"
 
 

@@ -7,7 +7,7 @@ from muster_common.messages.cluster.running import STATE_NOT_SHOWN
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
-_TIMEOUT = 30.0  # seconds; 20 ms at rest
+_TIMEOUT = 30.0  # seconds; typically 20 ms
 
 
 def shown(host: Host) -> ElementTree.Element:

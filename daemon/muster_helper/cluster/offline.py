@@ -16,7 +16,7 @@ from muster_helper.cluster.cib_index import Index
 from muster_helper.system.node import Host
 
 MANY = 50  # commands; pcs runs each command of a shorter list
-TIMEOUT = 90.0  # seconds each; a tenth of one at rest, more when an agent is slow
+TIMEOUT = 90.0  # seconds each; typically 0.1, more if an agent is slow
 
 Arguments = Sequence[str]
 

@@ -36,7 +36,7 @@ def hides_metadata(environment: Mapping[str, str]) -> bool:
     """Return True if agents would use a proxy for the metadata service, which it cannot reach."""
     known = {name.upper(): value for name, value in environment.items()}
     direct = [each.strip() for each in known.get("NO_PROXY", "").split(",")]
-    # curl, which agents call too, also follows the latter.
+    # curl, which agents call too, also honours the latter.
     proxy = known.get("HTTP_PROXY") or known.get("ALL_PROXY")
     return bool(proxy) and not {"*", METADATA} & set(direct)
 
@@ -53,4 +53,4 @@ def _lines(text: str) -> Iterator[str]:
             try:
                 yield " ".join(shlex.split(line))
             except ValueError:
-                yield line  # a quote without its end is a part of the value
+                yield line  # an unterminated quote is part of the value

@@ -14,8 +14,8 @@ from muster_helper.system.subprocesses import must
 
 _CONSTRAINTS, _RESOURCES = "/cib/configuration/constraints", "/cib/configuration/resources"
 _NAMED = 10  # resources in a message
-_TIMEOUT = 180.0  # seconds; four at rest, most of it pcs talking to each member
-_QUICK = 30.0  # seconds; half a second at rest
+_TIMEOUT = 180.0  # seconds; typically 4, mostly pcs contacting each member
+_QUICK = 30.0  # seconds; typically 0.5
 _MOVED_TIMEOUT = 600.0  # seconds for resources to stop and start elsewhere
 
 

@@ -24,7 +24,7 @@ from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
 _PCSD_PORT = 2224
-_TIMEOUT = 60.0  # seconds; about one at rest, pcs starts a Ruby helper for `host auth`
+_TIMEOUT = 60.0  # seconds; typically 1: pcs starts a Ruby helper for `host auth`
 
 
 def accept(host: Host, token: bytes) -> bool:

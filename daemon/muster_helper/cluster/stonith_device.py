@@ -17,11 +17,11 @@ from muster_helper.cluster import agent_metadata, cib
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
-_PCS_TIMEOUT = 90.0  # seconds; a second at rest
-# Seconds; longer than pcmk_reboot_timeout, shorter than the daemon waits.
+_PCS_TIMEOUT = 90.0  # seconds; typically 1
+# Seconds; longer than pcmk_reboot_timeout, shorter than the daemon's timeout.
 _FENCE_TIMEOUT = 540  # a plain number: stonith_admin 2.1 takes no unit
 _GRACE = 20.0
-# The first is for the agent of EC2, the second for any other.
+# The first is for EC2 agents, the second for any other.
 _MAPS = frozenset({stonith.MAP, "pcmk_host_list"})
 
 

@@ -9,7 +9,7 @@ from muster_common.repair.facts import PAIR, Votes
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
-_TIMEOUT = 15.0  # seconds; some milliseconds at rest
+_TIMEOUT = 15.0  # seconds; typically a few milliseconds
 _RING = re.compile(r"^Ring ID:\s+\w+\.([0-9a-f]+)$", re.MULTILINE)
 _QUORATE = re.compile(r"^Quorate:\s+(Yes|No)$", re.MULTILINE)
 _FLAGS = re.compile(r"^Flags:(.*)$", re.MULTILINE)

@@ -14,8 +14,9 @@ from muster_common.messages.host import AWS_PROFILE_BROKEN, AWS_PROFILE_REGION_E
 from muster_helper.system.node import Host
 
 _HEADER = "[default]"
-# botocore tries five times for 60 s each, and Pacemaker asks no other node after its own 150 s.
-# These make it two tries. No setting shortens a try: boto3's resources ignore `defaults_mode`.
+# botocore makes five attempts of 60 s each, and Pacemaker tries no other node after its own 150 s.
+# These settings allow two attempts. None shortens an attempt: boto3's resources ignore
+# `defaults_mode`.
 _LIMITS = {"retry_mode": "standard", "max_attempts": "2"}
 
 

@@ -17,7 +17,7 @@ from muster_helper.system.subprocesses import must
 SERVICE = "high-availability"  # firewalld's own: pcsd, corosync, pacemaker_remote, dlm
 PEER_PORT = 7224
 _TIMEOUT = 60.0  # seconds; firewall-cmd is a Python program that waits for the daemon
-_ASK = 15.0  # seconds; over D-Bus it answers in some milliseconds
+_ASK = 15.0  # seconds; typically a few milliseconds over D-Bus
 _NAME, _PATH = "org.fedoraproject.FirewallD1", "/org/fedoraproject/FirewallD1"
 
 
@@ -34,7 +34,7 @@ def closed(host: Host) -> tuple[str, ...]:
 
 def admit(host: Host, zone: str) -> None:
     """Open the service and the port in a zone, at runtime and permanently. Raises HelperError."""
-    # One rule a call: firewall-cmd takes no service beside a port.
+    # One rule per call: firewall-cmd does not accept a service together with a port.
     for rule in (f"--add-service={SERVICE}", f"--add-port={PEER_PORT}/tcp"):
         for scope in ([], ["--permanent"]):
             words = [*scope, f"--zone={zone}", rule]
@@ -110,7 +110,7 @@ def _holds(zone: str) -> bool:
 
 
 def _ask(host: Host, part: str, method: str, *arguments: str) -> list[str]:
-    """Return the values of firewalld's answer, without their signature. Raises HelperError."""
+    """Return the values of firewalld's reply, without their signature. Raises HelperError."""
     interface = f"{_NAME}.{part}" if part else _NAME
     words = ["busctl", "call", _NAME, _PATH, interface, method, *arguments]
     answer = must(host.run(words, timeout=_ASK), FIREWALLD_NOT_ANSWERING())

@@ -21,8 +21,8 @@ from muster_helper.host_setup import aws_cli_profile, firewalld
 from muster_helper.system import systemd
 from muster_helper.system.node import Host
 
-_START_PCSD = 90.0  # seconds; about two at rest
-_STOP_STUB = 150.0  # seconds; less than one at rest
+_START_PCSD = 90.0  # seconds; typically 2
+_STOP_STUB = 150.0  # seconds; typically under 1
 
 
 def prepare(host: Host, params: PrepareParams) -> Done:
@@ -48,8 +48,8 @@ def _clear_stub(host: Host, found: Snapshot) -> Iterator[str]:
         systemd.disable(host.run, systemd.CLUSTER)
     if found.active:
         host.say("stopping the distribution's one-node cluster")
-        # Pacemaker does not stop before it has a DC, which takes the stub its first 20 seconds;
-        # it runs no resource, and its CIB goes next, so nothing is lost by not waiting.
+        # Pacemaker does not stop until it has a DC, which takes the stub 20 seconds. It runs no
+        # resources and its CIB is deleted next, so killing it is safe.
         systemd.end(host.run, systemd.PACEMAKER)
         systemd.stop(host.run, systemd.CLUSTER, _STOP_STUB)
     host.reach("prepare:middle-stopped")
@@ -92,14 +92,14 @@ def _profile(host: Host, params: PrepareParams) -> Iterator[str]:
     try:
         spec = host.settings(params.tags).in_edition(host.edition() or params.edition).spec
     except SettingsError:
-        return  # the survey reports it, and asks for another run once the spec is readable
+        return  # the survey reports it, and requests another run once the spec is readable
     if needs_deadline(spec) and (limits := aws_cli_profile.missing_limits(host)):
         aws_cli_profile.add(host, limits)
         yield f"{host.paths.aws_config} limits the calls of fence_aws: {', '.join(limits)}"
 
 
 def _cloud_setup(host: Host, found: Snapshot) -> Iterator[str]:
-    """Keep nm-cloud-setup from the floating addresses.
+    """Stop nm-cloud-setup from managing the floating addresses.
 
     Before NetworkManager 1.42 it removes them. Since then it brings back an address that Pacemaker
     has stopped, as long as EC2 has it on this node (seen with 1.52.1).

@@ -33,7 +33,7 @@ from muster_helper.maintenance.export_cluster import obstacles, read
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
-_TIMEOUT = 90.0  # seconds; a second at rest
+_TIMEOUT = 90.0  # seconds; typically 1
 _START = 120  # seconds in which the new device must start
 
 
@@ -59,7 +59,7 @@ def adopt(host: Host, params: ConfigureParams) -> Done:
 
 
 def _unless_named(host: Host) -> None:
-    """Refuse unless a file of root's names a cluster: tags alone are not root's word."""
+    """Refuse unless a root-owned file names a cluster: root does not trust tags alone."""
     try:
         host.settings(Tags())
     except NoClusterError:

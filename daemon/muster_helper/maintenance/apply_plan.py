@@ -22,7 +22,7 @@ from muster_helper.maintenance.diff_config import compared
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
-_TIMEOUT = 300.0  # seconds each; a second at rest, a stop of the whole cluster takes longer
+_TIMEOUT = 300.0  # seconds each; typically 1, longer to stop the whole cluster
 
 
 def apply(host: Host, params: ApplyParams) -> Done:

@@ -36,7 +36,7 @@ def fence(host: Host, params: FenceParams) -> Done:
         refuse(FENCE_OF_STRANGER(instance=params.target, cluster=params.identity.name))
     if target.name == host.name:
         refuse(FENCE_OF_ITSELF(node=host.name))
-    # Another one may have asked for another fence.
+    # Another node may have requested a different fence.
     if missing := preconditions.missing(found, target.name):
         raise HelperError(FENCE_UNSAFE(node=target.name, missing=missing), refused=False)
     host.say(f"Pacemaker is fencing {target.name}")

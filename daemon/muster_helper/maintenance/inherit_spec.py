@@ -126,7 +126,7 @@ def _verified(host: Host, params: InheritSpecParams) -> _Sources:
         if pcsd_key.has_signed(certificate, message, b64decode(shared.signature)):
             return adapter(_Sources).validate_json(zlib.decompress(b64decode(shared.packed)))
     except (ValueError, zlib.error):
-        pass  # no base64, or the format of another release
+        pass  # not base64, or another release's format
     raise HelperError(messages.SPEC_NOT_SIGNED(member=member.name), refused=True)
 
 

@@ -25,7 +25,7 @@ from muster_helper.cluster.stonith_device import map_faults
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import Ran
 
-_TIMEOUT = 60.0  # seconds each; two at rest, most of it loading the AWS library
+_TIMEOUT = 60.0  # seconds each; typically 2, mostly loading the AWS library
 # Exit status of action=status (fence agent API): 0 on, 2 off, anything else an error.
 _ANSWERS = {0: "on", 2: "off"}
 _NO_STATE = "UNKNOWN"  # in a list
@@ -82,8 +82,8 @@ class _Agent:
 def _listed(agent: _Agent, everybody: Sequence[Member]) -> dict[str, str]:
     """Return the members whose instance the agent lists: "on", "off", or "listed".
 
-    Older agents list instances without their state, also this node's, which runs. To be listed is
-    enough then: the agent's `status` is the same call of EC2 with the same permission.
+    Older agents list instances without their state, even this running one. Being listed is then
+    enough: the agent's `status` makes the same EC2 call with the same permission.
     """
     if not stops_instances(agent.spec):
         return {}

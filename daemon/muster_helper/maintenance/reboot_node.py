@@ -33,10 +33,10 @@ from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
 UNIT = "muster-reboot.service"
-_TIMEOUT = 30.0  # seconds; 50 ms at rest
-# Runs outside the helper's sandbox, as root's own command would, and for as long as it takes.
-# $1 is the node, $2 the attribute, $3 its value after a failure, $4 the program, $5 the file that
-# says in which boot ($6) it has ended. Another member may be lost while the program runs.
+_TIMEOUT = 30.0  # seconds; typically 50 ms
+# Runs outside the helper's sandbox, as root's own command would, and for as long as it takes. $1 is
+# the node, $2 the attribute, $3 its value after a failure, $4 the program, $5 the file that records
+# the boot ($6) in which it ended. Another member may be lost while the program runs.
 SCRIPT = """
 "$4" && printf %s "$6" > "$5" && sync "$5"
 status=$?
@@ -64,7 +64,7 @@ def drain(host: Host, params: RebootParams) -> Done:
     if mark is None or mark.stage is not Stage.ASKED:
         return Done()  # done, or cancelled since musterd saw the mark
     _unless_safe(found, params.node)
-    if not mark.event:  # before an event of EC2, whatever can move is moved
+    if not mark.event:  # before an EC2 event, move whatever can move
         _unless_movable(found, params.node)
     changed = tuple(pcs_cluster.standby(host, params.node))
     host.reach("drain:middle")
@@ -92,7 +92,7 @@ def reboot(host: Host, params: RebootParams) -> Done:
         or (mark.stage, mark.boot_id)
         not in {
             (Stage.DRAINED, ""),
-            (Stage.REBOOTING, found.boot_id),  # it was cut off
+            (Stage.REBOOTING, found.boot_id),  # it was interrupted
         }
     ):
         refuse(NOT_ASKED_TO_REBOOT(node=host.name))
@@ -151,7 +151,7 @@ def _own(host: Host, params: RebootParams) -> Snapshot:
 
 
 def _ended(host: Host) -> Path:
-    """Return the file that names the boot in which the program has ended."""
+    """Return the file that records the boot in which the program finished."""
     return host.paths.state / "reboot-program-ended"
 
 
@@ -170,7 +170,7 @@ def _unless_movable(found: Snapshot, node: str) -> None:
 
 
 def _unless_roots(host: Host, program: str) -> None:
-    """Refuse a program that is not there, or that others than root can change."""
+    """Refuse a program that is missing, or that a non-root user can change."""
     if not program:
         return
     path = host.paths.below(program)

@@ -27,7 +27,7 @@ from muster_helper.system import spec_file
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
-_TIMEOUT = 30.0  # seconds; 50 ms at rest
+_TIMEOUT = 30.0  # seconds; typically 50 ms
 _AWAY = {NodeCondition.OFFLINE, NodeCondition.UNCLEAN}
 
 
@@ -45,7 +45,7 @@ def take(host: Host, params: TakeSpecParams) -> Done:
     is_remote = state_of(found) is NodeState.REMOTE
     if not is_remote:
         unless_ours(found, params.identity)
-    if spec_file.restore(host):  # the cluster need not run for that
+    if spec_file.restore(host):  # works while the cluster is stopped
         return Done((f"{host.paths.spec} is restored",))
     unless_part(found, params.identity)
     cluster = params.identity.name
@@ -68,7 +68,7 @@ def _catch_up(found: Snapshot, cluster: str) -> Iterator[str]:
 def _take(found: Snapshot, cluster: str, *, is_remote: bool) -> Iterator[str]:
     host, offer = found.host, cib.spec_offer(found.cib)
     if offer is None:
-        return  # all members have it, or it was called off
+        return  # all members have it, or it was cancelled
     path = host.paths.spec
     own = digest(path.read_bytes() if path.exists() else None)
     held = dict(attributes(found.cluster, HELD))
@@ -88,7 +88,7 @@ def _take(found: Snapshot, cluster: str, *, is_remote: bool) -> Iterator[str]:
     if silent:
         raise HelperError(SPEC_MEMBERS_AWAITED(members=", ".join(silent)), refused=False)
     host.reach("take-spec:middle")
-    spec_file.write(host, offer.content, backup=own != offer.seen)  # somebody may have edited it
+    spec_file.write(host, offer.content, backup=own != offer.seen)  # it may have been edited
     _say(host, offer.new)
     yield f"{path} is the one that root has spread"
 
@@ -108,7 +108,7 @@ def _unless_of_cluster(host: Host, offer: SpecOffer, cluster: str) -> None:
 
 
 def _say(host: Host, own: str) -> None:
-    """Let the other members see which file this node has, until it stops."""
+    """Publish the digest of this node's file to the other members, until the node stops."""
     _attribute(host, HELD, "--lifetime", "reboot", "--update", own)
 
 

@@ -100,10 +100,10 @@ def unless_taken(
 def _on_links(
     found: Snapshot, params: AdmitParams, spec: Spec, newcomer: WireMember
 ) -> tuple[str, ...]:
-    """Return the newcomer's address on each link of Corosync.
+    """Return the newcomer's address on each Corosync link.
 
-    Its further ones are where this node has its own: of as many addresses that the instances have,
-    floating ones apart, the one in the same place of the same network interface.
+    Additional links mirror this node's: ignoring floating addresses, each uses the address at the
+    same position on the same network interface, if both instances have equally many.
 
     Raises:
         HelperError: the newcomer has no such address (yet).
@@ -164,7 +164,7 @@ def _steps(
         pcs_cluster.run(host, "node", "add", name, *addresses)
         yield f"{name} is a node of cluster {params.identity.name}"
     else:
-        # Added before, by a conductor that did not finish: some members may have the old file.
+        # Already added by an interrupted conductor: some members may have the old file.
         pcs_cluster.run(host, "sync")
         if node_states(found.again().cluster).get(name) is NodeCondition.OFFLINE:
             _start_again(host, name)
@@ -174,11 +174,11 @@ def _steps(
 
 
 def _start_again(host: Host, name: str) -> None:
-    """Start a member again that may have missed a change itself.
+    """Restart a member that may itself have missed a change.
 
-    Its Corosync ignores members that its old file does not list, and keeps the others from a stable
-    ring, which a reload needs. Such a ring may also keep its Pacemaker from ever ending (3.0.0):
-    then the node is fenced, and boots with the present file.
+    Its Corosync ignores members that its old file does not list, and prevents the stable ring that
+    a reload needs. Such a ring may also keep its Pacemaker from ever stopping (3.0.0): then the
+    node is fenced, and boots with the current file.
     """
     try:
         pcs_cluster.run(host, "stop", name, "--force", timeout=_STOPS)

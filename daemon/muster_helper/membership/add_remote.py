@@ -22,8 +22,8 @@ from muster_helper.membership import join_token, remote_token
 from muster_helper.membership.add_node import unless_name_free, unless_taken
 from muster_helper.system.node import Host
 
-_ASK = 60.0  # seconds; half a second at rest
-_CONNECTED = 60  # seconds until Pacemaker must have connected to the node; two at rest
+_ASK = 60.0  # seconds; typically 0.5
+_CONNECTED = 60  # seconds for Pacemaker to connect to the node; typically 2
 
 
 def add(host: Host, params: AddRemoteParams) -> Done:
@@ -52,7 +52,7 @@ def add(host: Host, params: AddRemoteParams) -> Done:
 
 
 def _unless_room(spec: Spec, name: str, count: int, remotes: int) -> None:
-    """Refuse a remote node that root's spec does not want: musterd may have another in mind."""
+    """Refuse a remote node that root's spec does not allow: musterd's spec may differ."""
     least, most = members_before(spec), spec.remote.max
     if count < least or remotes >= most:
         problem = messages.REMOTE_NOT_WANTED(
@@ -68,7 +68,7 @@ def _join(host: Host, params: AddRemoteParams) -> Iterator[str]:
         host, [params.remote], join_token.worded(params.identity, params.pcsd_token)
     )
     # pcs wants a token for each earlier remote node too, which another conductor may have added.
-    # So it skips whom it cannot reach; the new one must not be among these.
+    # Hence --skip-offline; the new node must not be among those skipped.
     if host.run(["pcs", "status", "pcsd", name], timeout=_ASK).code != 0:
         raise HelperError(messages.REMOTE_SILENT(node=name), refused=False)
     host.say(f"adding the remote node {name}")

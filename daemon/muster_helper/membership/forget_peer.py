@@ -14,7 +14,7 @@ import sys
 
 _CONTROLLER = b"controller"
 _SERVERS = 16  # more than there are
-_SYNC = 2  # pcmk_ipc_dispatch_sync: a command waits for its answer, five seconds at most
+_SYNC = 2  # pcmk_ipc_dispatch_sync: a command waits up to five seconds for its reply
 
 
 def main(node: str) -> str:

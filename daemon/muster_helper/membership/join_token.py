@@ -32,8 +32,8 @@ from muster_helper.membership import remote_token
 from muster_helper.system import systemd
 from muster_helper.system.node import Host
 
-# With the uuid's 32 digits and a dash 48 bytes: base64 turns each three bytes into four characters,
-# so an encoded offer begins with the encoded form of these.
+# With the uuid's 32 digits and a dash this is 48 bytes. base64 encodes three bytes as four
+# characters, so an encoded offer begins with the encoded prefix.
 _FORM = b"muster-offered-"
 _STOP_REMOTE = 60.0  # seconds; without a connection to a cluster it ends at once
 
@@ -69,7 +69,7 @@ def withdraw(host: Host, params: WithdrawParams) -> Done:
     done = ("pcsd no longer accepts the conductor",) if revoke(host) else ()
     if absent:
         return Done(done)
-    atomic_files.remove(host.paths.corosync_conf)  # first: without it the keys mean nothing
+    atomic_files.remove(host.paths.corosync_conf)  # first: the keys are useless without it
     host.reach("withdraw:middle")
     for path in (host.paths.corosync_key, host.paths.pacemaker_key):
         atomic_files.remove(path)

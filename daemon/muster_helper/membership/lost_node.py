@@ -17,7 +17,7 @@ from muster_helper.system import terminated
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
-_MON_TIMEOUT = 30.0  # seconds; 20 ms at rest
+_MON_TIMEOUT = 30.0  # seconds; typically 20 ms
 
 
 def confirm(host: Host, name: str, instance_id: str) -> str:

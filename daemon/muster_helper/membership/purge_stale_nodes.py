@@ -15,8 +15,8 @@ from muster_common.messages.cluster.running import COMMAND_FAILED
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
-_TIMEOUT = 30.0  # seconds; 50 ms at rest
-_ATTEMPTS = 5  # a controller answers within five seconds, or is asked again
+_TIMEOUT = 30.0  # seconds; typically 50 ms
+_ATTEMPTS = 5  # the request is repeated if a controller does not reply within five seconds
 _PROGRAM = Path(__file__).with_name("forget_peer.py")
 
 
@@ -38,7 +38,7 @@ def forget(host: Host, listed: Collection[str]) -> Iterator[str]:
         if not left:
             break
         for name in left:
-            # Where it fails, crm_node's own request may still arrive.
+            # If this fails, crm_node's own request may still arrive.
             host.run([sys.executable, "-IS", str(_PROGRAM), name], timeout=_TIMEOUT)
             must(
                 host.run(["crm_node", "--force", "--remove", name], timeout=_TIMEOUT),

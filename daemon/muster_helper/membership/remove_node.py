@@ -26,8 +26,8 @@ from muster_helper.cluster import cib, pcs_cluster, pcs_tokens, stonith_device
 from muster_helper.membership import lost_node, purge_stale_nodes
 from muster_helper.system.node import Host
 
-# Options for a member that pcs cannot reach. pcs asks the leaving node itself whether the others
-# keep their quorum (remove_nodes, pcs 0.11), and stops when it does not answer; we have counted.
+# Options for a member that pcs cannot reach. pcs asks the leaving node whether the others keep
+# quorum (remove_nodes, pcs 0.11), and aborts without a response; we have already counted the votes.
 _UNREACHABLE = ("--skip-offline", "--force")
 
 
@@ -68,8 +68,8 @@ def _steps(
     host.reach("expel:middle-confirmed")
     lost_node.unless_being_fenced(found, name)
     if not runs and pcs_tokens.forget(host, [name]):
-        # Its name and address may be another instance's by now, which pcs must not talk to:
-        # the first thing it tells a node that leaves is to destroy its cluster.
+        # Its name and address may now belong to another instance, which pcs must not contact: pcs
+        # first tells a leaving node to destroy its cluster.
         yield f"pcs no longer knows {name}"
     host.say(f"removing {name} from corosync.conf on every member")
     options = () if runs else _UNREACHABLE

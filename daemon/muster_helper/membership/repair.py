@@ -64,7 +64,8 @@ def _perform(found: Snapshot, facts: Facts, decision: Decision) -> bool:
         case Action.START:
             return host.start_instance(targets[0].instance_id, host.region())
         case Action.RETIRE:
-            # Root's own attempt: that the starts have failed is not musterd's to say.
+            # Root tries the start itself: it does not trust musterd's report that starts have
+            # failed.
             host.start_instance(targets[0].instance_id, host.region())
             pcs_cluster.set_attribute(host, targets[0].name, RETIRING, "true")
         case Action.REINSTATE:
@@ -87,7 +88,7 @@ def _remove(found: Snapshot, targets: tuple[Member, ...]) -> None:
     `expel` then finds them left over in the fencing map, and completes the removal.
     """
     host, names = found.host, [member.name for member in targets]
-    pcs_tokens.forget(host, names)  # pcs must not talk to whoever has their addresses now
+    pcs_tokens.forget(host, names)  # pcs must not contact the addresses' new owners
     host.say(f"removing {', '.join(names)} from corosync.conf on every member")
     pcs_cluster.run(host, "node", "remove", *names, "--skip-offline", "--force")
     _purge(found)

@@ -23,7 +23,7 @@ from muster_helper.system import systemd, terminated
 from muster_helper.system.node import Host
 
 _TRUE = {"true", "yes", "on", "y", "1"}  # Pacemaker's booleans
-_ASLEEP = 10.0  # seconds of hibernation that are told from none
+_ASLEEP = 10.0  # seconds; the resolution at which hibernation is detected
 
 
 def gather(found: Snapshot, spec: Spec, params: RepairParams) -> Facts:
@@ -70,7 +70,7 @@ def uptime() -> tuple[float, float]:
 
 
 def _run(host: Host, live: Element, asleep: float) -> str:
-    """Return a name for this run of the cluster's services that no fence leaves unchanged.
+    """Return an id for this run of the cluster's services that changes with every fence.
 
     A further fence device may only cut a node off. A fence also succeeds for an instance that its
     owner has hibernated, which then resumes with the same processes.
@@ -132,8 +132,8 @@ def _others(
 ) -> Mapping[str, bool] | None:
     """Return the other instances with the cluster's tag in this VPC, and whether each is blank.
 
-    musterd supplies only the tokens that newcomers have offered. The address is EC2's, and the
-    answer is pcsd's.
+    musterd supplies only the tokens that newcomers have offered. The address comes from EC2, and
+    the result from pcsd.
     """
     host = found.host
     if spec.discovery.source is not DiscoverySource.EC2_TAGS:

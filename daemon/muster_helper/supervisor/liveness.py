@@ -74,7 +74,7 @@ def processes(
     """Yield these programs' processes in a unit, which also holds those of resource agents."""
     names = {program[:_COMM] for program in programs}
     for folder in proc.glob("[0-9]*"):
-        with suppress(OSError):  # it has ended
+        with suppress(OSError):  # it has exited
             name, _, rest = (folder / "stat").read_text(errors="replace").rpartition(") ")
             if name.partition("(")[2] not in names:
                 continue

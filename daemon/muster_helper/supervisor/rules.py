@@ -15,14 +15,14 @@ PATIENCE = {
     Remedy.KILL: 60.0,
     Remedy.START: 20.0,  # systemd's own restarts come first
 }
-NEXT_REMEDY = 20.0  # for a milder one to work
+NEXT_REMEDY = 20.0  # time for a milder remedy to work
 FIRST_PAUSE, LONGEST_PAUSE = 20.0, 900.0  # after a kill or a start; it doubles each time
-FORGET_AFTER = 600.0  # without a fault, then the pauses begin again
+FORGET_AFTER = 600.0  # time without a fault that resets the pauses
 SETTLING = 60.0  # after a restart; the DC has decided by then whether to fence this node
 PEER_RETURN = 120.0  # for a peer that may have been fenced for its restart
 
 # A fence can wait for the reply of every member's fencer, for longer than stonith-timeout
-# (fenced_remote.c). Nobody is fenced for the loss of this daemon alone.
+# (fenced_remote.c). No node is fenced for the loss of this daemon alone.
 FENCER = "pacemaker-fenced"
 
 
@@ -85,7 +85,7 @@ class Memory:
     """The rules' state between two observations. Times are monotonic seconds."""
 
     fault: Fault | None = None
-    since: float = 0.0  # of the fault, or of its absence
+    since: float = 0.0  # start of the fault, or of its absence
     tried: frozenset[Remedy] = frozenset()  # the milder remedies, for this fault
     attempts: int = 0
     not_before: float = 0.0
@@ -113,7 +113,7 @@ def decide(memory: Memory, seen: Observation) -> Decision:
     remedy = _remedy(memory, seen)
     hold = _hold(memory, seen, remedy)
     decision = Decision(memory, Signal.HUNG, seen.fault, hold)
-    if seen.fault is Fault.UNIT_FAILED:  # peers see that in Pacemaker; it takes nobody's turn
+    if seen.fault is Fault.UNIT_FAILED:  # peers see this in Pacemaker; no turn is needed
         decision = replace(decision, signal=None)
     if hold is not None or lasted < PATIENCE[remedy] or seen.now < memory.not_before:
         return decision
@@ -164,11 +164,11 @@ def _hold(memory: Memory, seen: Observation, remedy: Remedy) -> Hold | None:
         return Hold.UNMANAGED
     if _in_maintenance(seen):
         return Hold.MAINTENANCE
-    if remedy is not Remedy.KILL:  # no other remedy can take a vote away
+    if remedy is not Remedy.KILL:  # no other remedy can lose a vote
         return None
     if not seen.options.fencing:  # the DC would start this node's resources a second time
         return Hold.FENCING_OFF
-    if seen.fault is Fault.COROSYNC_HUNG:  # it has long left the membership
+    if seen.fault is Fault.COROSYNC_HUNG:  # it left the membership long ago
         return None
     ring = seen.ring
     if ring is None or seen.signals.get(ring.own_id) is not Signal.HUNG or memory.ahead:
@@ -177,7 +177,7 @@ def _hold(memory: Memory, seen: Observation, remedy: Remedy) -> Hold | None:
 
 
 def _in_maintenance(seen: Observation) -> bool:
-    """A hung Pacemaker misses changes of the CIB, so the peers know better than the disk."""
+    """Prefer the peers' view to the CIB on disk: a hung Pacemaker misses changes."""
     peers = set(_of_peers(seen).values())
     if Signal.MAINTENANCE in peers:
         return True
@@ -189,8 +189,8 @@ def _may_be_fenced(ring: Ring, placement: Placement | None) -> bool:
     without = ring.total - ring.votes.get(ring.own_id, 0)
     if not ring.quorate or without >= ring.quorum or set(ring.votes) == {ring.own_id}:
         return True
-    # A DC on another member fences the missing node, whose vote then comes back. Without one
-    # nothing will ever happen, and if no service runs either, quorum protects nothing.
+    # A DC on another member fences the missing node, whose vote then returns. Without a DC there is
+    # no progress, and if no service runs either, quorum protects nothing.
     return (
         placement is not None
         and (placement.dc == ring.own_id or placement.dc not in ring.votes)

@@ -35,7 +35,7 @@ from muster_helper.system.subprocesses import Children
 from muster_helper.system.systemd import CLUSTER, COROSYNC, PACEMAKER
 
 EVERY = 10.0  # seconds from one observation to the next
-ANSWER = 5.0  # seconds for a daemon or a tool to answer
+ANSWER = 5.0  # seconds for a daemon or a tool to respond
 RECENT = 30.0  # seconds until every peer has announced a change of the CIB
 LAG = 15.0  # seconds; crm_mon itself delays a change by two
 NOTICE = 1.5  # seconds for musterd to log a kill; this node may be fenced for it
@@ -62,7 +62,7 @@ class Supervisor:
         self._departures: dict[str, Departure] = {}
         self._placement: Placement | None = None
         self._down: dict[tuple[int, int], float] = {}  # links to connected nodes, and since when
-        self._options: tuple[int, Options] | None = None  # with the time of their file
+        self._options: tuple[int, Options] | None = None  # with their file's mtime
         self._doubted: tuple[bytes, float] | None = None  # an outdated view, and since when
         self._unhandled: expiry.Unhandled = {}
         self._reported: Supervision | None = None
@@ -143,7 +143,7 @@ class Supervisor:
             silence = given_up_after(text)
             self._names = corosync_conf.names_by_id(corosync_conf.parse(text))
         except (OSError, ValueError):
-            return  # Corosync runs on with what it has read; ids stand in for names
+            return  # Corosync keeps its loaded configuration; use ids instead of names
         for node in self._ring.votes if self._ring is not None else ():
             self._departures.pop(self._name(node), None)
         if before is not None and self._ring is not None:
@@ -207,7 +207,7 @@ class Supervisor:
         self._report(replace(report, repairs=self._repairs))
         if repair.remedy is Remedy.START:
             self._output("systemctl", "reset-failed", *CLUSTER)
-            # A stop that somebody has just requested wins.
+            # A stop that was just requested takes precedence.
             self._output("systemctl", "start", "--no-block", "--job-mode=fail", *CLUSTER)
         elif repair.remedy is Remedy.REFRESH:
             resource, node = repair.parts
@@ -222,7 +222,7 @@ class Supervisor:
 
     def _report(self, report: Supervision) -> None:
         if report != self._reported:
-            with suppress(OSError):  # /run is full: recovery goes on, and the next turn tries again
+            with suppress(OSError):  # /run is full: continue recovery, and retry next time
                 content = json.dumps(asdict(report)).encode()
                 atomic_files.replace(self._paths.below(REPORT_FILE), content, 0o644)
                 self._reported = report

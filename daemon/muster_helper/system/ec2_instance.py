@@ -135,8 +135,8 @@ def owned(region: str, *, addresses: bool, volumes: bool) -> tuple[Owned, ...]:
 
 @contextmanager
 def _asked(region: str, what: str) -> Iterator["EC2Client"]:
-    """Give a client of EC2; its errors become the helper's: it cannot read `what`."""
-    # Half a second to load, for the few verbs that ask.
+    """Yield an EC2 client; convert its errors to a HelperError about reading `what`."""
+    # Lazy import: it takes half a second, and few verbs need it.
     from botocore.config import Config
     from botocore.exceptions import BotoCoreError, ClientError
     from botocore.parsers import ResponseParserError

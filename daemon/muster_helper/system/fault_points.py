@@ -22,14 +22,14 @@ FOLDER = "fault-points"
 SIGNALS = {"kill": signal.SIGKILL, "stop": signal.SIGSTOP}
 
 _MIDDLES: Mapping[Verb, tuple[str, ...]] = {
-    Verb.SURVEY: ("middle",),  # the node is looked at, versions are not
-    # The stub cluster's services have ended; its files are gone but corosync.conf; it is gone.
+    Verb.SURVEY: ("middle",),  # node inspected, versions not yet read
+    # Stub cluster stopped; its files removed except corosync.conf; that removed too.
     Verb.PREPARE: ("middle-stopped", "middle-files", "middle-cleared"),
-    # One key is written; both; the seed CIB; the hosts file, so that only corosync.conf lacks.
+    # One key written; both; the seed CIB; the hosts file, so that only corosync.conf is missing.
     Verb.LAY: ("middle-key", "middle-keys", "middle-cib", "middle-hosts"),
     Verb.VALIDATE: ("middle",),  # the commands are known, and none has run
     Verb.START: ("middle",),  # enabled, not started
-    # The CIB is made and verified, and nowhere; it is kept, and not noted.
+    # CIB built and verified but not saved; saved, but its note not written.
     Verb.BUILD: ("middle-made", "middle-kept"),
     # The running CIB is compared and about to be changed; it is changed, and not verified.
     Verb.CONFIGURE: ("middle-compared", "middle-pushed"),
@@ -37,27 +37,28 @@ _MIDDLES: Mapping[Verb, tuple[str, ...]] = {
     Verb.PROBE_FENCING: ("middle",),  # one member's state is known
     Verb.FENCE: ("middle",),  # the member is about to be fenced
     Verb.OFFER: ("middle",),  # an older offer has ended, pcsd does not accept this one yet
-    # The newcomer can be fenced and is no node; it is a node, and size's rules are the old ones.
+    # The new node can be fenced but is not added; added, but the size-dependent settings are still
+    # the old ones.
     Verb.ADMIT: ("middle-mapped", "middle-added"),
-    # Resources have left, or the fence is confirmed; it is no node any more.
+    # Resources have moved, or the fence is confirmed; the node is removed.
     Verb.EXPEL: ("middle-confirmed", "middle-removed"),
-    Verb.COMPARE: ("middle",),  # what the spec wants is built, the cluster is not read
+    Verb.COMPARE: ("middle",),  # the spec's CIB is built, the cluster's not yet read
     Verb.APPLY: ("middle",),  # one command of several has run
-    # Resources have left, and the mark does not say so; the reboot is noted, and has not begun; the
-    # node may run resources, and is still marked.
+    # Resources have moved, but the mark is not updated; the reboot is recorded but not started; the
+    # node may run resources, but is still marked.
     Verb.DRAIN: ("middle",),
     Verb.REBOOT: ("middle",),
     Verb.RESUME: ("middle",),
-    Verb.EXPORT: ("middle",),  # the CIB is read, agents are not asked
+    Verb.EXPORT: ("middle",),  # the CIB is read, agents not yet queried
     # The new fencing device runs beside the old one.
     Verb.ADOPT: ("middle",),
-    Verb.TAKE_SPEC: ("middle",),  # every member can take it, and this one has not
+    Verb.TAKE_SPEC: ("middle",),  # every member can install it, this one has not yet
     Verb.SHARE_SPEC: ("middle",),  # the sources are read, and not signed
-    Verb.INHERIT_SPEC: ("middle",),  # muster.toml is the members', tags and user data are not
+    Verb.INHERIT_SPEC: ("middle",),  # muster.toml is inherited, tags and user data not yet
     Verb.AVOID: ("middle",),  # the event is known, and the node is not marked
     Verb.REPAIR: ("middle",),  # absent members are confirmed to be off, and still counted
-    Verb.WITHDRAW: ("middle",),  # corosync.conf is gone, keys are there
-    # The remote node can be fenced and is none yet; it is one, and musterd has not heard of it.
+    Verb.WITHDRAW: ("middle",),  # corosync.conf is removed, the keys remain
+    # The remote node can be fenced but is not added; added, but not reported to musterd.
     Verb.ADD_REMOTE: ("middle-mapped", "middle-added"),
     # As for a member.
     Verb.REMOVE_REMOTE: ("middle-confirmed", "middle-removed"),
@@ -98,7 +99,7 @@ def _strike(order: Path) -> None:
             return
         order.unlink()
     except FileNotFoundError:
-        return  # it has struck already, in another thread or process
+        return  # already triggered in another thread or process
     told = f"fault point {order.name}: process {os.getpid()} gets {sent.name}"
     print(told, file=sys.stderr, flush=True)
     os.kill(os.getpid(), sent)

@@ -14,7 +14,7 @@ from muster_common.spec.loader import CLUSTER_TAG, SIZE_TAG, tags_of
 from muster_common.spec.schema import Tags
 
 _SERVICE = "169.254.169.254"
-_TIMEOUT = 2.0  # seconds for each answer; a millisecond at rest
+_TIMEOUT = 2.0  # seconds per response; typically a millisecond
 
 
 def region(service: str = _SERVICE) -> str:
@@ -76,7 +76,7 @@ class _Visit:
 
 @contextmanager
 def _visit(service: str, unknown: Message) -> Iterator[_Visit]:
-    # Not urllib: that would go through a proxy of the environment.
+    # Not urllib, which would use a proxy from the environment.
     connection = HTTPConnection(service, timeout=_TIMEOUT)
     try:
         yield _Visit(connection)

@@ -81,7 +81,7 @@ class Forks:
             self._wire = self._process = None
 
     def _ready(self) -> socket.socket | None:
-        """Return the wire to the interpreter, which the first call starts."""
+        """Return the connection to the interpreter, which the first call starts."""
         if self._wire is None:
             found = shutil.which(self._program, path=self._environment["PATH"])
             interpreter = _interpreter(Path(found)) if found else None
@@ -115,7 +115,7 @@ def _interpreter(script: Path) -> list[str] | None:
 
 
 def _outcome(told: int, argv: Sequence[str], timeout: float) -> int | None:
-    """Read the process id, then the exit status; kill it when the time is over."""
+    """Read the process id, then the exit status; kill it on timeout."""
     deadline, said, killed = time.monotonic() + timeout, b"", False
     ready = select.poll()
     ready.register(told, select.POLLIN | select.POLLHUP)
@@ -125,7 +125,7 @@ def _outcome(told: int, argv: Sequence[str], timeout: float) -> int | None:
         if left <= 0 and told_pid and not killed:
             os.killpg(int(pid), signal.SIGKILL)
             killed = True
-        # Once the time is over, the next word is the process id or the end.
+        # After the deadline, block: the next input is the process id or end of file.
         if not ready.poll(left * 1000 if left > 0 else None):
             continue
         piece = os.read(told, 64)
@@ -136,5 +136,5 @@ def _outcome(told: int, argv: Sequence[str], timeout: float) -> int | None:
         raise subprocess.TimeoutExpired(list(argv), timeout)
     words = said.split()
     if not words:
-        return None  # the interpreter ended before it took the request
+        return None  # the interpreter exited before accepting the request
     return int(words[1]) if len(words) == 2 else -signal.SIGKILL

@@ -26,7 +26,7 @@ LONGEST = 128 * 1024  # bytes of a request; below the kernel's default for one m
 
 def main() -> None:
     """Serve until the other end is closed."""
-    # Python puts our folder first, and our `systemd` would stand in for the distribution's.
+    # Python puts our directory first, and our `systemd` module would shadow the distribution's.
     sys.path[:] = [folder for folder in sys.path if folder != os.path.dirname(__file__)]
     wire = socket.socket(fileno=os.dup(0))
     gc.disable()  # imports leave no garbage, and a fork copies each page that the collector touches
@@ -49,7 +49,7 @@ def main() -> None:
 def load_pcs() -> None:
     """Import the distribution's pcs; on failure each fork imports it, which is only slower.
 
-    On RHEL, libraries of pcs are in a folder that only its settings name.
+    On RHEL, libraries of pcs are in a directory that only its settings name.
     """
     try:
         from pcs import settings  # type: ignore[import-not-found]

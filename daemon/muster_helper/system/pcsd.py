@@ -8,8 +8,8 @@ from http import HTTPStatus
 from http.client import HTTPException, HTTPSConnection
 
 PORT = 2224
-_TIMEOUT = 30.0  # seconds; about one at rest, pcsd asks each service for its state
-_LONGEST = 65_536  # bytes of the answer
+_TIMEOUT = 30.0  # seconds; typically 1: pcsd queries the state of each service
+_LONGEST = 65_536  # bytes of the response
 
 
 def is_blank(address: str, token: bytes, port: int = PORT) -> bool:

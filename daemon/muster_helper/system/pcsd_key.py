@@ -1,6 +1,6 @@
 """Signatures from root on one node to root on another, before the two share a secret.
 
-pcsd's private key is readable by root alone, and pcsd shows its certificate to whoever connects.
+pcsd's private key is readable by root alone, and pcsd shows its certificate to any client.
 `cryptography` is imported late: few requests need it.
 """
 
@@ -12,7 +12,8 @@ from muster_common.messages.cluster.spreading import PCSD_KEY_UNUSABLE, PCSD_UNR
 from muster_helper.system.pcsd import PORT
 
 _TIMEOUT = 10.0  # seconds
-# What a TLS server signs begins with 32 bytes of the client's choice at most; this is longer.
+# The data that a TLS server signs begins with at most 32 client-chosen bytes; this prefix is
+# longer.
 _PURPOSE = b"muster: the spec of a cluster, for a node that joins it, version 1\n"
 
 

@@ -13,7 +13,7 @@ from muster_helper.system.node import Host
 
 _DAEMON = "musterd"
 _MODE = 0o640  # it may hold an inline token
-_LONGEST_BOOT = 1800.0  # seconds; what is written later is not cloud-init's, even if that hangs
+_LONGEST_BOOT = 1800.0  # seconds; later writes are not cloud-init's, even if it hangs
 
 
 def read(host: Host) -> bytes:

@@ -21,7 +21,7 @@ ENVIRONMENT = {
     "HOME": "/root",
 }
 OUTPUT_LIMIT = 64 * 1024 * 1024  # bytes of each stream; a CIB has history per resource and node
-_SHOWN = 600  # characters of a child's words that go into an error
+_SHOWN = 600  # characters of a child's output quoted in an error
 
 
 @dataclass(frozen=True)

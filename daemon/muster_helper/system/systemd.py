@@ -29,8 +29,8 @@ IMDS_GUARD = "muster-imds-guard.service"
 SBD = "sbd.service"
 WATCHED = (*CLUSTER, REMOTE, PCSD, PCSD_RUBY, FIREWALLD, IMDS_GUARD, *CLOUD_SETUP)
 
-_ASK = 15.0  # seconds; the answer usually takes 15 ms
-_RELOAD = 90.0  # seconds; a tenth of one at rest, generators run
+_ASK = 15.0  # seconds; typically 15 ms
+_RELOAD = 90.0  # seconds; typically 0.1, to run the generators
 _QUOTED = 300  # characters of a unit's journal in an error
 _REQUIRES = ("Requires", "Requisite", "BindsTo")
 _DEPENDENCIES = ("Id", "LoadState", "ActiveState", "Result", "RequisiteOf", *_REQUIRES)
@@ -203,7 +203,7 @@ def failed_dependency(run: Runner, names: Sequence[str]) -> Problem | None:
 
 
 def _broken(shown: dict[str, str]) -> str | None:
-    """Return what is wrong with a required unit, as the predicate of a sentence."""
+    """Return the fault of a required unit, as the predicate of a sentence."""
     if shown.get("ActiveState") == "active":
         return None
     if shown.get("LoadState", "loaded") != "loaded":
@@ -237,7 +237,7 @@ def end(run: Runner, name: str) -> None:
         HelperError: systemd refused to stop it.
     """
     _job(run, "stop", ["--no-block", name], _ASK)
-    # Nothing is left to kill when it stopped at once: then systemctl's complaint says no more.
+    # If it stopped at once there is nothing to kill, so ignore systemctl's error.
     run(["systemctl", "kill", "--kill-who=all", "--signal=SIGKILL", name], timeout=_ASK)
 
 

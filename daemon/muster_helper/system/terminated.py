@@ -49,7 +49,7 @@ def remember(host: Host, instance_ids: Collection[str]) -> None:
     if not instance_ids:
         return
     folder = _folder(host)
-    with suppress(OSError):  # EC2's answer counts all the same; the next survey tries again
+    with suppress(OSError):  # EC2's response is still valid; the next survey retries
         folder.mkdir(mode=0o700, exist_ok=True)
         for one in instance_ids:
             (folder / one).touch(mode=0o600)
