@@ -22,15 +22,15 @@ from muster_common.messages.cluster import running as messages
 from muster_common.messages.message import Message
 from muster_common.messages.route_tables import ROUTE_TABLE_MISSING
 
-# Seconds before Pacemaker's own limit, so that the agent can still say why it failed.
+# Seconds to finish before Pacemaker's timeout, so that the agent can still report why it failed.
 _MARGIN = 3.0
-_RELEASE = 5.0  # seconds; what is left in EC2 hurts nobody
-_SEEN = 6.0  # seconds for which a monitor asks EC2
-_QUICK = 8.0  # seconds for which a start tries, if another node might do better
+_RELEASE = 5.0  # seconds; an address left assigned in EC2 is harmless
+_SEEN = 6.0  # seconds for which a monitor polls EC2
+_QUICK = 8.0  # seconds for which a start retries, if another node might succeed
 _SERVER_ERROR = re.compile(r".*Unavailable|Internal.*|HTTP \d+")  # may be one zone's, or a proxy's
 _NO_TABLE = "InvalidRouteTableID.NotFound"
 _AGAIN = 1.0
-_TIMEOUT = 60.0  # seconds, where Pacemaker gives no limit
+_TIMEOUT = 60.0  # seconds, if Pacemaker passes no timeout
 
 
 @dataclass(frozen=True)
@@ -110,8 +110,8 @@ def stop(address: Address) -> None:
         AgentError: the kernel still has it.
     """
     if not _is_address(address.ip):
-        return  # no kernel can have it; a mistake in the options must not get a node fenced
-    # Asked before the address goes: it is away until the next start, and every moment counts.
+        return  # cannot be configured; an invalid option must not get the node fenced
+    # Query this first: once the address is removed, any delay prolongs the outage.
     release = not address.route_tables and cluster.disabled()
     try:
         for held in kernel.holding(address.ip):
@@ -166,7 +166,7 @@ def _take(address: Address, until: float) -> None:
         if address.allocation_id:
             target = {"NetworkInterfaceId": eni, "PrivateIpAddress": address.ip}
             elastic = {"AllocationId": address.allocation_id, "AllowReassociation": "true"}
-            # Refused until all of EC2 knows of the assignment, which may take minutes.
+            # Rejected until the assignment has propagated in EC2, which may take minutes.
             ec2.call("AssociateAddress", {**elastic, **target}, settles=math.inf)
 
 
@@ -263,7 +263,7 @@ def _assign(ec2: Ec2, ip: str, eni: str) -> None:
     try:
         ec2.call("AssignPrivateIpAddresses", target)
     except AgentError as refused:
-        # The API reference does not say what EC2 answers where the interface has it already.
+        # The API reference does not specify the response if the interface already has the address.
         if refused.code != REFUSED.code or ip not in _addresses(ec2, eni):
             raise
 

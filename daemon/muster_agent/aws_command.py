@@ -60,7 +60,7 @@ def _address() -> actions.Address:
 
 
 def _gone(address: actions.Address) -> bool:
-    """Return True if the address runs here for Pacemaker, and certainly does not work."""
+    """Return True if Pacemaker has the address running here, but it certainly does not work."""
     is_probe = _is_probe()
     if is_probe and not address.route_tables:
         return False

@@ -24,9 +24,9 @@ from muster_common.messages.message import Problem
 
 _Keys = tuple[str, str, str]
 _VERSION = "2016-11-15"
-_FIRST_TIMEOUT, _LAST_TIMEOUT = 4.0, 30.0  # seconds for an answer; most come within one
-_FIRST_PAUSE, _LAST_PAUSE = 0.2, 5.0  # seconds between tries
-_RENEWED = 8.0  # seconds in which instance metadata must have keys that EC2 accepts
+_FIRST_TIMEOUT, _LAST_TIMEOUT = 4.0, 30.0  # response timeouts in seconds; most take under one
+_FIRST_PAUSE, _LAST_PAUSE = 0.2, 5.0  # seconds between attempts
+_RENEWED = 8.0  # seconds to wait for instance metadata to provide keys that EC2 accepts
 _DENIED = {"UnauthorizedOperation", "AccessDenied"}
 _STALE_KEYS = {"RequestExpired", "ExpiredToken", "AuthFailure", "InvalidClientTokenId"}
 _BUSY = re.compile(r"RequestLimitExceeded|.*Throttl.*|InternalError|.*Unavailable|InternalFailure")
@@ -146,7 +146,7 @@ class Ec2:
                 self._region, self._url, self._keys = deadline.within(timeout, self._identify)
             except OSError as failed:
                 raise OSError(f"no credentials from instance metadata: {failed}") from None
-        connection, self._connection = self._connection, None  # kept only after an answer
+        connection, self._connection = self._connection, None  # reused only after a response
         if connection is None or connection.sock is None:
             opening = partial(_opened, self._url, timeout)
             connection = deadline.within(until - time.monotonic(), opening)
@@ -195,7 +195,7 @@ def _closed_on_error(connection: HTTPConnection) -> Iterator[None]:
 def _parsed(text: bytes) -> ElementTree.Element:
     """Parse a response, and strip the API's namespace from its element names."""
     try:
-        # Signed for and encrypted by AWS, whom the node believes its address anyway.
+        # The response comes from AWS over TLS, and the node trusts AWS for its address anyway.
         root = ElementTree.fromstring(text)  # noqa: S314
     except ElementTree.ParseError as wrong:
         raise ValueError(f"no answer of EC2: {wrong}") from None

@@ -7,8 +7,8 @@ from socket import create_connection
 from time import monotonic
 
 SERVICE = ("169.254.169.254", 80)
-_TIMEOUT = 2.0  # seconds for a request; an answer takes a millisecond
-_LIFE = 60  # seconds that a token is good for
+_TIMEOUT = 2.0  # seconds per request; typically a millisecond
+_LIFE = 60  # token lifetime in seconds
 
 
 class Metadata:
@@ -82,7 +82,7 @@ def _request(service: tuple[str, int], method: str, path: str, header: str) -> b
     if status != [b"200"]:
         word = status[0].decode("ascii", "replace") if status else "nothing"
         raise OSError(f"instance metadata answered {path} with {word}")
-    # A connection that ends early looks like a complete, shorter answer.
+    # A truncated response would look like a complete, shorter one.
     length = head.lower().partition(b"\r\ncontent-length:")[2].split()[:1]
     if not blank_line or length not in ([], [b"%d" % len(body)]):
         raise OSError(f"instance metadata sent a truncated answer for {path}")

@@ -35,7 +35,7 @@ def holding(ip: str) -> list[Held]:
             if kind == _NEW and dict(_attributes(body)).get(_IFA_LOCAL) == wanted:
                 _, prefix, _, _, index = _ADDRESS.unpack_from(body)
                 held.append((index, prefix))
-        if whole:  # else addresses changed meanwhile, and one may have been left out
+        if whole:  # otherwise the addresses changed meanwhile, and one may be missing
             return held
 
 
@@ -80,7 +80,7 @@ def announce(ip: str, interface: str) -> None:
     """Announce the address to the subnet with a gratuitous ARP request and reply."""
     own, packed = bytes.fromhex(mac_of(interface).replace(":", "")), socket.inet_aton(ip)
     with socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(_ARP)) as link:
-        for operation in (1, 2):  # some hosts learn from the one, some from the other
+        for operation in (1, 2):  # some hosts learn from the request, others from the reply
             words = (1, 0x0800, 6, 4, operation, own, packed, _EVERYBODY, packed)
             link.sendto(_ARP_PACKET.pack(*words), (interface, _ARP, 0, 0, _EVERYBODY))
 

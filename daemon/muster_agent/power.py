@@ -23,16 +23,16 @@ OFF = frozenset({"stopped", "terminated"})
 _UP = frozenset({"pending", "running"})
 _GONE = frozenset({"shutting-down", "terminated"})
 _WRONG_STATE = "IncorrectInstanceState"
-# In the reason of a state: "User initiated (2026-12-17 09:30:05 GMT)".
+# In the state's reason: "User initiated (2026-12-17 09:30:05 GMT)".
 _REQUESTED = re.compile(r"\((\d{4})-(\d\d)-(\d\d) (\d\d):(\d\d):(\d\d) GMT\)")
 
 # All in seconds.
 _POLLS = ((4.0, 0.25), (30.0, 0.6), (math.inf, 2.0))  # until, pause; most stops take 5 to 30 s
-_REPEAT, _REPEAT_STOPPING = 1.0, 15.0  # between two stops of one instance
-_STOP_ANSWER = 4.0  # for the answer to one stop
+_REPEAT, _REPEAT_STOPPING = 1.0, 15.0  # between stop requests for one instance
+_STOP_ANSWER = 4.0  # timeout of one stop request
 # Pacemaker repeats a failed fence at once: failing sooner would make that a busy loop.
 _REFUSED_FOR = 3.0
-_STOPPED_FOR = 10.0  # of reads that say `stopped`, where no stop can confirm it
+_STOPPED_FOR = 10.0  # for which reads must report `stopped` if no stop confirms it
 
 
 class Instances:
@@ -52,7 +52,7 @@ class Instances:
         self.patience = options.api_timeout
         self.stopped_now: set[str] = set()
         self._skip = options.skip_os_shutdown
-        self._began: tuple[int, ...] | None = None  # the first answer's time, on EC2's clock
+        self._began: tuple[int, ...] | None = None  # time of the first response, by EC2's clock
 
     def states(self, *instance_ids: str) -> dict[str, str]:
         """Return instance id -> state, without those that EC2 does not know. Raises Ec2Error."""
@@ -138,7 +138,7 @@ def on(instances: Instances, target: str, seconds: float) -> None:
     began, accepted = time.monotonic(), False
     while True:
         state = state_of(instances, target)
-        if not accepted and state not in {*_GONE, "stopping"}:  # `running` may be an old read
+        if not accepted and state not in {*_GONE, "stopping"}:  # `running` may be stale
             try:
                 instances.start(target)
                 accepted = True
@@ -164,10 +164,10 @@ class _Stop:
     def __init__(self, instances: Instances, target: str, own: str) -> None:
         self._instances, self._target, self._own = instances, target, own
         self._sent = -math.inf
-        self._answer = ""  # the state in the answer to the last accepted stop
+        self._answer = ""  # the state in the response to the last accepted stop
         self._failing_since = math.inf
         self._stopped_since = math.inf
-        self._stale = False  # a stop has contradicted the reads that say `stopped`
+        self._stale = False  # a stop has contradicted the reads that report `stopped`
 
     def proven(self, states: Mapping[str, str]) -> bool:
         """Act on one read; return True if the target is off.
@@ -190,7 +190,7 @@ class _Stop:
             self._answer = self._send(states)
         except AgentError as failed:
             if state == "stopped" and not self._stale:
-                # Somebody else has stopped it, or EC2 throttles the confirmation.
+                # It was stopped externally, or EC2 throttles the confirmation.
                 return now - self._stopped_since >= _STOPPED_FOR
             if not under_way:
                 self._tolerate(failed, now)
@@ -214,7 +214,7 @@ class _Stop:
         limit = _REFUSED_FOR
         if isinstance(failed, Ec2Error):
             if failed.refusal == _WRONG_STATE:
-                return  # `pending` ends by itself, on whichever node we wait
+                return  # `pending` is transient, and another node would have to wait too
             limit = self._instances.patience if failed.transient else limit
         self._failing_since = min(self._failing_since, sent)
         if time.monotonic() - self._failing_since >= limit:

@@ -112,7 +112,7 @@ def _trust(bundle: str | None) -> ssl.SSLContext:
 def _proxy(target: SplitResult) -> SplitResult | None:
     if target.scheme != "https" or not any(name.lower().endswith("_proxy") for name in os.environ):
         return None
-    from urllib.request import getproxies, proxy_bypass  # 10 ms that most nodes can save
+    from urllib.request import getproxies, proxy_bypass  # lazy import: saves most nodes 10 ms
 
     if proxy_bypass(target.netloc):
         return None

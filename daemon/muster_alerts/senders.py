@@ -14,7 +14,7 @@ from muster_agent.imds import Metadata
 from muster_alerts.event import OWN_KINDS, Event
 
 _TIMEOUT = 10.0  # seconds; Pacemaker gives an alert 30 by default
-_SUBJECT = 99  # SNS takes fewer than 100 characters, and no control characters
+_SUBJECT = 99  # SNS accepts fewer than 100 characters, and no control characters
 _FORM = {"content-type": "application/x-www-form-urlencoded; charset=utf-8"}
 
 

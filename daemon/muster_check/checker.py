@@ -28,7 +28,8 @@ _FENCE_DEVICE = re.compile(r"(?<![\w-])fence-(?!reaction\b)(\w[\w-]{0,31})(?![\w
 _BASE64 = re.compile(rb"[A-Za-z0-9+/=\s]+")
 # Parts of a fix that apply only on a node.
 _ON_NODE = re.compile(r"[,;.]? (?:and )?then (?:type|run) `(?:sudo )?muster join`| on every node")
-# Stands for the file's name in the loader's messages, so that it can be removed from them safely.
+# Placeholder for the file's name in the loader's messages, so that it can be removed from them
+# safely.
 _LABEL = "<file>"
 _LABELLED = re.compile(
     r"(?P<redundant>^<file>(?:\.toml)?: | in <file>(?:\.toml)?)|<file>(?:\.toml)?"
@@ -213,7 +214,7 @@ def _of_file(
     """Yield the problems that depend on how the file reaches the instances."""
     if as_user_data and found.kind == "toml":
         yield Finding(USER_DATA_TOML(where=""))
-    # Tools that take base64 send it decoded.
+    # Tools that accept base64 send it decoded.
     size = len(b"".join(content.split())) * 3 // 4 if _BASE64.fullmatch(content) else len(content)
     if found.kind == "user-data" and size > USER_DATA_LIMIT:
         yield Finding(messages.CHECK_USER_DATA_LIMIT(limit=USER_DATA_LIMIT))
@@ -224,12 +225,12 @@ def _of_file(
 
 
 def _built(spec: Spec, subnet: IPv4Network | None, *, build: bool | None) -> tuple[Problems, str]:
-    """Return what pcs refuses, and why it could not be asked."""
+    """Return the errors from pcs, and the reason if it could not be run."""
     if build is False:
         return (), ""
     reason = "pcs is not installed"
     if shutil.which("pcs", path="/usr/sbin:/usr/bin:/sbin:/bin"):
-        from muster_check import local_build  # late: it loads the helper
+        from muster_check import local_build  # lazy import: it loads the helper
 
         try:
             return local_build.problems(spec, subnet), ""

@@ -45,7 +45,7 @@ class _Paths(Paths):
 
 
 def problems(spec: Spec, subnet: IPv4Network | None) -> Problems:
-    """Return what the agents, pcs or Pacemaker refuse of a spec that passed muster's own rules.
+    """Return the errors from the agents, pcs or Pacemaker for a spec that passed muster's rules.
 
     Raises:
         UnavailableError: a program or an agent is not installed, or does not work here.

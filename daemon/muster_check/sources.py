@@ -31,7 +31,7 @@ def of_file(content: bytes, name: str, tags: Tags) -> Inspection:
     inner, outer = embedded.spec_file(content), mapping.reading(content)
     if inner is None or outer.errors:
         return found
-    # What the loader said of the mapping alone no longer holds.
+    # The loader's findings for the mapping alone no longer apply.
     found = replace(found, findings=found.findings[: len(outer.mistakes)], awaited=False)
     if inner.problem is not None:
         failing = Finding(inner.problem, line=inner.line)

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
-Statement = dict[str, Any]  # as JSON has it
+Statement = dict[str, Any]  # in JSON form
 Conditions = dict[str, dict[str, object]]
 
 # Region prefix -> partition, as in botocore's partitions.json; a test compares them.

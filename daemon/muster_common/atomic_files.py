@@ -28,7 +28,7 @@ def replace(path: Path, content: bytes, mode: int, owner: tuple[int, int] | None
         file.flush()
         if owner is not None:
             os.fchown(descriptor, *owner)
-        os.fchmod(descriptor, mode)  # after the owner: never wider than wanted, whatever the umask
+        os.fchmod(descriptor, mode)  # after chown; exact whatever the umask
         os.fsync(descriptor)
     beside.rename(path)
     sync_folder(path.parent)

@@ -1,8 +1,8 @@
 """Corosync's failure detection time, calculated from its timeouts (corosync.conf(5))."""
 
-TOKEN = 3000  # milliseconds; what follows are Corosync's own defaults too
+TOKEN = 3000  # milliseconds; the values below are Corosync's defaults too
 TOKEN_COEFFICIENT = 650  # milliseconds added to the token for each node beyond two
-CONSENSUS = 1.2  # of the token
+CONSENSUS = 1.2  # times the token timeout
 OWN_COEFFICIENT = 0
 """Used in clusters that muster forms, so detection time does not grow with size (ADR 28)."""
 

@@ -57,7 +57,7 @@ def announced(documents: Mapping[str, str]) -> tuple[Interruption, ...]:
     spot = _decoded(documents.get(SPOT, ""))
     if isinstance(spot, dict) and spot.get("action"):
         at = str(spot.get("time"))
-        # EC2 gives two minutes: whatever the time, the resources leave now.
+        # EC2 gives two minutes' notice, so move the resources now, whatever the stated time.
         found.append(Interruption(SPOT, SPOT, str(spot["action"]), at, begins=0.0))
     if documents.get(GROUP, "").strip() == "Terminated":
         found.append(Interruption(GROUP, GROUP, "terminate", begins=0.0))
@@ -93,7 +93,7 @@ def _decoded(text: str) -> object:
 
 
 def _time(text: str) -> tuple[str, float]:
-    """Return a time of EC2 as everything else has it, and in seconds since 1970."""
+    """Return an EC2 time in RFC 3339, and in seconds since 1970."""
     try:
         moment = datetime.strptime(text, _TIME).replace(tzinfo=UTC)
     except ValueError:

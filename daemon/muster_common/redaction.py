@@ -15,11 +15,12 @@ from typing import Any
 
 HIDDEN = "(hidden)"
 _LONGEST = 64  # characters of a name
-_DEEPEST = 20  # pairs inside of one another: a=b=c=d; nobody means what is deeper
+_DEEPEST = 20  # maximum nesting of pairs, as in a=b=c=d; deeper is never intended
 
-# `apiKey`, `X-Auth-Token`, `APIKey2`, `db_pass` in words; they are then compared as `api_key`.
+# `apiKey`, `X-Auth-Token`, `APIKey2`, `db_pass` are split into words, and then compared as
+# `api_key`.
 _WORDS = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+")
-# How a secret's name ends: `token_ms` is a time, `password_file` a path, and `bypass` no pass.
+# Suffixes of secret names: `token_ms` is a time, `password_file` a path, and `bypass` not a `pass`.
 _SECRET = re.compile(
     r"""
       .* (?: pass_?(?:word|wd|phrase|code) | secret | cookie | credential ) s?
@@ -31,25 +32,25 @@ _SECRET = re.compile(
     """,
     re.VERBOSE,
 )
-_AFTER = {"value", "string", "text", "plain", "hash", "new", "old"}  # `password_hash` tells as much
+_AFTER = {"value", "string", "text", "plain", "hash", "new", "old"}  # `password_hash` is secret too
 
-# `name=value`, as a shell takes it: 'name=two words', name='two words', name=word.
+# `name=value`, in shell syntax: 'name=two words', name='two words', name=word.
 _PAIR = re.compile(
     r"""(?<![\w.-]) (?P<quote>['"])? (?P<name>[\w.-]{1,64}) =
         (?P<value> (?(quote) .*? (?P=quote) | (?: "[^"]*" | '[^']*' | [^\s`]+ ) ) )""",
     re.VERBOSE,
 )
-# The option `--name value`; without a value here, so that options inside of it are found too.
+# The option `--name value`. The value is not consumed, so that options inside it match too.
 _OPTION = re.compile(r"(?<![\w.-])--?(?P<name>\w[\w.-]{1,63})[ \t]{1,16}(?=[^\s-])")
 _WORD = re.compile(r"""(?:"[^"]*"|'[^']*'|[^\s`'"])+|\S+""")
-# How a value begins in other programs' words: `"name": "value"`, also inside of a string,
-# `name: value`, `name = value`, and `password:value` (an ARN has `secret:name`).
+# The start of a value in other programs' output: `"name": "value"`, also inside of a string, `name:
+# value`, `name = value`, and `password:value` (an ARN has `secret:name`).
 _BEGIN = re.compile(
     r"""(?<![\w.-]) (?P<name>[\w.-]{1,64}) \\{0,3}
         (?: ["']?\s{0,3}[:=]\s{1,3} | ["']\s{0,3}: | \s{1,3}= | (?:(?<=word)|(?<=wd)): )""",
     re.VERBOSE,
 )
-_VALUE = re.compile(  # a header's scheme belongs to it
+_VALUE = re.compile(  # includes a header's scheme
     r"""(?P<quote>")(?:[^"\\]|\\.)*" | \\+"[^"]*" | '[^']*'
         | (?:Basic\s|Bearer\s)?[^\s,;}\]"'<>]+""",
     re.VERBOSE,
@@ -63,7 +64,7 @@ _KEY = re.compile(
 )
 _CLUSTER_TOKEN = re.compile(r"mst1_[\w+/=-]+")
 _PASSWORD_OF_URL = re.compile(r"""(://[^\s/:@]{0,64}:)[^\s'"`]{1,512}@""")
-# Group 1 stays, and what follows it is a secret.
+# Group 1 is kept; the rest of the match is a secret.
 _IN_URL = re.compile(
     r"""( https?:// (?=[^\s/:@'"`]{1,512}@)
         | [?&] (?:sig|signature|x-amz-signature|key|auth|code) =
@@ -122,7 +123,7 @@ def _redact(text: str, depth: int) -> str:
         text = _PASSWORD_OF_USER.sub(rf"\1{HIDDEN}", _options(text))
     if " eJ" in text:
         text = _PACKED.sub(HIDDEN, text)
-    if "://" in text:  # before the pairs, which would take a URL apart
+    if "://" in text:  # before the pairs, which would split a URL
         text = _IN_URL.sub(rf"\1{HIDDEN}", _PASSWORD_OF_URL.sub(rf"\1{HIDDEN}@", text))
     if "=" in text:
         if depth > _DEEPEST:
@@ -162,7 +163,7 @@ def redact_output(text: str) -> str:
 
 
 def _plain(text: str) -> str:
-    """Redact what stands between two tags."""
+    """Redact the text between two tags."""
     parts, end = [], 0
     for begin in _BEGIN.finditer(text):
         value = _VALUE.match(text, begin.end())

@@ -32,7 +32,7 @@ def open_step(path: Path, root: Path = Path("/"), *, sticky: bool = True) -> Pat
         found = step.lstat()
         if found.st_uid not in {0, os.getuid()}:
             return step
-        if stat.S_ISLNK(found.st_mode):  # its own mode says nothing (symlink(7))
+        if stat.S_ISLNK(found.st_mode):  # its own mode is meaningless (symlink(7))
             if (links := links + 1) > _MOST_LINKS:
                 raise OSError(errno.ELOOP, os.strerror(errno.ELOOP), str(path))
             target = step.readlink()

@@ -8,7 +8,7 @@ from typing import Any
 from muster_common import saved_text
 from muster_common.saved_text import DOUBLE_QUOTES, MAX_BYTES, MAX_DEPTH, MAX_ITEMS, SINGLE_QUOTES
 
-# Begins a comment in which muster-user-data notes a mistake: `CODE;WHERE`. 0.1.0 ignores it.
+# Prefix of a comment in which muster-user-data records an error: `CODE;WHERE`. 0.1.0 ignores it.
 NOTE = "# mistake: "
 
 _CURLY = DOUBLE_QUOTES + SINGLE_QUOTES
@@ -27,7 +27,7 @@ _TOKEN = re.compile(
 )
 _LONGEST_WORD = 256  # characters of a bare key or a number
 _POSITION = re.compile(r"at line (\d+)")
-_REASONS = {  # how tomllib's message begins -> the usual cause
+_REASONS = {  # prefix of tomllib's message -> the usual cause
     "Invalid value": "invalid value; text needs quotes",
     "Cannot overwrite a value": "duplicate key",
     "Cannot declare": "duplicate table",

@@ -231,7 +231,7 @@ WORKLOADS = (
         ("firewalld/firewalld, config/services/high-availability.xml",),
         ports=((21064, 21064),),
         probed=lambda _: (21064,),
-        fragile=True,  # the kernel takes any connection from a member for that member's DLM
+        fragile=True,  # the kernel treats any connection from a member as its DLM
     ),
     Workload(
         "nfs",

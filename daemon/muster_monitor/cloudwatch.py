@@ -45,7 +45,7 @@ class Publisher:
         self._due = -EVERY
 
     def add(self, status: Document | None) -> None:
-        """Take a sample; None means that musterd did not answer."""
+        """Take a sample; None means that musterd did not respond."""
         if status is not None:
             self._outsider = health.is_outsider(status)
             self._cluster = text(part(status, "cluster"), "name") or self._cluster

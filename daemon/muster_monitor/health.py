@@ -12,7 +12,7 @@ Sample = Mapping[str, int]
 
 
 def sample(status: Document | None) -> Sample:
-    """Return the metrics of a status; None means that musterd did not answer.
+    """Return the metrics of a status; None means that musterd did not respond.
 
     A metric whose value is unknown is left out: zero errors would look like good news.
     """

@@ -65,7 +65,7 @@ def reported_by_others(status: Document, members: Document) -> set[str]:
 
     Args:
         status: this node's.
-        members: the answer to `GET /v1/members`.
+        members: the response to `GET /v1/members`.
     """
     order = [text(node, "instance_id") for node in rows(status, "nodes")]
     own = text(part(status, "self"), "instance_id")
@@ -85,10 +85,10 @@ class Tracker:
 
     def __init__(self, sent: Iterable[Notice] = ()) -> None:
         self.sent = {one.key: one for one in sent}
-        self._seen: dict[str, float] = {}  # since when a finding is there
-        self._gone: dict[str, float] = {}  # since when a sent one is not
+        self._seen: dict[str, float] = {}  # when a finding appeared
+        self._gone: dict[str, float] = {}  # when a sent finding disappeared
         self._deferred: dict[str, float] = {}  # when another node was last found to send it
-        self._unhealthy: float | None = None  # since when there are errors
+        self._unhealthy: float | None = None  # when errors began
 
     def follow(
         self, status: Document | None, now: float, elsewhere: Callable[[], Collection[str]]
@@ -96,7 +96,7 @@ class Tracker:
         """Return the notifications that are due.
 
         Args:
-            status: None if musterd did not answer; nothing is resolved then.
+            status: None if musterd did not respond; nothing is resolved then.
             now: monotonic seconds.
             elsewhere: returns the keys that other nodes send; called only if something is due.
         """

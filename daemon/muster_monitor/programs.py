@@ -19,7 +19,7 @@ _TIMEOUT = 40.0  # seconds; covers the three attempts of muster's own programs
 _UNITS = {"ms": 0.001, "msec": 0.001, "m": 60, "min": 60, "h": 3600, "hr": 3600}
 _STAMP = "%H:%M:%S.%06N"  # Pacemaker's default
 _INHERITED = re.compile(r"PATH|LANG|TZ|HOME|AWS_\w+|\w+_proxy", re.IGNORECASE)
-_QUOTED = 400  # characters of what a failed program printed
+_QUOTED = 400  # characters quoted from a failed program's output
 
 
 def wants(target: Target, notice: Notice) -> bool:

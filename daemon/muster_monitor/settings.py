@@ -19,7 +19,7 @@ FILES = (
 OWN_PROGRAMS = "/usr/libexec/muster/muster-alert-"
 _MENTIONS = (b"monitoring", b"alert", b"\\u", b"\\U")  # a TOML key may contain escapes
 _FALSE = {"false", "no", "n", "off", "0"}  # as Pacemaker reads a boolean
-_UNNAMED = "_unnamed_"  # stands in for a cluster name that only the instance's tags have
+_UNNAMED = "_unnamed_"  # placeholder for a cluster name that is only in the instance's tags
 
 
 class Target(NamedTuple):
@@ -111,7 +111,7 @@ def _load(user_data: Path, spec_file: Path, inherited: Path) -> Settings | None:
             _texts({**alert.meta, **each.meta}),
         )
         for alert in spec.alert
-        for each in alert.recipient or (Recipient(""),)  # Pacemaker calls it once all the same
+        for each in alert.recipient or (Recipient(""),)  # Pacemaker still calls it once
     )
     return Settings(
         "" if spec.cluster.name == _UNNAMED else spec.cluster.name,

@@ -18,10 +18,10 @@ from muster_common.toml_text import NOTE
 from muster_user_data import mapping, metadata, toml
 from muster_user_data.refusals import Refusal, SilentError, UserDataError
 
-DEADLINE = 10.0  # seconds, all attempts together: the boot waits for this
-PAUSE = 5.0  # seconds until the next look at a metadata service that gave no answer
+DEADLINE = 10.0  # seconds, all attempts together: this blocks the boot
+PAUSE = 5.0  # seconds between retries while the metadata service does not respond
 SPEC_FILE = Path("/etc/muster/muster.toml")
-UNREADABLE = "[unreadable]\n"  # how a file begins that tells why there is no mapping
+UNREADABLE = "[unreadable]\n"  # header of a file that explains why there is no mapping
 
 
 def replace(path: Path, text: str) -> None:
@@ -87,7 +87,7 @@ def _unforeseen(error: Exception) -> UserDataError:
 
 
 def ready() -> None:
-    """Tell systemd that the boot may go on (sd_notify(3))."""
+    """Notify systemd that the boot may continue (sd_notify(3))."""
     address = os.environ.get("NOTIFY_SOCKET", "")
     if address:
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sender:
@@ -98,8 +98,8 @@ def ready() -> None:
 def main(arguments: list[str] | None = None) -> int:
     """Fetch, convert and write the mapping.
 
-    If the metadata service does not answer and no earlier run left a mapping, retry indefinitely:
-    musterd waits for the answer, the boot does not.
+    If the metadata service does not respond and no earlier run left a mapping, retry indefinitely:
+    musterd waits for the response, the boot does not.
     """
     parser = argparse.ArgumentParser(prog="muster-user-data")
     parser.add_argument("--output", type=Path, required=True, metavar="FILE")

@@ -32,7 +32,7 @@ def inspect(content: bytes, name: str, tags: Tags | None = None) -> Inspection:
     if looks_like_toml and not _USER_DATA.search(text) and not content.startswith(b"\x1f\x8b"):
         return _of_toml(content, name, tags or Tags(), Inspection("toml"))
     found = mapping.reading(content)
-    # Lines count within a part; one that is not encoded has a place in the file.
+    # Line numbers are relative to the part; an unencoded part has an offset in the file.
     offset = text.count("\n", 0, max(text.find(found.text.replace("\r\n", "\n")), 0))
     errors = tuple(_finding(each, offset) for each in (*found.errors, *found.mistakes))
     inspection = Inspection("user-data", findings=errors, awaited=found.awaited)

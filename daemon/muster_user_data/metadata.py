@@ -16,7 +16,7 @@ def read(endpoint: str, deadline: float) -> bytes:
         deadline: seconds for all attempts together.
 
     Raises:
-        SilentError: the metadata service did not answer in time, or refused.
+        SilentError: the metadata service did not respond in time, or refused.
     """
     host, _, port = endpoint.partition(":")
     end = time.monotonic() + deadline

@@ -19,8 +19,8 @@ from muster_common import saved_text
 from muster_user_data.refusals import ContentError, Refusal, UserDataError
 from muster_user_data.yaml_text import MAY_HOLD, entries
 
-UNPACKED_LIMIT = saved_text.MAX_BYTES  # of one text, also after gzip
-_PER_PART = 4_096  # bytes that a part counts for beside its own: at most 1,024 parts
+UNPACKED_LIMIT = saved_text.MAX_BYTES  # per text, also after decompression
+_PER_PART = 4_096  # bytes of overhead charged per part: at most 1,024 parts
 _BOUNDARIES, _NESTED = 5_000, 32  # lines that begin with `--`, and multipart containers
 LAYERS = 4  # of gzip and base64 around one text
 HEADERS = 4_096  # bytes at the start, in which cloud-init looks for a MIME header
@@ -33,7 +33,7 @@ ARCHIVE = "text/cloud-config-archive"
 PATCH = "text/cloud-config-jsonp"
 INCLUDE = "text/x-include-url"
 PROGRAM = "text/x-shellscript"
-# How a text begins, in lower case, and its type; the first match counts.
+# Lower-case prefix of a text, and its type; the first match wins.
 BEGINNINGS = (
     ("#cloud-config-archive", ARCHIVE),
     ("#cloud-config-jsonp", PATCH),
@@ -98,7 +98,7 @@ class _Splitter:
     def parts(self, content: bytes, declared: str, headers: Part) -> Iterator[Part]:
         """Yield the texts of user data, or of a part with this content type and these headers."""
         if self._left < 0:
-            return  # refused already
+            return  # already rejected
         try:
             if len(content) > UNPACKED_LIMIT:
                 raise ContentError(Refusal.LARGE)

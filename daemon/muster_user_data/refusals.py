@@ -69,7 +69,7 @@ class UserDataError(Exception):
 
 
 class SilentError(UserDataError):
-    """The metadata service has not answered yet, which may be temporary."""
+    """The metadata service has not responded yet, which may be temporary."""
 
 
 class ContentError(UserDataError):

@@ -18,7 +18,7 @@ def normal(place: Place, value: str) -> str:
     return value
 
 
-# What Pacemaker assumes where a constraint does not say it (Pacemaker Explained, "Constraints").
+# Pacemaker's defaults for omitted constraint attributes (Pacemaker Explained, "Constraints").
 _ASSUMED = {
     **dict.fromkeys(("rsc-role", "with-rsc-role", "role"), "Started"),
     **dict.fromkeys(("first-action", "then-action"), "start"),
@@ -46,7 +46,7 @@ def describe(element: Element, within: str = "") -> str:
     given = sorted(element.items())
     if (first := element.get("first-action")) and "then-action" not in element.attrib:
         given = sorted([*given, ("then-action", first)])  # Pacemaker's default
-    if element.tag == "nvpair":  # somebody may have written a password there
+    if element.tag == "nvpair":  # it may contain a password
         given = [("value", shown(element.get("name", ""), element.get("value", "")))]
         given.insert(0, ("name", element.get("name", "")))
     # pcs 0.10 writes the former names.

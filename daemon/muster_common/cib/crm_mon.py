@@ -41,7 +41,7 @@ from muster_common.model.cluster import (
 from muster_common.model.reboot_mark import REBOOTS, RebootMark, Stage
 from muster_common.model.spec_offer import HELD, MISSED, OFFER
 
-_CLUSTER = "pacemaker-controld"  # asks for the fences that nobody else wants
+_CLUSTER = "pacemaker-controld"  # requests the fences that the cluster itself initiates
 _INFINITY = 1_000_000  # Pacemaker's
 
 
@@ -168,7 +168,7 @@ def _past_fences(root: Element) -> Iterator[PastFence]:
 
 
 def _unseen(root: Element, fences: tuple[PastFence, ...]) -> tuple[PastFence, ...]:
-    """Return the fences by the cluster itself that nobody has acknowledged."""
+    """Return the cluster-initiated fences that have not been acknowledged."""
     seen = (value for _, value in attributes(root, ACKNOWLEDGED) if value.isdecimal())
     acknowledged = max(map(float, seen), default=0.0)
     return tuple(
@@ -182,7 +182,7 @@ def completed(fence: PastFence) -> float:
 
 
 def _is(element: Element, attribute: str) -> bool:
-    """Return True unless Pacemaker denies it."""
+    """Return True unless Pacemaker reports the attribute as false."""
     return element.get(attribute, "false") != "false"
 
 
@@ -230,10 +230,10 @@ def _rebooted(root: Element) -> dict[str, float]:
 
 
 def _abandoned(root: Element) -> dict[str, float]:
-    """Return node name -> this moment (seconds since 1970) for the fences that nobody may end.
+    """Return node name -> fence time (seconds since 1970) for fences that may never complete.
 
-    A node that fences another may be lost before it has reported the end. Without quorum Pacemaker
-    fences nobody again: it goes on showing the fence as pending, or in the end as failed.
+    A node that fences another may be lost before it reports the result. Without quorum Pacemaker
+    does not fence again: it keeps showing the fence as pending, or eventually as failed.
     """
     update = root.find("summary/last_update")
     now = _ctime(update.get("time", "")) if update is not None else 0.0
@@ -265,9 +265,9 @@ def remote_states(root: Element) -> dict[str, NodeCondition]:
 
 
 def _state_of(root: Element, node: Element) -> NodeCondition:
-    """Judge a node; a remote one also by the resource that connects to it.
+    """Classify a node; a remote one also by its connection resource.
 
-    While Pacemaker 2.1.5 tries to connect to one that is off, it calls it online.
+    Pacemaker 2.1.5 reports a remote node that is off as online while it tries to connect.
     """
     state, name = _node_state(node), node.get("name", "")
     connects = root.find(f"resources/resource[@id='{name}'][@role='Starting']") is not None
@@ -289,13 +289,13 @@ def _members(root: Element) -> Iterator[Element]:
 
 
 def _remotes(root: Element) -> Iterator[Element]:
-    """Yield the remote nodes; guests, which are resources themselves, are none."""
+    """Yield the remote nodes, without guest nodes, which are resources themselves."""
     nodes = root.iterfind("nodes/node[@type='remote']")
     return (node for node in nodes if node.get("id_as_resource") is None)
 
 
 def _node_state(node: Element) -> NodeCondition:
-    """Judge a node by all of its attributes.
+    """Classify a node by all of its attributes.
 
     `pending` is a member of the Corosync ring that cannot run resources yet, with `online` true
     already. `expected_up` has gone into the others (determine_online_status, Pacemaker 2.1).
@@ -311,7 +311,7 @@ def _node_state(node: Element) -> NodeCondition:
 
 
 def _hindrances(node: Element, mark: RebootMark | None) -> Iterator[Problem]:
-    """Yield what keeps resources from an online node, or from being managed there."""
+    """Yield the conditions that keep resources off an online node, or unmanaged there."""
     name = node.get("name", "")
     if mark is not None:
         yield _reboot(name, mark)
@@ -326,7 +326,7 @@ def _hindrances(node: Element, mark: RebootMark | None) -> Iterator[Problem]:
 
 
 def _reboot(node: str, mark: RebootMark) -> Problem:
-    """Return how far a planned reboot is, or what is done about an event of EC2."""
+    """Return the progress of a planned reboot, or of the response to an EC2 event."""
     if mark.event:
         return (NODE_TO_DRAIN if mark.stage is Stage.ASKED else NODE_DRAINED)(node=node)
     if mark.stage is Stage.FAILED:
@@ -347,7 +347,7 @@ class _Around:
     def inside(self, element: Element) -> "_Around":
         """Return the context inside one more enclosing element; the outermost takes precedence."""
         name = element.get("id", "")
-        # What a failed stop has blocked is not managed either, but nobody asked for that.
+        # A resource blocked by a failed stop is unmanaged too, but not by request.
         unmanaged = element.get("managed") == "false" and not _is(element, "blocked")
         disabled = _is(element, "disabled") or element.get("target_role", "").lower() == "stopped"
         return _Around(
@@ -373,10 +373,10 @@ def _resources(within: Element | None, around: _Around) -> Iterator[ClusterResou
 
 
 def _replica(replica: Element, around: _Around) -> Iterator[ClusterResource]:
-    """Yield what belongs to one container of a bundle.
+    """Yield the resources of one replica of a bundle.
 
-    The resource inside runs on a node of its own, which is the container. It is shown where that
-    runs: the connection to it has its name. Who disables the bundle disables all of it.
+    The inner resource runs on a guest node, which is the container. It is shown on the container's
+    host: the connection resource has the guest's name. Disabling the bundle disables all its parts.
     """
     hosts = {
         each.get("id", ""): node.get("name", "")
@@ -408,7 +408,7 @@ def _resource(element: Element, around: _Around) -> Iterator[ClusterResource]:
         )
 
 
-# Pacemaker's roles (rsc_role_e) of what has been started.
+# Pacemaker's roles (rsc_role_e) of started resources.
 _RUNNING = {"Started", "Promoted", "Unpromoted", *FORMER_ROLES}
 
 
@@ -430,6 +430,6 @@ def _failure(element: Element) -> str:
     # `op_key` for actions of resources, `id` and `task` in later versions.
     action = element.get("op_key") or f"{element.get('id', '?')} {element.get('task', '?')}"
     sentence = f"{action} on {element.get('node', '?')}: {element.get('exitstatus', 'failed')}"
-    # Pacemaker escapes the agent's words itself, before they become XML (2.1.5).
+    # Pacemaker escapes the agent's exit reason itself, before XML encoding (2.1.5).
     reason = html.unescape(element.get("exitreason") or "")
     return f"{sentence} ({reason})" if reason else sentence

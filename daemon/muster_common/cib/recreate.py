@@ -10,7 +10,7 @@ from muster_common.cib.reader import Argv
 from muster_common.cib.resources import agent_of
 from muster_common.redaction import command_line, redact_output
 
-# These commands are only printed. pcs refuses without it much of what the spec cannot express.
+# These commands are only printed. Without it, pcs rejects much of what the spec cannot express.
 FORCE = "--force"
 SETS = frozenset({"cluster_property_set", "instance_attributes", "meta_attributes", "utilization"})
 _PARTS = {"instance_attributes": "options", "meta_attributes": "meta"}

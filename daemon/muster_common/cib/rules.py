@@ -20,7 +20,7 @@ def rule_words(text: str) -> tuple[str, ...]:
     """Split a rule into pcs arguments; each parenthesis is one."""
     try:
         words = shlex.split(text.replace("(", " ( ").replace(")", " ) "))
-    except ValueError:  # a quotation without an end
+    except ValueError:  # an unterminated quotation
         return ()
     return tuple(words)
 

@@ -234,7 +234,7 @@ TOKEN_FILE_NOT_ASCII = Message(
     "store only the output of `muster token` in it",
 )
 
-# --- what preflight finds ---------------------------------------------------------------------
+# --- preflight results ------------------------------------------------------------------------
 
 SERVICE_ANSWERS = Message("aws-service-answers", "{service} is reachable", severity=Severity.OK)
 ALLOWED = Message("aws-allowed", "{action} is allowed", severity=Severity.OK)
@@ -371,7 +371,7 @@ SOURCE_DEST_CHECK_OFF = Message(
     "aws-source-dest-check-off", "{instance} accepts overlay addresses", severity=Severity.OK
 )
 
-# --- what EC2 has planned for an instance ---
+# --- scheduled events ---
 
 _BEFORE = "run `muster standby {node} --wait` before that, `muster unstandby {node}` afterwards"
 EVENT_SCHEDULED = Message(

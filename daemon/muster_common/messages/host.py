@@ -137,7 +137,7 @@ SUBNET_UNKNOWN = Message(
     "run `ip route show dev {interface}` on this node; musterd retries automatically",
 )
 
-# --- what `prepare` still has to do ---
+# --- pending work of `prepare` ---
 
 STUB_CLUSTER_FOUND = Message(
     "host-stub-cluster-found",
@@ -172,7 +172,7 @@ AWS_PROFILE_WITHOUT_REGION = Message(
     severity=Severity.WARNING,
 )
 
-# --- what must be installed ---
+# --- required software ---
 
 PACKAGE_MISSING = Message(
     "host-package-missing",

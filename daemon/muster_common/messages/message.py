@@ -95,7 +95,7 @@ class Message:
         They may quote output of pcs, an agent or AWS, so secrets are redacted.
         """
         texts = {name: redact(str(value)) for name, value in params.items()}
-        # A forgotten parameter must not hide the problem itself; a test finds it in the source.
+        # A missing parameter must not hide the problem itself; a test finds it in the source.
         shown = _Shown(texts)
         what, why, fix = (text.format_map(shown) for text in (self.what, self.why, self.fix))
         return Problem(self.code, what, why, fix, self.severity, texts)

@@ -134,7 +134,7 @@ NOT_ROOT = Message(
     "api-not-root", "this request requires root", "uid {uid} is not root", "run it with sudo"
 )
 
-# --- what preflight finds on the way between two nodes ----------------------------------------
+# --- preflight: connectivity between nodes ----------------------------------------------------
 
 _SECURITY_GROUP = (
     "allow traffic from the cluster's security group on {target}: `aws ec2"

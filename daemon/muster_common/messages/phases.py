@@ -194,7 +194,7 @@ CLUSTER_STOPPED = _news("step-start-again", "the whole cluster was stopped to ap
 ELASTIC_IP_ALLOCATED = _news("step-elastic-ip", "allocating an Elastic IP for {address}")
 VOLUME_ATTACHED = _news("step-volume", "attaching {volume} to this node")
 
-# --- founding: what is waited for -------------------------------------------------------------
+# --- founding: reasons for waiting ------------------------------------------------------------
 
 SURVEY_AWAITED = _news("wait-survey", "waiting for the first survey of this node")
 PACEMAKER_AWAITED = _news("wait-pacemaker", "waiting for Pacemaker to respond")
@@ -262,7 +262,7 @@ CONDUCTOR_SILENT = Message(
     Severity.WARNING,
 )
 
-# --- what is wrong with a formed cluster ------------------------------------------------------
+# --- problems of a formed cluster -------------------------------------------------------------
 
 PACEMAKER_SILENT = Message(
     "pacemaker-not-answering",
@@ -432,7 +432,7 @@ SYSTEMD_BINDING_MISSING = Message(
     "run `apt install python3-systemd`, or `dnf reinstall muster`, which contains it",
 )
 
-# --- the root helper, as musterd reaches it ---------------------------------------------------
+# --- musterd's connection to the root helper --------------------------------------------------
 
 HELPER_SLOW = Message(
     "node-helper-slow",
@@ -459,7 +459,7 @@ HELPER_OF_OTHER_VERSION = Message(
     "run `systemctl restart musterd`, or reinstall the package",
 )
 
-# --- what preflight finds ---------------------------------------------------------------------
+# --- preflight results ------------------------------------------------------------------------
 
 LOSS_NOTICED = Message(
     "node-loss-noticed",

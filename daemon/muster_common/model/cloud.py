@@ -16,7 +16,7 @@ class Node:
     vpc_id: str
     subnet_id: str
     subnet_cidr: str
-    launch_index: int  # place among the instances of one launch request
+    launch_index: int  # position among the instances of one launch request
     vpc_cidrs: str = ""  # the VPC's address blocks, separated by white space
     interface_id: str = ""  # of the primary interface
 
@@ -57,16 +57,16 @@ class Instance:
     zone: str
     subnet_id: str
     vpc_id: str
-    started: float = 0.0  # LaunchTime: moves at every start from stopped (seconds since 1970)
+    started: float = 0.0  # LaunchTime: updated at each start from stopped (seconds since 1970)
     scaling_group: str = ""  # the Auto Scaling group that manages it
     source_dest_check: bool = True
     tokens_required: bool = True  # IMDSv2 only
-    hop_limit: int = 1  # of the answer to an IMDSv2 token request
+    hop_limit: int = 1  # of the response to an IMDSv2 token request
     profile: str = ""  # ARN of its instance profile
     groups: tuple[str, ...] = ()  # security groups
     kind: str = ""  # instance type
     interface_id: str = ""  # of the primary interface
-    interfaces: int = 1  # how many network interfaces it has
+    interfaces: int = 1  # number of network interfaces
     held: tuple[str, ...] = ()  # private addresses of the primary interface
     volumes: tuple[str, ...] = ()  # EBS volumes that are attached
     spot_request: str = ""  # id of the Spot request it was launched from, "" for none
@@ -81,8 +81,8 @@ class InstanceType:
     """The capabilities of an instance type, from DescribeInstanceTypes."""
 
     nitro: bool = True
-    addresses: int = 0  # private IPv4 addresses of one interface, 0 where EC2 does not say
-    volumes: int = 0  # EBS volumes, the root volume included, 0 where EC2 does not say
+    addresses: int = 0  # private IPv4 addresses per interface, 0 if unknown
+    volumes: int = 0  # EBS volumes, including the root volume, 0 if unknown
 
 
 @dataclass(frozen=True)
@@ -134,8 +134,8 @@ class Contact(StrEnum):
     """The result of an attempt to reach a TCP port."""
 
     OPEN = "open"
-    REFUSED = "refused"  # the host answers, and no program listens
-    SILENT = "silent"  # no answer in time, or no route
+    REFUSED = "refused"  # the host responds, but nothing listens
+    SILENT = "silent"  # timeout, or no route
 
 
 NO_TABLE = "no such table"

@@ -39,8 +39,8 @@ class Candidates:
     instances: tuple[Instance, ...] = ()
     roster: tuple[str, ...] = ()
     gone: frozenset[str] = frozenset()
-    trouble: Problems = ()  # why the list cannot be used although EC2 answered
-    untagged: tuple[Instance, ...] = ()  # members without the tag: in no list, asked for by id
+    trouble: Problems = ()  # why the list cannot be used although EC2 responded
+    untagged: tuple[Instance, ...] = ()  # members without the tag: unlisted, so queried by id
 
     @property
     def known(self) -> tuple[Instance, ...]:
@@ -125,11 +125,11 @@ class ClusterResource:
     group: str
     state: ResourceState
     node: str
-    role: str = ""  # Started, Promoted, Unpromoted, Stopped, or what is being done to it
-    # Which resource, group or clone somebody has disabled, or has Pacemaker leave alone; or "".
+    role: str = ""  # Started, Promoted, Unpromoted, Stopped, or a pending action
+    # The id of the resource, group or clone that is disabled, or unmanaged; "" for none.
     disabled: str = ""
     unmanaged: str = ""
-    clone: str = ""  # the id of the clone around it
+    clone: str = ""  # the id of the enclosing clone
     promotable: bool = False  # one of its instances is to be promoted
 
     @property
@@ -142,9 +142,9 @@ class NodeCondition(StrEnum):
     """A cluster node as Pacemaker sees it."""
 
     ONLINE = "online"
-    UNSETTLED = "unsettled"  # it starts or stops; or its state is not understood
+    UNSETTLED = "unsettled"  # starting, stopping, or in an unknown state
     OFFLINE = "offline"
-    UNCLEAN = "unclean"  # it may still run: Pacemaker has to fence it first
+    UNCLEAN = "unclean"  # may still be running: Pacemaker must fence it first
 
 
 @dataclass(frozen=True)
@@ -154,8 +154,8 @@ class ClusterNode:
     name: str
     state: NodeCondition
     standby: bool = False  # it runs no resources
-    maintenance: bool = False  # Pacemaker leaves the resources there alone
-    is_remote: bool = False  # of Pacemaker Remote: it runs resources, and has no vote
+    maintenance: bool = False  # Pacemaker does not manage its resources
+    is_remote: bool = False  # a Pacemaker Remote node: runs resources, has no vote
 
 
 ACKNOWLEDGED = "muster-acknowledged"
@@ -176,8 +176,8 @@ class PastFence:
     """A successful fence action from Pacemaker's history."""
 
     node: str
-    at: str  # its end, in Pacemaker's words
-    by: str = ""  # who asked: `pacemaker-controld` for the cluster, `stonith_admin` for a person
+    at: str  # completion time, as Pacemaker formats it
+    by: str = ""  # requester: `pacemaker-controld` (the cluster) or `stonith_admin` (a user)
 
 
 @dataclass(frozen=True)
@@ -216,17 +216,17 @@ class ClusterState:
     reboots: Mapping[str, RebootMark] = field(default_factory=dict)  # of online nodes, by name
     spec_offer: str = ""  # digest of the muster.toml that root offers to every member, if any
     specs: Mapping[str, str] = field(default_factory=dict)  # node -> digest of the one it has
-    missed_spec: frozenset[str] = frozenset()  # online nodes that were away during a push
+    missed_spec: frozenset[str] = frozenset()  # online nodes that were offline during a push
     nodes: tuple[ClusterNode, ...] = ()
     banned: tuple[tuple[str, str], ...] = ()  # resources, and where they may not run
-    moves: tuple[Problem, ...] = ()  # constraints that `pcs resource ban` or `move` have left
+    moves: tuple[Problem, ...] = ()  # constraints left by `pcs resource ban` or `move`
     fences: tuple[PastFence, ...] = ()
-    unseen: tuple[PastFence, ...] = ()  # those that the cluster wanted, since `ACKNOWLEDGED`
+    unseen: tuple[PastFence, ...] = ()  # initiated by the cluster since `ACKNOWLEDGED`
     failed: frozenset[tuple[str, str]] = frozenset()  # resources, and where an action failed
     being_fenced: frozenset[str] = frozenset()  # nodes
     # node -> when it was last fenced to be rebooted (seconds since 1970)
     fenced: Mapping[str, float] = field(default_factory=dict)
-    # lost node -> this moment (the same), if its fence has not worked and no quorum is left
+    # lost node -> the current time (same unit), if its fence has not succeeded and quorum is lost
     abandoned: Mapping[str, float] = field(default_factory=dict)
     # node -> why its latest fence has failed, unless one has succeeded since
     fence_failures: Mapping[str, str] = field(default_factory=dict)

@@ -116,9 +116,9 @@ class Difference:
     """
 
     what: str
-    live: str  # "" where the cluster has nothing there
-    wanted: str  # "" where the spec asks for nothing there
-    drift: bool  # made by hand: the spec has not changed there since it was last applied
+    live: str  # "" if unset in the cluster
+    wanted: str  # "" if unset in the spec
+    drift: bool  # a manual change: this part of the spec is unchanged since the last apply
     cure: str
     place: Place | None = None
     kind: str = ""
@@ -131,7 +131,7 @@ class PlannedCommand:
 
     argv: tuple[str, ...]
     why: str
-    restart: bool = False  # the whole cluster stops for it
+    restart: bool = False  # requires a restart of the whole cluster
     program: str = "pcs"
     element: str = ""  # the id of the resource or group whose new XML is the command's input
 

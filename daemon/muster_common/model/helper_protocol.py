@@ -20,7 +20,7 @@ from muster_common.spec.editions import NEWEST
 from muster_common.spec.schema import CLUSTER_NAME, HOST_NAME, INSTANCE_ID, STRICT, Edition, Tags
 
 LINE_LIMIT = 65_536  # bytes of a request
-# Bytes of a whole answer line. A comparison takes about 400 for each value that differs.
+# Bytes of a response line. A comparison needs about 400 for each value that differs.
 ANSWER_LIMIT = 6 * 1024 * 1024
 
 SHARED_SPEC_LIMIT = 58_000  # characters; a request and a message between nodes have room for it
@@ -53,7 +53,7 @@ class Identity:
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     name: Annotated[str, Field(pattern=CLUSTER_NAME)]
     uuid: Annotated[str, Field(pattern=r"^[0-9a-f]{32}$")]
-    # One only while the other of two is being replaced; seventeen with one that asks to join.
+    # One only while the other of two is being replaced; seventeen includes a joining node.
     members: Annotated[tuple[WireMember, ...], Field(min_length=1, max_length=17)]
     token_ms: Annotated[int, Field(ge=1_000, le=300_000)]
 

@@ -16,7 +16,7 @@ class CorosyncConfig(StrEnum):
 
     ABSENT = "absent"
     STUB = "stub"  # the distribution's one-node example, recognised exactly
-    OURS = "ours"  # carries the uuid asked about
+    OURS = "ours"  # has the requested uuid
     FOREIGN = "foreign"
     BROKEN = "broken"  # empty or not parsable: a torn write
 
@@ -62,41 +62,41 @@ class NodeFacts:
     instance_id: Word
     name: Word  # `uname -n`
     versions: ByWord[Word]  # pacemaker, corosync, pcs -> version text, compared for equality
-    missing: Many[Reported]  # what must be installed, or corrected in the spec
+    missing: Many[Reported]  # missing software, and errors in the spec
     corosync: CorosyncConfig
-    corosync_detail: Sentence  # for FOREIGN and BROKEN: what was found, in words
+    corosync_detail: Sentence  # for FOREIGN and BROKEN: a description
     corosync_digest: Word  # sha256 of the file, "" when absent
-    keys_digest: Word  # sha256 over both authkeys, "" unless both are whole
+    keys_digest: Word  # sha256 over both authkeys, "" unless both are complete
     cib: bool  # a CIB on disk (backups count) that is neither the stub's nor the seed
     prepared: bool  # nothing left for `prepare` to do
-    laid: bool  # corosync.conf is ours, both authkeys are whole
+    laid: bool  # corosync.conf is ours, both authkeys are complete
     trusted: bool  # pcsd accepts a token and knows every member
     enabled: bool  # corosync and pacemaker start at boot
     running: bool  # corosync and pacemaker are active
     built: bool  # the CIB for this identity is ready to be pushed
-    boot_id: Word = ""  # names this boot, and no other
-    map_faults: Many[Reported] = ()  # what is wrong with the running stonith device's map
-    unprepared: Many[Reported] = ()  # what `prepare` still has to do
-    offered: bool = False  # pcsd lets the cluster's conductor in, for this node to join
-    # who belongs to the running cluster, by its own files: corosync.conf and the fencing map
+    boot_id: Word = ""  # unique to this boot
+    map_faults: Many[Reported] = ()  # errors in the running stonith device's map
+    unprepared: Many[Reported] = ()  # pending work of `prepare`
+    offered: bool = False  # pcsd accepts the conductor's token, so that this node can join
+    # the running cluster's members, according to corosync.conf and the fencing map
     members: Many[Member] = ()
-    # instances that only the fencing map knows: their admission or departure was cut off
+    # instances that are only in the fencing map: their join or removal was interrupted
     lingering: Many[Word] = ()
-    moves: Many[Reported] = ()  # constraints that `pcs resource move` has left
+    moves: Many[Reported] = ()  # constraints left by `pcs resource move`
     leaving: Many[Word] = ()  # names of members that root has marked with `LEAVES`
-    interface: Word = ""  # kernel's name of the interface to which the default route leads
-    feature_set: Word = ""  # of Pacemaker: what its nodes compare when one joins, as "3.16.1"
+    interface: Word = ""  # kernel name of the default route's interface
+    feature_set: Word = ""  # Pacemaker's, as "3.16.1"; compared when a node joins
     device: DeviceVote = NO_DEVICE
-    held: Many[HeldState] = ()  # what somebody does to the cluster for a while
-    start_owed: bool = False  # from here the whole cluster was stopped, and not started since
-    # the cluster's nodes of Pacemaker Remote; without an instance where muster did not add one
+    held: Many[HeldState] = ()  # temporary states, such as standby or maintenance
+    start_owed: bool = False  # this node stopped the whole cluster, and has not restarted it
+    # the cluster's remote nodes; without an instance id if muster did not add them
     remotes: Many[Member] = ()
     # whether the installed fence_aws has `skip_os_shutdown`; None if another agent fences
     skips_shutdown: bool | None = None
-    is_remote: bool = False  # this node runs resources for the cluster, and is no member
-    edition: Annotated[int, Field(ge=0, le=9_999)] = 0  # that its CIB stores; 0 without resources
+    is_remote: bool = False  # runs resources for the cluster, but is not a member
+    edition: Annotated[int, Field(ge=0, le=9_999)] = 0  # stored in its CIB; 0 without resources
     terminated: Many[Word] = ()  # instance ids of the cluster's nodes that root has seen terminated
-    spec_rewritten: bool = False  # cloud-init has replaced the muster.toml that the cluster gave it
+    spec_rewritten: bool = False  # cloud-init overwrote the muster.toml received from the cluster
     workloads: Many[Reported] = ()  # unmet safety prerequisites in the workloads' configuration
     drbd_ports: Many[Annotated[int, Field(ge=1, le=65_535)]] = ()  # of the spec's DRBD resources
     blocked: Many[Reported] = ()  # a required unit that keeps Corosync or Pacemaker from starting

@@ -13,10 +13,10 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 
 REBOOTS = "muster-reboots"
-"""The node attribute; `muster.client.node_marks` writes the first value."""
+"""The node attribute; `muster.client.cluster_change` writes the first value."""
 
 _NONE = "-"
-_EVENT = "event:"  # an older musterd takes it for a program, and refuses to run it
+_EVENT = "event:"  # an older musterd treats it as a program, and refuses to run it
 _WORDS = 5
 
 
@@ -25,8 +25,8 @@ class Stage(StrEnum):
 
     ASKED = "asked"  # the node waits for its turn
     DRAINED = "drained"  # its resources run on other members
-    REBOOTING = "rebooting"  # its program runs, or it restarts
-    FAILED = "failed"  # the program failed; only a person can go on
+    REBOOTING = "rebooting"  # its program is running, or it is rebooting
+    FAILED = "failed"  # the program failed; needs an administrator
 
 
 @dataclass(frozen=True)

@@ -20,7 +20,7 @@ MISSED = "muster-spec-missed"
 """The permanent attribute that holds the offer for an offline node until it is installed."""
 
 ABSENT = "-"  # the digest of a file that does not exist
-ANY = "?"  # in the place of a digest: the members only say which file they have
+ANY = "?"  # instead of a digest: members only report which file they have
 _WORDS = 3
 
 

@@ -68,4 +68,4 @@ class NextStep:
 
     step: Step | None = None
     waiting_for: Problems = ()
-    blocked: Problems = ()  # only a person can go on
+    blocked: Problems = ()  # need an administrator

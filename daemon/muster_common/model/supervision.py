@@ -56,7 +56,7 @@ class Departure:
     """A node's departure from Corosync's membership, in monotonic seconds."""
 
     noticed: float
-    silent_since: float  # if it left without a word: one token and one consensus timeout earlier
+    silent_since: float  # if it left unannounced: one token plus one consensus timeout earlier
 
 
 @dataclass(frozen=True)

@@ -16,7 +16,7 @@ from muster_common.cib.tracked import Mark
 from muster_common.model.cluster_export import Unsupported
 from muster_common.redaction import is_secret, shown
 
-# In an order in which a command refers only to what exists.
+# Ordered so that each command refers only to elements that already exist.
 _SECTIONS = (
     *("crm_config", "rsc_defaults", "op_defaults", "nodes", "resources", "tags", "constraints"),
     *("fencing-topology", "alerts", "acls"),

@@ -10,7 +10,7 @@ from muster_common.tables.checks import at
 from muster_common.tables.facts import NO_FACTS, Facts
 from muster_common.tables.registry import TABLES
 
-# Up to these sizes, commands stay within their time limits and messages within their sizes.
+# Up to these sizes, commands stay within their timeouts and messages within their size limits.
 MOST_RESOURCES, MOST_CONSTRAINTS = 500, 1000
 
 

@@ -36,7 +36,7 @@ class Machine:
     """An instance as EC2 describes it. The description may be minutes old."""
 
     state: InstanceState = InstanceState.UNKNOWN
-    launched: float = 0.0  # LaunchTime, which moves at every start (seconds since 1970)
+    launched: float = 0.0  # LaunchTime, updated at every start (seconds since 1970)
     reason_code: str = ""  # StateReason.Code
 
 

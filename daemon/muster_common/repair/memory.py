@@ -14,8 +14,8 @@ from muster_common.repair.facts import Facts
 
 # Each new membership raises the ring number by at least this much (exec/totemsrp.c).
 RING_STEP = 4
-LONGEST_GAP = 180.0  # seconds between two looks; after a longer one the timers start again
-UNRIVALLED = "unrivalled"  # timer: the absent members are terminated, and no successor shows
+LONGEST_GAP = 180.0  # maximum seconds between evaluations; a longer gap restarts the timers
+UNRIVALLED = "unrivalled"  # timer: the absent members are terminated, and no successor appears
 RETIRED_BY_EC2 = "Server.ScheduledStop"
 # EC2 stopped the instance, or accepted a start and then failed it (API reference, StateReason).
 _NOT_BY_OWNER = {
@@ -119,7 +119,7 @@ def updated(before: Memory, facts: Facts) -> Memory:
     is_recent = before.boot == facts.boot and facts.now - before.looked <= LONGEST_GAP
     running = before.since if is_recent else {}
     since = {timer: running.get(timer, facts.now) for timer in _timers(memory, facts)}
-    # An instance that has answered once and is then slow does not restart this timer.
+    # An instance that has responded once and is then slow does not restart this timer.
     answered = before.blank if UNRIVALLED in running else ()
     are_gone = bool(facts.absent) and all(map(facts.is_terminated, facts.absent))
     if are_gone and facts.others is not None and set(facts.unexplained).issubset(answered):
@@ -211,7 +211,7 @@ def _unchanged(known: dict[str, float], facts: Facts) -> Iterator[tuple[str, flo
     """Yield the entries of the absent members that are not known to have been started since."""
     for member in facts.absent:
         machine, launched = facts.machine(member), known.get(member.instance_id)
-        # An earlier LaunchTime is a stale answer, and an unknown instance has none.
+        # An earlier LaunchTime is a stale read, and an unknown instance has none.
         if launched is not None and machine.launched <= launched:
             yield member.instance_id, launched
 

@@ -19,8 +19,8 @@ from muster_common.spec.schema import ReplaceMode
 
 # Seconds for which EC2 must list no possible successor; a young instance may be missing from it.
 LISTED_WITHIN = 120.0
-# Seconds from the mark on a member until its removal. The other members see the mark and stop
-# starting the instance, and a start that has succeeded shows.
+# Seconds from marking a member until its removal. By then the other members have seen the mark and
+# stopped starting the instance, and a successful start is visible.
 RETIRED_AFTER = 60.0
 
 
@@ -213,7 +213,7 @@ LAST_OF_PAIR: tuple[Condition, ...] = (
 )
 
 
-# --- the survivors of a terminated majority go on ------------------------------------------------
+# --- the survivors of a terminated majority continue ---------------------------------------------
 
 
 def all_are_terminated(facts: Facts, _: Memory) -> Problem | None:
@@ -227,7 +227,7 @@ def all_are_terminated(facts: Facts, _: Memory) -> Problem | None:
 
 
 def has_no_successor(facts: Facts, memory: Memory) -> Problem | None:
-    """This node was not removed while it was off, or nothing is left of those that removed it."""
+    """This node was not removed while it was off, or none of the nodes that removed it remains."""
     if proof.never_left(memory, facts):
         return None
     if facts.others is None:
@@ -332,7 +332,7 @@ def _replace_unstartable(facts: Facts, memory: Memory) -> Decision:
         return Decision()
     member = down[0]
     if waiting := _unless(UNSTARTABLE, facts, memory):
-        # A fenced member is normally back before anybody needs to hear of a replacement.
+        # A fenced member normally returns before a replacement is worth reporting.
         is_late = memory.age(proof.down_timer(member), facts) >= RETIRED_AFTER
         return waiting if is_late else Decision()
     if member.name not in facts.retiring:

@@ -10,10 +10,10 @@ from pydantic import ConfigDict, Discriminator, Field, Tag
 from muster_common.spec.values import STRICT, CibId, Role, text
 
 _IAM_ROLE = r"^arn:aws[a-z-]*:iam::[0-9]{12}:role/[A-Za-z0-9+=,.@_/-]{1,576}$"
-# With a dot: a name of one label is no record of a hosted zone.
+# Requires a dot: a single label cannot be a record of a hosted zone.
 _DNS_NAME = r"^[a-z0-9_](?:[a-z0-9_-]{0,62}\.)+[a-z][a-z0-9-]{1,62}$"
 
-ALLOCATE: Literal["allocate"] = "allocate"  # an elastic address that muster is to make
+ALLOCATE: Literal["allocate"] = "allocate"  # an Elastic IP that muster allocates
 
 
 class AddressKind(StrEnum):
@@ -48,7 +48,7 @@ class Address:
         ],
         ...,
     ] = ()
-    # A role of the tables' account.
+    # A role in the account that owns the route tables.
     route_table_role: Annotated[str, text(_IAM_ROLE, "the ARN of a role")] | None = None
     with_: Annotated[CibId | None, Field(alias="with")] = None
     with_role: Annotated[Role, Field(alias="with-role")] = "Started"

@@ -26,6 +26,7 @@ Many = Annotated[tuple[Item, ...], Field(max_length=MANY)]
 ByWord = Annotated[dict[Word, Item], Field(max_length=MANY)]
 WallTime = Annotated[float, Field(ge=0, le=253e9)]  # seconds since 1970, to the year 9987
 Seconds = Annotated[float, Field(ge=0, le=1e9)]
-# Terms rise by one an election. What JSON readers everywhere take for an integer is far beyond,
-# and keeps a term writable: Python itself refuses to print numbers of some thousand digits.
+# A term increases by one per election. The largest integer that all JSON readers support is far
+# beyond that, and keeps a term serializable: Python refuses to print numbers with thousands of
+# digits.
 Term = Annotated[int, Field(ge=0, le=2**53 - 1)]

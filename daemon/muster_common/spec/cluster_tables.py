@@ -20,7 +20,7 @@ class Corosync:
     token_ms: Annotated[int, Field(ge=1_000, le=300_000)] = 3_000
     links: Annotated[int, Field(ge=1, le=8)] = 1  # each on a network interface of its own
     totem: Options = field(default_factory=dict)
-    transport: Options = field(default_factory=dict)  # `type`, and the options of that one
+    transport: Options = field(default_factory=dict)  # `type`, and that transport's options
     compression: Options = field(default_factory=dict)
     crypto: Options = field(default_factory=dict)
 
@@ -55,7 +55,7 @@ class Remote:
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     max: Annotated[int, Field(ge=0, le=48)] = 0
-    members: Annotated[int, Field(ge=2, le=16)] = 16  # with as many, the next one is a remote node
+    members: Annotated[int, Field(ge=2, le=16)] = 16  # beyond this, new nodes are remote
 
 
 @dataclass(frozen=True)

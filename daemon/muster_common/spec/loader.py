@@ -41,11 +41,11 @@ USER_DATA_FILE = Path("/run/muster/user-data.toml")
 SPEC_FILE = Path("/etc/muster/muster.toml")
 DEFAULT_SIZE = 3
 
-_SPEC = adapter(Spec)  # at once: every fork of the helper needs it
+_SPEC = adapter(Spec)  # built at import: every fork of the helper needs it
 _UNSHOWN = {"secret.token"}  # neither printed nor compared by value
 DEFAULT = "default"  # the origin of a value that no source gives
 _TAGS = "instance tags"
-_ANY_NUMBER = {None, ALLOCATE}  # of addresses can have these for an Elastic IP
+_ANY_NUMBER = {None, ALLOCATE}  # Elastic IP values that several addresses may share
 
 
 @dataclass(frozen=True)
@@ -58,7 +58,7 @@ class Settings:
     keys: dict[str, str]  # dotted key of those -> short hash, to name what differs between nodes
     sources: str = ""  # sha256 of the values in tags and user data, and of muster.toml's text
     written: Spec | None = None  # before an edition normalized it; None if that changed nothing
-    misread: Problems = ()  # what the sources contain that did not reach the spec as meant
+    misread: Problems = ()  # input in the sources that did not reach the spec as intended
 
     @cached_property
     def mistakes(self) -> Problems:
@@ -103,7 +103,7 @@ def load(
             _TAGS: table_of(tags),
             f"user data ({user_data})": _of_user_data(parse(given, user_data), spec_file),
         }
-        # An administrator who wrote muster.toml has said what the cluster is to be.
+        # A muster.toml is the administrator's explicit definition of the cluster.
         misread = () if own else tuple(_noted(given))
     settings, problems = _examined([*launch.items(), (str(spec_file), own)])
     if settings is None:
@@ -150,7 +150,7 @@ def _examined(written: Sources) -> tuple[Settings | None, Problems]:
     ]
     cluster = values["cluster"]
     if isinstance(cluster, dict) and "name" not in cluster:
-        cluster["name"] = DEFAULT  # to validate the rest; a misspelled key is the better answer
+        cluster["name"] = DEFAULT  # to validate the rest; a misspelled key is the more useful error
         nameless = [messages.NO_CLUSTER_NAME(file=sources[-1][0])]
     else:
         nameless = []

@@ -27,7 +27,7 @@ _TAGGED = {"address", "constraint"}  # pydantic inserts the kind of these after 
 _UNKNOWN = {"unexpected_keyword_argument", "extra_forbidden"}
 _NO_KIND = {"union_tag_not_found", "union_tag_invalid"}
 _MISSING = {"missing", "union_tag_not_found"}
-_EXPECTED = {  # by the beginning of the error's type; the first match counts
+_EXPECTED = {  # by prefix of the error type; the first match wins
     "int_": "a whole number",
     "finite_number": "a whole number",
     "bool_": "true or false",
@@ -68,7 +68,7 @@ def explained(
     places: dict[Path, list[ErrorDetails]] = {}
     for error in invalid.errors(include_url=False):
         places.setdefault(_path(error, values), []).append(error)
-    # Of a union, the alternative that fits best fails deepest.
+    # In a union, the best-fitting alternative is the one that fails deepest.
     parents = {path[:length] for path in places for length in range(len(path))}
     paths = [path for path in places if path not in parents][:MOST]
     meant = {path: _closest(path, values) for path in paths if places[path][0]["type"] in _UNKNOWN}

@@ -355,7 +355,7 @@ class NodeSettings:
     tag: Annotated[str, text(r"^[^=]+=.*$", "KEY=VALUE", max_length=512)] | None = None
     attributes: Options = field(default_factory=dict)
     utilization: Utilization = field(default_factory=dict)
-    standby: bool = False  # where a node begins; later it is a state
+    standby: bool = False  # initial value only; afterwards it is runtime state
 
 
 @dataclass(frozen=True)

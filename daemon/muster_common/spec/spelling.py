@@ -27,7 +27,7 @@ SYNONYMS = {
     **dict.fromkeys(("+infinity", "inf", "+inf"), "infinity"),
     "-inf": "-infinity",
 }
-# Integer keys that are durations -> the milliseconds of their unit.
+# Integer keys that are durations -> their unit in milliseconds.
 _UNITS = {"token_ms": 1, "last_man_standing_window": 1, "start_timeout_s": 1_000, "ttl": 1_000}
 _DISCRIMINATORS = ("type", "kind")
 

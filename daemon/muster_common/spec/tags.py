@@ -18,7 +18,7 @@ from muster_common.spec.schema import Tags
 CLUSTER_TAG = "muster:cluster"
 SIZE_TAG = "muster:size"
 
-_TAGS = adapter(Tags)  # at once: every fork of the helper needs it
+_TAGS = adapter(Tags)  # built at import: every fork of the helper needs it
 _LOOKALIKES = {  # by the letters of a key
     CLUSTER_TAG: re.compile(r"musterd?(?:cluster|clustername|name)"),
     SIZE_TAG: re.compile(r"musterd?(?:cluster)?size"),

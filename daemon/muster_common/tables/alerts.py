@@ -18,7 +18,7 @@ from muster_common.tables.table import WholeTable
 
 _OWN = "muster:"
 _PROGRAMS = "/usr/libexec/muster/muster-alert-"
-_RECIPIENTS = {  # of muster's own programs: what they can send to, and an example
+_RECIPIENTS = {  # for muster's own programs: accepted recipients, and an example
     "sns": (r"arn:aws[a-z-]*:sns:[a-z0-9-]+:\d{12}:[\w.-]+", "arn:aws:sns:REGION:ACCOUNT:TOPIC"),
     "eventbridge": (
         r"[\w./-]{1,256}|arn:aws[a-z-]*:events:[a-z0-9-]+:\d{12}:event-bus/[\w./-]+",

@@ -28,7 +28,7 @@ from muster_common.tables.table import Table
 
 ENGINES = ("podman", "docker")
 _TYPE = "type"
-# Part of a bundle -> its options, each with the pattern of its values, and how people call those.
+# Part of a bundle -> its options, each with the pattern of its values, and a description of them.
 _TEXT, _POSITIVE, _COUNT = (r".+", "text"), (r"[1-9]\d*", "a number from 1"), (r"\d+", "a number")
 _PORT = (r"[1-9]\d{0,4}", "a port")
 OPTIONS: Mapping[str, Mapping[str, tuple[str, str]]] = {

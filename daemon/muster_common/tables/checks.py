@@ -26,7 +26,7 @@ def at(key: str, *problems: Problem) -> Iterator[Problem]:
     """Yield the problems with `params["key"]` set; a key that they have becomes relative to it."""
     for each in problems:
         inner = each.params.get("key")
-        whole = redact(f"{key}.{inner}" if inner else key)  # a key can be any text of the user's
+        whole = redact(f"{key}.{inner}" if inner else key)  # a key can be arbitrary user input
         yield replace(each, params={**each.params, "key": whole})
 
 

@@ -66,12 +66,12 @@ _CRYPTO: Mapping[str, _Allowed] = {
     "hash": ("sha512", "sha384", "sha256", "sha1", "md5", "none"),
     "model": ("nss", "openssl"),
 }
-# What pcs writes without any; with one of them it leaves the others to Corosync, which encrypts
-# nothing by itself.
+# pcs's defaults if neither is given. Given one, it leaves the others to Corosync, whose default is
+# no encryption.
 _USUAL_CRYPTO: Options = {"cipher": "aes256", "hash": "sha256"}
 # How corosync.conf names these parts of its totem section (corosync.conf(5)).
 _PREFIXES = {"compression": "knet_compression_", "crypto": "crypto_"}
-# Milliseconds: Corosync's, where the file has none (corosync.conf(5)).
+# Corosync's defaults in milliseconds (corosync.conf(5)).
 _USUAL_TIMES = {"token": "3000", "token_coefficient": str(corosync_timeouts.TOKEN_COEFFICIENT)}
 _TOKEN = Place("corosync", "", Part.TOTEM, "token")
 _RESTART = "corosync takes it only while the whole cluster is stopped"

@@ -20,7 +20,7 @@ from muster_common.tables.table import WholeTable
 
 _ABOUT = r"(?:resource [a-z-]*:[\w.-]*:[\w@.-]*|op [\w-]+(?: interval=\w+)?)"
 _WHEN = r"(?:date (?:[gl]t \S+|in_range .+)|date-spec(?: [a-z]+=[\d-]+)+)"
-# Each comparison of a rule; what joins them is left to pcs, which checks it once more.
+# Each comparison of a rule. How they are combined is left to pcs, which validates the rule again.
 _RULE = re.compile(rf"(?:\( ?)*(?:{_ABOUT}|{_WHEN})(?: ?\))*(?: (?:and|or) |$)")
 
 

@@ -22,7 +22,7 @@ from muster_common.tables.table import Table
 
 ZONE = "zone"  # the attribute that every node has
 _STATES = frozenset({"maintenance", "standby"})
-_OWN = "muster-"  # begins the attributes that muster gives nodes itself
+_OWN = "muster-"  # prefix of the node attributes that muster sets
 _PARTS = {"instance_attributes": Part.ATTRIBUTE, "utilization": Part.UTILIZATION}
 
 
@@ -164,7 +164,7 @@ def _exported(source: Source) -> dict[str, dict[tuple[str, str], Read]]:
 
 
 def _of_agents(root: Element) -> Callable[[str], str]:
-    """Return a function that says why an attribute is taken for the state of an agent.
+    """Return a function that explains why an attribute counts as an agent's state.
 
     Agents name their attributes after their resource. One that a rule uses is configuration.
     """

@@ -157,7 +157,7 @@ def _validate(spec: Spec, name: str, value: str) -> Iterator[Problem]:
     if name not in {*_KIND, *_CHOICES}:
         yield messages.PROPERTY_UNKNOWN(name=repr(name))
         return
-    if value == "":  # takes muster's own value away
+    if value == "":  # removes muster's default
         return
     choices = _CHOICES.get(name, ())
     if name == "no-quorum-policy" and any(resource.mounts_gfs2 for resource in spec.resource):

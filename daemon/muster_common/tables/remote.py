@@ -17,12 +17,12 @@ from muster_common.tables.fencing.stonith import MAP
 from muster_common.tables.table import Table
 
 LARGEST = 16  # members; beyond it Corosync is not supported
-# Pacemaker asks a remote node at this interval whether it is there. With pcs's default of 60 s, and
-# 30 s for the answer, a dead one went unnoticed for 84 s in the lab.
+# Pacemaker monitors a remote node at this interval. With pcs's default of 60 s and a 30 s timeout,
+# a dead one went unnoticed for 84 s in the lab.
 _OPERATIONS = ("op", "start", "timeout=20s", "monitor", "interval=10s", "timeout=15s")
-# After this time Pacemaker tries again to connect to a node that it has lost. Without it, the first
-# attempt that fails, while a fenced instance still boots, would be the last one. It must be longer
-# than an attempt: Pacemaker 2.1.5 forgets the failure of an older one, and calls the node online.
+# Pacemaker reconnects to a lost node after this interval. Without it, the first failed attempt,
+# made while the fenced instance is still booting, would be the last. It must be longer than an
+# attempt: Pacemaker 2.1.5 forgets the failure of an older one, and reports the node online.
 _RECONNECT = "reconnect_interval=30s"
 
 

@@ -13,7 +13,7 @@ from muster_common.spec.schema import (
     Spec,
 )
 
-START_BAN = "-start-failed"  # ends the id of each constraint of `start_bans`
+START_BAN = "-start-failed"  # id suffix of the constraints from `start_bans`
 
 
 def fence_device(spec: Spec) -> str:
@@ -27,7 +27,7 @@ def wanted_ids(spec: Spec) -> tuple[str, ...]:
     for address in spec.address:
         ids.extend(address_resources(address))
     ids.extend(resource.id for resource in spec.resource)
-    # Of a bundle without a resource Pacemaker shows the containers alone.
+    # For a bundle without a resource, Pacemaker shows only the containers.
     used = {resource.bundle for resource in spec.resource}
     ids += (f"{each.id}-{each.engine}-0" for each in spec.bundle if each.id not in used)
     return tuple(ids)
@@ -85,7 +85,7 @@ def members_of(spec: Spec) -> dict[str, list[str]]:
         members.setdefault(around, []).append(resource.id)
     for last in spec.dns_names:
         members.setdefault(last.group, []).extend(address_resources(last))
-    # A constraint may name a clone instead of what it runs.
+    # A constraint may name a clone instead of its resource.
     return members | {clone: members.get(name, []) for name, clone in clones(spec).items()}
 
 

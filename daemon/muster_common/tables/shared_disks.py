@@ -22,15 +22,15 @@ from muster_common.tables.live import Source
 from muster_common.tables.resources.base import DISK
 from muster_common.tables.table import Table
 
-# Multi-Attach is these kinds' alone, and for 16 instances of one zone, all of them Nitro (EBS user
+# Only these volume types support Multi-Attach, to at most 16 Nitro instances in one zone (EBS user
 # guide, "Attach an EBS volume to multiple instances"); a cluster has 16 nodes at most.
 MULTI_ATTACH = ("io1", "io2")
-# IOPS for each GiB, and of one volume (EBS user guide, "Provisioned IOPS SSD volumes").
+# Maximum IOPS per GiB and per volume (EBS user guide, "Provisioned IOPS SSD volumes").
 _IOPS = {"io1": (50, 64_000), "io2": (1_000, 256_000)}
 # File systems that only one node may mount at a time; gfs2 and ocfs2 are made for several.
 LOCAL = frozenset({"btrfs", "ext2", "ext3", "ext4", "f2fs", "jfs", "vfat", "xfs"})
 DLM = "ocf:pacemaker:controld"
-TAG = "muster:disk"  # its value is what the spec calls the disk
+TAG = "muster:disk"  # its value is the disk's name in the spec
 GONE = frozenset({"deleting", "deleted"})  # states of a deleted volume
 _SOUND = {"creating", "available", "in-use"}
 # Names that EC2 recommends for data volumes (EC2 user guide, "Device names for volumes").

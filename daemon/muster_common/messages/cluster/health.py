@@ -116,7 +116,7 @@ RESOURCE_REFRESHED = Message(
     severity=Severity.OK,
 )
 
-# --- fences that do not end ---
+# --- stuck fences ---
 
 FENCE_AWAITS_EC2 = Message(
     "fence-awaits-ec2",
@@ -173,7 +173,7 @@ OUTAGE_ENDED = Message(
     severity=Severity.OK,
 )
 
-# --- a cluster that is not whole ---
+# --- an incomplete cluster ---
 
 MEMBERS_TOO_FEW = Message(
     "cluster-below-size",

@@ -189,7 +189,7 @@ MEMBERS_UNLISTED = Message(
     fix="restore the tag on every member",
 )
 
-# --- what the conductor does with it ----------------------------------------------------------
+# --- the conductor's side of a join -----------------------------------------------------------
 
 ASKS_TO_JOIN = Message("add-node-asked", "{node} is asking to join", severity=Severity.OK)
 ADDS_MISSED_CHANGE = Message(

@@ -2,7 +2,7 @@
 
 from muster_common.messages.message import Message, Severity
 
-# --- who joins as one -------------------------------------------------------------------------
+# --- joining as a remote node -----------------------------------------------------------------
 
 REMOTES_FULL = Message(
     "add-remote-full",
@@ -38,7 +38,7 @@ REMOTE_UNCONNECTED = Message(
     "run `muster status` on a member; the members must reach TCP port 3121 here",
 )
 
-# --- what the root helper refuses, or finds ---------------------------------------------------
+# --- the root helper's errors and findings ----------------------------------------------------
 
 REMOTE_IN_USE = Message(
     "remove-remote-in-use",

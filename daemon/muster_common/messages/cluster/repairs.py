@@ -2,7 +2,7 @@
 
 from muster_common.messages.message import Message, Severity
 
-# --- what was done -------------------------------------------------------------------------------
+# --- completed repairs ---------------------------------------------------------------------------
 
 RESUMED_ALONE = Message(
     "repair-resumed-alone",

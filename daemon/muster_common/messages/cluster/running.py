@@ -23,7 +23,7 @@ CIB_NOT_SHOWN = Message(
 )
 COMMAND_FAILED = Message("cluster-command-failed", "`{command}` failed", fix=_AGAIN)
 
-# --- what happened ---
+# --- events ---
 
 ADDRESS_MOVED = Message(
     "address-moved", "{address} has moved from {source} to {target}", severity=Severity.OK
@@ -55,7 +55,7 @@ RESOURCE_PROMOTED = Message(
 
 WORK_ASKED = Message("work-asked", "requested: {work} {target}", severity=Severity.OK)
 
-# --- nodes that are online, and not well ---
+# --- online but degraded nodes ---
 
 NODE_ON_STANDBY = Message(
     "node-on-standby",
@@ -342,7 +342,7 @@ PLAN_UNDER_WAY = Message(
 PLAN_APPLIED = Message("plan-applied", "applied plan {plan}", severity=Severity.OK)
 PLAN_APPLYING = Message("plan-applying", "plan {plan}", severity=Severity.OK)
 
-# --- standby, maintenance, moves and reboots that an administrator asks for ---
+# --- standby, maintenance, moves and reboots requested by an administrator ---
 
 NO_CLUSTER_TO_MAINTAIN = Message(
     "work-no-cluster",

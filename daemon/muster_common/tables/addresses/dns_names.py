@@ -18,7 +18,8 @@ from muster_common.tables.addresses.base import (
 from muster_common.tables.facts import Facts
 from muster_common.tables.resource_ids import address_resources
 
-# Route 53 says within a minute that a change is everywhere; the agent waits, in a monitor too.
+# Route 53 reports a change as propagated within a minute; the agent waits for that, in a monitor
+# too.
 _NAME_OPERATIONS: Operations = {
     "start": {"timeout": "180s"},
     "stop": {"timeout": "60s"},
@@ -33,7 +34,7 @@ _NAME_OPERATIONS_2: Operations = {
         {"interval": "0s", "timeout": "30s", "on-fail": "ignore"},
     ),
 }
-_AWS_AS_TEXT = "/usr/libexec/muster/muster-aws-text"  # the agent reads no other answers
+_AWS_AS_TEXT = "/usr/libexec/muster/muster-aws-text"  # the agent parses only text output
 
 
 class DnsNames(AddressTable):

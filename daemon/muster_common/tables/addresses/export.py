@@ -59,7 +59,7 @@ def addresses_in(
 
 
 def _imply(source: Source, wanted: Resource, primitive: Element, reading: Reading) -> None:
-    """Mark what muster gives this resource; a change by hand stays unread."""
+    """Mark the values that muster sets on this resource; a manual change stays unread."""
     reading.mark(primitive, "class", "provider", "type")
     for tag, values in (("instance_attributes", wanted.options), ("meta_attributes", wanted.meta)):
         for name, read in read_pairs(primitive, tag).items():

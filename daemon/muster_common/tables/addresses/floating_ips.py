@@ -27,16 +27,17 @@ from muster_common.tables.facts import Facts
 from muster_common.tables.live import Source
 from muster_common.tables.resource_ids import address_resources
 
-# Both call the AWS command line several times, each a second or more, and pause after a change;
-# their own 30 s do not last when the API is slow. Their 20 s monitor costs API quota on each node.
+# Both agents call the AWS CLI several times, each taking a second or more, and pause after a
+# change; their default 30 s is too short when the API is slow. Their 20 s monitor uses API quota on
+# each node.
 _AWS_OPERATIONS: Operations = {
     "start": {"timeout": "180s"},
     "stop": {"timeout": "180s"},
     "monitor": {"interval": "60s", "timeout": "60s"},
 }
-# Seconds the agents pause after a change, by default 3: part of every start and every fail-over.
+# Seconds the agents pause after a change, by default 3: part of every start and every failover.
 _SHORT_PAUSE: dict[str, Scalar] = {"api_delay": 1}
-# A monitor of our own agent costs 20 ms of a processor and no API quota; so it may come often.
+# A monitor of our own agent costs 20 ms of CPU and no API quota, so it can run often.
 _MUSTER_OPERATIONS: Operations = {
     "start": {"timeout": "180s"},
     "stop": {"timeout": "60s"},
@@ -57,7 +58,7 @@ _AWS_OPERATIONS_2: Operations = {
         {"interval": "0s", "timeout": "30s", "on-fail": "ignore"},
     ),
 }
-# It has a deadline, and reports an address that is really gone.
+# This wrapper has a deadline, and reports an address that is really lost.
 _GUARDED: dict[str, Scalar] = {"awscli": "/usr/libexec/muster/muster-aws"}
 _KERNEL_OPERATIONS: Operations = {
     "monitor": {"interval": "60s", "timeout": "30s"},

@@ -20,7 +20,7 @@ from muster_common.tables.live import Source
 from muster_common.tables.sides import Configuration, Sides
 from muster_common.tables.table import WholeTable
 
-# What [[constraint]] has no key for.
+# Constraint attributes that [[constraint]] cannot express.
 _WITHOUT_KEY = re.compile(r" (node-attribute|influence|score-attribute|lifetime)\b")
 
 

@@ -34,7 +34,7 @@ from muster_common.tables.resources.base import (
 )
 from muster_common.tables.sides import Configuration, Sides
 
-# It cuts an instance off the network and lets it run: its disks stay attached.
+# It isolates an instance from the network but leaves it running, with its disks attached.
 ISOLATING = "fence_aws_vpc_net"
 # The options from which muster calculates these timeouts: `fence_agents.own_timeout`.
 _TIMEOUTS = frozenset({"pcmk_reboot_timeout", "pcmk_off_timeout"})

@@ -42,7 +42,7 @@ def main_device(source: Source) -> Read | None:
         for pair in device.iterfind("instance_attributes/nvpair"):
             if is_secret(pair.get("name", "")):  # the instances' role replaces AWS keys
                 reading.mark(pair, "name", "value")
-        # The map says the same, and follows the members.
+        # The map is equivalent, and tracks the membership.
         if not own and _lists_members(options.get(_LIST), source.live):
             reading.imply(options.pop(_LIST))
     # `[fencing]` has no keys for these: anything but the defaults is reported.

@@ -47,14 +47,14 @@ CLUSTER_OPTIONS = frozenset(
         "stonith-timeout",
     }
 )
-# What no spec sets: fencing is always on, and a stopped cluster is a state, which ends.
+# No spec may set these: fencing is always on, and a stopped cluster is a temporary state.
 UNSETTABLE = frozenset(
     {"maintenance-mode", "startup-fencing", "stonith-enabled", "stop-all-resources"}
 )
-# Seconds. Guides say 10 to 45; the agents ask EC2 for their own state before they stop a peer, so
-# the delay need only outlast the time in which EC2 tells everybody that an instance is stopping.
+# Seconds. Guides recommend 10 to 45, but the agents check their own instance's state before they
+# stop a peer, so the delay only has to cover the propagation of `stopping` in EC2.
 _TWO_NODE_DELAY = 5
-MAP = "pcmk_host_map"  # node names -> what the agent calls them
+MAP = "pcmk_host_map"  # node name -> the agent's name for the node
 BY_INSTANCE = EC2_AGENTS | {"fence_aws_vpc_net"}  # agents that want instance ids
 # Options of every stonith device, whatever its agent: Pacemaker's own (pacemaker-fenced(7)).
 _OF_PACEMAKER = re.compile(r"pcmk_[a-z0-9_]+|priority|provides|stonith-timeout")
@@ -218,7 +218,7 @@ def _agent_options(spec: Spec, region: str) -> tuple[Setting, ...]:
     where = (Setting("region", region, "the agent does not ask IMDS for it"), *members_filter(spec))
     if spec.fencing.agent == OWN_AGENT:
         return where
-    # fence_aws counts polls, not seconds: 80 leave each call of EC2 0.8 s within Pacemaker's 150.
+    # fence_aws counts polls, not seconds: 80 allow 0.8 s per EC2 call within Pacemaker's 150.
     polls = "80" if _is_tuned(spec) else "120"
     return (
         Setting("power_timeout", polls, "then the call is repeated: EC2 may have refused it"),
@@ -408,7 +408,7 @@ def reasons(settings: Iterable[Setting]) -> str:
 
 
 def _seconds(value: Scalar) -> int:
-    """Return a Pacemaker duration in seconds; one in other words counts as our default."""
+    """Return a Pacemaker duration in seconds; any other format counts as our default."""
     match = re.fullmatch(r"(\d{1,5})\s*(?:s|sec)?", scalar(value))
     return int(match[1]) if match else _TWO_NODE_DELAY
 

@@ -16,7 +16,7 @@ from muster_common.tables.resource_ids import clone_id
 from muster_common.tables.sides import Configuration, Sides
 from muster_common.tables.table import Table
 
-# In an option's value it stands for the path of the shared disk with this name.
+# Placeholder in an option's value for the path of the named shared disk.
 DISK = re.compile(r"\{disk:([A-Za-z0-9_.-]{1,64})\}")
 
 

@@ -16,7 +16,7 @@ from muster_common.model.cluster import FORMER_ROLES
 from muster_common.tables.live import Recommended
 from muster_common.tables.resources.agent_checks import OPERATION_OPTIONS
 
-# The values that pcs accepts; Pacemaker takes more spellings.
+# The values that pcs accepts; Pacemaker allows more spellings.
 _VALUES = {
     "on-fail": {
         "ignore",
