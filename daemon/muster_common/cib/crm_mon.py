@@ -230,7 +230,7 @@ def _rebooted(root: Element) -> dict[str, float]:
 
 
 def _abandoned(root: Element) -> dict[str, float]:
-    """Return node name -> fence time (seconds since 1970) for fences that may never complete.
+    """Return node name -> current time (seconds since 1970) for fences that may never complete.
 
     A node that fences another may be lost before it reports the result. Without quorum Pacemaker
     does not fence again: it keeps showing the fence as pending, or eventually as failed.

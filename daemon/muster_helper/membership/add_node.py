@@ -103,7 +103,7 @@ def _on_links(
     """Return the newcomer's address on each Corosync link.
 
     Additional links mirror this node's: ignoring floating addresses, each uses the address at the
-    same position on the same network interface, if both instances have equally many.
+    same position on the same network interface.
 
     Raises:
         HelperError: the newcomer has no such address (yet).
