@@ -1,4 +1,4 @@
-"""No code reads a sentence: wording may change at any time, and codes say what is meant."""
+"""No code depends on a message's wording, which may change at any time; it uses message codes."""
 
 import ast
 from collections.abc import Iterator

@@ -1,4 +1,4 @@
-"""The control sockets, asked over real unix sockets: by aiohttp, and by the project's client."""
+"""The control sockets over real unix sockets, with aiohttp and with the project's client."""
 
 import asyncio
 import json

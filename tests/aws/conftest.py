@@ -1,4 +1,4 @@
-"""Every call to AWS that the product's code can make, made once against the fake region."""
+"""Makes every AWS call of the product once, against the fake region."""
 
 import asyncio
 import io

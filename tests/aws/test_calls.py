@@ -1,4 +1,4 @@
-"""Every call to AWS fits botocore's full service models, and the limits of AWS's texts."""
+"""Every AWS call conforms to botocore's full service models and AWS's documented limits."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""Every error code that the code compares is one that AWS answers."""
+"""Every error code that the code checks for is one that AWS returns."""
 
 import ast
 from collections.abc import Iterator

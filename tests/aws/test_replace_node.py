@@ -1,4 +1,4 @@
-"""The runbook for Systems Manager: a new node joins, the old one leaves and is terminated."""
+"""The Systems Manager runbook: a new node joins, the old one leaves and is terminated."""
 
 import asyncio
 from collections.abc import Mapping

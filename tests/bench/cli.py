@@ -1,7 +1,7 @@
-"""`make bench-cli`: how long an answer takes, beside pcs and crm_mon, in a node of a cluster.
+"""`make bench-cli`: command latency on a cluster node, compared with pcs and crm_mon.
 
-All commands run in turn, round after round, on one node of a formed cluster, so that each meets the
-same load. Held to the promise: `muster status` answers in 60 ms (median), cold start included.
+The commands are interleaved on one node of a formed cluster, so that all run under the same load.
+The limit for `muster status` is 60 ms (median), including its cold start.
 """
 
 import json

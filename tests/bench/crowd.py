@@ -1,4 +1,4 @@
-"""`make bench-crowd`: founding while 200 `muster status` at a time ask one of the nodes."""
+"""`make bench-crowd`: a founding with 200 concurrent `muster status` calls on one node."""
 
 import argparse
 import json

@@ -1,8 +1,8 @@
-"""`make bench-failover`: how long a client misses the address when its node fails.
+"""`make bench-failover`: the outage that a client sees when the address's node fails.
 
-On clusters of muster's, with the defaults and with the distribution's agents, and on the guide's
-own, in turn, in the same lab. What was measured is kept in a file: a run goes on where the last one
-ended, and `--minutes` ends it in time.
+Compares three clusters in turn, in the same lab: muster with its defaults, muster with the
+distribution's agents, and the guide's. Results are saved to a file, so a run resumes where the last
+one ended; `--minutes` limits its duration.
 """
 
 import json

@@ -1,7 +1,7 @@
-"""`make bench-false-alarms`: what Corosync's token time takes before it gives up a living node.
+"""`make bench-false-alarms`: when Corosync's token timeout declares a live node lost.
 
-All processors are busy for some minutes, and then one node pauses for longer and longer, as an
-instance does that EC2 moves to another host.
+Saturates all CPUs for some minutes, then pauses one node for increasing periods, as happens when
+EC2 migrates an instance to another host.
 """
 
 import signal

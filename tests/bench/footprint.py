@@ -1,6 +1,6 @@
-"""`make bench-footprint`: what muster's daemons use in a formed cluster, and what they ask EC2.
+"""`make bench-footprint`: resource usage and EC2 calls of muster's daemons in a cluster.
 
-Two of three founders boot and wait for the third; then it comes, they form, and rest.
+Two of three founders boot and wait for the third. Then it boots, and the cluster forms and idles.
 """
 
 import sys

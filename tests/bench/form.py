@@ -1,4 +1,4 @@
-"""`make bench-form`: founding with muster beside a bare pcs script, in the same lab, in turn."""
+"""`make bench-form`: founding time of muster and of a bare pcs script, in turn in one lab."""
 
 import json
 import sys

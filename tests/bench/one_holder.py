@@ -1,7 +1,7 @@
-"""`make one-holder`: random crashes, hangs and cuts, and whether two nodes ever had the address.
+"""`make one-holder`: checks for duplicate addresses under random crashes, hangs and partitions.
 
-Each failure has a number, from which everything random follows. What was seen is kept in a file: a
-run goes on with the next number, and `--minutes` ends it in time.
+Each failure's number is its random seed. Results are saved to a file, so a run resumes with the
+next number; `--minutes` limits its duration.
 """
 
 import json

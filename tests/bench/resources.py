@@ -1,6 +1,6 @@
-"""`make bench-resources`: a cluster of two with as many resources as a spec may have.
+"""`make bench-resources`: a two-node cluster with the maximum number of resources.
 
-Founds it, then times each command that handles all resources. Fails if one of them does.
+Founds it, then times each command that handles all resources. Fails if any of them fails.
 """
 
 import gzip

@@ -1,6 +1,6 @@
-"""`make bench-scale`: foundings of 3 to 16 nodes, the cluster at rest, and EC2's limits.
+"""`make bench-scale`: foundings of 3 to 16 nodes, the idle cluster, and EC2's rate limits.
 
-What was measured is kept in a file: a run goes on where the last one ended.
+Results are saved to a file, so a run resumes where the last one ended.
 """
 
 import json

@@ -1,4 +1,4 @@
-"""Two hundred at a time ask while a cluster is founded: each is answered, and memory stays."""
+"""200 concurrent callers during a founding: all get a response, and memory stays bounded."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,4 @@
-"""The daemon's footprint stays what is promised."""
+"""The daemon's footprint stays within its budget."""
 
 import subprocess
 import sys

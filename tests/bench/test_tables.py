@@ -1,4 +1,4 @@
-"""What the benchmarks print, from figures that were not measured."""
+"""The benchmarks' output, from synthetic figures."""
 
 from math import inf
 from pathlib import Path

@@ -1,7 +1,7 @@
-"""Real Cockpit in front of a scripted musterd, and a headless Chromium that looks at the page.
+"""Real Cockpit in front of a scripted musterd, and a headless Chromium that loads the page.
 
-Cockpit runs in a mount namespace of its own, where /run/muster is the test's folder: so nothing of
-this machine's own Cockpit or musterd is touched.
+Cockpit runs in its own mount namespace, where /run/muster is the test's directory, so the host's
+own Cockpit and musterd are not affected.
 """
 
 import os

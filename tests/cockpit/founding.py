@@ -1,4 +1,4 @@
-"""A founding as its first node tells it: scenes of events, with the status after each."""
+"""A founding as seen by its first node: batches of events, with the status after each."""
 
 from dataclasses import asdict, replace
 

@@ -1,4 +1,4 @@
-"""Buttons of the page: each asks first, shows progress, and says how it ended."""
+"""The page's buttons: each asks for confirmation, then shows progress and the result."""
 
 from dataclasses import asdict
 

@@ -1,6 +1,6 @@
-"""The page in the Cockpit of real nodes, in a real browser, from the first node on.
+"""The page in Cockpit on real nodes, in a real browser, starting with the first node.
 
-The tests run in their order and share the cluster. Each that is run alone forms it first.
+The tests run in order and share the cluster. A test that runs alone forms it first.
 """
 
 import time

@@ -1,4 +1,4 @@
-"""A person's way in: the login page, limited access, and an administrator's password."""
+"""Logging in: the login page, limited access, and an administrator's password."""
 
 import subprocess
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""The page in real Cockpit and a real browser: what it shows, and who may see it."""
+"""The page in real Cockpit and a real browser: its contents and access control."""
 
 import json
 from dataclasses import asdict

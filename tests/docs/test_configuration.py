@@ -1,4 +1,4 @@
-"""The pages for people, held against the code: keys, examples, defaults, commands."""
+"""Checks the documentation against the code: keys, examples, defaults and commands."""
 
 import re
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""docs/adr: each decision has a number of its own, in its file's name and in its title."""
+"""docs/adr: each decision has a unique number, in its file name and in its title."""
 
 from pathlib import Path
 

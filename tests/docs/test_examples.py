@@ -1,4 +1,4 @@
-"""The specs in packaging/examples: each loads, nothing refuses it, and pcs commands follow."""
+"""The specs in packaging/examples: each loads, passes validation and yields pcs commands."""
 
 from ipaddress import IPv4Network
 from pathlib import Path

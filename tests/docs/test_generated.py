@@ -1,4 +1,4 @@
-"""Generated files are what `make pages` would write now."""
+"""Generated files match the current output of `make pages`."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""The page for people who come from the ha_cluster role, held against the spec."""
+"""Checks the page on migrating from the ha_cluster role against the spec."""
 
 import re
 from dataclasses import fields

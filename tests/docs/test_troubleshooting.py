@@ -1,4 +1,4 @@
-"""docs/troubleshooting.md is made of the catalogue; what it takes from there must help a reader."""
+"""docs/troubleshooting.md is generated from the catalogue; its entries must help a reader."""
 
 import re
 from argparse import Namespace

@@ -1,7 +1,7 @@
-"""What AWS takes: each call of the product is held against botocore's full service models.
+"""Validates each AWS call of the product against botocore's full service models.
 
-botocore itself checks names, types and required parameters, and of those only what the trimmed
-models of the package still have. It sends a wrong enum, pattern, filter or length as it is.
+botocore itself checks only names, types and required parameters, and only those that remain in the
+package's trimmed models. It does not reject an invalid enum, pattern, filter or length.
 """
 
 import re

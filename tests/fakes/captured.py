@@ -1,7 +1,7 @@
-"""What a captured musterd may ask for, drawn from the request models, and what it must not cause.
+"""Generates a compromised musterd's requests from the request models, and checks their effects.
 
-A request begins as an honest one. Then values are replaced by others of their kind, everywhere or
-for one member, and members are dropped: so it is well-typed, and often almost right.
+Each starts as a legitimate request. Values are then replaced by others of the same kind, everywhere
+or for one member, and members are dropped. The result is well-typed, and often nearly valid.
 """
 
 import re

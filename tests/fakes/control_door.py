@@ -1,4 +1,4 @@
-"""What the control sockets serve, answered from fields."""
+"""A stub backend for the control sockets, which responds from its fields."""
 
 import asyncio
 from collections.abc import AsyncIterator

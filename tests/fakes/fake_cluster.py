@@ -1,4 +1,4 @@
-"""Corosync and Pacemaker of several fake hosts, as their daemons meet them."""
+"""Fake Corosync and Pacemaker for several hosts, as seen by their daemons."""
 
 from collections.abc import Callable
 

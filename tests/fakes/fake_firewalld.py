@@ -1,4 +1,4 @@
-"""firewalld with its zones, played: what busctl and firewall-cmd ask of it."""
+"""A fake firewalld with zones, which responds to busctl and firewall-cmd."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,7 @@
-"""A node as musterd meets it: what muster-helper and Pacemaker do to it, with half-done effects.
+"""A fake node as seen by musterd: the effects of muster-helper and Pacemaker, also partial ones.
 
-`fake_node` is the same node as muster-helper meets it, with files and programs. A test holds the
-one to the other (`tests/unit/muster_helper/test_fake_host.py`).
+`fake_node` is the same node as seen by muster-helper, with files and programs. A test checks that
+the two agree (`tests/unit/muster_helper/test_fake_host.py`).
 """
 
 import asyncio

@@ -1,4 +1,4 @@
-"""A node of a running cluster: what pcs and Pacemaker's tools do to its members, played."""
+"""A fake node of a running cluster: emulates membership changes by pcs and Pacemaker's tools."""
 
 import json
 from dataclasses import dataclass, field, replace

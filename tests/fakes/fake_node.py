@@ -1,6 +1,6 @@
-"""A node as muster-helper meets it: real files below a folder, and its programs, played.
+"""A fake node as seen by muster-helper: real files under a directory, and emulated programs.
 
-`fake_host` is the same node as musterd meets it.
+`fake_host` is the same node as seen by musterd.
 """
 
 import grp

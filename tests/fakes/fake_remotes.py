@@ -1,4 +1,4 @@
-"""Fake nodes of Pacemaker Remote: who serves which cluster, and what it shows them."""
+"""Fake Pacemaker Remote nodes: the cluster that each serves, and the state that it sees."""
 
 from typing import TYPE_CHECKING
 

@@ -1,4 +1,4 @@
-"""A formed cluster of two as its DC sees it, what EC2 says around it, and what musterd may ask."""
+"""Test data for a formed two-node cluster: its DC's view, EC2's view, and musterd's requests."""
 
 from dataclasses import replace
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Specs that Hypothesis makes up, the clusters that come of them, and the plans for those."""
+"""Hypothesis strategies for specs, with the resulting clusters and their plans."""
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""Who the nodes of all tests are: the first one launched has number 1."""
+"""Node identities shared by all tests, numbered from 1 in launch order."""
 
 from muster_common.model.cluster import Member
 

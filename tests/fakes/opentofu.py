@@ -1,4 +1,4 @@
-"""Runs OpenTofu on a copy of the module, with no credentials but those that a test gives."""
+"""Runs OpenTofu on a copy of the module, with only the credentials that a test provides."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""Planned reboots in a simulated cluster: root's marks, and what the helper does for each step."""
+"""Planned reboots in a simulated cluster: root's marks, and the helper's part in each step."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field

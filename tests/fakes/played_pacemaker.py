@@ -1,4 +1,4 @@
-"""Pacemaker's tools and the root helper as the client meets them: programs on the PATH."""
+"""Fake Pacemaker tools and root helper for the client, as programs on the PATH."""
 
 import json
 from pathlib import Path

@@ -1,6 +1,6 @@
-"""What pcs 0.11.5 makes of a CIB file, for the commands that muster gives it.
+"""Emulates the changes that pcs 0.11.5 makes to a CIB file for muster's commands.
 
-`tests/lab/configuration/test_generated_specs.py` holds it against the real pcs.
+`tests/lab/configuration/test_generated_specs.py` compares it with the real pcs.
 """
 
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,7 @@
-"""Plays an Automation runbook of Systems Manager with boto3's real clients.
+"""Emulates a Systems Manager Automation runbook with boto3's real clients.
 
 Source: Systems Manager user guide, "Systems Manager Automation actions reference". Only the actions
-that the shipped runbook has are known, and every failure aborts it.
+of the shipped runbook are supported, and any failure aborts it.
 """
 
 import re

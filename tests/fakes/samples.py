@@ -1,4 +1,4 @@
-"""Ready-made values of the model, for tests of the pure stages."""
+"""Sample model values, for tests of the pure stages."""
 
 from dataclasses import replace
 from pathlib import Path

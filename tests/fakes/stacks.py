@@ -1,4 +1,4 @@
-"""What muster asks of pcs for the specs in tests/stacks, and what each release answered."""
+"""muster's pcs commands for the specs in tests/stacks, and each pcs release's recorded output."""
 
 import json
 from collections.abc import Mapping

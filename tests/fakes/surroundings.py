@@ -1,4 +1,4 @@
-"""What a daemon finds around it on a healthy node: metadata, EC2 and the kernel."""
+"""The daemon's environment on a healthy node: metadata, EC2 and the kernel."""
 
 from collections.abc import Mapping
 

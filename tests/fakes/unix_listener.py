@@ -1,4 +1,4 @@
-"""Unix sockets as systemd makes them for musterd."""
+"""Unix sockets as systemd creates them for musterd."""
 
 import os
 import socket

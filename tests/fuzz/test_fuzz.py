@@ -1,4 +1,4 @@
-"""A short run of `make fuzz`, and that its judges would complain."""
+"""A short run of `make fuzz`, and tests that its checks detect failures."""
 
 import json
 import socket

@@ -1,4 +1,4 @@
-"""The trimmed service models: all that the daemon calls is in them, and clients work from them."""
+"""The trimmed service models have every operation that the daemon calls, and clients work."""
 
 import ast
 import gzip

@@ -1,4 +1,4 @@
-"""The examples of user data: each gives the spec that its comment promises, by the real readers."""
+"""With the real parsers, each user data example yields the spec that its comment describes."""
 
 import tomllib
 from email import message_from_bytes

@@ -1,4 +1,4 @@
-"""What the .deb installs, and what it promises to dpkg."""
+"""The contents of the .deb, and its dpkg metadata."""
 
 import hashlib
 import importlib.util

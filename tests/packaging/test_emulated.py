@@ -1,6 +1,6 @@
-"""The packages for Arm, started: a small Debian of that processor, run by QEMU (`make emulated`).
+"""Runs the Arm packages in a minimal Arm Debian under QEMU (`make emulated`).
 
-QEMU is called by hand, so the kernel needs no binfmt_misc; emulated programs start no others.
+QEMU is invoked explicitly, so the kernel needs no binfmt_misc; emulated programs start no others.
 """
 
 import json

@@ -1,4 +1,4 @@
-"""The files an image is made with: in their formats, run with stand-ins for what is not here."""
+"""The image build files: checks their formats, and runs them with stubs for missing tools."""
 
 import os
 import re

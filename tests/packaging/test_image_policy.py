@@ -1,4 +1,4 @@
-"""The policy for building images is made of the calls in the code, and of nothing else."""
+"""The policy for building images covers exactly the calls in the code."""
 
 import json
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""The distributions' own linters; each find that stays is explained beside the sources."""
+"""Runs lintian and rpmlint; each remaining warning is explained next to the sources."""
 
 import subprocess
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Whose work a package brings: every library, and every part that was compiled into one."""
+"""A package's notices list every bundled library, and every component compiled into one."""
 
 import json
 import re

@@ -1,4 +1,4 @@
-"""The rehearsal in a real account: its order, what it tells of failures, and what it leaves."""
+"""The rehearsal for a real account: the order of its steps, failure reports and cleanup."""
 
 import re
 import signal

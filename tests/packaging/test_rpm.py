@@ -1,4 +1,4 @@
-"""The .rpm for RHEL 8 and 9: looked at with rpm's own tools, installed into a scratch root."""
+"""The .rpm for RHEL 8 and 9: inspected with rpm's own tools, and installed into a scratch root."""
 
 import hashlib
 import re

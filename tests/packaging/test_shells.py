@@ -1,4 +1,4 @@
-"""Manual pages and completions: what the shells and man make of them."""
+"""Manual pages and completions, tested with man and the shells."""
 
 import re
 import subprocess

@@ -1,4 +1,4 @@
-"""The CloudFormation template: correct by cfn-lint, and the nodes it makes are the ones we need."""
+"""The CloudFormation template passes cfn-lint, and creates nodes that meet muster's needs."""
 
 import base64
 import json

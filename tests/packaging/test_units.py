@@ -1,4 +1,4 @@
-"""The units: systemd accepts them, and they stay closed."""
+"""The units: systemd accepts them, and they stay sandboxed."""
 
 import re
 import shutil

@@ -1,4 +1,4 @@
-"""User data as people write it: read like the clean text, or reported with cause and line."""
+"""Hand-written user data: parsed like the clean text, or reported with cause and line number."""
 
 import gzip
 from dataclasses import fields

@@ -1,4 +1,4 @@
-"""User data that nobody thought of: muster reads of it what cloud-init reads, or refuses it."""
+"""Unusual mixtures of user data: muster reads the same as cloud-init, or rejects it."""
 
 import gzip
 import json

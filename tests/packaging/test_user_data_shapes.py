@@ -1,7 +1,7 @@
-"""Every shape of user data that cloud-init takes, read by muster and by cloud-init itself.
+"""Every user data format that cloud-init accepts, parsed by muster and by cloud-init itself.
 
-Muster finds the same
-mapping, or refuses the user data with a reason: never another mapping, and never none.
+muster either finds the same mapping or rejects the user data with a reason. It never finds a
+different mapping, and never misses one.
 """
 
 from typing import Any

@@ -1,4 +1,4 @@
-"""The values of the `muster:` mapping: as they are written, in YAML and then in TOML."""
+"""The values of the `muster:` mapping stay as written, in YAML and then in TOML."""
 
 import tomllib
 from typing import Any

@@ -1,4 +1,4 @@
-"""Real peer ports on loopback, with an engine door that remembers who came through."""
+"""Real peer ports on loopback, with a stub engine that records its callers."""
 
 import ssl
 from collections.abc import AsyncIterator, Awaitable, Callable

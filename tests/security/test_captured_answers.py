@@ -1,7 +1,7 @@
-"""Whatever a captured musterd answers, the client runs and writes nothing that it would not anyway.
+"""A compromised musterd cannot make the client run or write anything that it otherwise would not.
 
 Every command of docs/security.md runs once with an honest musterd, then with arbitrary well-typed
-answers. musterd can make it do less, never something else.
+responses. musterd can make it do less, but never something else.
 """
 
 import json

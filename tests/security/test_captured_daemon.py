@@ -1,6 +1,6 @@
-"""Whatever a captured musterd asks on a formed node, no command names what root does not know.
+"""A compromised musterd on a formed node cannot get a value unknown to root into a command.
 
-Each guard is taken out in turn as well: then the same search must find what it was for.
+Each guard is also disabled in turn; the same search must then find the attack that it prevents.
 """
 
 from collections.abc import Callable, Mapping, Sequence

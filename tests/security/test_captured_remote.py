@@ -1,6 +1,6 @@
-"""Whatever a captured musterd asks on a remote node, or about one, root's keys and maps hold.
+"""A compromised musterd cannot change root's keys and maps on or for a remote node.
 
-Each guard is taken out in turn as well: then the same search must find what it was for.
+Each guard is also disabled in turn; the same search must then find the attack that it prevents.
 """
 
 from base64 import b64encode

@@ -1,6 +1,6 @@
-"""A module of the client that can hear musterd cannot run a program or make a trusted value.
+"""Client modules that receive data from musterd cannot run programs or create trusted values.
 
-mypy does the rest: what changes something takes `Trusted` or `Command`.
+mypy enforces the rest: functions with side effects take `Trusted` or `Command`.
 """
 
 import ast

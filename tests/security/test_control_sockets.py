@@ -1,4 +1,4 @@
-"""The control sockets against who may connect and means no good: audit, limits, the description."""
+"""The control sockets against malicious authorized users: audit, limits and API description."""
 
 import asyncio
 import json

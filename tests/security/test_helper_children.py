@@ -1,4 +1,4 @@
-"""What the root helper's child processes get, and what of theirs comes back."""
+"""The input of the root helper's child processes, and how much of their output is returned."""
 
 import ast
 import fcntl

@@ -1,4 +1,4 @@
-"""Regions, subnets, elastic addresses, volumes: root finds them, and no request names one."""
+"""Root looks up regions, subnets, Elastic IPs and volumes itself; no request names one."""
 
 import json
 from dataclasses import asdict

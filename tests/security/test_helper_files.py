@@ -1,7 +1,7 @@
-"""Files with secrets or power: killed at every line of what writes them, never wider, never half.
+"""Sensitive files are never partial or too permissive, wherever their writer is killed.
 
-The writers run in a process of their own, under no umask at all, and that process is killed with
-SIGKILL before its first line, its second, and so on to the end.
+The writers run in a separate process with no umask, which is killed with SIGKILL before its first
+line, then its second, and so on to the end.
 """
 
 import os

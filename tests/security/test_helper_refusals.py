@@ -1,6 +1,6 @@
-"""By its own look at the node the root helper refuses what is unsafe, no matter who asks for it.
+"""The root helper inspects the node itself and refuses unsafe requests from any caller.
 
-Every changing verb is tried on every kind of node on which it must not act.
+Every mutating verb is tried on every kind of node on which it must not act.
 """
 
 from collections.abc import Callable

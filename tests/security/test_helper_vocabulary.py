@@ -1,4 +1,4 @@
-"""The root helper's vocabulary: what is not exactly in it is refused before any process starts."""
+"""The root helper rejects anything outside its vocabulary before it starts any process."""
 
 import copy
 import json

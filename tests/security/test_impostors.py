@@ -1,7 +1,7 @@
-"""On a formed node musterd's word makes nobody a member, and no member another instance.
+"""On a formed node, musterd alone cannot add a member or map a member to another instance.
 
-The fencing device stops the instance that its map has for a name, and a member that is called off
-loses its resources to the others: with a wrong instance in either, two nodes run them.
+The fence device stops the instance that its map has for a name, and a member that is declared down
+loses its resources to the others. With a wrong instance in either case, two nodes would run them.
 """
 
 from collections.abc import Callable

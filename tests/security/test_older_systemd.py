@@ -1,4 +1,4 @@
-"""What systemd 239 of RHEL 8 does not know of the units, and that docs/security.md says so."""
+"""docs/security.md lists the unit directives that RHEL 8's systemd 239 does not support."""
 
 import re
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""A certificate made while the clock was wrong isolates a node no longer than the clock does."""
+"""A certificate issued with a wrong clock isolates a node only while the clock is wrong."""
 
 import time
 from typing import TYPE_CHECKING

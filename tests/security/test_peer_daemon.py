@@ -1,8 +1,8 @@
-"""A whole daemon under its members' words: what a wrong one may change (nothing), and rotation.
+"""A whole daemon: invalid messages from members change nothing, and tokens can be rotated.
 
-Nobody sends plans here, the founding decision is the plan. So what a plan from the wrong hand would
-be is a proposal or a claim to lead: by another than the leader, of a past term, a second time, on a
-node with a cluster of its own, after the founding.
+Peers do not send plans; the founding decision is the plan. So the equivalent of an unauthorized
+plan is a proposal or a leadership claim that comes from a non-leader, has a past term, is a
+duplicate, reaches a node with its own cluster, or arrives after the founding.
 """
 
 import asyncio

@@ -1,6 +1,6 @@
-"""A member that says all it can, as often as it can: memory stays flat, the journal small.
+"""A member floods the peer port: memory stays flat, and the journal stays small.
 
-The daemon runs in a process of its own; its peer port, TLS and engine are the real ones.
+The daemon runs in its own process, with the real peer port, TLS and engine.
 """
 
 import json

@@ -1,4 +1,4 @@
-"""Who does not belong gets nothing: the handshake fails before any of our code runs."""
+"""Unauthorized peers get nothing: the handshake fails before any of muster's code runs."""
 
 import asyncio
 import errno

@@ -1,4 +1,4 @@
-"""Connections that are used again: who may use one is decided at each request."""
+"""Reused connections are authorized again for each request."""
 
 import asyncio
 import socket

@@ -1,4 +1,4 @@
-"""Slow, silent and oversized callers: bounded by address, in number and in time."""
+"""Slow, silent and oversized callers are limited by address, number and time."""
 
 import asyncio
 import gc

@@ -1,4 +1,4 @@
-"""Behind the handshake: membership, address, envelope, limits; and the way in for who belongs."""
+"""Checks after the handshake (membership, address, envelope, limits), and valid requests."""
 
 import asyncio
 import ssl

@@ -1,4 +1,4 @@
-"""One token after another on an open port: nobody is turned away, and nobody stays too long."""
+"""Token rotation on an open port: no valid peer is rejected, and old tokens stop working."""
 
 import asyncio
 import socket

@@ -1,6 +1,6 @@
-"""docs/security.md says of each field of each request what validated against.
+"""docs/security.md states what each field of each request is validated against.
 
-A new field is a decision: no path, command, option or configuration may be one.
+A new field needs a decision: no field may be a path, command, option or configuration.
 """
 
 import re

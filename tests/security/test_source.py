@@ -1,4 +1,4 @@
-"""What must not stand in the source at all, because one such line undoes the rest."""
+"""Constructs that are banned from the source, because a single use defeats the other defences."""
 
 import re
 import tomllib

@@ -1,4 +1,4 @@
-"""One source of the token: where it fails nothing else is tried, however much is at hand."""
+"""The token has one source: if that fails there is no fallback, even if others are available."""
 
 import random
 from dataclasses import fields

@@ -1,4 +1,4 @@
-"""The units' sandboxes: what is left open is left open on purpose, and says for what.
+"""The units' sandboxes: every exception is deliberate, and has a stated reason.
 
 The scores are bounded in tests/packaging/test_units.py, and measured on a booted node in
 tests/lab/security/test_hardening.py.

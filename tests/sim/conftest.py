@@ -1,4 +1,4 @@
-"""Async tests here run in virtual time, and what they simulate ends with them."""
+"""Runs async tests in virtual time, and ends their simulations with them."""
 
 from collections.abc import AsyncIterator, Callable, Mapping
 

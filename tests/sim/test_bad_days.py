@@ -1,4 +1,4 @@
-"""The repair rules on whole daemons: they act in time, and none of their conditions is spare."""
+"""The repair rules on whole daemons: they act in time, and each of their conditions is needed."""
 
 import pytest
 

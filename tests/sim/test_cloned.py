@@ -1,4 +1,4 @@
-"""An image of a used node: what booted from it has a memory that is not its own, and says so."""
+"""A clone of a used node detects and reports that its record belongs to another instance."""
 
 import asyncio
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""Members come and go while helpers, daemons and nodes are killed: the next conductor goes on."""
+"""Members join and leave while helpers, daemons and nodes are killed; a new conductor resumes."""
 
 import asyncio
 from collections.abc import Iterator

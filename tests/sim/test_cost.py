@@ -1,4 +1,4 @@
-"""A founding costs each node a fixed number of rounds, and a round one message to each other."""
+"""A founding takes a fixed number of rounds per node, each with one message per peer."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""The engine sleeps until something is due; it must never sleep over anything."""
+"""The engine sleeps until something is due, and must never miss a deadline."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Whole daemons that fence each other for real: one after another, each seen to return."""
+"""Real fence tests on whole daemons: one node at a time, each confirmed to have returned."""
 
 import asyncio
 from contextlib import suppress

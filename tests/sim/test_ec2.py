@@ -1,4 +1,4 @@
-"""What the simulated EC2 may answer is what the real one may: old, in part, or an error."""
+"""The simulated EC2 responds as the real one may: with stale or partial data, or an error."""
 
 import random
 from itertools import pairwise

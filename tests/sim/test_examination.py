@@ -1,4 +1,4 @@
-"""Whole daemons examined: what each side tries for the other, and what a stuck founding shows."""
+"""Diagnostics on whole daemons: mutual checks between peers, and the report of a stuck founding."""
 
 import asyncio
 from collections.abc import Mapping

@@ -1,4 +1,4 @@
-"""The election's promises hold in every reachable state of the small rosters."""
+"""The election's invariants hold in every reachable state of the small rosters."""
 
 import pytest
 

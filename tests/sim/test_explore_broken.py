@@ -1,4 +1,4 @@
-"""The exploration finds each of the ways in which the election could have been written wrongly."""
+"""The exploration detects each deliberately broken variant of the election."""
 
 import pytest
 

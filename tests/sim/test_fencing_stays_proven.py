@@ -1,4 +1,4 @@
-"""The right to fence is checked again daily: its loss is a finding, an outage of EC2 is none."""
+"""Fencing permission is rechecked daily: losing it is a finding, but an EC2 outage is not."""
 
 import asyncio
 

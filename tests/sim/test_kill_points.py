@@ -1,7 +1,7 @@
-"""Every verb, killed before, in the middle and after, on either role, in three ways: one cluster.
+"""One cluster forms although any verb is killed before, during or after, on either role.
 
-The lab's kill matrix, whole, in virtual time: the helper dies, or the daemon with
-the helper going on, or the node with both, and comes back.
+This is the lab's full kill matrix in virtual time. The victim is the helper, the daemon (while the
+helper continues) or the whole node, and then restarts.
 """
 
 import asyncio

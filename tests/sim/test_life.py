@@ -1,4 +1,4 @@
-"""Minutes in the life of a cluster, by seed: it lives on as one, and is whole when all is calm."""
+"""Seeded minutes of a cluster's life: it stays one cluster, and recovers once the faults end."""
 
 import pytest
 

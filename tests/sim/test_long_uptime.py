@@ -1,4 +1,4 @@
-"""What only shows after hours: failures that go on, and instances that have come and gone."""
+"""Problems that appear only after hours: persistent failures, and instance turnover."""
 
 import asyncio
 

@@ -1,4 +1,4 @@
-"""What becomes of a founding when an instance, its tag or its clock is taken away: always told."""
+"""A founding always reports the loss of an instance, of its tag or of its clock."""
 
 import asyncio
 

@@ -1,4 +1,4 @@
-"""A daemon whose disk is full, or that cannot read the token, goes on without a restart."""
+"""A daemon recovers from a full disk or an unreadable token without a restart."""
 
 import asyncio
 from dataclasses import replace

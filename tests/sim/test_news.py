@@ -1,4 +1,4 @@
-"""Who has news tells it at once, not with the next round of hellos."""
+"""A node sends changes to its peers at once, not with the next round of hellos."""
 
 import asyncio
 

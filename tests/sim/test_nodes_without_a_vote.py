@@ -1,4 +1,4 @@
-"""Instances that a cluster has no vote for join as remote nodes, and come and go like members."""
+"""Instances for which a cluster has no vote become remote nodes, and join and leave as usual."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""What muster makes in EC2: once, however nodes are killed, and disks only where that is safe."""
+"""EC2 resources are created once, however nodes are killed, and disks only where that is safe."""
 
 import asyncio
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""A host name that changes before the founding is the one that the cluster knows."""
+"""If a host name changes before the founding, the cluster uses the new name."""
 
 import asyncio
 

@@ -1,4 +1,4 @@
-"""The time since which a node is in its phase: a restart of musterd does not change the cluster."""
+"""The start time of a node's phase: a restart of musterd does not affect the cluster."""
 
 from muster_sim.stage import Simulate
 from muster_sim.world import SimNode, SimRegion

@@ -1,4 +1,4 @@
-"""What the stories are made of: every size and every trouble, often enough to mean something."""
+"""The generated stories cover every size and every fault often enough to be meaningful."""
 
 from collections import Counter
 

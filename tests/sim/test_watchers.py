@@ -1,4 +1,4 @@
-"""What the simulation judges by: when a second founding is one, and when a tag counts."""
+"""The simulation's own checks: when a founding counts as a second one, and when a tag counts."""
 
 import asyncio
 from contextlib import nullcontext

@@ -1,7 +1,7 @@
-"""Runs pcs commands on a file, with the pcs that this Python imports: for `record.py`.
+"""Runs pcs commands on a file, with the pcs that this Python imports; used by `record.py`.
 
-It needs Pacemaker's tools and the resource agents, and no running cluster. Reads a JSON object from
-its input, and writes what each command said and the CIB it left.
+It needs Pacemaker's tools and the resource agents, but no running cluster. Reads a JSON object from
+standard input, and writes each command's output and the resulting CIB.
 """
 
 import json

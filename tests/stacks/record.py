@@ -1,4 +1,4 @@
-"""Records what a release of pcs makes of muster's commands, into tests/stacks/pcs/RELEASE.
+"""Records a pcs release's results for muster's commands in tests/stacks/pcs/RELEASE.
 
 Needs a system with that pcs, Pacemaker's tools, the agents and muster's own package, and without a
 cluster. The arguments are the command that starts its Python, such as

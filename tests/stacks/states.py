@@ -2,9 +2,9 @@
 
     .venv/bin/python tests/stacks/states.py /usr/share/pacemaker/api > crm_mon-3.0.0.xml
 
-For each attribute that can be true, and each value of a list, there is one node and one resource
-that has it and nothing else; it is named for that (`unclean`, `type-remote`). Roles are plain text
-in the schema: those are the ones of Pacemaker's `rsc_role_e`, and of actions that have not ended.
+For each boolean attribute and each enum value, there is one node and one resource that has only
+that, and is named after it (`unclean`, `type-remote`). Roles are plain text in the schema, so they
+come from Pacemaker's `rsc_role_e` and from pending actions.
 """
 
 import re

@@ -1,4 +1,4 @@
-"""EC2 actions on elastic addresses."""
+"""EC2 actions on Elastic IPs."""
 
 from . import addressing, launching, views
 from .errors import AwsError

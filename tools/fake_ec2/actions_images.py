@@ -1,4 +1,4 @@
-"""EC2 actions that make an image of a disk: import a snapshot from S3, register it, take it back.
+"""EC2 actions on images: import a snapshot from S3, register it, and remove both.
 
 Imports advance with the region's clock and can fail late, as on AWS (VM Import/Export user guide,
 "Importing a disk as a snapshot").

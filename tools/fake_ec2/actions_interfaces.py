@@ -1,4 +1,4 @@
-"""EC2 actions on interfaces and their private addresses, and on what an instance is set to."""
+"""EC2 actions on network interfaces, their private addresses, and instance attributes."""
 
 import base64
 from collections.abc import Iterable

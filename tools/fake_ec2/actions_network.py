@@ -1,4 +1,4 @@
-"""EC2 actions on what the VPC is made of: subnets, routes, zones."""
+"""EC2 actions on the VPC: subnets, routes and zones."""
 
 from ipaddress import IPv4Network
 from typing import Any

@@ -1,4 +1,4 @@
-"""EC2 actions on placement: which instances are near each other or far, and on what hardware."""
+"""EC2 actions on placement: the proximity of instances, and their hardware."""
 
 from . import instance_types, launching, views
 from .errors import AwsError, invalid_value

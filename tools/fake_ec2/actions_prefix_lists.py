@@ -1,6 +1,6 @@
-"""EC2 actions on prefix lists: blocks under one name, which rules can let in.
+"""EC2 actions on prefix lists: named sets of CIDR blocks that rules can refer to.
 
-Source: VPC user guide, "Managed prefix lists". An AWS-managed one can be read alike.
+Source: VPC user guide, "Managed prefix lists". An AWS-managed list is read in the same way.
 """
 
 from .errors import AwsError

@@ -1,4 +1,4 @@
-"""EC2 actions on which instance has which instance profile."""
+"""EC2 actions on instance profile associations."""
 
 from . import views
 from .errors import AwsError

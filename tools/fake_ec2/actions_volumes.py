@@ -1,7 +1,7 @@
 """EC2 actions on volumes, with the rules of Multi-Attach.
 
-io1 and io2 volumes that were made so attach to up to 16 instances of their own zone, any other
-volume to one (EBS user guide, "Attach an EBS volume to multiple instances").
+io1 and io2 volumes with Multi-Attach enabled attach to up to 16 instances in their zone, and any
+other volume to one (EBS user guide, "Attach an EBS volume to multiple instances").
 """
 
 from . import instance_types, launching, views

@@ -1,8 +1,8 @@
-"""Who has which address: the rules of secondary private and of elastic addresses.
+"""Assignment rules for secondary private addresses and Elastic IPs.
 
-One private address is on one interface at any time, inside that interface's subnet; an elastic
-address stands for one private address and follows it (EC2 API reference, AssignPrivateIpAddresses
-and AssociateAddress).
+A private address is on one interface at a time, within that interface's subnet. An Elastic IP maps
+to one private address and follows it (EC2 API reference, AssignPrivateIpAddresses and
+AssociateAddress).
 """
 
 from collections.abc import Sequence

@@ -1,6 +1,6 @@
-"""Auto Scaling, as far as a node speaks with it: lifecycle hooks, and health that others report.
+"""The parts of Auto Scaling that a node uses: lifecycle hooks and health reports.
 
-No group launches or replaces anything here: a test puts instances into one, and moves them on.
+Groups do not launch or replace instances here: a test adds them and advances their state.
 Sources: EC2 Auto Scaling API reference, DescribeAutoScalingGroups, DescribeAutoScalingInstances,
 CompleteLifecycleAction and SetInstanceHealth; user guide, "Amazon EC2 Auto Scaling instance
 lifecycle".

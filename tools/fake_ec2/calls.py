@@ -1,4 +1,4 @@
-"""The log of calls: who asked the region for what, and what it answered."""
+"""The call log: the caller, request and outcome of each call to the region."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""Keys: what IMDS hands to an instance, and who a request's key belongs to.
+"""Credentials: issued to instances by IMDS, and mapped back to the caller of a request.
 
-Nothing is verified cryptographically: the key id says who calls, the session token must fit it.
+Signatures are not verified: the key id identifies the caller, and the session token must match it.
 """
 
 import re

@@ -1,4 +1,4 @@
-"""The VPC's resolver: AWS's host names lead to the fake region, instances' names to instances.
+"""The VPC's resolver: AWS's host names resolve to the fake region, instance names to instances.
 
 It also answers from the hosted zones of Route 53, all of which count as associated with the VPC.
 """

@@ -1,4 +1,4 @@
-"""The EC2 endpoint: from a signed form to an answer in XML, faults and the call log in between."""
+"""The EC2 endpoint: turns a signed form into an XML response, with faults and call logging."""
 
 from collections.abc import Mapping
 

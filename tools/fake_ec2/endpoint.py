@@ -1,4 +1,4 @@
-"""The TLS endpoint of all services: who calls what, which fault hits it, which model answers."""
+"""The TLS endpoint of all services: identifies the caller, applies faults, and dispatches."""
 
 import asyncio
 import json

@@ -1,4 +1,4 @@
-"""What the fake region answers when it refuses a call."""
+"""Error responses of the fake region."""
 
 
 class AwsError(Exception):

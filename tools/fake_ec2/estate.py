@@ -1,4 +1,4 @@
-"""All that exists in the region, with lookups and the making of instances."""
+"""All resources of the region, with lookups and instance creation."""
 
 import copy
 import hashlib

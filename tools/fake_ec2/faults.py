@@ -1,4 +1,4 @@
-"""Faults: what the region does wrong on purpose, to whom, how often."""
+"""Fault injection: the kinds of faults, their targets and their frequency."""
 
 import asyncio
 import random

@@ -1,4 +1,4 @@
-"""Filters and paging, as the Describe actions share them."""
+"""Filters and pagination, shared by the Describe actions."""
 
 import base64
 import binascii

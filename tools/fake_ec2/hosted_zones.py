@@ -1,6 +1,6 @@
-"""Route 53, as far as moto does not have it: names of calls, refusals, the resolver's answers.
+"""The parts of Route 53 that moto lacks: action names, errors and the resolver's answers.
 
-moto keeps the zones and their records. It would create a record twice, and asks nobody's policy.
+moto stores the zones and their records, but accepts duplicate records and checks no policy.
 """
 
 import re

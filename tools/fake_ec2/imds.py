@@ -1,7 +1,7 @@
 """The instance metadata service, version 2, as each instance sees it.
 
-The source address says who asks, as on EC2. Sources: the EC2 user guide on IMDS for tokens
-and the answers 400 to 404, botocore's fetcher and the resource agents for the paths they ask.
+The source address identifies the caller, as on EC2. Sources: the EC2 user guide on IMDS for tokens
+and the statuses 400 to 404; botocore's fetcher and the resource agents for the paths they request.
 """
 
 import asyncio

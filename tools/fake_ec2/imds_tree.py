@@ -1,6 +1,6 @@
-"""What one instance reads below `/latest`: names and contents, computed from the estate.
+"""An instance's metadata tree under `/latest`, computed from the estate.
 
-Names and forms follow the EC2 user guide's list of instance metadata categories.
+Names and formats follow the EC2 user guide's list of instance metadata categories.
 """
 
 import json

@@ -1,7 +1,7 @@
-"""What instances of a type can have: hypervisor, addresses of an interface, volumes.
+"""Instance type properties: hypervisor, addresses per interface, and volumes.
 
 Source: the EC2 instance types guide, "Nitro-based instances" and the networking specifications of
-each family. The lab needs few of them: sizes that are not here count as a `large`.
+each family. The lab needs few types, so unlisted sizes count as `large`.
 """
 
 # Families from before Nitro.

@@ -1,4 +1,4 @@
-"""From RunInstances' parameters to a checked `Launch`."""
+"""Validates the parameters of RunInstances into a `Launch`."""
 
 import base64
 import binascii

@@ -1,11 +1,11 @@
-"""Instance states over time, each made true on the machine before the region says so.
+"""Instance state transitions, each applied to the machine before the region reports it.
 
     RunInstances   pending -> boot -> running
     StartInstances stopped -> pending -> boot -> running
     StopInstances  running -> stopping -> machine gone -> stopped
     Terminate      any -> shutting-down -> machine and disk gone -> terminated
 
-One instance's transitions run one after another, never side by side: each waits for the one before.
+The transitions of one instance are serialized.
 """
 
 import asyncio

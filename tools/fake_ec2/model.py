@@ -1,4 +1,4 @@
-"""The things a region holds, as plain data. The rules are in `estate` and `addressing`."""
+"""The region's resources as plain data. The rules are in `estate` and `addressing`."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field

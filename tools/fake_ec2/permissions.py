@@ -1,7 +1,7 @@
-"""Which resources a call names, and whether the caller's role may touch them.
+"""Authorization: finds the resources of a call, and checks the caller's role against them.
 
-Which resources each action is checked against follows the service authorization reference for EC2,
-Secrets Manager and Route 53. The administrator, and roles without a policy, may do everything.
+The resources checked for each action follow the service authorization reference for EC2, Secrets
+Manager and Route 53. The administrator and roles without a policy have full access.
 """
 
 import json

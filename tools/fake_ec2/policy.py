@@ -1,8 +1,8 @@
-"""IAM policies as far as a node's needs them: may this role do that to those resources.
+"""Evaluates the subset of the IAM policy language that a node's policy uses.
 
-The rules are IAM's (user guide, "Policy evaluation logic"): an explicit deny wins, then an allow is
-needed, for each resource that the call names; a condition on a key that the request lacks does not
-hold. A document with elements that are not understood here is refused, never half obeyed.
+The rules are IAM's (user guide, "Policy evaluation logic"): an explicit deny wins; otherwise each
+resource of the call needs an allow. A condition on a key that the request lacks is false. A
+document with unsupported elements is rejected, never partly applied.
 """
 
 import json

@@ -1,4 +1,4 @@
-"""What the fake region and the machines ask of each other."""
+"""The interfaces between the fake region and the machines."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass

@@ -1,8 +1,9 @@
-"""EC2's query protocol: form parameters in, XML out, both by botocore's model of the API.
+"""EC2's query protocol: form parameters in, XML out, both following botocore's API model.
 
-The model is the one the clients carry, so every version of boto3 and of the command line reads the
-answers; element names are the API's own (`locationName` and `queryName` in the service model).
-moto writes the answers. Requests are read here: moto takes parameters that EC2 does not know.
+The clients use the same model, so every version of boto3 and of the CLI can parse the responses;
+element names are the API's own (`locationName` and `queryName` in the service model). moto
+serializes the responses. Requests are parsed here, because moto accepts parameters that EC2 does
+not know.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The fake region put together: one model behind EC2, IMDS, DNS and the rest, and its own ports."""
+"""The assembled fake region: one model behind EC2, IMDS, DNS and the rest, and its ports."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What an EC2 action is given, and what all action tables share."""
+"""The input of an EC2 action, and definitions shared by all action tables."""
 
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass

@@ -1,8 +1,8 @@
-"""The services that are not EC2: who-am-I from our own keys, Systems Manager, the rest from moto.
+"""Services other than EC2: caller identity from our own keys, Systems Manager, and moto's.
 
-moto is right for S3, IAM, STS and Secrets Manager, and nearly for Route 53. It is imported at the
-first call that needs it, runs in a thread, one request at a time, which also makes its race rules
-(a secret is created once) hold.
+moto is accurate for S3, IAM, STS and Secrets Manager, and nearly so for Route 53. It is imported on
+first use, and runs in a thread, one request at a time. That also keeps its rules valid under races
+(a secret is created once).
 """
 
 import asyncio

@@ -2,7 +2,7 @@
 
 Sources: Systems Manager API reference, CreateDocument, SendCommand, GetCommandInvocation (the
 errors, the statuses, and how much output an invocation shows) and DescribeInstanceInformation.
-Every running instance has an agent here. A dead or hung guest takes no command, which times out.
+Every running instance has an agent here. A command for a dead or hung guest times out.
 """
 
 import asyncio

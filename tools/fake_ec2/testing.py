@@ -1,6 +1,6 @@
-"""For tests: a region on loopback, machines that only record what they are asked, real clients.
+"""Test fixtures: a region on loopback, machines that only record requests, and real clients.
 
-A conftest imports the fixtures it offers; `timing` is there to be replaced.
+Import the fixtures in a conftest; `timing` is meant to be overridden.
 """
 
 import asyncio

@@ -1,7 +1,7 @@
-"""The test authority, and the region's certificate for every AWS host name.
+"""The test CA, and the region's certificate for every AWS host name.
 
-The authority is made once and kept: the node image carries it among its trusted certificates, which
-is how unmodified boto3 and aws commands come to trust the fake region.
+The CA is created once and kept. It is in the node image's trust store, so unmodified boto3 and aws
+commands trust the fake region.
 """
 
 import ipaddress

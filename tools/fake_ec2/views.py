@@ -1,4 +1,4 @@
-"""Instances and what belongs to them in the shape that boto3 returns."""
+"""Instances and their related resources, in the shape that boto3 returns."""
 
 from typing import Any
 

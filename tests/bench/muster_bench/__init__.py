@@ -1,1 +1,1 @@
-"""What muster costs, measured in the lab: founding beside a bare script, and the daemon at rest."""
+"""Lab benchmarks of muster: founding compared with a bare script, and the idle daemon."""

@@ -1,4 +1,4 @@
-"""How long commands take to answer: which ones, and their figures as Markdown."""
+"""The commands whose latency is measured, and the results as Markdown."""
 
 from muster_bench import tables
 from muster_bench.rounds import SIZE

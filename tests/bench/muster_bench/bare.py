@@ -1,8 +1,8 @@
-"""The bare script: what a careful administrator automates with pcs and nothing else.
+"""The baseline: a script that a careful administrator would write with pcs alone.
 
-It does the work of chapter 4 of Red Hat's guide as fast as pcs allows without tricks: a token
-instead of a password, side by side where nodes do not depend on each other, pcs usable from each
-node, everything enabled, and it waits until everything runs. It does not prove fencing.
+It follows chapter 4 of Red Hat's guide as fast as pcs allows without tricks. It uses a token
+instead of a password, runs independent steps in parallel, makes pcs usable from each node, enables
+everything, and waits until everything runs. It does not verify fencing.
 """
 
 import secrets

@@ -1,9 +1,9 @@
-"""Many clusters form at once in one account: what EC2's limits make of their calls.
+"""Simulates EC2's throttling when many clusters form at once in one account.
 
-EC2 has two token buckets for an action of an account in a region: one for requests and, for some
-actions, one for the instances in them ("Request throttling for the Amazon EC2 API", EC2 developer
-guide). Each simulated node makes the calls that a node of the lab made, in the same order and with
-the same pauses. One that is refused is made again later, as the AWS libraries do it.
+EC2 has two token buckets per action, account and region: one for requests and, for some actions,
+one for the instances in them ("Request throttling for the Amazon EC2 API", EC2 developer guide).
+Each simulated node replays the calls of a lab node, in the same order and with the same pauses. A
+throttled call is retried later, as in the AWS SDKs.
 """
 
 import heapq

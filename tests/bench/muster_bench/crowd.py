@@ -1,11 +1,11 @@
-"""A founding while two hundred callers at a time ask one of its nodes for the status.
+"""A founding while 200 concurrent callers request the status from one node.
 
-On this machine three nodes, the region and the callers share two processors, and a caller is above
-all a start of Python: forty milliseconds before it asks anything. So that the founding competes
-with what musterd does for the callers, and not with their interpreters, they run at idle priority:
-on the processor time that the founding leaves, as on instances that have some to spare. Priorities
-hold among the processes of one session only (sched(7), "The autogroup feature"), so the callers'
-session gets the least weight beside the nodes' services as well.
+Three nodes, the region and the callers share two CPUs, and most of a caller's cost is Python's
+startup: 40 ms before its first request. The founding should compete with musterd's work for the
+callers, not with their interpreters. So they run at idle priority, on the CPU time that the
+founding leaves, as on instances with spare capacity. Priorities apply only within a session
+(sched(7), "The autogroup feature"), so the callers' session also gets the lowest weight relative to
+the nodes' services.
 """
 
 import json

@@ -1,4 +1,4 @@
-"""What `make bench-failover` has measured, as Markdown."""
+"""Formats the results of `make bench-failover` as Markdown."""
 
 from collections.abc import Sequence
 from math import inf

@@ -1,4 +1,4 @@
-"""What befalls the node that holds the address, and how long a client outside misses it."""
+"""Injects failures on the node that holds the address, and measures a client's outage."""
 
 import re
 import time

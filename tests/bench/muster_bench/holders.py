@@ -1,8 +1,8 @@
-"""Watches that a floating address is never on two nodes, while a client writes to it.
+"""Checks that a floating address is never on two nodes, while a client writes to it.
 
-The nodes' kernels are read from outside, some times a second, and EC2's own list beside them. The
-client writes numbers; the node that answers has each of them on its disk first. So two nodes that
-both serve the address show in the kernels, or in the order of the answers.
+The nodes' kernels are polled from outside several times a second, along with EC2's own list. The
+client writes numbers, and a node stores each on its disk before it responds. So if two nodes serve
+the address, it shows in the kernels or in the order of the responses.
 """
 
 import itertools

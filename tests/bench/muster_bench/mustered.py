@@ -1,7 +1,7 @@
-"""muster's side of a round.
+"""muster's side of a benchmark round.
 
-musterd starts on all nodes at once; the time runs until each of them calls the cluster formed,
-which it does once fencing is proven.
+musterd starts on all nodes at once. The clock runs until each of them reports the cluster as
+formed, which requires verified fencing.
 """
 
 import json

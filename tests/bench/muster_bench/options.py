@@ -1,4 +1,4 @@
-"""What every benchmark can be told."""
+"""Command-line options shared by all benchmarks."""
 
 from argparse import ArgumentParser
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Does a busy or a paused node cost the cluster a member? Corosync's token time, tried out."""
+"""Tests whether Corosync's token timeout drops a busy or paused node from the cluster."""
 
 import subprocess
 import sys

@@ -1,4 +1,4 @@
-"""What the daemons of a node use: memory by the kernel's books, processor time by their cgroup."""
+"""Resource usage of a node's daemons: memory from the kernel, CPU time from their cgroup."""
 
 from dataclasses import dataclass
 from pathlib import Path

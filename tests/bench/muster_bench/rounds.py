@@ -1,4 +1,4 @@
-"""What both sides of a round share: fresh nodes, the clock, the processor time, the wanted end."""
+"""Shared by both sides of a round: fresh nodes, timing, CPU accounting and the final check."""
 
 import subprocess
 import time

@@ -1,4 +1,4 @@
-"""One founding of any size: what it costs each node, and what the cluster costs at rest."""
+"""Measures the cost per node of a founding of any size, and of the idle cluster."""
 
 import time
 from collections import Counter

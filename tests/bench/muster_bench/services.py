@@ -1,7 +1,7 @@
-"""What answers at the address: a systemd service, the same by an OCF agent, or one on every node.
+"""The service behind the address: a systemd unit, the same as an OCF agent, or one per node.
 
-Pacemaker before 2.1.10 and 3.0.1 asks systemd only after two seconds whether a service has stopped
-(`action_complete` in its execd_commands.c), which is part of a planned move.
+Pacemaker before 2.1.10 and 3.0.1 waits two seconds before it asks systemd whether a service has
+stopped (`action_complete` in its execd_commands.c), which adds to a planned move.
 """
 
 from collections.abc import Mapping, Sequence

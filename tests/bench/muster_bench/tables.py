@@ -1,4 +1,4 @@
-"""Medians as Markdown, and the place in docs/benchmarks.md that a benchmark may rewrite."""
+"""Formats medians as Markdown, and updates a benchmark's section of docs/benchmarks.md."""
 
 from collections.abc import Sequence
 from pathlib import Path

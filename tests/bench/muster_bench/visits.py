@@ -1,6 +1,6 @@
-"""A client outside the cluster that visits the address ten times a second, on new connections.
+"""An external client that opens a new connection to the address ten times a second.
 
-A ping would not do: the kernel of a hung node still answers it.
+A ping is not enough: the kernel of a hung node still answers it.
 """
 
 import itertools

@@ -1,1 +1,1 @@
-"""Random input against every door of muster, in numbers: `make fuzz`."""
+"""Fuzzes muster's interfaces with large amounts of random input: `make fuzz`."""

@@ -1,4 +1,4 @@
-"""`make fuzz`: every target in turn; a clean run is recorded in docs/testing.md."""
+"""`make fuzz`: runs every target in turn; a clean run is recorded in docs/testing.md."""
 
 import argparse
 import platform

@@ -1,4 +1,4 @@
-"""The runs: for each target its inputs, generated here, judged there."""
+"""The fuzzing runs: inputs are generated in this process and checked in the target's."""
 
 import json
 import socket

@@ -1,4 +1,4 @@
-"""The administrator's socket against its own OpenAPI document, by schemathesis."""
+"""Fuzzes the admin socket with schemathesis, from its own OpenAPI document."""
 
 import http.client
 import json

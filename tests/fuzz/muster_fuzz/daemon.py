@@ -1,6 +1,6 @@
-"""A whole daemon on loopback: the real engine, store, peer port and TLS; EC2 and the node played.
+"""A daemon on loopback: the real engine, store, peer port and TLS, with a fake EC2 and node.
 
-Its peers are played by the tests, which hold certificates as members do.
+The tests act as its peers, and hold member certificates.
 """
 
 import asyncio

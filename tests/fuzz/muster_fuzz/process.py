@@ -1,4 +1,4 @@
-"""The target's process, from the generator's side."""
+"""Controls the target's process from the generator."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""What a run found: how often which outcome, what must not have been, what memory it took."""
+"""The report of a run: counts per outcome, failures, and memory usage."""
 
 import ctypes
 import gc

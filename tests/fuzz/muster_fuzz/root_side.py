@@ -1,4 +1,4 @@
-"""muster-helper's input: everything of a request but the verb's own work."""
+"""Fuzzes muster-helper's request handling, up to the point where the verb would start."""
 
 import contextlib
 import io

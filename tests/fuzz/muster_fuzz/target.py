@@ -1,7 +1,8 @@
-"""What is fuzzed, in a process of its own: so that its memory is measured, not the generator's.
+"""The fuzz target, in its own process so that its memory is measured without the generator's.
 
-One JSON line in, one out. `{"input": ...}` gives `{"outcome": ..., "complaints": [...]}`,
-`{"measure": true}` gives `{"resident": MiB, "written": bytes of journal, "complaints": [...]}`.
+Each JSON line of input gets one line of output. `{"input": ...}` gives
+`{"outcome": ..., "complaints": [...]}`, and `{"measure": true}` gives
+`{"resident": MiB, "written": bytes of journal, "complaints": [...]}`.
 """
 
 import asyncio

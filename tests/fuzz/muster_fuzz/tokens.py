@@ -1,4 +1,4 @@
-"""The token parser, and the parser of what a source holds."""
+"""Fuzzes the parsers for a token and for the contents of a token source."""
 
 from base64 import urlsafe_b64decode
 from binascii import Error

@@ -1,4 +1,4 @@
-"""A connection in memory: bytes in, bytes out, the certificate as TLS would have verified it."""
+"""An in-memory connection: bytes in, bytes out, and a certificate as if verified by TLS."""
 
 import asyncio
 import re

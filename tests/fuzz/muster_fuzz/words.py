@@ -1,7 +1,7 @@
-"""What is thrown at the doors: valid documents with something wrong, and noise.
+"""Generates fuzz inputs: mutated valid documents, and noise.
 
-A seeded generator of our own: a property-testing library draws some hundred inputs a second, these
-are some ten thousand. Each input is drawn from its own number, so that one alone can be repeated.
+This custom generator produces tens of thousands of inputs a second, where a property-testing
+library produces hundreds. Each input is seeded with its own number, so it can be reproduced alone.
 """
 
 import copy

@@ -1,4 +1,4 @@
-"""What `muster check` accepts where pcs is installed, a node builds; and it is as strict as pcs."""
+"""A node can build any spec that `muster check` accepts with pcs; the check is as strict as pcs."""
 
 import json
 import os

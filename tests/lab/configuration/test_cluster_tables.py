@@ -1,7 +1,7 @@
-"""On real nodes: Corosync, quorum, fence devices, access and tags as the spec says.
+"""On real nodes: Corosync, quorum, fence devices, ACLs and tags match the spec.
 
-One cluster is founded with all of these tables, in maintenance. Then a change of several of them is
-applied, for which the whole cluster stops once.
+One cluster is founded with all of these tables, in maintenance mode. Then a change to several of
+them is applied, which stops the whole cluster once.
 """
 
 import json

@@ -1,7 +1,7 @@
-"""Specs that Hypothesis makes up, with the real pcs and crm_verify: from one to another and back.
+"""Converts between Hypothesis-generated specs and back, with the real pcs and crm_verify.
 
-No cluster runs here: pcs changes a file on one node. It also holds `played_pcs`, which plays pcs in
-faster tests, against the real one.
+No cluster runs: pcs changes a file on one node. The tests also compare `played_pcs`, which emulates
+pcs in faster tests, with the real one.
 """
 
 import json

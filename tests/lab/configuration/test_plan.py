@@ -1,4 +1,4 @@
-"""On real nodes: a plan only looks, `apply` runs exactly it, and what a person changed stays."""
+"""On real nodes: a plan is read-only, `apply` runs exactly that plan, and manual changes stay."""
 
 import json
 import re

@@ -1,6 +1,6 @@
-"""Resources of the spec: what agents do not take is refused on every node, what they take runs.
+"""Resources of the spec: every node rejects what their agents do not accept; valid ones run.
 
-One lab: three nodes get one wrong spec after another, and then a right one.
+One lab: three nodes get a series of invalid specs, and then a valid one.
 """
 
 from collections.abc import Iterator

@@ -1,8 +1,8 @@
-"""What muster makes and attaches: shared disks behind every guard, an elastic address, once.
+"""Provisioning: shared disks pass every guard, and an Elastic IP is allocated only once.
 
-One lab: three nodes get a wrong spec for each guard, then a right one with a volume that an
-administrator made and formatted, another one that is made on request, and an elastic address that
-is allocated.
+One lab: three nodes get an invalid spec for each guard, then a valid one. It has a volume that an
+administrator created and formatted, another that is created on request, and an Elastic IP to
+allocate.
 """
 
 import json

@@ -1,6 +1,6 @@
-"""Booted from the captured disk of a member: sealed, two share no key; unsealed, none takes part.
+"""Booting from a member's captured disk: sealed clones share no key, unsealed ones stay out.
 
-A captured disk is an image layer here, as a snapshot is the root of an AMI on EC2.
+Here a captured disk is an image layer, just as a snapshot is the root of an AMI on EC2.
 """
 
 import subprocess

@@ -1,4 +1,4 @@
-"""From a disk file to three nodes that found a cluster: every step killed once and given again."""
+"""From a disk file to a three-node cluster, with every step killed once and run again."""
 
 import os
 import subprocess

@@ -1,4 +1,4 @@
-"""A cluster under the policy that `muster policy` prints, from a refused spec to a failover."""
+"""A cluster under the policy that `muster policy` prints, from a rejected spec to a failover."""
 
 import json
 import subprocess

@@ -1,4 +1,4 @@
-"""The package over a running cluster: a newer one, none, and again; Pacemaker never notices."""
+"""Upgrades, removes and reinstalls the package on a running cluster; Pacemaker is unaffected."""
 
 import re
 import subprocess

@@ -1,4 +1,4 @@
-"""Moves of a floating address under a client, by both kinds of agents, with EC2 in trouble.
+"""Moves a floating address under client load, with both kinds of agents and EC2 failures.
 
 One lab and one cluster of three for each kind: `-k muster`, `-k distribution`.
 """

@@ -1,7 +1,7 @@
-"""Addresses that tell the truth: overlay addresses across zones, refusals, and falsified views.
+"""Floating addresses: overlay addresses across zones, invalid specs, and inconsistent views.
 
 One lab, two clusters: two nodes in two zones with an overlay address, and two in one subnet with a
-secondary and an elastic one.
+secondary address and an Elastic IP.
 """
 
 import json

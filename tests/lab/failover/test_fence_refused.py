@@ -1,7 +1,7 @@
-"""Fences that do not end as usual: its work moves soon after, and every node comes back.
+"""Fencing failures: resources move soon afterwards, and every node comes back.
 
-EC2 refuses to stop the dead node for a minute, or has terminated it. Or the node that fences it is
-lost as well.
+EC2 refuses to stop the dead node for a minute, or has terminated it, or the node that fences it is
+lost too.
 """
 
 import threading

@@ -1,7 +1,7 @@
-"""Fencing that is proven: by real fences before `formed` is said, and again when somebody asks.
+"""Fencing verification: by real fences before the cluster is `formed`, and again on request.
 
-One founding with `prove = "real"`, then what is done to its device; beside it, clusters that must
-not come to `formed` because their fencing would not work.
+One founding with `prove = "real"`, followed by changes to its fence device. Other clusters must not
+reach `formed`, because their fencing would not work.
 """
 
 import json

@@ -1,7 +1,7 @@
-"""Somebody changes a connection with nmcli, and the floating address is back at once.
+"""The floating address is restored at once after a connection is changed with nmcli.
 
-NetworkManager removes every address that its connection does not have. Debian's is brought into
-nodes whose address stands in a connection file, as on an instance with a fixed one.
+NetworkManager removes every address that is not in its connection. Debian's NetworkManager is
+installed on nodes whose address is in a connection file, as on an instance with a static address.
 """
 
 import pytest

@@ -1,4 +1,4 @@
-"""A founding that cannot be carried out, and the way out that its nodes print."""
+"""A founding that cannot be completed, and the recovery steps that its nodes print."""
 
 import re
 

@@ -1,4 +1,4 @@
-"""Founders that an image gave one host name: told before an election, and mended by renaming."""
+"""Duplicate host names from an image: reported before the election, and fixed by renaming."""
 
 import pytest
 

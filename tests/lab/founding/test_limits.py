@@ -1,6 +1,6 @@
-"""Founders that EC2 cannot stop, or that have no room for the addresses, found no cluster.
+"""No cluster forms if EC2 cannot stop the founders, or they have no room for the addresses.
 
-What is printed is typed as it stands, and the cluster forms.
+The printed fix is run verbatim, and the cluster forms.
 """
 
 import json

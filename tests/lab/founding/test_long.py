@@ -1,4 +1,4 @@
-"""What takes too long for every run: `make lab-long`."""
+"""Founding tests that are too slow for every run: `make lab-long`."""
 
 import pytest
 

@@ -1,7 +1,8 @@
-"""Two nodes on which nothing is as images have it: what counts is what they find, and when.
+"""Two nodes with non-default setups: muster must detect their actual state at the right time.
 
-The only way to AWS is a proxy, firewalld has the interface in its zone `drop`, the host names are
-new and have an underscore, and a resource is a timer. Debian 13 has no firewalld beside cloud-init.
+AWS is reachable only through a proxy, firewalld has the interface in its `drop` zone, the host
+names are new and contain an underscore, and one resource is a timer. Debian 13 has no firewalld
+alongside cloud-init.
 """
 
 from collections.abc import Iterator

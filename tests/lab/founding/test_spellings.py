@@ -1,4 +1,4 @@
-"""A spec as people write it: a mistake stops the founding early, and spellings build as meant."""
+"""Hand-written specs: a mistake stops the founding early, and variant spellings build correctly."""
 
 from base64 import b64encode
 

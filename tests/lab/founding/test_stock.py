@@ -1,4 +1,4 @@
-"""Instances of an image as the distribution makes it: its own one-node cluster runs at boot."""
+"""Instances of a stock image, on which the distribution's one-node cluster starts at boot."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""EC2 fails or leaves instances out: never read as "there are no others", always named."""
+"""EC2 fails or omits instances: this is always reported, and never taken as "no other nodes"."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Trouble between the decision and `formed`: those that are left finish what was decided."""
+"""Failures between the decision and `formed`: the remaining nodes complete the decided cluster."""
 
 from concurrent.futures import ThreadPoolExecutor
 

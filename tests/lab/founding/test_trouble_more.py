@@ -1,4 +1,4 @@
-"""More instances under the tag than founders: the first three found, later ones wait."""
+"""More tagged instances than founders: the first three found the cluster, later ones wait."""
 
 import json
 

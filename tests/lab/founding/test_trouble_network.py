@@ -1,4 +1,4 @@
-"""The network splits while founders vote: no side founds, and healed they found once."""
+"""The network splits during the vote: neither side founds, and one cluster forms once it heals."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,4 @@
-"""The smallest use, two instances with two tags; and what a captured musterd cannot do there."""
+"""The minimal setup, two instances with two tags, and the limits of a compromised musterd there."""
 
 import json
 import re

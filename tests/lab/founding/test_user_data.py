@@ -1,4 +1,4 @@
-"""The examples of user data, each on a node of its own: four ways to say it, one cluster."""
+"""The user data examples, one per node: four formats that describe the same cluster."""
 
 from collections.abc import Iterator
 from email import message_from_string

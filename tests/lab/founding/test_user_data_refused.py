@@ -1,4 +1,4 @@
-"""User data that a node cannot go by at once: it never founds the cluster of the tags alone."""
+"""A node that cannot use its user data immediately never founds a cluster from the tags alone."""
 
 from base64 import b64encode
 from collections.abc import Iterator

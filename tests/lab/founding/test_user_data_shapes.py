@@ -1,4 +1,4 @@
-"""Shapes of user data, each on a node: founded as asked, awaited, or refused with a reason."""
+"""User data formats, one per node: each founds as asked, waits, or is rejected with a reason."""
 
 import json
 from collections.abc import Iterator, Mapping

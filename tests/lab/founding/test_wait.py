@@ -1,4 +1,4 @@
-"""`muster wait` on real nodes: through restarts, a kill and a reboot, and each way it can end."""
+"""`muster wait` on real nodes: across restarts, a kill and a reboot, and each way it can end."""
 
 import subprocess
 from collections.abc import Callable, Iterator

@@ -1,4 +1,4 @@
-"""On real members: what a daemon that was taken over cannot have done, and how to be rid of it."""
+"""On real members: the limits of a compromised daemon, and how to recover from one."""
 
 import json
 from collections.abc import Iterator

@@ -1,7 +1,8 @@
-"""On real nodes, the conductor's whole node dies at each step of a departure and of an admission.
+"""On real nodes, the conductor's node crashes at each step of a departure and of an admission.
 
-Five founders, so that three are left, and a majority, when one was terminated and the conductor
-dies of taking it out. The others fence the conductor, which boots; another one carries on.
+There are five founders, so that a majority of three remains when one is terminated and the
+conductor crashes while removing it. The others fence the conductor, which reboots, and another node
+takes over.
 """
 
 from collections.abc import Iterator

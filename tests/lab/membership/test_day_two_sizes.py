@@ -1,4 +1,4 @@
-"""On real nodes, three members become five and three again, and a partition holds up a join."""
+"""On real nodes, a cluster grows from three members to five and back; a partition delays a join."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,4 @@
-"""On real nodes, members come and go while helpers die and EC2 does not answer."""
+"""On real nodes, members join and leave while helpers crash and EC2 does not respond."""
 
 from collections.abc import Iterator, Mapping
 

@@ -1,4 +1,4 @@
-"""Three members and three remote nodes, launched alike: they form, work, die and are replaced."""
+"""Three members and three remote nodes, launched alike: they form, run, fail and are replaced."""
 
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Standby, moves, maintenance and rolling reboots on a running cluster, under a client."""
+"""Standby, moves, maintenance and rolling reboots on a running cluster, under client load."""
 
 import re
 from collections.abc import Iterator

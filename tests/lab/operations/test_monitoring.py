@@ -1,6 +1,6 @@
-"""Somebody is told: CloudWatch, alerts, metrics, and `--cluster` from a workstation.
+"""Monitoring: CloudWatch, alerts, metrics, and `--cluster` from a workstation.
 
-One cluster of three, under the policy for its spec. The tests run in order.
+One three-node cluster, under the policy for its spec. The tests run in order.
 """
 
 import json

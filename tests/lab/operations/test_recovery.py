@@ -1,7 +1,7 @@
-"""docs/recovery.md, word by word: each loss, and what the page says to do about it.
+"""Follows docs/recovery.md verbatim: each kind of loss, and its recovery procedure.
 
-The tests run in their order: the cluster loses a node, then the majority, then everything, and at
-last the region. Each time the same must run again, also what was never in the spec.
+The tests run in order: the cluster loses a node, then the majority, then all nodes, and finally the
+region. Each time the same resources must run again, including those that were never in the spec.
 """
 
 import json

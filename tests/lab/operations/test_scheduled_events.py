@@ -1,4 +1,4 @@
-"""EC2 announces a reboot: told at once, resources away before its time, and back after it."""
+"""A scheduled EC2 reboot is reported at once; resources move away before it and back after it."""
 
 import json
 import time

@@ -1,7 +1,8 @@
-"""On real nodes: what an administrator does to a cluster for a while is shown as what it is.
+"""On real nodes: an administrator's temporary changes are reported as temporary states.
 
-One founding: an address that follows the promoted instance, a resource that is not to be started,
-and constraints. Then nodes rest, addresses move, somebody types pcs, and a second link is added.
+One founding, with an address that follows the promoted instance, a disabled resource, and
+constraints. Then nodes go on standby, addresses move, pcs is run by hand, and a second link is
+added.
 """
 
 import json

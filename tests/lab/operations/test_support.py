@@ -1,4 +1,4 @@
-"""What helps on bad days, on real nodes: the report, sos, a new token, backup and restore."""
+"""Support tools on real nodes: the report, sos, a new token, backup and restore."""
 
 import configparser
 import tarfile

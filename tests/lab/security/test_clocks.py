@@ -1,4 +1,4 @@
-"""A member whose clock was wrong when musterd started is heard again once its clock is right."""
+"""A member whose clock was wrong when musterd started is accepted once its clock is corrected."""
 
 from collections.abc import Callable, Iterator
 

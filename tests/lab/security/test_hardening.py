@@ -1,7 +1,7 @@
-"""Nobody in who does not belong, on booted nodes: privileges, secrets, sockets, role.
+"""Hardening on booted nodes: privileges, secrets, sockets and the IAM role.
 
-Two nodes found one cluster behind a guarded metadata service and under the enforced policy
-(`vault`), so founding itself proves that both leave room for what muster does.
+Two nodes found a cluster behind a guarded metadata service and under the enforced policy (`vault`),
+so the founding itself proves that both allow what muster needs.
 """
 
 import json

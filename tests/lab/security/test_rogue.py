@@ -1,7 +1,7 @@
-"""Who does not belong, in the same network as a founding: it gets nothing, and the journal says so.
+"""Intruders on the network of a founding get nothing, and are logged in the journal.
 
-One lab, one founding of three, and around it: an instance that carries the tag but another token
-(`misled`), one that has the token but no tag (`thief`), and the bastion, which has neither.
+One lab with a founding of three nodes, plus an instance with the tag but another token (`misled`),
+one with the token but no tag (`thief`), and the bastion, which has neither.
 """
 
 import json

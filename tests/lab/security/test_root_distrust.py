@@ -1,6 +1,6 @@
-"""Three members and a remote node: root believes nothing that musterd says, and shows no secret.
+"""Three members and a remote node: root trusts nothing from musterd, and reveals no secret.
 
-With $MUSTER_OLDER, a package of 0.1.0, the nodes join under that one and are upgraded first.
+If $MUSTER_OLDER names a 0.1.0 package, the nodes join with that one and are upgraded first.
 """
 
 import json

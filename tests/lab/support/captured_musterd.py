@@ -1,7 +1,7 @@
-"""What a captured musterd does: run as user musterd on a member (`python3 -c`), it asks the helper.
+"""Acts as a compromised musterd: calls the helper as user musterd on a member (`python3 -c`).
 
-Standard input has the request; standard output gets the last line of the answer. The digest of the
-spec is computed here, as the daemon does.
+Reads the request from standard input, and prints the last line of the response. It computes the
+spec's digest itself, as the daemon does.
 """
 
 import json

@@ -1,4 +1,4 @@
-"""What a Pacemaker configuration says, to compare two that call things differently."""
+"""Normalizes Pacemaker configurations, to compare two that use different names."""
 
 import itertools
 from collections.abc import Collection, Mapping

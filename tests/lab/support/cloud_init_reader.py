@@ -1,10 +1,10 @@
-"""What cloud-init makes of user data; run by the system's Python with its libraries.
+"""Parses user data with cloud-init; runs on the system's Python with cloud-init's libraries.
 
 usage: cloud_init_reader.py LIBRARIES SCRATCH
 
-Standard input is JSON, a list: user data in base64, or a list of [text, type], of which `cloud-init
-devel make-mime` makes an archive. The answer is a list as well: the user data in base64, and the
-top-level `muster` of the cloud-config that cloud-init merged from it.
+Standard input is a JSON list. Each item is user data in base64, or a list of [text, type] from
+which `cloud-init devel make-mime` builds an archive. The output is also a list: the user data in
+base64, and the top-level `muster` key of the cloud-config that cloud-init merged from it.
 """
 
 import base64

@@ -1,4 +1,4 @@
-"""Installs packages of Debian in nodes, which reach no network themselves."""
+"""Installs Debian packages on nodes, which have no network access of their own."""
 
 import subprocess
 from collections.abc import Iterator, Sequence

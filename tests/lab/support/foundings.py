@@ -1,8 +1,8 @@
-"""Clusters founded one after another from blank instances, as a Markdown table.
+"""Founds clusters one after another from blank instances, and prints a Markdown table.
 
-`launch` counts from RunInstances until the last node says formed; `daemon` is the longest that one
-node's musterd took from its own start. `reads` is the most DescribeInstances of one node, those of
-its fence agent and resource agents included.
+`launch` is the time from RunInstances until the last node reports formed; `daemon` is the longest
+time that any musterd took from its own start. `reads` is the highest number of DescribeInstances
+calls of one node, including those of its fence agent and resource agents.
 """
 
 import argparse

@@ -1,4 +1,4 @@
-"""A cluster whose members come and go: what must hold on each of them once they have."""
+"""A cluster with changing membership, and the invariants to check on each member afterwards."""
 
 import re
 import time

@@ -1,4 +1,4 @@
-"""What the guides in docs/ have people type."""
+"""Extracts the commands from the guides in docs/."""
 
 import re
 

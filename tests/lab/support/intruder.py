@@ -1,7 +1,7 @@
-"""What a rogue does, run with the system's Python on a node or in the bastion (`python3 -c`).
+"""Acts as an intruder; runs on the system's Python on a node or the bastion (`python3 -c`).
 
-The cluster's token, where it has one, comes on standard input. What became of it is printed as one
-line of JSON.
+Reads the cluster token, if it has one, from standard input, and prints the outcome as one line of
+JSON.
 """
 
 import json

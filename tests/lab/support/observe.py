@@ -1,7 +1,7 @@
-"""What the lab tests do with nodes: start a lab of their own, wait for events, read a node's state.
+"""Helpers for lab tests: start a private lab, wait for events, and read a node's state.
 
-Labs are called after $MUSTER_LAB (default "test"), so that several checkouts can test side by
-side. With MUSTER_LAB_KEEP set, a lab is left as it is after the tests, for a person to look at.
+Labs are named after $MUSTER_LAB (default "test"), so that several checkouts can test concurrently.
+If MUSTER_LAB_KEEP is set, a lab is kept after the tests for inspection.
 """
 
 import base64

@@ -1,4 +1,4 @@
-"""How long an address was not there, as a host that is no member sees it."""
+"""Measures the outages of an address from a host outside the cluster."""
 
 import itertools
 import re

@@ -1,6 +1,6 @@
-"""What public guides type with pcs for the workloads of packaging/examples.
+"""The pcs commands of public guides for the workloads in packaging/examples.
 
-Only what a reader is to fill in is filled in: addresses, paths and devices.
+Only the placeholders are filled in: addresses, paths and devices.
 """
 
 from collections.abc import Mapping

@@ -1,6 +1,6 @@
-"""Resource agents that a node lacks, or whose programs it does not have: the real metadata, played.
+"""Stub resource agents with real metadata, for agents or programs that a node lacks.
 
-Each takes what the real one takes, and does what `ocf:pacemaker:Stateful` does.
+Each accepts the real agent's parameters, and behaves like `ocf:pacemaker:Stateful`.
 """
 
 from collections.abc import Iterable

@@ -1,4 +1,4 @@
-"""A proxy in the bastion, for nodes that cannot reach AWS by themselves; it passes HTTPS on."""
+"""An HTTPS proxy on the bastion, for nodes that cannot reach AWS directly."""
 
 import subprocess
 from collections.abc import Iterator

@@ -1,4 +1,4 @@
-"""What the stories of automatic repairs wait for and assert."""
+"""Waits and assertions for the tests of automatic repairs."""
 
 import json
 import time

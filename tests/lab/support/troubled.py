@@ -1,6 +1,6 @@
-"""One founding in trouble: launched, hurt, asked what it waits for, and its end checked.
+"""A founding with injected failures: launch it, read what it waits for, and check the result.
 
-With `pytest -s` it prints what each node said and when.
+With `pytest -s` it prints what each node reported, and when.
 """
 
 import json

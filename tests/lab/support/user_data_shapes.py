@@ -1,4 +1,4 @@
-"""Shapes of user data that cloud-init takes, and what muster makes of each."""
+"""The user data formats that cloud-init accepts, and muster's expected result for each."""
 
 import gzip
 import json

@@ -1,7 +1,7 @@
-"""A cluster founded as an attacker would like to watch it, and everything that can be read of it.
+"""A cluster founded with maximum exposure to an attacker, and everything readable from it.
 
-The daemon logs at debug level and every program that starts is looked at; the metadata service is
-guarded and the node's policy enforced from the first call on.
+The daemon logs at debug level, and every process that starts is inspected. The metadata service is
+guarded, and the node's policy is enforced from the first call.
 """
 
 import base64

@@ -1,4 +1,4 @@
-"""What could be seen from outside while nodes work, and where secrets are found afterwards."""
+"""Records what is externally visible while nodes run, and searches for secrets afterwards."""
 
 import base64
 import json

@@ -1,4 +1,4 @@
-"""A machine outside of the cluster, whose user may do everything in the account."""
+"""A machine outside the cluster, whose user has full access to the account."""
 
 import os
 import signal

@@ -1,4 +1,4 @@
-"""The lab's own promises: hosts and a region that behave as on EC2, and nothing left behind."""
+"""Tests of the lab itself: hosts and region behave as on EC2, and nothing is left behind."""
 
 import json
 import os

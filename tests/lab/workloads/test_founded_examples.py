@@ -1,7 +1,7 @@
-"""Each of packaging/examples makes the cluster of a public guide, and its export makes it again.
+"""Each of packaging/examples builds the cluster of a public guide, and so does its export.
 
-Agents run as they are where this machine has what they need; others are played. Each example has
-a lab of its own: `-k nginx`.
+Real agents run if this machine has their dependencies; the others are stubs. Each example has its
+own lab: `-k nginx`.
 """
 
 import json

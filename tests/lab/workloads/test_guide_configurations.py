@@ -1,7 +1,7 @@
-"""The examples make the cluster that the public guides make with pcs; only the names differ.
+"""The examples build the same clusters as the public guides' pcs commands, apart from names.
 
-Both sides are built by the node's own pcs on a file. Agents that Debian lacks are played: they take
-any parameter of their example, and recommend what the real ones do.
+Both sides are built on a file by the node's own pcs. Agents that Debian lacks are stubs, which
+accept any parameter of their example and have the real agents' recommendations.
 """
 
 import shlex

@@ -1,6 +1,6 @@
-"""One founding that meets a failed dependency, a closed replication port and an unloaded guard.
+"""One founding with a failed dependency, a closed replication port and an unloaded guard.
 
-The tests run in order: Debian's sbd holds the founding up until one of them disables it.
+The tests run in order: Debian's sbd blocks the founding until one of them disables it.
 """
 
 import json

@@ -1,7 +1,7 @@
-"""Scripted bad days: each rule acts in time where it may, and each of its conditions holds it back.
+"""Scripted outages: each repair rule acts in time when allowed, and each condition blocks it.
 
-A day raises `ViolationError` if a promise is broken. `NEEDS` names, for every condition, the day
-that does so once the condition is taken out.
+A day raises `ViolationError` if an invariant is violated. `NEEDS` maps every condition to the day
+that fails once the condition is removed.
 """
 
 from dataclasses import dataclass, field, replace

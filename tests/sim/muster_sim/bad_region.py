@@ -1,4 +1,4 @@
-"""A region for bad days: whole daemons, root's real repair rules, and what must never happen."""
+"""A region for outage scenarios: whole daemons, root's real repair rules, and the invariants."""
 
 import asyncio
 from dataclasses import replace

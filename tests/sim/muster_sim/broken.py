@@ -1,4 +1,4 @@
-"""The election written wrongly, in every way one could: whatever proves it must find these."""
+"""Deliberately broken variants of the election, which its verification must detect."""
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

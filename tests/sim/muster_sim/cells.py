@@ -1,7 +1,7 @@
-"""One node of an exploration: its state and the messages on their way to it, as one number.
+"""One node of an exploration: its state and its pending messages, encoded as one integer.
 
-The machine is pure, so what can happen to a node depends on its cell alone; every answer is
-computed once. That makes the search of all nodes together an affair of small integers.
+The state machine is pure, so a node's transitions depend only on its cell, and each is computed
+once. The search over all nodes then works on small integers.
 """
 
 from collections.abc import Callable, Iterator

@@ -1,4 +1,4 @@
-"""What an undisturbed founding costs in messages, by the number of founders."""
+"""Counts the messages of a fault-free founding, by number of founders."""
 
 from dataclasses import dataclass
 

@@ -1,4 +1,4 @@
-"""What DescribeInstances answers, and to whom it answers late, in part, or not at all."""
+"""Simulates DescribeInstances, with stale, partial or failed responses for chosen callers."""
 
 import random
 from bisect import bisect_right

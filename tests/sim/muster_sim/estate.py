@@ -1,4 +1,4 @@
-"""What EC2 makes on request: elastic addresses and volumes, and the disks kernels then show."""
+"""Simulates EC2 provisioning: Elastic IPs, volumes, and the disks that kernels then see."""
 
 import asyncio
 import random

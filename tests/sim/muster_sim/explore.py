@@ -1,11 +1,11 @@
 """Exhaustive exploration of the election machine: every interleaving within stated bounds.
 
 The network is the set of all messages ever sent. A message may be delivered at any moment, any
-number of times, or never: that is loss, repetition, reordering and delay of every kind at once,
-without a bound. Time is abstracted the same way: a node may lose patience at any moment. What is
-bounded is how often nodes stand (the highest term), how often they crash, and what EC2 shows them.
+number of times, or never, which models unbounded loss, duplication, reordering and delay. Time is
+abstracted in the same way: a node may time out at any moment. The bounds are the number of
+candidacies (the highest term), the number of crashes, and the views that EC2 returns.
 
-States are visited breadth first, so that a violation comes with a shortest transcript.
+States are visited breadth first, so a violation comes with a shortest transcript.
 """
 
 from collections.abc import Iterator

@@ -1,4 +1,4 @@
-"""The troubles of a simulated network."""
+"""Faults of a simulated network."""
 
 from dataclasses import dataclass, field
 

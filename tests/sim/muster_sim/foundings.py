@@ -1,4 +1,4 @@
-"""Who knows which founding to be decided, and which of them nobody who belongs knows any more."""
+"""Tracks which nodes know of each decided founding, and which foundings are forgotten."""
 
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,7 @@
-"""Hard lives, by seed: members stop, end and fail to start, in any number and at any moment.
+"""Seeded hard lives: any number of members stop, terminate or fail to start, at any moment.
 
-Meanwhile EC2 answers late, out of date or not at all, disks fill up, and the network splits. Then
-all is calm, and the cluster must come back with no more help than its status asks for.
+Meanwhile EC2's responses are slow, stale or missing, disks fill up, and the network splits. Then
+the faults end, and the cluster must recover with no more help than its status asks for.
 """
 
 import asyncio

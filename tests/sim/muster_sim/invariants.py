@@ -1,4 +1,4 @@
-"""What must hold after every step, of one node and of all of them together."""
+"""Invariants that are checked after every step, per node and across all nodes."""
 
 from collections.abc import Iterable
 

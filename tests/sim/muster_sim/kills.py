@@ -1,4 +1,4 @@
-"""Who is killed where in a simulated region: its helper, its daemon, or the whole node."""
+"""Kill points in a simulated region, for a node's helper, its daemon, or the whole node."""
 
 import asyncio
 from dataclasses import dataclass

@@ -1,7 +1,7 @@
-"""The life of a cluster after its founding, by seed: everything of day two, one upon the other.
+"""Seeded life of a formed cluster, with overlapping day-two events.
 
-Members come, are terminated, leave and return, lose their disk, crash, are fenced or cut off, while
-EC2 throttles. Nobody waits for one event's end before the next begins.
+Members join, are terminated, leave and return, lose their disk, crash, are fenced or are
+partitioned, while EC2 throttles. An event may begin before the previous one ends.
 """
 
 import asyncio

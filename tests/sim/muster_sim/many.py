@@ -1,4 +1,4 @@
-"""Many seeds, in as many processes as there are processors, and what came of each."""
+"""Runs many seeds in parallel, one process per CPU, and collects their results."""
 
 import gc
 import json

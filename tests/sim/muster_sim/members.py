@@ -1,4 +1,4 @@
-"""The members of a simulated cluster: when they are whole again, and who calls back who left."""
+"""Membership checks for a simulated cluster, and rejoining of nodes that left."""
 
 import asyncio
 import random

@@ -1,4 +1,4 @@
-"""Run a story on whole daemons in virtual time, watch the promises, judge the end."""
+"""Runs a story on whole daemons in virtual time, and checks the invariants and the final state."""
 
 import asyncio
 import random

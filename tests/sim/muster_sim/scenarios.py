@@ -1,6 +1,6 @@
-"""From a seed to a story: how many nodes, when they boot, and what goes wrong when.
+"""Generates a story from a seed: the number of nodes, their boot times, and the faults.
 
-All chance of a story is drawn here, before it runs; the same seed tells the same story.
+All random choices of a story are made here, before it runs; the same seed gives the same story.
 """
 
 import random

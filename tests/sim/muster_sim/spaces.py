@@ -1,7 +1,7 @@
-"""The spaces that are explored whole: rosters, what EC2 shows, and the bounds.
+"""The state spaces that are explored exhaustively: rosters, EC2's views, and bounds.
 
-Letters are nodes. `thrifty` spaces insist that a message which could only tell its sender of a
-later term is lost; the small ones also run with every message kept.
+Letters are nodes. `thrifty` spaces always drop a message whose only effect could be that its sender
+learns of a later term; the small ones also run with every message kept.
 """
 
 from dataclasses import dataclass, replace

@@ -1,4 +1,4 @@
-"""Where a region is simulated: in virtual time."""
+"""Runs a simulated region in virtual time."""
 
 from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar

@@ -1,4 +1,4 @@
-"""What goes wrong in a story, done to a region."""
+"""Injects a story's faults into a region."""
 
 import asyncio
 from contextlib import suppress

@@ -1,7 +1,8 @@
 """Corosync's votes and Pacemaker's fences, for lives in which a cluster loses its majority.
 
-`FakeCluster` computes a view from who runs. This one has memory, as the real programs do: rings
-with numbers, wait_for_all, unclean nodes, a fence history, and one service that may be promotable.
+`FakeCluster` computes a view from the running nodes. This model is stateful, like the real
+programs: numbered rings, wait_for_all, unclean nodes, a fence history, and one service that may be
+promotable.
 """
 
 import asyncio

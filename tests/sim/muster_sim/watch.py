@@ -1,4 +1,4 @@
-"""The running cluster of a simulated region, as one node's watch unit tells it."""
+"""The running cluster of a simulated region, as reported by one node's watch unit."""
 
 import asyncio
 from typing import TYPE_CHECKING

@@ -1,4 +1,4 @@
-"""What must never be seen, at any moment of a run, and what must be seen at its end."""
+"""Safety checks for every moment of a run, and checks of its final state."""
 
 from collections.abc import Iterable
 

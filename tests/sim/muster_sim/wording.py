@@ -1,4 +1,4 @@
-"""Messages in few words, for transcripts."""
+"""Short descriptions of messages, for transcripts."""
 
 from muster_common.model.cluster import FoundingDecision
 from musterd.election.messages import (

@@ -1,4 +1,4 @@
-"""The sources of the Cockpit page, held against the rest of muster. Needs no npm."""
+"""Checks the Cockpit page's sources against the rest of muster. Needs no npm."""
 
 import dataclasses
 import json

@@ -1,4 +1,4 @@
-"""Ports of this machine that lead to a node of the lab."""
+"""Port forwarding from the host to a lab node."""
 
 import asyncio
 import socket

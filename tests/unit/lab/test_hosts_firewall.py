@@ -1,4 +1,4 @@
-"""The VPC's rules as text: what a port may send, what a partition takes away."""
+"""The VPC's firewall rules as text: the traffic allowed per port, and partitions."""
 
 from ipaddress import IPv4Address
 

@@ -1,4 +1,4 @@
-"""Names and arguments of the lab's hosts half."""
+"""Names and arguments of the lab's hosts."""
 
 from pathlib import Path
 

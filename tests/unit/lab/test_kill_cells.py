@@ -1,4 +1,4 @@
-"""The kill matrix: no point is left out, and its table says what was and what was not."""
+"""The kill matrix covers every fault point, and its table shows which cells have run."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""Outages are read off the times of answers."""
+"""Outages are computed from response timestamps."""
 
 from outages import gaps
 

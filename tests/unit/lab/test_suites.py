@@ -1,4 +1,4 @@
-"""Which release of Debian the lab's nodes run, and where its packages come from."""
+"""The Debian release of the lab's nodes, and its package sources."""
 
 from pathlib import Path
 

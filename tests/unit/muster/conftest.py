@@ -1,4 +1,4 @@
-"""What the client's tests share: documents, a context without a terminal, a scripted musterd."""
+"""Fixtures for the client's tests: documents, a context without a terminal, a scripted musterd."""
 
 import io
 import json

@@ -1,4 +1,4 @@
-"""A night in which a formed cluster had one trouble of each kind, as events of musterd."""
+"""musterd's events for a night in which a formed cluster had one failure of each kind."""
 
 from tests.unit.muster.conftest import NOW
 

@@ -1,7 +1,7 @@
-"""The screens that are kept as golden files: which status, on how large a terminal.
+"""The screens that are kept as golden files, each with its status and terminal size.
 
-`python -m tests.unit.muster.pictures` in the checkout's root draws them again. Look at each before
-you commit it: a file changes only when the new screen is better.
+To regenerate them, run `python -m tests.unit.muster.pictures` in the checkout's root. Review each
+before you commit it: a file should change only if the new screen is better.
 """
 
 import json

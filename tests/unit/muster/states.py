@@ -1,4 +1,4 @@
-"""Statuses to draw: what an administrator may find, besides the plain ones of conftest."""
+"""Sample statuses to render, in addition to the basic ones in conftest."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""A founding as one node's events tell it: three nodes, the first of them leads."""
+"""A three-node founding as one node's events; the first node is the leader."""
 
 from muster_api.json_fields import Document
 

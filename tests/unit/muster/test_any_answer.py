@@ -1,4 +1,4 @@
-"""No document ends in a traceback: each value of each one is replaced by something odd."""
+"""No document causes a traceback when any of its values is replaced with an unexpected one."""
 
 import copy
 import json

@@ -1,4 +1,4 @@
-"""A move is refused if it would not arrive, not stay, or delete somebody's constraint."""
+"""A move is refused if it would fail, not persist, or delete an existing constraint."""
 
 import re
 from xml.etree.ElementTree import fromstring

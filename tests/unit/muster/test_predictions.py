@@ -1,4 +1,4 @@
-"""`muster plan` says what Pacemaker would do."""
+"""`muster plan` predicts Pacemaker's actions."""
 
 import json
 from dataclasses import asdict

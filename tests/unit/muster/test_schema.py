@@ -1,4 +1,4 @@
-"""Schema 1 is a promise: today's documents are what the first consumers were told to expect."""
+"""Schema 1 is stable: current documents stay compatible with its first consumers."""
 
 import json
 from collections.abc import Callable

@@ -1,4 +1,4 @@
-"""What a terminal would obey, in everything that others may have written: none of it is printed."""
+"""Terminal control sequences in untrusted text are never printed."""
 
 import re
 import tomllib

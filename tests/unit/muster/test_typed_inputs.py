@@ -1,4 +1,4 @@
-"""Options, token files and backups as people type, save and damage them."""
+"""Options, token files and backups with common typing, saving and corruption errors."""
 
 import gzip
 import subprocess

@@ -1,4 +1,4 @@
-"""What the address agent does in EC2 and the kernel, and what it tells Pacemaker."""
+"""The address agent's effects in EC2 and the kernel, and its results for Pacemaker."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""A call of EC2 ends at its deadline, whatever hangs."""
+"""An EC2 call ends at its deadline, wherever it hangs."""
 
 import socket
 import threading

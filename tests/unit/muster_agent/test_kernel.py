@@ -1,4 +1,4 @@
-"""The kernel's addresses, in a network namespace of their own."""
+"""Kernel address handling, in a private network namespace."""
 
 import os
 import subprocess

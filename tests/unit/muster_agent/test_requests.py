@@ -1,4 +1,4 @@
-"""How the address agent reaches EC2: beside botocore, which everybody else uses."""
+"""The address agent's EC2 requests, compared with those of botocore."""
 
 from datetime import UTC, datetime
 

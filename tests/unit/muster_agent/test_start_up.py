@@ -1,4 +1,4 @@
-"""What a monitor loads: each module costs processor time every ten seconds, on every cluster."""
+"""The imports of a monitor action: each costs CPU time every ten seconds on every cluster."""
 
 import subprocess
 import sys

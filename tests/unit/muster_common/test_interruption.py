@@ -1,4 +1,4 @@
-"""Which announcements of EC2 are still to come, and when resources leave because of them."""
+"""Pending EC2 scheduled events and notices, and when resources are moved because of them."""
 
 import json
 from math import inf

@@ -1,4 +1,4 @@
-"""Node facts between peers of different releases: problems travel as sentences there."""
+"""Node facts between peers of different releases, which exchange problems as text."""
 
 from dataclasses import replace
 

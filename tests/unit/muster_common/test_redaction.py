@@ -1,4 +1,4 @@
-"""Secrets by their names: the same net under config, plan, journal, status, events and errors."""
+"""Redaction of secrets by name, shared by config, plan, journal, status, events and errors."""
 
 from xml.etree.ElementTree import Element, fromstring, tostring
 

@@ -1,4 +1,4 @@
-"""The node that simulations play is the one that muster-helper makes, whole and half done."""
+"""The simulated node matches the one that muster-helper produces, also after partial runs."""
 
 import random
 import time

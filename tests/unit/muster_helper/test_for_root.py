@@ -1,4 +1,4 @@
-"""What root's client asks the helper directly, and that no secret leaves by the other ways."""
+"""Direct helper requests from root's client; no secret leaks by any other route."""
 
 import json
 import os

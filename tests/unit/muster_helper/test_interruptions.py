@@ -1,4 +1,4 @@
-"""Killed before or after any effect, the next run completes the same node, and a third is idle."""
+"""After a kill before or after any effect, a second run completes the node; a third is a no-op."""
 
 from pathlib import Path
 

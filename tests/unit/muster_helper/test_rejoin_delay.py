@@ -1,4 +1,4 @@
-"""A node that fell silent does not return before its peers have given it up."""
+"""A node that went silent does not rejoin before its peers have declared it lost."""
 
 import subprocess
 import sys

@@ -1,4 +1,4 @@
-"""`survey` says what the node is and lacks, without pcs and without a change."""
+"""`survey` reports the node's state and missing parts, without pcs and without any change."""
 
 from pathlib import Path
 

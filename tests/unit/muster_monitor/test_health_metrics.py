@@ -1,4 +1,4 @@
-"""What is published to CloudWatch, and that the call fits AWS's model and the nodes' policy."""
+"""The metrics published to CloudWatch; the call conforms to AWS's model and the nodes' policy."""
 
 import json
 from dataclasses import asdict

@@ -1,4 +1,4 @@
-"""Findings and repairs on their way to alert programs."""
+"""Delivery of findings and repairs to alert programs."""
 
 import json
 import sys

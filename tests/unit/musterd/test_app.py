@@ -1,4 +1,4 @@
-"""The composition root: what the daemon leaves behind when it ends."""
+"""The composition root: the state that the daemon writes at exit."""
 
 import json
 from contextlib import AsyncExitStack

@@ -1,4 +1,4 @@
-"""The log: one line an entry, its keys as fields of the journal, no secrets."""
+"""Logging: one line per entry, keys as journal fields, and no secrets."""
 
 import logging
 from collections.abc import Iterator

@@ -1,4 +1,4 @@
-"""Secondary private addresses and elastic addresses: one holder at a time, no matter who asks."""
+"""Secondary private addresses and Elastic IPs have one holder at a time, whoever the caller is."""
 
 from collections.abc import Awaitable, Callable
 from ipaddress import IPv4Address

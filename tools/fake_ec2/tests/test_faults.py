@@ -1,4 +1,4 @@
-"""Faults and the call log, as a caller meets them."""
+"""Faults and the call log, as seen by a caller."""
 
 import asyncio
 from collections.abc import Awaitable, Callable

@@ -1,4 +1,4 @@
-"""Route 53: names that lead somewhere else, for whom the policy allows it."""
+"""Route 53: changing a record's target, subject to the caller's policy."""
 
 import json
 from collections.abc import Awaitable, Callable

@@ -1,4 +1,4 @@
-"""Instances over their lives, as boto3 sees them."""
+"""The instance lifecycle, as seen by boto3."""
 
 import asyncio
 from collections.abc import Awaitable, Callable

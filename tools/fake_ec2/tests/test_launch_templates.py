@@ -1,4 +1,4 @@
-"""What infrastructure tools create around an instance: templates, groups and volumes."""
+"""Resources that infrastructure tools create for an instance: templates, groups and volumes."""
 
 import pytest
 from botocore.exceptions import ClientError

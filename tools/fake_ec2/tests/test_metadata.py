@@ -1,4 +1,4 @@
-"""IMDSv2 as an instance meets it: by its own source address, with its own token."""
+"""IMDSv2 as seen by an instance, with its own source address and token."""
 
 import asyncio
 import json

@@ -1,4 +1,4 @@
-"""What else an account has: subnets, routes, attributes, tags, volumes."""
+"""Other resources of an account: subnets, routes, attributes, tags and volumes."""
 
 from collections.abc import Awaitable, Callable
 from ipaddress import IPv4Network

@@ -1,4 +1,4 @@
-"""What a node may do: the policy that the project ships, evaluated against a region."""
+"""A node's permissions: the shipped policy, evaluated against a region."""
 
 from collections.abc import Awaitable, Callable
 from pathlib import Path

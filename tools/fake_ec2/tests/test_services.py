@@ -1,4 +1,4 @@
-"""Who may call, and the services beside EC2."""
+"""Authentication, and the services other than EC2."""
 
 import asyncio
 from collections.abc import Awaitable, Callable

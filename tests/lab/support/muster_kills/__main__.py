@@ -1,8 +1,8 @@
-"""`tests/lab/kill-matrix`: run the cells that have no good result yet, one after another.
+"""`tests/lab/kill-matrix`: run the cells that have not passed yet, one after another.
 
 Each cell founds a cluster of three fresh nodes, kills the helper, the daemon or a whole node at a
-named point, and proves what must hold afterwards. Results are kept in build/kill-matrix.jsonl, so
-that a run that was interrupted goes on where it was.
+named point, and checks the invariants afterwards. Results are saved in build/kill-matrix.jsonl, so
+an interrupted run can resume.
 """
 
 import argparse

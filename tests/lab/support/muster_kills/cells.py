@@ -1,4 +1,4 @@
-"""Which runs the matrix is made of: a point, who dies there, and on which role."""
+"""The cells of the matrix: each has a fault point, a victim and a node role."""
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""Fault points on real nodes: orders to their helpers, and what the journal tells of them."""
+"""Fault points on real nodes: arms them in the helpers, and reads their journal entries."""
 
 import re
 from typing import Any

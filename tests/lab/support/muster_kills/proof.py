@@ -1,4 +1,4 @@
-"""What must hold after a kill: one cluster, equal files, and a second run that changes nothing."""
+"""Invariants after a kill: one cluster, identical files, and a second run that changes nothing."""
 
 import json
 from collections.abc import Sequence

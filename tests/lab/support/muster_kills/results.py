@@ -1,4 +1,4 @@
-"""What came of the runs: a line of JSON each in a file outside git, and the table in the docs."""
+"""Results of the runs: one JSON line each in an untracked file, and the table in the docs."""
 
 import json
 import statistics

@@ -1,7 +1,8 @@
-"""One cell of the matrix: three blank nodes, a kill at the point, and what must come of it.
+"""Runs one cell of the matrix: three blank nodes, a kill at the fault point, and the checks.
 
-The fault point stops the helper (SIGSTOP) on every node that comes to it, and says so in the
-journal. The runner asks that node whether it conducts, kills what the cell names, or lets it go on.
+The fault point stops the helper (SIGSTOP) on every node that reaches it, and logs this in the
+journal. The runner asks that node whether it is the conductor, then kills the cell's victim or lets
+the helper continue.
 """
 
 import subprocess

@@ -1,4 +1,4 @@
-"""A restore shows every change, keeps the nodes, and names what it leaves out."""
+"""A restore shows every change, keeps the nodes, and reports what it omits."""
 
 from xml.etree.ElementTree import fromstring, tostring
 

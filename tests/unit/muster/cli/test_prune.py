@@ -1,4 +1,4 @@
-"""`muster apply --prune`: root deletes what no spec names, by name, and only after a yes."""
+"""`muster apply --prune`: root deletes objects absent from the spec, by name, once confirmed."""
 
 import io
 import os

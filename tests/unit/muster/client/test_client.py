@@ -1,4 +1,4 @@
-"""The typed client for scripts: models out of whatever a musterd of another age says."""
+"""The typed client for scripts returns models, also from a musterd of another version."""
 
 import json
 import threading

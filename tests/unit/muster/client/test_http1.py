@@ -1,4 +1,4 @@
-"""The response decoder: every framing musterd uses, cut anywhere, and what is no response."""
+"""The response decoder: every framing that musterd uses, split anywhere, and invalid responses."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""What each node did when, as one node's events tell it."""
+"""Each node's activity over time, derived from one node's events."""
 
 import pytest
 from tests.unit.muster import stories

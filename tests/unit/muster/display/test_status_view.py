@@ -1,4 +1,4 @@
-"""The status screen against golden files (see `pictures`), and what must hold of every screen."""
+"""The status screen against golden files (see `pictures`), and invariants of every screen."""
 
 import re
 from dataclasses import replace

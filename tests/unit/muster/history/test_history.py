@@ -1,4 +1,4 @@
-"""`muster history`: what belongs to one lost node is one happening, wherever it is known from."""
+"""`muster history` merges all entries about one lost node into one incident, from any source."""
 
 import json
 import subprocess

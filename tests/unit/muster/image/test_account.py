@@ -1,4 +1,4 @@
-"""`muster image prepare` and `cleanup`: what an import needs of the account, and nothing after."""
+"""`muster image prepare` and `cleanup`: set up an account for an import, and leave nothing."""
 
 import asyncio
 import json

@@ -1,4 +1,4 @@
-"""Where boto3 is not there, or is too old: told, with a command that works."""
+"""A missing or outdated boto3 is reported, with a command that fixes it."""
 
 import sys
 

@@ -1,4 +1,4 @@
-"""What a disk file is, and qemu-img's part in it."""
+"""Disk format detection, and the use of qemu-img."""
 
 import struct
 import subprocess

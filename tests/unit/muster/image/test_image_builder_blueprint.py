@@ -1,4 +1,4 @@
-"""Image Builder's two files: what composer takes, from one set of answers, without a key."""
+"""Image Builder's two files: valid for composer, generated from the same answers, with no key."""
 
 import re
 import tomllib

@@ -1,4 +1,4 @@
-"""From a disk file to a registered image, killed at every call on the way, refused in every way."""
+"""From a disk file to a registered image, with a kill at every call and every kind of rejection."""
 
 import asyncio
 import threading

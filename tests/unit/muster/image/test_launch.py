@@ -1,4 +1,4 @@
-"""`muster image launch`: the cluster has as many instances as asked for, however often it is."""
+"""`muster image launch` is idempotent: the cluster has exactly the requested instance count."""
 
 import gzip
 from pathlib import Path

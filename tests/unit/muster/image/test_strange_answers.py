@@ -1,4 +1,4 @@
-"""What AWS says in words only is recognized, and no answer ends in a traceback."""
+"""AWS errors identified only by their text are recognized, and no response causes a traceback."""
 
 from itertools import count
 from pathlib import Path

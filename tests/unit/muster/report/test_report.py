@@ -1,4 +1,4 @@
-"""`muster report`: no secret of any source is in the archive, and no source stops the others."""
+"""`muster report`: the archive has no secrets, and a failing source does not affect the others."""
 
 import re
 import stat

@@ -1,4 +1,4 @@
-"""A running cluster as Systems Manager shows it: a program that answers for musterd."""
+"""A fake cluster as seen through Systems Manager: a program that responds in place of musterd."""
 
 import json
 import os

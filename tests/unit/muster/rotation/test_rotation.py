@@ -1,4 +1,4 @@
-"""`muster token rotate`: at no moment two members refuse each other, wherever it is cut off."""
+"""`muster token rotate`: members never reject each other, wherever it is interrupted."""
 
 import itertools
 import os

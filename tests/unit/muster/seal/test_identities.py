@@ -1,4 +1,4 @@
-"""`muster seal` on files that hold an identity beside what an image needs."""
+"""`muster seal` on files that hold both an identity and data that an image needs."""
 
 from pathlib import Path
 

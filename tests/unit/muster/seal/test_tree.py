@@ -1,4 +1,4 @@
-"""`muster seal --root`: an image's links and odd files, and the machine that mounted it."""
+"""`muster seal --root`: an image's links and unusual files, and the host that mounted it."""
 
 import os
 from collections.abc import Sequence

@@ -1,4 +1,4 @@
-"""`muster timeline`: rows, strips and a picture of a founding, wherever its events come from."""
+"""`muster timeline`: rows, strips and a picture of a founding, from any source of events."""
 
 import json
 import subprocess

@@ -1,4 +1,4 @@
-"""crm_mon's XML: what Pacemaker says of the cluster, its nodes and resources."""
+"""Parsing crm_mon's XML: the state of the cluster, its nodes and its resources."""
 
 from pathlib import Path
 from xml.etree import ElementTree

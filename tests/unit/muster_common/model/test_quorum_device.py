@@ -1,4 +1,4 @@
-"""The majority of all votes, with those of a device (votequorum(5), corosync-qdevice(8))."""
+"""The vote majority, including a quorum device's votes (votequorum(5), corosync-qdevice(8))."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""The diff sees what changes the meaning, and a plan writes only what changed in the spec."""
+"""The diff detects semantic changes, and a plan writes only the values that changed in the spec."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Plans: idempotent, without a forbidden word, and never about what somebody changed by hand."""
+"""Plans are idempotent, contain no forbidden word, and leave manual changes alone."""
 
 from collections.abc import Mapping
 

@@ -1,4 +1,4 @@
-"""Plans for the tables that are about the cluster as a whole: Corosync, fence devices, access."""
+"""Plans for the cluster-wide tables: Corosync, fence devices and ACLs."""
 
 from collections.abc import Mapping
 

@@ -1,4 +1,4 @@
-"""Export of clusters that muster did not form: each part is in the spec, state, or reported."""
+"""Export of clusters that muster did not form: each part is exported, is state, or is reported."""
 
 import tomllib
 from copy import deepcopy

@@ -1,4 +1,4 @@
-"""A spec is valid up to its limit, and refused beyond it."""
+"""A spec is valid up to its limit, and rejected beyond it."""
 
 from pathlib import Path
 

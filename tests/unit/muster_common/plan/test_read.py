@@ -1,4 +1,4 @@
-"""The values of a CIB: of each set what holds always, of each operation what makes it that one."""
+"""Reading a CIB: the unconditional values of each set, and the identity of each operation."""
 
 from xml.etree.ElementTree import Element
 

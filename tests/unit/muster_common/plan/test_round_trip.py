@@ -1,4 +1,4 @@
-"""A cluster is made of a spec, and the spec is read off the cluster again."""
+"""Round trip: a spec builds a cluster, and is read back from that cluster."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""No field of a message between nodes is without a bound, the ones of tomorrow included."""
+"""Every field of every peer message is bounded, including fields that are added later."""
 
 from collections.abc import Iterator
 from typing import Any

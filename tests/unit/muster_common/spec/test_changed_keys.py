@@ -1,4 +1,4 @@
-"""The keys of the spec that a plan names to root: root takes every one that the spec has."""
+"""Root accepts every spec key that a plan can report as changed."""
 
 import tomllib
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""One reading of the spec: sources in order, and every complaint with file, key and cure."""
+"""The spec loader: source precedence, and errors with file, key and fix."""
 
 from dataclasses import dataclass, field, replace
 from pathlib import Path

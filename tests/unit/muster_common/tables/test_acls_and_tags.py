@@ -1,4 +1,4 @@
-"""`[[acl_role]]`, its accounts, and `[[tag]]`: what pcs 0.11.5 was told, and what is refused."""
+"""`[[acl_role]]`, its accounts, and `[[tag]]`: commands for pcs 0.11.5, and validation."""
 
 import tomllib
 

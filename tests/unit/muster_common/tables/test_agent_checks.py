@@ -1,4 +1,4 @@
-"""What agents say they take decides what the spec may ask of them."""
+"""Resources in the spec are validated against their agents' metadata."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""`[[alert]]`: what pcs gets, as pcs 0.11.5 took it, and what is refused before that."""
+"""`[[alert]]`: commands as accepted by pcs 0.11.5, and validation."""
 
 import tomllib
 

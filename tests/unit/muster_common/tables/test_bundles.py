@@ -1,4 +1,4 @@
-"""Bundles: pcs gets its own words, changes keep what somebody holds, mistakes are refused."""
+"""Bundles: commands use pcs's syntax, changes keep a bundle disabled, mistakes are rejected."""
 
 from dataclasses import replace
 from ipaddress import IPv4Network

@@ -1,4 +1,4 @@
-"""`[[constraint]]`: what pcs gets, as pcs 0.11.5 took it, and what is refused before that."""
+"""`[[constraint]]`: commands as accepted by pcs 0.11.5, and validation."""
 
 import tomllib
 from itertools import pairwise

@@ -1,4 +1,4 @@
-"""`[corosync]` and `[quorum]`: what pcs 0.11.5 was told and took, and what is refused before."""
+"""`[corosync]` and `[quorum]`: commands as accepted by pcs 0.11.5, and validation."""
 
 import tomllib
 

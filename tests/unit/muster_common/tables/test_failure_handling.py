@@ -1,4 +1,4 @@
-"""Edition 2 notices a failed unit soon, and lets failures expire; the spec's own settings win."""
+"""Edition 2 detects a failed unit quickly and expires failures; the spec's own settings win."""
 
 import re
 

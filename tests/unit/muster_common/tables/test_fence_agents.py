@@ -1,4 +1,4 @@
-"""The device's settings for each agent of EC2, in each edition."""
+"""The fence device's settings for each EC2 fence agent, in each edition."""
 
 import pytest
 

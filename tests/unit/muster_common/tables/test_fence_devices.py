@@ -1,4 +1,4 @@
-"""`[[stonith]]` and `[[fencing.level]]`: what pcs 0.11.5 was told, and what is refused before."""
+"""`[[stonith]]` and `[[fencing.level]]`: commands for pcs 0.11.5, and validation."""
 
 import tomllib
 

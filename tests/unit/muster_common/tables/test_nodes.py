@@ -1,4 +1,4 @@
-"""`[[node]]`: which nodes it means, and what it must not set."""
+"""`[[node]]`: node selection, and forbidden settings."""
 
 import tomllib
 

@@ -1,4 +1,4 @@
-"""`[property]` and the defaults: what pcs gets, and what is refused as pcs 0.11.5 refuses it."""
+"""`[property]` and the defaults: pcs commands, and validation that matches pcs 0.11.5."""
 
 import tomllib
 

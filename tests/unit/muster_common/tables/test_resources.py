@@ -1,4 +1,4 @@
-"""Resources: an address is a group in the documented order; what cannot work is refused."""
+"""Resources: an address is a group in the documented order; invalid resources are rejected."""
 
 from dataclasses import replace
 from ipaddress import IPv4Address, IPv4Network

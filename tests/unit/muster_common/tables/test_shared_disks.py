@@ -1,4 +1,4 @@
-"""A shared disk is attached only when every condition holds; each is broken once."""
+"""A shared disk is attached only when every condition holds; each is violated once."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""`trust` and `probe-fencing`: pcs from any node, and the agent's own answers."""
+"""`trust` and `probe-fencing`: pcs works from any node, and the fence agent's own results."""
 
 import json
 from base64 import b64encode

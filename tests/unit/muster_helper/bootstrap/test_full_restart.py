@@ -1,4 +1,4 @@
-"""A cluster that was stopped as a whole for a change is started again, whatever happens."""
+"""A cluster that was fully stopped for a change is always started again."""
 
 import re
 from collections.abc import Mapping, Sequence

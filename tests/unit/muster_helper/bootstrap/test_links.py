@@ -1,4 +1,4 @@
-"""Corosync's further links: addresses that root reads from EC2, on every founder alike."""
+"""Additional Corosync links: root reads their addresses from EC2, identically on every founder."""
 
 from collections.abc import Iterable
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""`build` and `configure`: the spec's CIB, once, into a cluster nobody has configured."""
+"""`build` and `configure`: the spec's CIB is pushed once, and only to an unconfigured cluster."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""The quorum device: added once, before the first resource, and with a token of root's own."""
+"""The quorum device is added once, before the first resource, with root's own token."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""`start` starts the decided cluster, whole, and no other."""
+"""`start` fully starts the decided cluster, and no other."""
 
 from fake_node import EMPTY_CIB, IDENTITY, LAY, FakeNode
 from muster_common.messages.cluster.files import AUTHKEY_BROKEN, CLUSTER_DIFFERS

@@ -1,4 +1,4 @@
-"""`validate`: everything that pcs refuses, on a node without a cluster, and without a trace."""
+"""`validate` finds all that pcs rejects, on a node without a cluster, and leaves no trace."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""`lay` writes this cluster's files, and refuses wherever another cluster is or was."""
+"""`lay` writes this cluster's files, and refuses on a node that has or had another cluster."""
 
 import stat
 

@@ -1,4 +1,4 @@
-"""Who began what holds the cluster: found in the configurations that Pacemaker has kept."""
+"""Finds who set each temporary state of the cluster, from Pacemaker's saved configurations."""
 
 import os
 from pathlib import Path

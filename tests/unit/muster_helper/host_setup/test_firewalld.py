@@ -1,4 +1,4 @@
-"""`prepare` opens the zones that peers' packets come through, whatever the default zone lets in."""
+"""`prepare` opens the zones in which peer traffic arrives, whatever the default zone allows."""
 
 import pytest
 

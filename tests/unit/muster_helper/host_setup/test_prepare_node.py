@@ -1,4 +1,4 @@
-"""`prepare` clears the distribution's own cluster, and never anybody else's."""
+"""`prepare` removes the distribution's default cluster, and never any other."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""`export` and `adopt` on a node of a cluster that somebody made with pcs."""
+"""`export` and `adopt` on a node of a cluster that was built with pcs."""
 
 import re
 from collections.abc import Callable

@@ -1,4 +1,4 @@
-"""`compare` and `apply`: a formed cluster against the spec on disk, and exactly the plan seen."""
+"""`compare` and `apply`: diff a formed cluster with the spec on disk, and apply exactly that."""
 
 from dataclasses import replace
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""`avoid`: root marks a node only for what the metadata service says to root itself."""
+"""`avoid`: root marks a node only for events that it reads from the metadata service itself."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""`fence`: a real fence by Pacemaker, of another member of this cluster and of nobody else."""
+"""`fence`: a real fence by Pacemaker, only ever of another member of this cluster."""
 
 from pathlib import Path
 

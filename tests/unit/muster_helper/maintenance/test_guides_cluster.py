@@ -1,4 +1,4 @@
-"""The cluster of Red Hat's guide, made by its own commands, as a spec."""
+"""The cluster of Red Hat's guide, built with the guide's commands, as a spec."""
 
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""A newcomer's root takes the spec that the DC's root has signed, and no other."""
+"""Root on a joining node accepts only a spec that root on the DC has signed."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""`drain`, `reboot`, `resume`: what root has marked, in this order, also after a crash."""
+"""`drain`, `reboot`, `resume`: only if root marked the node, in this order, even after a crash."""
 
 import os
 import re

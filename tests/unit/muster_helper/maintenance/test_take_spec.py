@@ -1,4 +1,4 @@
-"""One muster.toml on every member: each takes it only if all can."""
+"""Distributing muster.toml: a member accepts it only if all members can."""
 
 from dataclasses import replace
 from pathlib import Path

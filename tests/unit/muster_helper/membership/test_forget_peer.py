@@ -1,4 +1,4 @@
-"""The controller is found by its name, and is asked for an answer after the request."""
+"""The controller is found by its name, and is asked for a reply after the request."""
 
 import ctypes
 import ctypes.util

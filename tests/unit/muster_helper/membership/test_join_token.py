@@ -1,4 +1,4 @@
-"""`offer`, `trust`, `withdraw`: a node lets the conductor in, becomes a member, or does not."""
+"""`offer`, `trust`, `withdraw`: a node grants the conductor access, then joins or withdraws."""
 
 import json
 from base64 import b64decode, b64encode

@@ -1,6 +1,6 @@
-"""`repair`: root reads the facts from its own sources, and runs the commands that the rules ask.
+"""`repair`: root reads the facts from its own sources, and runs the commands that rules call for.
 
-The rules themselves are tried in tests/sim/test_bad_days.py.
+The rules themselves are tested in tests/sim/test_bad_days.py.
 """
 
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""Members come and go beside a quorum device, whose vote root reads from Corosync itself."""
+"""Membership changes with a quorum device, whose vote root reads from Corosync itself."""
 
 from pathlib import Path
 

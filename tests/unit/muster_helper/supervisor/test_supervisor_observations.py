@@ -1,4 +1,4 @@
-"""What the supervisor makes of sockets, processes and the output of tools."""
+"""The supervisor's interpretation of sockets, processes and tool output."""
 
 import socket
 import threading

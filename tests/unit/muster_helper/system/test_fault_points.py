@@ -1,4 +1,4 @@
-"""Fault points: all of them are reached in a founding, each strikes once, nothing else does."""
+"""Fault points: a founding reaches all of them, each fires once, and nothing else fires."""
 
 import os
 import signal

@@ -1,4 +1,4 @@
-"""A program that is run in forks of one interpreter behaves as one that is run afresh."""
+"""A program behaves the same in a fork of a shared interpreter as in a fresh one."""
 
 import ast
 import os

@@ -1,4 +1,4 @@
-"""Root remembers what EC2 has called terminated, and nothing else."""
+"""Root remembers only the instances that EC2 has reported as terminated."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""A cluster made by hand is taken over only if this node can fence it with its own role."""
+"""A hand-built cluster is adopted only if this node can fence it with its own role."""
 
 from dataclasses import replace
 from pathlib import Path

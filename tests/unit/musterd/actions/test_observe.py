@@ -1,4 +1,4 @@
-"""What actions take in, where no other test meets it."""
+"""Observations by actions that no other test covers."""
 
 from dataclasses import replace
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Plans are asked of the helper with what of the spec has changed since it was applied."""
+"""Plan requests to the helper include the spec's changes since it was last applied."""
 
 import asyncio
 from dataclasses import replace

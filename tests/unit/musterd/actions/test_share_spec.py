@@ -1,4 +1,4 @@
-"""The conductor answers a newcomer in time, also while its root helper is busy."""
+"""The conductor responds to a joining node in time, even while its root helper is busy."""
 
 import asyncio
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""A newcomer's offer: drawn at random, told to the one that conducts, gone when it has served."""
+"""A joining node's offer is random, sent only to the conductor, and discarded after use."""
 
 import asyncio
 from dataclasses import replace

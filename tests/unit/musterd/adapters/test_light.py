@@ -1,4 +1,4 @@
-"""What the daemon must not carry in memory while it rests."""
+"""Modules and memory that an idle daemon must not retain."""
 
 import subprocess
 import sys

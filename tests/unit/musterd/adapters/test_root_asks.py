@@ -1,4 +1,4 @@
-"""What the root helper asks itself: the metadata service and EC2, both the lab's region."""
+"""The root helper's own queries to the metadata service and EC2, against the fake region."""
 
 import asyncio
 from functools import partial

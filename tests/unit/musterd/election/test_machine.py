@@ -1,4 +1,4 @@
-"""How founders come to one decision: the machine, step by step."""
+"""The election state machine, step by step: how founders reach a single decision."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""What a node remembers of the cluster it belongs to, and that it is durable before it counts."""
+"""A node's record of its cluster, which must be durable before it takes effect."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""The journal: what is kept of actions and of other nodes, so that a timeline can be drawn."""
+"""The event log keeps enough about actions and other nodes to draw a timeline."""
 
 from dataclasses import replace
 

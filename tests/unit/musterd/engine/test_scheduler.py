@@ -1,4 +1,4 @@
-"""What is due when: the order of a node's own steps, and how often it asks the world."""
+"""The scheduler: the order of a node's steps, and its polling intervals."""
 
 from dataclasses import replace
 from ipaddress import IPv4Address

@@ -1,4 +1,4 @@
-"""What a journal tells of the running cluster: who has an address now, who was lost or fenced."""
+"""Journal events about the running cluster: address moves, and lost or fenced nodes."""
 
 from dataclasses import replace
 from ipaddress import IPv4Address

@@ -1,4 +1,4 @@
-"""What EC2 announces in the metadata is a finding with its time, as long as it lasts."""
+"""An EC2 notice in the metadata is a finding with its time, for as long as it lasts."""
 
 import json
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""Outages count from the last sign of life to the start of the service, however late they show."""
+"""Outages count from the last sign of life to the service's start, however late they are seen."""
 
 from dataclasses import replace
 from datetime import UTC, datetime

@@ -1,4 +1,4 @@
-"""Whether anything can follow from what was heard: what says nothing new is passed over."""
+"""Messages from peers that contain nothing new are skipped."""
 
 from dataclasses import replace
 

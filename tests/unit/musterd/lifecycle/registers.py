@@ -1,4 +1,4 @@
-"""What the conductor knows of a cluster of three, for tests of changes of members."""
+"""The conductor's view of a three-node cluster, for tests of membership changes."""
 
 from dataclasses import replace
 

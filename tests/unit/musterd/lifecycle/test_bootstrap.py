@@ -1,4 +1,4 @@
-"""From what a node sees to its next step: in order, each only once, never an unsafe one."""
+"""Choosing a node's next step from its observations: in order, once each, never an unsafe one."""
 
 from dataclasses import replace
 

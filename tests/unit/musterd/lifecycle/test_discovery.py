@@ -1,4 +1,4 @@
-"""Whom EC2's answers make founders, and what no answer can take back."""
+"""Choosing the founders from EC2's responses, and facts that no later response can undo."""
 
 from ipaddress import IPv4Address
 

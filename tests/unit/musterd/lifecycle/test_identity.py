@@ -1,4 +1,4 @@
-"""Who a node is, from its metadata documents and its own host name."""
+"""A node's identity, from its metadata documents and its host name."""
 
 import pytest
 

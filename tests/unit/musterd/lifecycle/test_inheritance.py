@@ -1,4 +1,4 @@
-"""When a node that joins asks for the members' spec, and when it may go on without."""
+"""When a joining node requests the members' spec, and when it may continue without it."""
 
 from dataclasses import replace
 

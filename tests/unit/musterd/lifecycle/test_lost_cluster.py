@@ -1,4 +1,4 @@
-"""A newcomer beside a cluster that has lost its quorum, or all of its members."""
+"""A joining node whose cluster has lost its quorum, or all of its members."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""Who joins a formed cluster, who leaves it, and who never does."""
+"""The rules for joining and leaving a formed cluster."""
 
 from dataclasses import replace
 

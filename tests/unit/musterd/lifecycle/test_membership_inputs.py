@@ -1,4 +1,4 @@
-"""What a member, or a node that joins, learns from the hellos of the others."""
+"""How peers' hellos update the state of a member or a joining node."""
 
 from dataclasses import replace
 from typing import Any

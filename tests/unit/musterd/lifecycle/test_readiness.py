@@ -1,4 +1,4 @@
-"""What keeps founders from an election, beside what tests/unit/musterd/status shows of it."""
+"""Conditions that block an election, beyond those covered in tests/unit/musterd/status."""
 
 from dataclasses import replace
 from ipaddress import IPv4Address

@@ -1,4 +1,4 @@
-"""Members of a cluster in which everything is well, for tests of what administrators ask for."""
+"""Members of a healthy cluster, for tests of administrators' requests."""
 
 from dataclasses import replace
 from typing import Any

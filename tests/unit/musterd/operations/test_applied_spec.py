@@ -1,4 +1,4 @@
-"""Which spec the cluster follows: the conductor tells it, and every member remembers it."""
+"""The applied spec: the conductor announces it, and every member records it."""
 
 from dataclasses import replace
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Real fences: who is fenced next and by whom, what counts as back, and when nothing is fenced."""
+"""Real fence tests: their order and executor, when a node counts as back, and when none runs."""
 
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""A change that is asked for is one operation until the node is where it ends."""
+"""A requested change is one operation until the node reaches its final state."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Standby, maintenance, moves and reboots: what is refused, and when each is done."""
+"""Standby, maintenance, moves and reboots: refusals, and when each is complete."""
 
 from dataclasses import replace
 from typing import Any

@@ -1,4 +1,4 @@
-"""What EC2 does not let an instance do: each case is one attribute of an instance that is well."""
+"""EC2's restrictions on an instance: each case changes one attribute of a healthy instance."""
 
 from dataclasses import replace
 from ipaddress import IPv4Address

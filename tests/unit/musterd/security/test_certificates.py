@@ -1,4 +1,4 @@
-"""The authority that the token gives, the leaves it signs, and the child that mints them."""
+"""The CA derived from the token, the leaf certificates, and the child process that issues them."""
 
 import asyncio
 from hashlib import sha256

@@ -1,4 +1,4 @@
-"""The token, the keys derived from it, and who a certificate names."""
+"""The token, the keys derived from it, and the identity in a certificate."""
 
 import pytest
 from cryptography.hazmat.primitives.hashes import SHA256

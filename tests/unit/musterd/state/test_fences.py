@@ -1,4 +1,4 @@
-"""Fenced members: who has to start them again, and when nobody may."""
+"""Fenced members: which node must start them again, and when none may."""
 
 from dataclasses import replace
 

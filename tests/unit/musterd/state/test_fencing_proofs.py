@@ -1,4 +1,4 @@
-"""Who asks EC2 whether members may be stopped, and for whom the answer counts."""
+"""Fencing dry runs: which node calls EC2, and for which nodes the result counts."""
 
 from dataclasses import replace
 

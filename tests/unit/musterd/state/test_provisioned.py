@@ -1,4 +1,4 @@
-"""What each founder reads from EC2, and what some read for all."""
+"""The EC2 data that each founder reads for itself, and that some read for all."""
 
 from collections import Counter
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""What a node tells its peers at once, and what waits for the next hello."""
+"""Changes that a node sends to its peers at once, and those that wait for the next hello."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""The metrics tell what the status tells; what watches them names only what exists."""
+"""The metrics agree with the status, and their consumers refer only to metrics that exist."""
 
 import json
 import re

@@ -1,4 +1,4 @@
-"""Hellos and status answers fit into the 64 KiB of every release, however large the cluster."""
+"""Hellos and status responses fit the 64 KiB limit of every release, at any cluster size."""
 
 import json
 from dataclasses import replace

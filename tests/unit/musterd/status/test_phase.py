@@ -1,4 +1,4 @@
-"""Where a node stands, and when it votes: every wait says what it waits for."""
+"""A node's phase, and when it votes: every wait has a stated reason."""
 
 from collections.abc import Callable
 from dataclasses import replace

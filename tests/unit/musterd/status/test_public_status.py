@@ -1,4 +1,4 @@
-"""What people read: the status follows from what the node knows, and nothing is made up."""
+"""The public status is derived only from what the node knows."""
 
 from dataclasses import replace
 from ipaddress import IPv4Address

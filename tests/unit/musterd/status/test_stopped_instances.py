@@ -1,4 +1,4 @@
-"""A newcomer says which instances to start when no member is left to do it."""
+"""A joining node reports which instances to start when no member is left to do it."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""`muster doctor`: what is wrong with its cure, and an exit code that scripts can use."""
+"""`muster doctor`: problems with their fixes, and an exit code for scripts."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""`muster events`, and what follows them through restarts."""
+"""`muster events`, and following events across restarts."""
 
 import json
 import socket

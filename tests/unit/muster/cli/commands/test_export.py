@@ -1,4 +1,4 @@
-"""`muster export` and `muster adopt`: a file that muster reads, and nothing done while blocked."""
+"""`muster export` and `muster adopt`: the file is a valid spec; a blocker prevents any change."""
 
 import os
 import tomllib

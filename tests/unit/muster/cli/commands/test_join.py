@@ -1,4 +1,4 @@
-"""`muster join`: the spec is written once and whole, never over another; then musterd is asked."""
+"""`muster join` writes the spec atomically, never overwrites another, and then calls musterd."""
 
 import grp
 import os

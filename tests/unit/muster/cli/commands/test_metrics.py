@@ -1,4 +1,4 @@
-"""`muster metrics`: the text as musterd gives it."""
+"""`muster metrics` prints musterd's text unchanged."""
 
 from tests.unit.muster.conftest import Musterd, printed
 

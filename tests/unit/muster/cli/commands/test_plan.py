@@ -1,4 +1,4 @@
-"""`muster plan` and `muster apply`: exit codes, what is shown, and exactly the plan seen."""
+"""`muster plan` and `muster apply`: exit codes, output, and applying exactly the plan shown."""
 
 import json
 import os

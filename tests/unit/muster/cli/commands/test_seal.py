@@ -1,4 +1,4 @@
-"""`muster seal`, on a tree that has all that a used node has."""
+"""`muster seal`, on a tree with all the files of a used node."""
 
 import argparse
 import json

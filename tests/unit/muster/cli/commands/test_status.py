@@ -1,4 +1,4 @@
-"""`muster status`: the live answer, the last written one, and what it costs to start."""
+"""`muster status`: the live status, the last saved one, and the startup cost."""
 
 import json
 import os

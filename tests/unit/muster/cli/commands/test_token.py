@@ -1,4 +1,4 @@
-"""`muster token`: what it prints is what the daemon reads."""
+"""`muster token` prints tokens that the daemon accepts."""
 
 import secrets
 

@@ -1,4 +1,4 @@
-"""`muster wait` against a scripted musterd: how each wait ends, and through what it goes on."""
+"""`muster wait` against a scripted musterd: how each wait ends, and the failures it survives."""
 
 import threading
 import time

@@ -1,4 +1,4 @@
-"""EC2 as the daemon asks it: against the lab's region, and answers that no region gives."""
+"""The daemon's EC2 adapter, against the fake region and with responses that no region returns."""
 
 import threading
 from datetime import UTC, datetime

@@ -1,4 +1,4 @@
-"""What muster makes in EC2, against the lab's region; and the disks a kernel shows."""
+"""EC2 provisioning against the fake region, and the disks that a kernel reports."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""Metadata as an instance meets it: in the lab's region, and with every setting that can be off."""
+"""Instance metadata, against the fake region and with every setting that can be disabled."""
 
 from collections.abc import AsyncIterator, Callable
 from functools import partial

@@ -1,4 +1,4 @@
-"""Names in Route 53: where they lead, and records that the cluster could not move."""
+"""Route 53 names: their targets, and records that the cluster could not move."""
 
 from typing import Any
 

@@ -1,4 +1,4 @@
-"""The token from its one source: Secrets Manager with its race, a file, the spec."""
+"""Reading the token from its one source: Secrets Manager (with its race), a file, or the spec."""
 
 import asyncio
 import os

@@ -1,4 +1,4 @@
-"""The file that crm_mon keeps: half of it may be written, and its changes are noticed."""
+"""crm_mon's output file: partial writes are tolerated, and changes are detected."""
 
 import asyncio
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Talking to muster-helper: whatever it answers, or does not, becomes a result or an error."""
+"""The muster-helper client turns any response, or the lack of one, into a result or an error."""
 
 import asyncio
 import json

@@ -1,4 +1,4 @@
-"""The small adapters: systemd, the status file, chance, time."""
+"""The small adapters: systemd, the status file, randomness and time."""
 
 import json
 import os

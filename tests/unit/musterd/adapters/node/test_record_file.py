@@ -1,4 +1,4 @@
-"""The record survives everything: after any failure the old one or the new one is there, whole."""
+"""The record is written atomically: any failure leaves the old or the new one intact."""
 
 import json
 import os

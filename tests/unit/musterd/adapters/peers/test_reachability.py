@@ -1,4 +1,4 @@
-"""The ways between nodes, tried on loopback addresses: two nodes have 127.0.0.1 and 127.0.0.2."""
+"""Reachability checks between two nodes on loopback: 127.0.0.1 and 127.0.0.2."""
 
 import asyncio
 import socket
