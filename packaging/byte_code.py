@@ -19,7 +19,7 @@ from py_compile import PycInvalidationMode, compile  # noqa: A004 (its name)
 
 
 def main(folder: Path) -> None:
-    """Compile every module below a folder, whatever was there before."""
+    """Compile every module under a directory, replacing existing byte code."""
     for source in sorted(folder.rglob("*.py")):
         compile(
             str(source),
@@ -31,7 +31,7 @@ def main(folder: Path) -> None:
 
 
 def trust(folder: Path, file: Path) -> None:
-    """Write the path, size and SHA-256 of this interpreter's byte code below a folder."""
+    """Write the path, size and SHA-256 of this interpreter's byte code under a directory."""
     lines = []
     for source in sorted(folder.rglob("*.py")):
         compiled = Path(cache_from_source(str(source), optimization=""))

@@ -9,7 +9,7 @@ from sos.report.plugins import (  # type: ignore[import-not-found]  # the packag
 
 
 class Muster(Plugin, RedHatPlugin, DebianPlugin, UbuntuPlugin):  # type: ignore[misc]
-    """Every command hides secrets itself."""
+    """The plugin. Each command redacts its own secrets."""
 
     short_desc = "muster, which forms Pacemaker clusters on EC2"
     plugin_name = "muster"
@@ -17,7 +17,7 @@ class Muster(Plugin, RedHatPlugin, DebianPlugin, UbuntuPlugin):  # type: ignore[
     packages = ("muster",)
 
     def setup(self) -> None:
-        """Name the commands."""
+        """Register the commands."""
         archive = self.get_cmd_output_path() + "/muster-report.tar.gz"  # it makes the folder
         self.add_cmd_output(
             [

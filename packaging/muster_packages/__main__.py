@@ -13,7 +13,7 @@ ROOT = Path(__file__).resolve().parents[2]
 
 
 def main(arguments: list[str]) -> int:
-    """Build what the one argument names."""
+    """Build the target that the single argument names."""
     try:
         here = checkout.load(ROOT)
         match arguments:

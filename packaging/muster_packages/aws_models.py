@@ -25,7 +25,7 @@ Json = Any  # what json.loads returns
 
 @dataclass(frozen=True)
 class Service:
-    """A service to keep: the folder of its model, and the operations."""
+    """A service to keep: the directory of its model, and its operations."""
 
     name: str
     model: str
@@ -41,7 +41,7 @@ def wanted(path: Path = OPERATIONS) -> tuple[Service, ...]:
 
 
 def trim(data: Path, target: Path, services: tuple[Service, ...]) -> None:
-    """Write the trimmed copy of botocore's `data` folder to `target`, which must not exist.
+    """Write the trimmed copy of botocore's `data` directory to `target`, which must not exist.
 
     Raises:
         PackagingError: the list names an operation or a model that botocore does not have.

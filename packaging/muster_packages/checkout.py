@@ -11,7 +11,7 @@ from pathlib import Path
 
 @dataclass(frozen=True)
 class Checkout:
-    """Where the sources are, where builds go, and the version."""
+    """The source directory, the build directories and the version."""
 
     root: Path
     version: str
@@ -60,7 +60,7 @@ def _epoch(root: Path) -> int:
 
 
 def digest(paths: Iterable[Path], *words: str) -> str:
-    """Return a digest of files (folders: all below) and words: it changes with them."""
+    """Return a digest of files (recursively for directories) and strings."""
     whole = hashlib.sha256()
     for word in words:
         whole.update(word.encode() + b"\0")

@@ -86,7 +86,7 @@ cp -a {stage}/. %{{buildroot}}/
 
 
 def stage(source: Checkout, target: Path) -> None:
-    """Make the tree that both packages install, under `target`, which is replaced.
+    """Stage the tree that both packages install under `target`, which is replaced.
 
     Raises:
         PackagingError: the page has not been built.
@@ -171,7 +171,7 @@ def _run(command: list[str], source: Checkout) -> None:
 
 
 def main(formats: list[str]) -> int:
-    """Build the packages of these formats, and print where they are."""
+    """Build the packages in these formats, and print their paths."""
     builders = {"deb": build_deb, "rpm": build_rpm}
     try:
         here = checkout.load(ROOT)

@@ -27,14 +27,14 @@ COMPRESSION = ("-Zzstd", "-z12")
 
 
 def build(checkout: Checkout, target: Target | None = None) -> Path:
-    """Build dist/muster_VERSION+deb12_amd64.deb, unless its inputs are those of the one there.
+    """Build dist/muster_VERSION+deb12_amd64.deb, unless it is up to date.
 
     Args:
         checkout: the sources.
-        target: what it is for; without it the suite of Debian whose Python runs this.
+        target: the build target; by default the Debian suite whose Python runs this.
 
     Raises:
-        PackagingError: dpkg-deb is missing or refused.
+        PackagingError: dpkg-deb is missing or failed.
     """
     target = target or debian()
     # Higher for a later release of Debian: an upgrade of the system replaces the package.
@@ -61,7 +61,7 @@ def build(checkout: Checkout, target: Target | None = None) -> Path:
 
 
 def inputs_of(root: Path) -> list[Path]:
-    """Return every file and folder that a package is made of."""
+    """Return every input file and directory of a package."""
     named = [*tree.PACKAGES, "units", "packaging", "docs", "README.md", "CHANGELOG.md", "LICENSE"]
     return [root / name for name in named if (root / name).exists()]
 

@@ -12,17 +12,17 @@ class Distribution:
     """A distribution release, with its interpreter and file locations.
 
     Attributes:
-        name: as packages' versions have it: `deb12`, `el8`.
+        name: as in package versions: `deb12`, `el8`.
         suite: Debian's name for it.
-        python: the interpreter that programs are started with.
-        python_version: its release; the wheels bundled are for it.
+        python: the interpreter that runs the programs.
+        python_version: its version, which the bundled wheels match.
         needs: the rpm requirements for the interpreter and its libraries.
-        units: systemd's folder for packages.
-        certificates: the system's bundle of public authorities.
+        units: systemd's unit directory for packages.
+        certificates: the system's CA bundle.
         scripts: the directories in which users' scripts find `muster.client`.
-        zsh: where zsh looks for its completions.
-        stand_ins: replacements for modules that the distribution lacks, below packaging/.
-        files: more files, as (below packaging/, installed path).
+        zsh: zsh's completion directory.
+        stand_ins: replacements for modules that the distribution lacks, under packaging/.
+        files: additional files, as (path under packaging/, installed path).
     """
 
     name: str
@@ -96,35 +96,35 @@ ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
 @dataclass(frozen=True)
 class Target:
-    """One package: for a distribution on a processor."""
+    """A package target: a distribution and a processor architecture."""
 
     distribution: Distribution
     machine: str = platform.machine()
 
     @property
     def name(self) -> str:
-        """For folders and stamps of the build."""
+        """The name used for build directories and stamps."""
         return f"{self.distribution.name}-{self.machine}"
 
     @property
     def architecture(self) -> str:
-        """The processor, as dpkg calls it."""
+        """The dpkg architecture name."""
         return ARCHITECTURES[self.machine]
 
 
 def everything() -> tuple[Target, ...]:
-    """Return all that `make packages` builds."""
+    """Return every target that `make packages` builds."""
     return tuple(Target(each, machine) for each in DEBIAN + RED_HAT for machine in ARCHITECTURES)
 
 
 def debian(suite: str = "") -> Target:
-    """Return the package for a suite of Debian on this machine.
+    """Return the target for a Debian suite on this machine.
 
     Args:
-        suite: its name. Without one: the suite whose Python runs this.
+        suite: its name; by default the suite whose Python runs this.
 
     Raises:
-        PackagingError: nothing is built for it.
+        PackagingError: the suite is not supported.
     """
     running = f"{sys.version_info.major}.{sys.version_info.minor}"
     for each in DEBIAN:

@@ -19,21 +19,21 @@ UNUSED_FOLDERS = ("bin", "boto3", "boto3-*", "s3transfer", "s3transfer-*", "prop
 
 
 def pip_options(target: Target) -> list[str]:
-    """Options that make pip choose for the node instead of this machine."""
+    """Return the options that make pip select wheels for the node, not for this machine."""
     platforms = [f"--platform={each}_{target.machine}" for each in PLATFORMS]
     python = f"--python-version={target.distribution.python_version}"
     return [*platforms, python, "--implementation=cp", "--only-binary=:all:"]
 
 
 def build(checkout: Checkout, target: Target) -> Path:
-    """Return the folder with the libraries, building it when its inputs changed.
+    """Return the directory with the libraries, rebuilding it if its inputs changed.
 
     Args:
         checkout: the sources.
-        target: whose Python and processor they are for.
+        target: determines their Python version and architecture.
 
     Raises:
-        PackagingError: pip could not install what the lock names.
+        PackagingError: pip could not install the locked versions.
     """
     here = Path(__file__).parent
     inputs = [checkout.lock, aws_models.OPERATIONS, here / "aws_models.py", Path(__file__)]

@@ -21,7 +21,7 @@ def write(checkout: Checkout) -> None:
     """Resolve the project's dependencies for a node and write the lock.
 
     Raises:
-        PackagingError: pip found no set of wheels, or one of another version for some target.
+        PackagingError: pip found no set of wheels, or different versions for some target.
     """
     project = tomllib.loads((checkout.root / "pyproject.toml").read_text(encoding="utf-8"))
     dependencies: list[str] = project["project"]["dependencies"]

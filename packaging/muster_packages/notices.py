@@ -33,7 +33,7 @@ CLASSIFIER = "License :: OSI Approved :: "
 
 
 def text(libraries: Path) -> str:
-    """Return the notice for a folder of installed libraries."""
+    """Return the notice for a directory of installed libraries."""
     entries = [HEADER]
     for metadata in sorted(libraries.glob("*.dist-info/METADATA")):
         told = HeaderParser().parsestr(metadata.read_text(encoding="utf-8"))
@@ -46,7 +46,7 @@ def text(libraries: Path) -> str:
 
 
 def inside(folder: Path, library: str) -> Iterator[str]:
-    """Yield lines on what was compiled into a library, the parts of the same terms together.
+    """Yield lines that list the components compiled into a library, grouped by licence.
 
     Args:
         folder: the library's dist-info.
@@ -81,7 +81,7 @@ def inside(folder: Path, library: str) -> Iterator[str]:
 
 
 def terms(told: Message) -> str:
-    """Return the licence as the metadata names it, however old its form."""
+    """Return the licence named in the metadata, in its current or a legacy format."""
     if expression := told["License-Expression"]:
         return str(expression)
     if (short := told["License"]) and "\n" not in short and short not in VAGUE:

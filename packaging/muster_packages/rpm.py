@@ -25,14 +25,14 @@ OWNED = (
 
 
 def build(checkout: Checkout, target: Target | None = None) -> Path:
-    """Build dist/muster-VERSION-1.el8.x86_64.rpm, unless its inputs are those of the one there.
+    """Build dist/muster-VERSION-1.el8.x86_64.rpm, unless it is up to date.
 
     Args:
         checkout: the sources.
-        target: what it is for; without it RHEL 8 and 9 on this machine's processor.
+        target: the build target; by default RHEL 8 and 9 on this machine's architecture.
 
     Raises:
-        PackagingError: rpmbuild is missing or refused.
+        PackagingError: rpmbuild is missing or failed.
     """
     target = target or Target(RHEL_8)
     release = f"1.{target.distribution.name}"
@@ -55,7 +55,7 @@ def build(checkout: Checkout, target: Target | None = None) -> Path:
 
 
 def bundled(lock: Path) -> str:
-    """Return the line that declares what is bundled, so that a flaw in a library finds it."""
+    """Return the `Provides` line for the bundled libraries, for vulnerability tracking."""
     names = [line.split(" ")[0].partition("==") for line in lock.read_text("utf-8").splitlines()]
     kept = [
         (name, version)

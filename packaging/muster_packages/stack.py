@@ -41,10 +41,10 @@ def write(root: Path) -> Path:
 
 
 def filled(template: str, name: str, policy: Json) -> str:
-    """Return the template with the policy of this name between its marks.
+    """Return the template with the named policy between its markers.
 
     Raises:
-        PackagingError: the marks are not there once each, in order.
+        PackagingError: the markers do not appear exactly once each, in order.
     """
     first, last = f"# {name} begins (make stack)", f"# {name} ends"
     before, begin, rest = template.partition(first)

@@ -97,7 +97,7 @@ Version: {version}
 
 
 def stage(checkout: Checkout, target: Path, wanted: Target) -> None:
-    """Make the whole tree under `target`, which is replaced."""
+    """Stage the whole tree under `target`, which is replaced."""
     distribution = wanted.distribution
     shutil.rmtree(target, ignore_errors=True)
     bundled = libraries.build(checkout, wanted)
@@ -138,7 +138,7 @@ def stage(checkout: Checkout, target: Path, wanted: Target) -> None:
 
 
 def normalise(target: Path, epoch: int) -> None:
-    """Give every folder, file and link its mode and date: the same sources, the same package."""
+    """Set the mode and date of every directory, file and link, for a reproducible package."""
     for path in walk(target):
         if not path.is_symlink():
             program = path.is_dir() or _is_program(path)

@@ -7,14 +7,14 @@ from pathlib import Path
 
 @dataclass(frozen=True)
 class Unpacked:
-    """A package file, the tree it installs, its control files."""
+    """A package file, the tree that it installs, and its control files."""
 
     package: Path
     tree: Path
     control: Path
 
     def at(self, path: str) -> Path:
-        """Return where an installed path lies below the unpacked tree."""
+        """Return the location of an installed path in the unpacked tree."""
         return self.tree / path.removeprefix("/")
 
     @property

@@ -6,7 +6,7 @@ from muster_pages.catalogue import PAGES, ROOT
 
 
 def main() -> int:
-    """Write what changed, and say so."""
+    """Write the pages that changed, and report them."""
     for name, page in PAGES.items():
         path, text = ROOT / name, page()
         if not path.exists() or path.read_text(encoding="utf-8") != text:

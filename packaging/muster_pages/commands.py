@@ -20,7 +20,7 @@ def verbs() -> dict[str, argparse.ArgumentParser]:
 
 
 def actions(parser: argparse.ArgumentParser) -> Iterator[argparse.Action]:
-    """Yield the options and arguments of a parser and of the steps below it."""
+    """Yield the options and arguments of a parser and of its subcommands."""
     for action in parser._actions:  # argparse has no other list of them
         if isinstance(action, argparse._SubParsersAction):
             for step in action.choices.values():

@@ -15,19 +15,19 @@ DATE = "December 25, 2026"  # of the last change to what the pages say
 
 
 def muster() -> str:
-    """Return the page of the client."""
+    """Return the client's manual page."""
     commands = "\n\n".join(f"### {name}\n\n{_described(each)}" for name, each in verbs().items())
     body = _prose("muster").replace("## COMMANDS\n", f"## COMMANDS\n\n{commands}\n")
     return _page("muster", 1, "control a Pacemaker cluster on EC2", body)
 
 
 def musterd() -> str:
-    """Return the page of the daemon."""
+    """Return the daemon's manual page."""
     return _page("musterd", 8, "form and maintain a Pacemaker cluster on EC2", _prose("musterd"))
 
 
 def fence_muster() -> str:
-    """Return the page of the fence agent."""
+    """Return the fence agent's manual page."""
     options = "\n\n".join(
         f"`{', '.join(each.flags)}` (`{each.name}=`)\n:   {each.help}" for each in PARAMETERS
     )
@@ -36,7 +36,7 @@ def fence_muster() -> str:
 
 
 def configuration() -> str:
-    """Return the page of the spec."""
+    """Return the spec's manual page."""
     text = (ROOT / "docs" / "configuration.md").read_text(encoding="utf-8")
     body = f"## DESCRIPTION\n{text.partition(chr(10))[2]}\n{_prose('muster.toml')}"
     return _page("muster.toml", 5, "cluster specification for muster", body)

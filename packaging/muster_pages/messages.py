@@ -17,7 +17,7 @@ def catalogue() -> dict[str, Message]:
     """Load every module of the catalogue; return the message's name in the source -> message.
 
     Raises:
-        ValueError: two messages have one name.
+        ValueError: two messages have the same name.
     """
     found: dict[str, Message] = {}
     for module in pkgutil.walk_packages(messages.__path__, f"{messages.__name__}."):
@@ -41,7 +41,7 @@ def _entry(message: Message) -> str:
 
 
 def plain(text: str) -> str:
-    """Keep Markdown from reading a wording; what stands in backquotes is code already."""
+    """Escape Markdown in a message's text, except inside code spans."""
     parts = text.split("`")
     parts[::2] = [part.replace("*", r"\*").replace("<", r"\<") for part in parts[::2]]
     return "`".join(parts)

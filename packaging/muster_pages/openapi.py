@@ -13,7 +13,7 @@ _SCHEMAS = "#/components/schemas/{model}"
 
 
 def page() -> str:
-    """Return the text of the description's file."""
+    """Return the text of the OpenAPI file."""
     return json.dumps(document(ROUTES), indent=2) + "\n"
 
 

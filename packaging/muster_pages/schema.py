@@ -40,7 +40,7 @@ def status_schema() -> str:
 
 
 def spoken_of(schema: Schema, key: str) -> Schema:
-    """Return what a property's schema says for people."""
+    """Return the description from a property's schema."""
     return {"description": schema["properties"][key]["description"]}
 
 

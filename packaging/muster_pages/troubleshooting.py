@@ -16,12 +16,12 @@ _CAPITALS = {"free": "NAME", "member": "NODE", "first": "NODE"}
 
 
 class Section(NamedTuple):
-    """A part of the page.
+    """A section of the page.
 
     Attributes:
         title: the heading.
-        shown: when people see these messages.
-        entries: code of the message -> what to add to its cure, "" for nothing.
+        shown: when these messages appear.
+        entries: message code -> a note to add to its fix, or "".
     """
 
     title: str

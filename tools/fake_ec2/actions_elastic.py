@@ -27,7 +27,7 @@ async def allocate_address(request: Request) -> Answer:
 
 
 async def describe_account_attributes(request: Request) -> Answer:
-    """DescribeAccountAttributes: the quota of elastic addresses."""
+    """DescribeAccountAttributes: the Elastic IP quota."""
     most = str(request.estate.most_elastic)
     shape = {"AttributeName": "vpc-max-elastic-ips", "AttributeValues": [{"AttributeValue": most}]}
     return {"AccountAttributes": [shape]}

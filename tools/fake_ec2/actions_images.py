@@ -25,7 +25,7 @@ _STAGES = (
 
 
 async def import_snapshot(request: Request) -> Answer:
-    """ImportSnapshot: the role must exist at once, whether the disk does shows later."""
+    """ImportSnapshot: a missing role fails at once, a missing disk only later."""
     params = request.params
     role = params.get("RoleName", IMPORT_ROLE)
     if not await request.services.has_role(role):
@@ -66,7 +66,7 @@ async def import_snapshot(request: Request) -> Answer:
 
 
 async def describe_import_snapshot_tasks(request: Request) -> Answer:
-    """DescribeImportSnapshotTasks: a finished import has made its snapshot."""
+    """DescribeImportSnapshotTasks: a finished import has created its snapshot."""
     _advance(request.estate)
     tasks = request.estate.imports
     named = request.params.get("ImportTaskIds", [])
@@ -78,7 +78,7 @@ async def describe_import_snapshot_tasks(request: Request) -> Answer:
 
 
 async def cancel_import_task(request: Request) -> Answer:
-    """CancelImportTask: only one that is under way."""
+    """CancelImportTask: only for a task in progress."""
     _advance(request.estate)
     task = request.estate.imports.get(request.params.get("ImportTaskId", ""))
     if task is None or task.snapshot_id is not None or task.cancelled:
@@ -160,7 +160,7 @@ async def register_image(request: Request) -> Answer:
 
 
 async def deregister_image(request: Request) -> Answer:
-    """DeregisterImage: the snapshot stays unless it is to go too."""
+    """DeregisterImage: the snapshot is kept unless its deletion is requested."""
     params, estate = request.params, request.estate
     image = _image(estate, params["ImageId"])
     estate.images = {k: v for k, v in estate.images.items() if k != image.image_id}
@@ -174,7 +174,7 @@ async def deregister_image(request: Request) -> Answer:
 
 
 async def describe_images(request: Request) -> Answer:
-    """DescribeImages: what instances can be launched from."""
+    """DescribeImages: the images that instances can be launched from."""
     params, images = request.params, request.seen.images
     named = [_image(request.seen, i) for i in params.get("ImageIds", [])]
     fields: dict[str, Values[Image]] = {

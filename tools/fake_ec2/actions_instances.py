@@ -68,7 +68,7 @@ async def describe_instance_status(request: Request) -> Answer:
 
 
 async def stop_instances(request: Request) -> Answer:
-    """StopInstances: only SkipOsShutdown spares the wait for a hung guest.
+    """StopInstances: only SkipOsShutdown avoids the wait for a hung guest.
 
     That Xen types refuse it is inferred from TerminateInstances (kubernetes/kops, PR 17675).
     """
@@ -93,7 +93,7 @@ async def start_instances(request: Request) -> Answer:
 
 
 async def reboot_instances(request: Request) -> Answer:
-    """RebootInstances: the answer says only that it was accepted."""
+    """RebootInstances: the response only confirms that it was accepted."""
     _change(request, "rebooted", request.lifecycle.reboot)
     return {}
 
@@ -105,7 +105,7 @@ async def terminate_instances(request: Request) -> Answer:
 
 
 async def describe_spot_instance_requests(request: Request) -> Answer:
-    """DescribeSpotInstanceRequests: those that were fulfilled."""
+    """DescribeSpotInstanceRequests: the fulfilled requests."""
     params = request.params
     pairs = [(one.spot, one) for one in request.seen.instances.values() if one.spot is not None]
     fields: dict[str, Values[tuple[SpotRequest, Instance]]] = {

@@ -28,7 +28,7 @@ async def describe_network_interfaces(request: Request) -> Answer:
 
 
 async def assign_private_ip_addresses(request: Request) -> Answer:
-    """AssignPrivateIpAddresses: the port of who loses an address closes before the other opens."""
+    """AssignPrivateIpAddresses: the old holder's port closes before the new one's opens."""
     params = request.params
     owner, interface = request.estate.interface(params["NetworkInterfaceId"])
     named = [launching.ipv4(a, "privateIpAddress") for a in params.get("PrivateIpAddresses", [])]
@@ -103,7 +103,7 @@ async def modify_instance_attribute(request: Request) -> Answer:
 
 
 async def describe_instance_attribute(request: Request) -> Answer:
-    """DescribeInstanceAttribute: one attribute a call."""
+    """DescribeInstanceAttribute: one attribute per call."""
     one = request.seen.instance(request.params["InstanceId"])
     behavior = "terminate" if one.shutdown_terminates else "stop"
     user_data = base64.b64encode(one.user_data or b"").decode()
@@ -133,7 +133,7 @@ async def modify_network_interface_attribute(request: Request) -> Answer:
 
 
 async def modify_instance_metadata_options(request: Request) -> Answer:
-    """ModifyInstanceMetadataOptions: in force at once."""
+    """ModifyInstanceMetadataOptions: takes effect at once."""
     one = request.estate.instance(request.params["InstanceId"])
     wanted = launching.metadata_options(request.params, one.metadata)
     launching.check_tags(one.tags, wanted)

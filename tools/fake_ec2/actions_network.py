@@ -98,7 +98,7 @@ async def create_route(request: Request) -> Answer:
 
 
 async def replace_route(request: Request) -> Answer:
-    """ReplaceRoute: the route must be there."""
+    """ReplaceRoute: the route must exist."""
     table, block = _route_of(request)
     target = _route_target(request.estate, request.params)
     route = _existing(table, block)

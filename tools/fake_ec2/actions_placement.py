@@ -64,7 +64,7 @@ def _shape(group: PlacementGroup) -> views.Shape:
 
 
 async def describe_instance_types(request: Request) -> Answer:
-    """DescribeInstanceTypes: those that are named, whichever they are."""
+    """DescribeInstanceTypes: describes any type that is named."""
     params = request.params
     named = [*params.get("InstanceTypes", [])]
     for each in params.get("Filters", []):

@@ -12,7 +12,7 @@ from .request import Action, Request
 
 
 async def create_tags(request: Request) -> Answer:
-    """CreateTags: a key that is there is overwritten. All resources must exist."""
+    """CreateTags: an existing key is overwritten. All resources must exist."""
     new = {tag["Key"]: tag.get("Value", "") for tag in request.params["Tags"]}
     named = request.params["Resources"]
     resources = [_tags(request.estate, each) for each in named]
@@ -26,7 +26,7 @@ async def create_tags(request: Request) -> Answer:
 
 
 async def delete_tags(request: Request) -> Answer:
-    """DeleteTags: with a value only if it is the tag's; without any tag named, all of them."""
+    """DeleteTags: a given value must match; if no tag is named, all are deleted."""
     wanted = request.params.get("Tags")
     for tags in [_tags(request.estate, each) for each in request.params["Resources"]]:
         if wanted is None:

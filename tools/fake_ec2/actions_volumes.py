@@ -21,7 +21,7 @@ _IOPS_PER_GIB = {"io1": 50, "io2": 1000}
 async def create_volume(request: Request) -> Answer:
     """CreateVolume: `creating` at first (EBS user guide, "Volume state").
 
-    Without permission for its KMS key, the volume vanishes then, and no answer tells so
+    Without permission for its KMS key, the volume then vanishes without any error
     (kubernetes/kubernetes pull 48936).
     """
     params, estate = request.params, request.estate
@@ -87,7 +87,7 @@ def _made_before(estate: Estate, token: str, params: Params) -> Volume:
 
 
 async def delete_volume(request: Request) -> Answer:
-    """DeleteVolume: only one that is attached to nothing."""
+    """DeleteVolume: only for an unattached volume."""
     volume = _volume(request.estate, request.params["VolumeId"])
     if volume.attachments:
         first = next(iter(volume.attachments))

@@ -18,13 +18,13 @@ from .model import ElasticAddress, Instance, Interface
 def assign(
     estate: Estate, interface: Interface, addresses: Sequence[IPv4Address], *, reassign: bool
 ) -> list[Instance]:
-    """Give secondary addresses to an interface, taking them from others if that is allowed.
+    """Assign secondary addresses to an interface, reassigning them from others if allowed.
 
     Returns:
         The instances that lost an address.
 
     Raises:
-        AwsError: an address is outside the subnet, another interface's primary, or somebody's
+        AwsError: an address is outside the subnet, is another interface's primary, or is in use
             while reassignment is not allowed. Nothing is changed then.
     """
     subnet = estate.subnets[interface.subnet_id]
@@ -66,10 +66,10 @@ def assign(
 
 
 def free_addresses(estate: Estate, interface: Interface, count: int) -> list[IPv4Address]:
-    """So many addresses that nobody has, for a call that names none.
+    """Return `count` unused addresses, for a call that names none.
 
     Raises:
-        AwsError: the subnet has not as many.
+        AwsError: the subnet has too few.
     """
     block = estate.subnets[interface.subnet_id].block
     last = block.num_addresses - 1
@@ -87,7 +87,7 @@ def free_addresses(estate: Estate, interface: Interface, count: int) -> list[IPv
 
 
 def unassign(estate: Estate, interface: Interface, addresses: Sequence[IPv4Address]) -> None:
-    """Take secondary addresses from an interface, and their elastic addresses with them.
+    """Remove secondary addresses from an interface, and disassociate their Elastic IPs.
 
     Raises:
         AwsError: one of them is not a secondary address of it. Nothing is changed then.
@@ -106,10 +106,10 @@ def unassign(estate: Estate, interface: Interface, addresses: Sequence[IPv4Addre
 
 
 def allocate(estate: Estate, wanted: IPv4Address | None, tags: dict[str, str]) -> ElasticAddress:
-    """A new elastic address, the lowest free one unless one is wanted.
+    """Allocate an Elastic IP: the requested one, or else the lowest free one.
 
     Raises:
-        AwsError: the pool has not got it.
+        AwsError: it is not available in the pool.
     """
     taken = {elastic.public for elastic in estate.elastic.values()}
     pool = islice(estate.layout.elastic, 10, estate.layout.elastic.num_addresses - 1)
@@ -125,7 +125,7 @@ def allocate(estate: Estate, wanted: IPv4Address | None, tags: dict[str, str]) -
 
 
 def release(estate: Estate, elastic: ElasticAddress) -> None:
-    """Give an elastic address back.
+    """Release an Elastic IP.
 
     Raises:
         AwsError: it is associated.
@@ -144,16 +144,17 @@ def associate(
     *,
     reassociate: bool,
 ) -> str:
-    """Let an elastic address stand for a private one, the primary unless another is named.
+    """Associate an Elastic IP with a private address, by default the primary one.
 
-    Doing it twice gives the same association. What stood for the private address before is freed.
+    Repeating the call returns the same association. The private address's previous Elastic IP is
+    disassociated.
 
     Returns:
         The association's id.
 
     Raises:
-        AwsError: the interface has no such address, or the elastic address stands for another one
-            while that is not allowed to change.
+        AwsError: the interface has no such address, or the Elastic IP is associated elsewhere
+            and reassociation is not allowed.
     """
     target = private or interface.primary
     if target not in interface.addresses:
@@ -178,7 +179,7 @@ def associate(
 
 
 def disassociate(estate: Estate, elastic: ElasticAddress) -> None:
-    """Let an elastic address stand for nothing; it stays allocated."""
+    """Disassociate an Elastic IP; it stays allocated."""
     _release(elastic)
     estate.changed()
 

@@ -29,7 +29,7 @@ class GroupMember:
 
 
 class AutoScaling:
-    """Answers for every group.
+    """Handles the requests for all groups.
 
     Attributes:
         members: by instance id.
@@ -39,10 +39,10 @@ class AutoScaling:
         self.members: dict[str, GroupMember] = {}
 
     def answer(self, action: str, form: Mapping[str, str]) -> web.Response:
-        """Answer one request.
+        """Handle one request.
 
         Raises:
-            AwsError: the service refuses it, or is asked for something that is not here.
+            AwsError: the request is rejected, or needs something that does not exist here.
         """
         match action:
             case "DescribeAutoScalingInstances":

@@ -15,13 +15,13 @@ class Call:
     """One request.
 
     Attributes:
-        at: when it was answered.
+        at: the time of the response.
         caller: instance id, `admin`, or `unknown`.
         service: `ec2`, `imds`, `sts`, `secretsmanager`, `s3`, `iam`.
         action: API action, or method and path for IMDS.
-        outcome: `ok`, an error code, an HTTP status, or what a fault did (`hang`).
-        seconds: how long the answer took.
-        detail: what the call was about: ids and addresses, never a secret.
+        outcome: `ok`, an error code, an HTTP status, or a fault's effect (`hang`).
+        seconds: the response time.
+        detail: the call's subject: ids and addresses, never a secret.
     """
 
     at: datetime
@@ -33,25 +33,25 @@ class Call:
     detail: str = ""
 
     def as_json(self) -> dict[str, object]:
-        """The call with its time in ISO form, for the control socket."""
+        """Return the call with its time in ISO format, for the control socket."""
         return asdict(self) | {"at": self.at.isoformat()}
 
 
 class CallLog:
-    """The last calls in order, and who wants to hear of each."""
+    """The most recent calls in order, and their listeners."""
 
     def __init__(self) -> None:
         self._calls: deque[Call] = deque(maxlen=KEPT)
         self._listeners: list[Callable[[Call], None]] = []
 
     def add(self, call: Call) -> None:
-        """Record one."""
+        """Record a call."""
         self._calls.append(call)
         for listener in self._listeners:
             listener(call)
 
     def listen(self, listener: Callable[[Call], None]) -> None:
-        """Have the listener called with each call from now on."""
+        """Register a listener for all future calls."""
         self._listeners.append(listener)
 
     def list(
@@ -61,7 +61,7 @@ class CallLog:
         action: str | None = None,
         caller: str | None = None,
     ) -> list[Call]:
-        """The calls that match what is given, oldest first."""
+        """Return the calls that match the given filters, oldest first."""
         return [
             call
             for call in self._calls

@@ -26,7 +26,7 @@ _STATISTICS: dict[str, Callable[[list[float]], float]] = {
 
 @dataclass(frozen=True)
 class Datum:
-    """One value; `at` is its arrival in seconds since 1970."""
+    """One value; `at` is its arrival as Unix time."""
 
     namespace: str
     name: str
@@ -43,7 +43,7 @@ class Metrics:
         self.data: list[Datum] = []
 
     def answer(self, action: str, form: Mapping[str, str]) -> web.Response:
-        """Answer one of `ACTIONS`. Raises AwsError."""
+        """Handle one of `ACTIONS`. Raises AwsError."""
         try:
             result = self._put(form) if action == "PutMetricData" else self._statistics(form)
         except KeyError as error:

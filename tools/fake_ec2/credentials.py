@@ -37,12 +37,12 @@ class Keys:
 
 @dataclass(frozen=True)
 class Caller:
-    """Who signed a request.
+    """The signer of a request.
 
     Attributes:
         name: instance id, or `admin`.
-        role: of the instance; None for the administrator.
-        delivery: version of IMDS that the keys were read with (condition key ec2:RoleDelivery).
+        role: the instance's role; None for the administrator.
+        delivery: the IMDS version that the keys were read with (condition key ec2:RoleDelivery).
     """
 
     name: str
@@ -52,7 +52,7 @@ class Caller:
 
 @dataclass(frozen=True)
 class Signature:
-    """What an Authorization header says: key id, region and service it was signed for."""
+    """The key id, region and service of an Authorization header."""
 
     access_key: str
     region: str
@@ -60,11 +60,11 @@ class Signature:
 
 
 class UnknownKeyError(Exception):
-    """The key is nobody's, or its session token is not the one that was handed out."""
+    """The key is unknown, or its session token does not match."""
 
 
 class ExpiredKeyError(Exception):
-    """The key was good once."""
+    """The key has expired."""
 
 
 def signature(headers: Mapping[str, str], query: Mapping[str, str]) -> Signature | None:
@@ -76,11 +76,11 @@ def signature(headers: Mapping[str, str], query: Mapping[str, str]) -> Signature
 
 
 class Credentials:
-    """All keys the region knows.
+    """All keys that the region knows.
 
     Args:
-        clock: the region's time of day.
-        seconds: how long a role's keys are good.
+        clock: the region's wall clock.
+        seconds: the lifetime of a role's keys.
     """
 
     def __init__(self, clock: Clock, seconds: float) -> None:
@@ -90,7 +90,7 @@ class Credentials:
         self._current: dict[tuple[str, str], str] = {}
 
     def of_instance(self, instance_id: str, role: str, delivery: str = "2.0") -> Keys:
-        """The instance's keys, fresh ones when the last are about to end."""
+        """Return the instance's keys, renewing them shortly before they expire."""
         now = self._clock()
         current = self._keys.get(self._current.get((instance_id, delivery), ""))
         margin = min(RENEW_BEFORE, self._life / 4)
@@ -112,11 +112,11 @@ class Credentials:
         return keys
 
     def caller(self, access_key: str, token: str | None) -> Caller:
-        """Whose key this is.
+        """Return the owner of a key.
 
         Raises:
-            UnknownKeyError: nobody's.
-            ExpiredKeyError: the key has ended.
+            UnknownKeyError: the key is unknown.
+            ExpiredKeyError: the key has expired.
         """
         if access_key == ADMIN_KEY:
             return Caller(ADMIN)

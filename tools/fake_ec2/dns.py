@@ -34,11 +34,11 @@ _PUBLIC_NAME = re.compile(r"ec2-(\d+)-(\d+)-(\d+)-(\d+)\.")
 
 
 class Resolver:
-    """Answers over UDP and TCP.
+    """A DNS server for UDP and TCP.
 
     Args:
-        estate: whose instances have names.
-        hosted: what a hosted zone has for a name, in lower case without its final dot.
+        estate: provides the instances' names.
+        hosted: looks up a name (lower case, without its final dot) in the hosted zones.
     """
 
     def __init__(self, estate: Estate, hosted: Callable[[str], Answer | None]) -> None:
@@ -75,14 +75,14 @@ class Resolver:
                 return bound
 
     async def stop(self) -> None:
-        """Give the port back."""
+        """Release the port."""
         await self._datagrams.close()
         if self._server is not None:
             self._server.close()
             await self._server.wait_closed()
 
     def reply(self, wire: bytes) -> bytes | None:
-        """The answer to one query in wire form; None for what is no query."""
+        """Return the response to one query in wire format; None if it is not a query."""
         try:
             query = dns.message.from_wire(wire)
         except (dns.exception.DNSException, ValueError):
@@ -106,7 +106,7 @@ class Resolver:
         return response.to_wire()
 
     def address(self, name: str) -> IPv4Address | None:
-        """The IPv4 address of a name in lower case without its final dot, if it has one."""
+        """Return the IPv4 address, if any, of a lower-case name without its final dot."""
         layout = self._estate.layout
         if name == "amazonaws.com" or name.endswith(".amazonaws.com"):
             public = _PUBLIC_NAME.match(name)

@@ -44,13 +44,13 @@ _OF_INTERFACES = ("AssociateAddress", "CreateRoute", "ReplaceRoute")
 
 
 class Ec2:
-    """EC2's actions over one estate.
+    """EC2's actions on one estate.
 
     Args:
-        estate: what there is.
-        lifecycle: moves instances.
-        permissions: who may do what.
-        services: S3 and IAM, which imports ask.
+        estate: the region's resources.
+        lifecycle: changes instance states.
+        permissions: authorizes calls.
+        services: S3 and IAM, which imports use.
     """
 
     def __init__(
@@ -68,10 +68,10 @@ class Ec2:
     async def answer(
         self, action: str, form: Mapping[str, str], caller: Caller, effect: Effect
     ) -> bytes:
-        """Do one action.
+        """Run one action.
 
         Raises:
-            AwsError: it is refused; a dry run always is, with `DryRunOperation` if it would do.
+            AwsError: it is rejected. A dry run that would succeed raises `DryRunOperation`.
         """
         params = parse(action, form)
         handle = ACTIONS.get(action)
@@ -112,7 +112,7 @@ class Ec2:
 
 
 def subject(form: Mapping[str, str]) -> str:
-    """What a call is about, for the log: ids, addresses, flags and filter names, no user data."""
+    """Return a call's subject for the log: ids, addresses, flags, filter names; no user data."""
     flags = ("Force", "SkipOsShutdown", "Hibernate", "DryRun")
     told = ("Id", "Address", "PublicIp", "DestinationCidrBlock", *flags)
     return " ".join(

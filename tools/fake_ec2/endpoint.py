@@ -56,15 +56,15 @@ _EXPIRED_KEY = {
 
 @dataclass(frozen=True)
 class Incoming:
-    """One request, read.
+    """One parsed request.
 
     Attributes:
-        service: it was signed or addressed for.
-        action: by name; for S3 the method and path.
+        service: the service that it was signed for or addressed to.
+        action: its name; for S3 the method and path.
         form: parameters of the query protocol.
-        body: as it came.
-        caller: None when the key is not known.
-        refusal: what to answer then.
+        body: the raw body.
+        caller: None if the key is unknown.
+        refusal: the error to return in that case.
     """
 
     service: str
@@ -79,12 +79,12 @@ class Endpoint:
     """One HTTP handler for every AWS host name.
 
     Args:
-        estate: for clock and region.
-        ec2: our own model.
-        credentials: whose key is whose.
-        services: those that are not EC2.
-        faults: rules that may hit a request.
-        calls: where requests are recorded.
+        estate: provides the clock and the region.
+        ec2: the EC2 model.
+        credentials: maps keys to callers.
+        services: the services other than EC2.
+        faults: rules that may match a request.
+        calls: the call log.
     """
 
     def __init__(
@@ -106,7 +106,7 @@ class Endpoint:
         self.transports: WeakSet[asyncio.Transport] = WeakSet()
 
     async def handle(self, request: web.Request) -> web.StreamResponse:
-        """Answer one request."""
+        """Handle one request."""
         started = time.monotonic()
         if request.transport is not None:
             self.transports.add(request.transport)

@@ -2,11 +2,11 @@
 
 
 class AwsError(Exception):
-    """An answer that is an error: code, sentence and HTTP status as AWS gives them.
+    """An error response, with AWS's code, message and HTTP status.
 
     Attributes:
         code: AWS's name of the error, such as `InvalidInstanceID.NotFound`.
-        message: the sentence for the caller.
+        message: the message for the caller.
         status: HTTP status.
     """
 
@@ -18,7 +18,7 @@ class AwsError(Exception):
 
 
 def reused_token() -> AwsError:
-    """The error for a client token that came with other parameters before.
+    """Return the error for a client token that was used with different parameters.
 
     Source: EC2 API reference, "Ensuring idempotency".
     """
@@ -30,7 +30,7 @@ def reused_token() -> AwsError:
 
 
 def invalid_value(value: object, parameter: str) -> AwsError:
-    """The error for a parameter whose value makes no sense."""
+    """Return the error for an invalid parameter value."""
     return AwsError(
         "InvalidParameterValue", f"Value ({value}) for parameter {parameter} is invalid."
     )

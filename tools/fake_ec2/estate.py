@@ -45,18 +45,18 @@ HISTORY_STATES = 500
 
 
 def utc_now() -> datetime:
-    """The clock used unless a test brings another."""
+    """Return the current time; this is the default clock, which tests may replace."""
     return datetime.now(UTC)
 
 
 def new_id(prefix: str) -> str:
-    """An id in EC2's long form: prefix, dash, 17 hexadecimal digits."""
+    """Return an id in EC2's long format: prefix, dash, 17 hexadecimal digits."""
     return f"{prefix}-{secrets.token_hex(9)[:17]}"
 
 
 @dataclass(frozen=True)
 class Launch:
-    """One RunInstances call, checked for form but not yet against the estate."""
+    """One RunInstances call, checked for syntax but not yet against the estate."""
 
     image_id: str
     minimum: int = 1
@@ -87,12 +87,12 @@ class Launch:
 
 
 class Estate:
-    """The region's memory. Every change is followed by `changed()`, which keeps the past readable.
+    """The region's state. Every change is followed by `changed()`, which keeps a history.
 
     Args:
         region: such as `eu-west-1`.
-        layout: addresses and blocks.
-        clock: where the time of day comes from.
+        layout: addresses and CIDR blocks.
+        clock: the wall clock.
         import_seconds: how long the import of a disk takes.
         volume_seconds: how long a new volume is `creating`.
     """
@@ -146,7 +146,7 @@ class Estate:
         self.changed()
 
     def changed(self) -> None:
-        """Remember this state, so that a lagging answer can be served from it."""
+        """Save a snapshot of the state, from which stale responses can be served."""
         now = self.clock()
         past = copy.copy(self)
         past.instances = copy.deepcopy(self.instances)
@@ -160,7 +160,7 @@ class Estate:
             self._past.popleft()
 
     def as_of(self, seconds: float) -> "Estate":
-        """The estate as it was so many seconds ago (its oldest remembered state at worst)."""
+        """Return the estate as it was `seconds` ago, or else its oldest snapshot."""
         now = self.clock()
         for when, past in reversed(self._past):
             if (now - when).total_seconds() >= seconds:
@@ -168,10 +168,10 @@ class Estate:
         return self._past[0][1]
 
     def without(self, hidden: Iterable[str]) -> "Estate":
-        """The estate as an answer that leaves these instances out would show it.
+        """Return the estate without these instances.
 
         Args:
-            hidden: ids or shell patterns of ids; `*` makes the answer empty.
+            hidden: ids or shell patterns of ids; `*` hides all.
         """
         patterns = tuple(hidden)
         partial = copy.copy(self)
@@ -183,7 +183,7 @@ class Estate:
         return partial
 
     def instance(self, instance_id: str) -> Instance:
-        """The instance of that id.
+        """Return the instance with that id.
 
         Raises:
             AwsError: the id is malformed or unknown.
@@ -198,18 +198,19 @@ class Estate:
         return found
 
     def interfaces(self) -> Iterator[tuple[Instance, Interface]]:
-        """Every interface with the instance that it belongs to."""
+        """Return every interface with its instance."""
         for instance in self.instances.values():
             if instance.interface is not None:
                 yield instance, instance.interface
                 yield from ((instance, other) for other in instance.others)
 
     def only_interface(self, instance_id: str) -> Interface:
-        """The interface that a call means by naming its instance.
+        """Return the interface for a call that names only its instance.
 
         Raises:
-            AwsError: the instance has none any more, or several: EC2 does not choose the primary
-                one (resource-agents pull request 1320 has its answer).
+            AwsError: the instance has none left, or has several: EC2 does not default to the
+                primary
+                one (resource-agents pull request 1320 shows its response).
         """
         one = self.instance(instance_id)
         if one.interface is None or not one.alive:
@@ -226,7 +227,7 @@ class Estate:
         return one.interface
 
     def attach_interface(self, instance_id: str) -> Interface:
-        """Give an instance one more interface in its subnet."""
+        """Add an interface to an instance, in its subnet."""
         one = self.instance(instance_id)
         other = self._new_interface(self.free_address(self.subnet(one.subnet_id)), one.subnet_id)
         one.others.append(other)
@@ -248,7 +249,7 @@ class Estate:
         )
 
     def interface(self, interface_id: str) -> tuple[Instance, Interface]:
-        """The interface of that id and its instance.
+        """Return the interface with that id, and its instance.
 
         Raises:
             AwsError: no such interface.
@@ -262,14 +263,14 @@ class Estate:
         )
 
     def holder(self, address: IPv4Address) -> tuple[Instance, Interface] | None:
-        """Which interface has the private address, primary or secondary."""
+        """Return the interface that has the private address, as primary or secondary."""
         for instance, interface in self.interfaces():
             if address in interface.addresses:
                 return instance, interface
         return None
 
     def subnet(self, subnet_id: str) -> Subnet:
-        """The subnet of that id.
+        """Return the subnet with that id.
 
         Raises:
             AwsError: no such subnet.
@@ -282,7 +283,7 @@ class Estate:
         return found
 
     def group(self, group_id: str) -> SecurityGroup:
-        """The security group of that id.
+        """Return the security group with that id.
 
         Raises:
             AwsError: no such group.
@@ -300,7 +301,7 @@ class Estate:
         return f"{self.region}.compute.internal"
 
     def free_address(self, subnet: Subnet) -> IPv4Address:
-        """The lowest free address of the subnet that is given out without being asked for.
+        """Return the subnet's lowest free address that can be assigned automatically.
 
         Raises:
             AwsError: the subnet is full.
@@ -316,13 +317,14 @@ class Estate:
         )
 
     def launch(self, launch: Launch) -> tuple[list[Instance], bool]:
-        """Make instances in `pending`; a repeated client token gives the first call's again.
+        """Create instances in `pending`; a repeated client token returns the original ones.
 
         Returns:
             The instances, and whether they are new.
 
         Raises:
-            AwsError: image, subnet or address is wrong, or the token was used for something else.
+            AwsError: the image, subnet or address is invalid, or the token was used for another
+                request.
         """
         if launch.client_token and launch.client_token in self.launches:
             first, instance_ids = self.launches[launch.client_token]
@@ -369,7 +371,7 @@ class Estate:
             )
 
     def check_free(self, address: IPv4Address, subnet: Subnet) -> None:
-        """Refuse an address that is outside the subnet, reserved, or somebody's.
+        """Reject an address that is outside the subnet, reserved, or in use.
 
         Raises:
             AwsError: with EC2's code for the case.
@@ -379,7 +381,7 @@ class Estate:
             raise AwsError("InvalidIPAddress.InUse", f"Address {address} is in use.")
 
     def check_inside(self, address: IPv4Address, subnet: Subnet) -> None:
-        """Refuse an address that the subnet cannot have: AWS keeps the first four and the last.
+        """Reject an address outside the usable range: AWS reserves the first four and the last.
 
         Raises:
             AwsError: with EC2's code for the case.

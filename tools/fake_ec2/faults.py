@@ -12,24 +12,24 @@ HANG_SECONDS = 600.0
 
 @dataclass(frozen=True)
 class Fault:
-    """One rule. Patterns are shell patterns, matched with case.
+    """One rule. Patterns are case-sensitive shell patterns.
 
     Attributes:
         action: API action such as `StopInstances` or `Describe*`; for IMDS the path from
             `/latest` on, such as `/latest/meta-data/tags/*`.
         service: `ec2`, `imds`, `secretsmanager`, `sts`, `s3`, `iam` or `*`.
         caller: instance id or `admin`.
-        code: the error code answered, such as `RequestLimitExceeded`.
-        status: its HTTP status; alone it gives an answer without a body that AWS would send.
-        message: its sentence.
-        probability: of a matching request to be hit, by the seeded generator.
+        code: the error code to return, such as `RequestLimitExceeded`.
+        status: its HTTP status; without a code, the response lacks the body that AWS would send.
+        message: its error message.
+        probability: the chance that a matching request is hit, from the seeded generator.
         delay: seconds before the request is handled.
-        hang: never answer.
-        count: hits after which the rule is spent; None for no end.
-        lag: reads answer with the state of so many seconds ago.
-        omit: instance ids, or patterns of them, that reads leave out; `*` empties the answer.
-        after: handle the request first, then answer with the fault: the effect happens, the
-            caller does not learn of it.
+        hang: never respond.
+        count: the number of hits after which the rule expires; None for no limit.
+        lag: reads return the state of this many seconds ago.
+        omit: instance ids, or patterns of them, that reads omit; `*` omits all.
+        after: handle the request first, then respond with the fault, so that it takes effect
+            without the caller's knowledge.
     """
 
     action: str = "*"
@@ -57,7 +57,7 @@ class Fault:
             raise ValueError(f"status must be an HTTP error, 400 to 599, not {self.status}")
 
     def matches(self, service: str, action: str, caller: str) -> bool:
-        """Whether a request is one of those this rule is about."""
+        """Return True if this rule matches a request."""
         return (
             fnmatchcase(service, self.service)
             and fnmatchcase(action, self.action)
@@ -67,7 +67,7 @@ class Fault:
 
 @dataclass(frozen=True)
 class Effect:
-    """What the rules that hit one request do to it together."""
+    """The combined effect of the rules that hit one request."""
 
     delay: float = 0.0
     hang: bool = False
@@ -80,7 +80,7 @@ class Effect:
 
     @property
     def refuses(self) -> bool:
-        """Whether the answer is an error."""
+        """True if the response is an error."""
         return self.code is not None or self.status is not None
 
 
@@ -92,10 +92,10 @@ class _Rule:
 
 @dataclass
 class Faults:
-    """The rules in force.
+    """The active rules.
 
     Args:
-        seed: of the generator that probabilities are drawn from.
+        seed: the random seed for the probabilities.
     """
 
     seed: int = 0
@@ -107,16 +107,16 @@ class Faults:
         self._released = asyncio.Event()
 
     def add(self, fault: Fault) -> int:
-        """Put a rule in force; the number returned ends it."""
+        """Activate a rule; return its number, for `clear`."""
         number, self._next = self._next, self._next + 1
         self._rules[number] = _Rule(fault)
         return number
 
     def clear(self, number: int | None = None) -> None:
-        """End one rule or all, and let go of requests that hang.
+        """Remove one rule or all, and release hanging requests.
 
         Raises:
-            KeyError: no rule of that number.
+            KeyError: no rule has that number.
         """
         if number is None:
             self._rules.clear()
@@ -126,11 +126,11 @@ class Faults:
         self._released = asyncio.Event()
 
     def list(self) -> dict[int, tuple[Fault, int]]:
-        """The rules in force with how often each has hit."""
+        """Return the active rules with their hit counts."""
         return {number: (rule.fault, rule.hits) for number, rule in self._rules.items()}
 
     def draw(self, service: str, action: str, caller: str) -> Effect:
-        """What befalls one request. Rules that are spent by it are removed."""
+        """Return the effect on one request, and remove the rules that it exhausts."""
         hit: list[Fault] = []
         for number, rule in list(self._rules.items()):
             fault = rule.fault
@@ -145,7 +145,7 @@ class Faults:
         return _together(hit)
 
     async def hang(self) -> None:
-        """Return when the rules change in a way that lets hanging requests go, or at last."""
+        """Block until a rule change releases hanging requests, or until a timeout."""
         released = self._released
         try:
             async with asyncio.timeout(HANG_SECONDS):

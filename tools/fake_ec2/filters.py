@@ -20,18 +20,18 @@ def keep(
     fields: Mapping[str, Values[Thing]],
     tags: Callable[[Thing], Mapping[str, str]],
 ) -> list[Thing]:
-    """The things that every filter lets pass.
+    """Return the items that match every filter.
 
-    Within one filter any value is enough; `*` and `?` are wildcards, as in EC2.
+    A filter matches if any of its values does; `*` and `?` are wildcards, as in EC2.
 
     Args:
-        things: what to choose from.
+        things: the items to filter.
         filters: from the request, each with `Name` and `Values`.
-        fields: by filter name, what a thing has to offer.
-        tags: of a thing; serves `tag:KEY` and `tag-key`.
+        fields: filter name -> an item's values for it.
+        tags: an item's tags, for `tag:KEY` and `tag-key`.
 
     Raises:
-        AwsError: a filter nobody knows, or one without values.
+        AwsError: a filter is unknown or has no values.
     """
     for wanted in filters:
         _check(wanted, fields)
@@ -76,10 +76,10 @@ def _text(value: object) -> str:
 def page(
     things: Sequence[Thing], params: Mapping[str, Any], *, smallest: int = 5
 ) -> tuple[list[Thing], str | None]:
-    """One page and the token of the next.
+    """Return one page and the token for the next.
 
     Raises:
-        AwsError: the size is out of bounds or the token is not ours.
+        AwsError: the size is out of range, or the token is invalid.
     """
     size = params.get("MaxResults")
     if size is not None and not smallest <= size <= 1000:

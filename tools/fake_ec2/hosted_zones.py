@@ -20,7 +20,7 @@ _NAMESPACE = "{https://route53.amazonaws.com/doc/2013-04-01/}"
 
 @dataclass(frozen=True)
 class Answer:
-    """What a name leads to."""
+    """The result of resolving a name."""
 
     addresses: tuple[IPv4Address, ...]
     ttl: int
@@ -36,7 +36,7 @@ class Change:
 
 
 def action(method: str, path: str) -> str:
-    """The name of a call, which the protocol only has in its method and path; "" for others."""
+    """Return a call's action name, derived from its method and path; "" for other calls."""
     if _CHANGE.search(path):
         return "GetChange"
     if path.rstrip("/").endswith("/rrset"):
@@ -47,7 +47,7 @@ def action(method: str, path: str) -> str:
 
 
 def resource(path: str) -> Resource:
-    """What a call is about, as policies name it (service authorization reference, Route 53)."""
+    """Return a call's resource as policies name it (service authorization reference, Route 53)."""
     if found := _CHANGE.search(path):
         return Resource(f"arn:aws:route53:::change/{found[1]}", {})
     found = _ZONE.search(path)
@@ -55,7 +55,7 @@ def resource(path: str) -> Resource:
 
 
 def changes(body: bytes) -> Iterator[Change]:
-    """The changes that a request asks for; none for a request that only reads."""
+    """Return the changes in a request; none for a read-only request."""
     if not body:
         return
     for each in ElementTree.fromstring(body).iter(f"{_NAMESPACE}Change"):
@@ -65,7 +65,7 @@ def changes(body: bytes) -> Iterator[Change]:
 
 
 def context(change: Change) -> Context:
-    """Condition keys of one change. Conditions hold for a batch if they hold for each change."""
+    """Return the condition keys of one change. A batch passes if each of its changes does."""
     return {
         "route53:ChangeResourceRecordSetsActions": change.action,
         "route53:ChangeResourceRecordSetsNormalizedRecordNames": change.name,
@@ -74,12 +74,12 @@ def context(change: Change) -> Context:
 
 
 def check_new(backend: Any, path: str, body: bytes) -> None:
-    """Refuse to create a record that is there.
+    """Reject the creation of a record that already exists.
 
     Args:
-        backend: moto's.
-        path: of the request.
-        body: of the request.
+        backend: moto's backend.
+        path: the request's path.
+        body: the request's body.
 
     Raises:
         AwsError: InvalidChangeBatch.
@@ -97,10 +97,10 @@ def check_new(backend: Any, path: str, body: bytes) -> None:
 
 
 def resolve(backend: Any, name: str) -> Answer | None:
-    """What the VPC's resolver answers for a name; None if no hosted zone has it.
+    """Resolve a name as the VPC's resolver does; return None if no hosted zone has it.
 
     Args:
-        backend: moto's.
+        backend: moto's backend.
         name: in lower case, without its final dot.
     """
     for zone in [*backend.zones.values()]:

@@ -39,11 +39,11 @@ class MetadataService:
     """One service for all instances.
 
     Args:
-        estate: whose instances ask.
-        credentials: where the keys of roles come from.
-        faults: rules that may hit a request.
-        calls: where requests are recorded.
-        monotonic: seconds that never go back, for the life of tokens.
+        estate: provides the calling instances.
+        credentials: issues the roles' keys.
+        faults: rules that may match a request.
+        calls: the call log.
+        monotonic: a monotonic clock in seconds, for token expiry.
     """
 
     def __init__(
@@ -62,7 +62,7 @@ class MetadataService:
         self._tokens: dict[str, tuple[str, float]] = {}
 
     async def handle(self, request: web.Request) -> web.StreamResponse:
-        """Answer one request, whatever its path."""
+        """Handle one request, for any path."""
         started = self._monotonic()
         found = None
         if request.remote is not None:

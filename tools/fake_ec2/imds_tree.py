@@ -17,15 +17,15 @@ _IPV4 = ("local-ipv4", "local-ipv4s", "subnet-ipv4-cidr-block")
 def leaves(
     estate: Estate, instance: Instance, credentials: Credentials, version: str = "2.0"
 ) -> Leaves:
-    """Every item below `/latest/` by its path, without a slash at either end.
+    """Return every item under `/latest/` by path, without leading or trailing slashes.
 
     Args:
-        estate: what there is.
-        instance: who asks.
-        credentials: where keys come from.
-        version: of IMDS; `1.0` when it is asked without a token.
+        estate: the region's resources.
+        instance: the caller.
+        credentials: issues the keys.
+        version: the IMDS version; `1.0` for a request without a token.
 
-    What is absent for this instance (tags not enabled, no role, no user data) is not in it.
+    Items that this instance lacks (tags not enabled, no role, no user data) are omitted.
     """
     items = {f"meta-data/{path}": text for path, text in _meta_data(estate, instance).items()}
     for path, text in _iam(instance, credentials, version).items():
@@ -40,7 +40,7 @@ def leaves(
 
 
 def listing(items: Leaves, folder: str) -> str | None:
-    """The names directly below a folder, sub-folders with a slash; None if there is none.
+    """Return a directory's entries, subdirectories with a slash; None if it does not exist.
 
     The top level and tag keys are listed without slashes, as IMDS does.
     """
@@ -194,12 +194,12 @@ def _document(estate: Estate, instance: Instance) -> str:
 
 
 def timestamp(when: datetime) -> str:
-    """Time as IMDS writes it: UTC, whole seconds."""
+    """Format a time as IMDS does: UTC, whole seconds."""
     return when.strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def zone_id(zone: str) -> str:
-    """The zone's id, which is the same for all accounts: `euw1-az1` for `eu-west-1a`."""
+    """Return the zone's id, which is the same for all accounts: `euw1-az1` for `eu-west-1a`."""
     area, direction, number = zone[:-1].split("-")
     short = "".join(word[0] for word in _DIRECTION_WORDS.get(direction, (direction,)))
     return f"{area}{short}{number}-az{ord(zone[-1]) - ord('a') + 1}"

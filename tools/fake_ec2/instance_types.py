@@ -14,7 +14,7 @@ CPUS = {"CoreCount": 1, "ThreadsPerCore": 2}  # the default of every type here
 
 
 def hypervisor(instance_type: str) -> str | None:
-    """`xen` or `nitro`; None for a bare-metal type, which has none."""
+    """Return `xen` or `nitro`; None for a bare-metal type."""
     family, _, size = instance_type.partition(".")
     if size == "metal":
         return None
@@ -22,11 +22,11 @@ def hypervisor(instance_type: str) -> str | None:
 
 
 def addresses(instance_type: str) -> int:
-    """How many private IPv4 addresses one interface may have, its primary one included."""
+    """Return the maximum number of private IPv4 addresses per interface, including the primary."""
     family, _, size = instance_type.partition(".")
     return _ADDRESSES.get(size, _LARGE) if family in _BURSTABLE else _LARGE
 
 
 def volumes(instance_type: str) -> int:
-    """How many EBS volumes may be attached (EC2 user guide, "Amazon EBS volume limits")."""
+    """Return the maximum number of EBS volumes (EC2 user guide, "Amazon EBS volume limits")."""
     return 39 if hypervisor(instance_type) == "xen" else 27

@@ -26,10 +26,10 @@ _DESCRIBED_AS_GIVEN = (
 
 
 def read(params: Params) -> Launch:
-    """Check the form of a RunInstances call.
+    """Validate the parameters of a RunInstances call.
 
     Raises:
-        AwsError: with EC2's code for the first thing that is wrong.
+        AwsError: with EC2's code for the first error.
     """
     image = params.get("ImageId")
     if not image:
@@ -124,10 +124,10 @@ def _spot(market: Params) -> tuple[bool, str] | None:
 
 
 def ipv4(text: str, parameter: str) -> IPv4Address:
-    """Read an address.
+    """Parse an IPv4 address.
 
     Raises:
-        AwsError: it is none.
+        AwsError: it is invalid.
     """
     try:
         return IPv4Address(text)
@@ -136,7 +136,7 @@ def ipv4(text: str, parameter: str) -> IPv4Address:
 
 
 def tag_specification(params: Params, kind: str) -> dict[str, str]:
-    """The tags that the call gives to resources of one type."""
+    """Return the tags that the call specifies for one resource type."""
     return {
         tag["Key"]: tag.get("Value", "")
         for specification in params.get("TagSpecifications", [])
@@ -146,7 +146,7 @@ def tag_specification(params: Params, kind: str) -> dict[str, str]:
 
 
 def check_tags(tags: dict[str, str], metadata: MetadataOptions) -> None:
-    """Refuse keys that EC2 refuses; with tags in metadata it is stricter.
+    """Reject keys that EC2 rejects; the rules are stricter with tags in metadata.
 
     Raises:
         AwsError: with EC2's code for the case.
@@ -164,7 +164,7 @@ def check_tags(tags: dict[str, str], metadata: MetadataOptions) -> None:
 
 
 def metadata_options(wanted: Params, present: MetadataOptions) -> MetadataOptions:
-    """The options with what a call changes.
+    """Return the options with a call's changes applied.
 
     Raises:
         AwsError: a hop limit outside 1 to 64.

@@ -45,7 +45,7 @@ _ALLOWED = {
 
 
 def check(instance: Instance, change: str) -> None:
-    """Refuse a change that the instance's state does not allow.
+    """Reject a change that the instance's state does not allow.
 
     Args:
         instance: the one to change.
@@ -98,10 +98,10 @@ def _check_stoppable(instance: Instance) -> None:
 
 
 class Lifecycle:
-    """Moves instances through their states and the machines with them.
+    """Drives the state transitions of instances and their machines.
 
     Args:
-        estate: whose instances these are.
+        estate: holds the instances.
         machines: the hypervisor.
         timing: how long transitions take.
     """
@@ -121,15 +121,15 @@ class Lifecycle:
             self._follow(instance, partial(self._boot, instance, failed=State.TERMINATED))
 
     def hangs(self, instance: Instance) -> bool:
-        """Whether the instance's guest is hung."""
+        """Return True if the instance's guest is hung."""
         return self._machines.frozen(instance.instance_id)
 
     async def console(self, instance: Instance) -> bytes:
-        """Return the end of what an instance has written to its serial console."""
+        """Return the tail of an instance's serial console output."""
         return (await self._machines.console(instance.instance_id))[-_CONSOLE:]
 
     def start(self, instance: Instance, *, keyless: bool = False) -> None:
-        """StartInstances for one: only a stopped instance starts, a running one stays as it is.
+        """Start one instance if it is stopped; a running one is left unchanged.
 
         `keyless`: EC2 cannot use the KMS key of its volumes, so it is stopped again.
 
@@ -147,10 +147,10 @@ class Lifecycle:
             self._follow(instance, partial(self._boot, instance, failed=State.STOPPED))
 
     def stop(self, instance: Instance, *, force: bool, skip_shutdown: bool = False) -> None:
-        """StopInstances for one; `force` also hurries what is under way, unless the guest hangs.
+        """Stop one instance; `force` also speeds up a transition, unless the guest hangs.
 
         Raises:
-            AwsError: IncorrectInstanceState for an instance that is on its way up or gone.
+            AwsError: IncorrectInstanceState for an instance that is starting or gone.
         """
         check(instance, "stopped")
         hung = self._machines.frozen(instance.instance_id)
@@ -166,7 +166,7 @@ class Lifecycle:
             self._follow(instance, partial(self._power_off, instance, force=force))
 
     def reboot(self, instance: Instance) -> None:
-        """RebootInstances for one: down gracefully and up again, `running` all the while.
+        """Reboot one instance gracefully; its state stays `running` throughout.
 
         Raises:
             AwsError: IncorrectInstanceState unless it runs.
@@ -175,7 +175,7 @@ class Lifecycle:
         self._follow(instance, partial(self._reboot, instance))
 
     def terminate(self, instance: Instance) -> None:
-        """TerminateInstances for one, from whatever state; a second time changes nothing."""
+        """Terminate one instance, from any state. Idempotent."""
         if not instance.alive:
             return
         self._turn(instance, State.SHUTTING_DOWN, self._user_initiated(), _USER_STOP)
@@ -183,9 +183,9 @@ class Lifecycle:
         self._follow(instance, partial(self._end, instance))
 
     def guest_ended(self, instance_id: str, kind: ExitKind) -> None:
-        """What the hypervisor reports: a guest went away by itself.
+        """Handle the hypervisor's report that a guest exited by itself.
 
-        A guest that died leaves EC2 saying `running`, as it does for a hung kernel.
+        EC2 still reports a crashed guest as `running`, as it does for a hung kernel.
         """
         instance = self._estate.instances.get(instance_id)
         if instance is None or instance.state not in (State.RUNNING, State.PENDING):
@@ -201,18 +201,18 @@ class Lifecycle:
                 self._follow(instance, partial(self._power_off, instance, force=True))
 
     async def settled(self, instance_id: str) -> None:
-        """Return when nothing is under way for the instance."""
+        """Wait until the instance has no transition in progress."""
         while (task := self._tasks.get(instance_id)) is not None:
             await asyncio.wait([task])
             await asyncio.sleep(0)  # the task's own callback forgets it
 
     async def apply_addresses(self, instance: Instance) -> None:
-        """Tell the hypervisor which addresses the instance's port lets through now."""
+        """Send the hypervisor the addresses that the instance's port now allows."""
         async with self._ports:
             await self._pass(instance)
 
     async def apply_routes(self) -> None:
-        """Tell the hypervisor where the VPC routes to, and what ports let through for it."""
+        """Send the hypervisor the VPC's routes, and the addresses that ports allow for them."""
         async with self._ports:
             hops = {}
             for route in self._estate.route_table.routes:
@@ -245,20 +245,20 @@ class Lifecycle:
         )
 
     async def apply_volumes(self, instance: Instance) -> None:
-        """Tell the hypervisor which volumes are at the instance now."""
+        """Send the hypervisor the volumes that are now attached to the instance."""
         there = self._estate.volumes.values()
         attached = ((v, v.attachments.get(instance.instance_id)) for v in there)
         wanted = {v.volume_id: v.size for v, at in attached if at and not at.at_launch}
         await self._machines.set_volumes(instance.instance_id, wanted)
 
     async def apply_elastic(self) -> None:
-        """Tell the hypervisor which public address stands for which private one now."""
+        """Send the hypervisor the current mapping of public to private addresses."""
         async with self._ports:
             elastic = self._estate.elastic.values()
             await self._machines.set_elastic({e.public: e.private for e in elastic if e.private})
 
     async def close(self) -> None:
-        """Abandon what is under way. The machines are their owner's to end."""
+        """Cancel the transitions in progress. Stopping the machines is up to their owner."""
         tasks = list(self._tasks.values())
         for task in tasks:
             task.cancel()

@@ -11,7 +11,7 @@ ACCOUNT = "123456789012"
 
 
 class State(StrEnum):
-    """The life of an instance, by EC2's names."""
+    """The lifecycle states of an instance, with EC2's names."""
 
     PENDING = "pending"
     RUNNING = "running"
@@ -45,13 +45,13 @@ _IMDS = IPv4Address("169.254.169.254")
 
 @dataclass(frozen=True)
 class Layout:
-    """Where everything is. The defaults are the lab's; tests move it to loopback.
+    """The region's addresses and ports. The defaults are the lab's; tests use loopback.
 
     Attributes:
         vpc: the VPC's block.
-        subnets: one block per zone letter; an instance gets the first unless it asks.
+        subnets: one block per zone letter; instances get the first by default.
         elastic: the pool of public addresses.
-        first_host: host number of the first address given out in a subnet.
+        first_host: host number of the first address assigned in a subnet.
         api: address of the API and the resolver.
         api_port: TLS port of the API.
         dns_port: UDP and TCP port of the resolver.
@@ -72,14 +72,14 @@ class Layout:
 
 @dataclass(frozen=True)
 class Timing:
-    """How long the region takes, in seconds.
+    """The region's delays, in seconds.
 
     Attributes:
         start: from `pending` to the boot.
         imports: how long the import of a disk takes.
         volumes: how long a new volume is `creating`.
         stop: from the request to stop until `stopped`, at least.
-        credentials: how long the keys of a role are good.
+        credentials: the lifetime of a role's keys.
     """
 
     start: float = 1.0
@@ -89,7 +89,7 @@ class Timing:
     credentials: float = 6 * 3600.0
 
     def stop_hung(self, *, skip_shutdown: bool) -> float:
-        """How long the stop of a hung guest takes: 12 or 250 s where `stop` is EC2's 20 s.
+        """Return the time to stop a hung guest: 12 or 250 s if `stop` is EC2's 20 s.
 
         Measured on EC2 in RadiumGu/gaming-ec2-healthcheck, report D8-stop-mode-matrix.
         """
@@ -98,7 +98,7 @@ class Timing:
 
 @dataclass(frozen=True)
 class Image:
-    """What an instance may be launched from.
+    """An image that instances can be launched from.
 
     Attributes:
         image_id: its id.
@@ -106,7 +106,7 @@ class Image:
         stock: see `ports.Machine`.
         snapshot_id: of its root disk, if it was registered from one.
         created: when it was registered.
-        attributes: what it was registered with, in the shape it is described.
+        attributes: its registration parameters, in the shape of DescribeImages.
         tags: of the image.
     """
 
@@ -145,7 +145,7 @@ class Subnet:
 
 @dataclass
 class Interface:
-    """An elastic network interface. In this region it lives and ends with its instance."""
+    """An elastic network interface. In this region it has the same lifetime as its instance."""
 
     interface_id: str
     subnet_id: str
@@ -160,13 +160,13 @@ class Interface:
 
     @property
     def addresses(self) -> list[IPv4Address]:
-        """The primary address, then the secondaries in the order they came."""
+        """The primary address, then the secondaries in order of assignment."""
         return [self.primary, *self.secondaries]
 
 
 @dataclass
 class MetadataOptions:
-    """What an instance may ask of its metadata service, and how."""
+    """The metadata service options of an instance."""
 
     tokens_required: bool = True
     enabled: bool = True
@@ -185,10 +185,10 @@ class SpotRequest:
 
 @dataclass
 class Instance:
-    """An instance; its state is its machine's.
+    """An instance, whose state follows its machine's.
 
-    `others` are interfaces beside the primary one. Only the API and IMDS know them: a machine of
-    the lab has one.
+    `others` are its secondary interfaces. They exist only in the API and IMDS: a lab machine has a
+    single interface.
     """
 
     instance_id: str
@@ -229,13 +229,13 @@ class Instance:
 
     @property
     def alive(self) -> bool:
-        """Whether the instance can still come back: neither terminated nor on the way there."""
+        """True unless the instance is terminated or shutting down."""
         return self.state not in (State.TERMINATED, State.SHUTTING_DOWN)
 
 
 @dataclass
 class ElasticAddress:
-    """A public address, and the private one it stands for while it is associated."""
+    """An Elastic IP, and its private address while it is associated."""
 
     allocation_id: str
     public: IPv4Address
@@ -263,14 +263,14 @@ class ImportTask:
     Attributes:
         task_id: its id.
         kind: disk format.
-        bucket: where the image is.
-        key: where in the bucket.
-        size: of the object in bytes; None if there is none, which the task finds out late.
-        started: when it was asked for.
-        description: the caller's.
-        snapshot_id: what it made, once it is through.
-        share: of its time that had passed when it was last looked at.
-        tags: of the task.
+        bucket: the image's bucket.
+        key: the image's key in the bucket.
+        size: the object's size in bytes; None if it is missing, which the task detects late.
+        started: when it was requested.
+        description: the caller's description.
+        snapshot_id: the resulting snapshot, once the task is complete.
+        share: the fraction of its duration that had elapsed at the last read.
+        tags: the task's tags.
         cancelled: by CancelImportTask.
     """
 
@@ -289,7 +289,7 @@ class ImportTask:
 
 @dataclass
 class PlacementGroup:
-    """Instances that are to be near each other, or on hardware apart."""
+    """A group of instances that are placed close together, or on separate hardware."""
 
     name: str
     strategy: str
@@ -347,7 +347,7 @@ class LaunchTemplate:
 
 @dataclass
 class Attachment:
-    """A volume at an instance. One that came with the launch is described, but has no device."""
+    """A volume attachment. One that came with the launch is described, but has no device."""
 
     device: str
     attached: datetime
@@ -376,7 +376,7 @@ class Volume:
 
 @dataclass
 class Route:
-    """A way to a block: to an interface, or to a gateway named by its id."""
+    """A route for a CIDR block, to an interface or to a gateway id."""
 
     destination: IPv4Network
     interface_id: str | None = None
@@ -386,7 +386,7 @@ class Route:
 
 @dataclass
 class PrefixList:
-    """Blocks (with a description each) that rules and routes can name by one id."""
+    """CIDR blocks, each with a description, that rules and routes can refer to by one id."""
 
     list_id: str
     name: str
@@ -397,7 +397,7 @@ class PrefixList:
 
 @dataclass
 class RouteTable:
-    """The routes of the VPC (one main table), those of prefix lists apart."""
+    """The VPC's main and only route table; routes for prefix lists are stored separately."""
 
     route_table_id: str
     routes: list[Route]

@@ -28,7 +28,7 @@ class Permissions:
     """The policies of roles.
 
     Args:
-        estate: whose resources they are about.
+        estate: holds the resources that they refer to.
     """
 
     def __init__(self, estate: Estate) -> None:
@@ -38,14 +38,14 @@ class Permissions:
         self.organization: Policy | None = None
 
     def set(self, role: str, policy: Policy | None) -> None:
-        """Put a role under a policy, or under none."""
+        """Set or remove a role's policy."""
         if policy is None:
             self._policies.pop(role, None)
         else:
             self._policies[role] = policy
 
     def check_ec2(self, caller: Caller, action: str, params: Params) -> None:
-        """Refuse an EC2 call that the caller's role may not make.
+        """Deny an EC2 call that the caller's role does not allow.
 
         Raises:
             AwsError: UnauthorizedOperation.
@@ -71,7 +71,7 @@ class Permissions:
             raise self._unauthorized(caller, f"ec2:{action}", resources, why)
 
     def may_use_key(self, caller: Caller) -> bool:
-        """Whether EC2 can use the key of the region's volumes in the caller's name.
+        """Return True if EC2 can use the region's volume key on behalf of the caller.
 
         For a customer managed key, the caller must be allowed to create a grant (EBS user guide,
         "Permissions to use KMS keys").
@@ -108,15 +108,15 @@ class Permissions:
     def check_secret(
         self, caller: Caller, action: str, body: bytes, known: Collection[str] = ()
     ) -> None:
-        """Refuse a Secrets Manager call that the caller's role may not make.
+        """Deny a Secrets Manager call that the caller's role does not allow.
 
-        A secret that does not exist has no ARN: a policy that names ARNs allows nothing with it but
-        to create it (mongodb/awscdk-resources-mongodbatlas issue 207 has the answer, and
+        A secret that does not exist has no ARN, so a policy that names ARNs allows only its
+        creation (mongodb/awscdk-resources-mongodbatlas issue 207 shows the response, and
         jenkinsci/aws-secrets-manager-credentials-provider-plugin pull request 65 the reason).
 
         Args:
-            caller: who calls.
-            action: the call.
+            caller: the caller.
+            action: the API action.
             body: its parameters in JSON.
             known: the names of the secrets that exist.
 
@@ -151,7 +151,7 @@ class Permissions:
         )
 
     def check_names(self, caller: Caller, action: str, path: str, body: bytes) -> None:
-        """Refuse a Route 53 call that the caller's role may not make.
+        """Deny a Route 53 call that the caller's role does not allow.
 
         Raises:
             AwsError: AccessDenied.
@@ -173,7 +173,7 @@ class Permissions:
         )
 
     def check_metrics(self, caller: Caller, action: str, namespace: str) -> None:
-        """Refuse a CloudWatch call that the caller's role may not make. Raises AwsError."""
+        """Deny a CloudWatch call that the caller's role does not allow. Raises AwsError."""
         policy, wanted = self._policies.get(caller.role or ""), f"cloudwatch:{action}"
         context = {**self._context(caller), "cloudwatch:namespace": namespace}
         if policy is not None and not policy.allows(wanted, [EVERYTHING], context):

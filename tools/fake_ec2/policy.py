@@ -18,12 +18,12 @@ _ELEMENTS = {"Sid", "Effect", "Action", "Resource", "Condition"}
 
 
 class PolicyError(ValueError):
-    """The document is none that this evaluation can obey."""
+    """The policy document is not supported by this evaluator."""
 
 
 @dataclass(frozen=True)
 class Resource:
-    """What a call is about.
+    """A resource that a call refers to.
 
     Attributes:
         arn: `*` for calls that name nothing.
@@ -41,8 +41,8 @@ def fill(text: str, *, region: str, account: str, cluster: str) -> Mapping[str, 
     """Read the node's policy as shipped, with its placeholders REGION, ACCOUNT and NAME filled in.
 
     Raises:
-        ValueError: it is no JSON.
-        TypeError: it is no JSON object.
+        ValueError: invalid JSON.
+        TypeError: not a JSON object.
     """
     for placeholder, value in (("REGION", region), ("ACCOUNT", account), ("NAME", cluster)):
         text = re.sub(rf"\b{placeholder}\b", value, text)
@@ -53,7 +53,7 @@ def fill(text: str, *, region: str, account: str, cluster: str) -> Mapping[str, 
 
 
 def like(value: str, pattern: str) -> bool:
-    """IAM's wildcards: `*` any run of characters, `?` any one."""
+    """Match with IAM's wildcards: `*` for any run of characters, `?` for any one."""
     regex = "".join({"*": ".*", "?": "."}.get(c, re.escape(c)) for c in pattern)
     return re.fullmatch(regex, value, re.DOTALL) is not None
 
@@ -89,7 +89,7 @@ class Policy:
         document: as parsed from JSON.
 
     Raises:
-        PolicyError: an element, effect or condition operator that is not understood.
+        PolicyError: an unsupported element, effect or condition operator.
     """
 
     def __init__(self, document: Mapping[str, Any]) -> None:
@@ -106,12 +106,12 @@ class Policy:
                 raise PolicyError(f"Effect is neither Allow nor Deny in {statement}")
 
     def allows(self, action: str, resources: Sequence[Resource], context: Context) -> bool:
-        """Whether the action may be done to every one of the resources.
+        """Return True if the action is allowed on all of the resources.
 
         Args:
             action: with its service, such as `ec2:StopInstances`.
-            resources: what the call names.
-            context: condition keys of the request, beside those of the resources' tags.
+            resources: the call's resources.
+            context: condition keys of the request, in addition to those of the resources' tags.
         """
         return all(self._allows(action, resource, context) for resource in resources)
 

@@ -8,7 +8,7 @@ from typing import Protocol
 
 
 class MachineError(Exception):
-    """A machine could not be made, started or reached; the message says which and why."""
+    """A machine could not be created, started or reached; the message says which and why."""
 
 
 @dataclass(frozen=True)
@@ -36,7 +36,7 @@ class Machine:
 
 
 class ExitKind(StrEnum):
-    """How a guest ended by itself."""
+    """How a guest exited by itself."""
 
     POWERED_OFF = "powered-off"
     REBOOT = "reboot"
@@ -44,7 +44,7 @@ class ExitKind(StrEnum):
 
 
 class Machines(Protocol):
-    """The hypervisor: what turns instance states into containers."""
+    """The hypervisor, which maps instance states to containers."""
 
     async def boot(self, machine: Machine) -> None:
         """Start the machine; return when the guest's PID 1 runs.
@@ -56,47 +56,48 @@ class Machines(Protocol):
         """
 
     async def power_off(self, instance_id: str, *, graceful: bool) -> None:
-        """End the guest; return when it is gone. Nothing happens if it is not running.
+        """Stop the guest, and wait until it is gone. Does nothing if it is not running.
 
         Args:
             instance_id: the machine.
-            graceful: ask PID 1 first and wait up to a bound; then, or at once, crash it.
+            graceful: ask PID 1 first, and crash it only after a timeout; otherwise crash it at
+                once.
         """
 
     async def crash(self, instance_id: str) -> None:
         """Cut the network first, then kill PID 1: peers see silence, never a FIN."""
 
     def frozen(self, instance_id: str) -> bool:
-        """Whether the guest hangs: it is there, and does not react to a request to shut down."""
+        """Return True if the guest hangs: it exists, but does not react to a shutdown request."""
 
     async def discard(self, instance_id: str) -> None:
-        """The instance is terminated: its disk goes too."""
+        """Delete the disk of a terminated instance."""
 
     def on_exit(self, callback: Callable[[str, ExitKind], None]) -> None:
-        """Have `callback(instance_id, kind)` called when a guest ends by itself.
+        """Register `callback(instance_id, kind)` for guests that exit by themselves.
 
-        Ends asked for with `power_off` are not reported; `crash` is not either.
+        Exits caused by `power_off` or `crash` are not reported.
         """
 
     async def set_addresses(self, instance_id: str, addresses: frozenset[IPv4Address]) -> None:
-        """Let exactly these source and target addresses pass on the instance's port."""
+        """Allow exactly these source and destination addresses on the instance's port."""
 
     async def set_routes(self, routes: Mapping[IPv4Network, IPv4Address]) -> None:
-        """Have the VPC's router send exactly these blocks to these private addresses."""
+        """Make the VPC's router send exactly these blocks to these private addresses."""
 
     async def set_volumes(self, instance_id: str, volumes: Mapping[str, int]) -> None:
-        """Have the guest show exactly these volumes as NVMe disks: id -> size in GiB.
+        """Present exactly these volumes to the guest as NVMe disks: id -> size in GiB.
 
-        One that does not run shows them once it is booted.
+        A guest that is not running sees them once it boots.
         """
 
     async def console(self, instance_id: str) -> bytes:
-        """Return what the guest has written to its serial console since it booted."""
+        """Return the guest's serial console output since its boot."""
 
     async def execute(self, instance_id: str, script: str) -> tuple[int, str, str]:
         """Run a shell script in the guest as root; return exit code, output and errors.
 
-        A guest that ends meanwhile gives an exit code too.
+        There is also an exit code if the guest stops in the meantime.
 
         Raises:
             MachineError: the guest is not running.

@@ -32,15 +32,15 @@ LEAF = ""
 
 
 def service_model() -> ServiceModel:
-    """The EC2 model, read once (0.2 s)."""
+    """Return the EC2 model, which is loaded once (0.2 s)."""
     return get_service_model("ec2")
 
 
 def parse(action: str, form: Mapping[str, str]) -> Params:
-    """Turn the form of a request into parameters with boto3's names and types.
+    """Parse a request's form into parameters with boto3's names and types.
 
     Raises:
-        AwsError: the action is none of EC2's, or a parameter is unknown, missing or of wrong type.
+        AwsError: the action is unknown, or a parameter is unknown, missing or of the wrong type.
     """
     model = service_model()
     if action not in model.operation_names:
@@ -54,7 +54,7 @@ def parse(action: str, form: Mapping[str, str]) -> Params:
 
 
 def render(action: str, answer: Answer) -> bytes:
-    """Turn an answer with boto3's names into the action's XML."""
+    """Serialize a response with boto3's names as the action's XML."""
     operation = service_model().operation_model(action)
     if operation.output_shape is None:
         root = ET.Element(f"{action}Response", xmlns=NAMESPACE)
@@ -66,7 +66,7 @@ def render(action: str, answer: Answer) -> bytes:
 
 
 def render_error(error: AwsError) -> bytes:
-    """EC2's form of an error."""
+    """Serialize an error in EC2's format."""
     root = ET.Element("Response")
     element = ET.SubElement(ET.SubElement(root, "Errors"), "Error")
     ET.SubElement(element, "Code").text = error.code

@@ -42,30 +42,30 @@ Handler = Callable[[web.Request], Awaitable[web.StreamResponse]]
 
 
 class Region:
-    """A region of AWS whose instances are machines of the lab.
+    """An AWS region whose instances are machines of the lab.
 
     Args:
         machines: the hypervisor.
         region: its name.
-        state_dir: for short-lived files of its own.
-        ca_directory: where the test authority is, or will be made.
+        state_dir: a directory for its temporary files.
+        ca_directory: the test CA's directory; the CA is created if it is missing.
         layout: addresses and ports.
         timing: how long transitions take.
-        clock: the time of day.
-        seed: of the faults' probabilities.
+        clock: the wall clock.
+        seed: the random seed for the faults' probabilities.
 
     Attributes:
-        ca_certificate: what clients must trust.
-        estate: all that exists.
-        faults: rules of what goes wrong.
-        calls: who asked what.
-        lifecycle: moves instances.
-        credentials: keys that were handed out.
+        ca_certificate: the certificate that clients must trust.
+        estate: all resources.
+        faults: the fault injection rules.
+        calls: the call log.
+        lifecycle: changes instance states.
+        credentials: the issued keys.
         permissions: policies of roles.
         auto_scaling: groups, and the instances in them.
         metadata: IMDS.
         resolver: DNS.
-        layout: where everything is bound.
+        layout: the bound addresses and ports.
     """
 
     def __init__(
@@ -111,7 +111,7 @@ class Region:
     async def start(self) -> None:
         """Bind IMDS, the API and DNS in the network namespace of the calling thread.
 
-        Ports given as 0 are chosen by the kernel; `layout` tells them afterwards.
+        Ports given as 0 are chosen by the kernel; `layout` has them afterwards.
 
         Raises:
             OSError: an address or port cannot be bound.
@@ -126,7 +126,7 @@ class Region:
         await asyncio.to_thread(warm_up)
 
     async def stop(self) -> None:
-        """Stop serving and abandon transitions. Machines that run are left to their owner."""
+        """Stop serving and cancel transitions. Running machines are left to their owner."""
         self.faults.clear()
         for runner in self._runners:
             await runner.cleanup()
@@ -169,10 +169,10 @@ class Region:
         metadata: MetadataOptions | None = None,
         client_token: str | None = None,
     ) -> list[Instance]:
-        """RunInstances without a wire: the instances are `pending` when this returns.
+        """Call RunInstances in process; the instances are `pending` when this returns.
 
         Raises:
-            AwsError: as the API refuses.
+            AwsError: the same errors as the API.
         """
         launch = Launch(
             image_id=image_id,
@@ -195,43 +195,43 @@ class Region:
         return made
 
     async def start_instance(self, instance_id: str) -> None:
-        """StartInstances for one.
+        """Start one instance.
 
         Raises:
-            AwsError: as the API refuses.
+            AwsError: the same errors as StartInstances.
         """
         self.lifecycle.start(self.estate.instance(instance_id))
 
     async def stop_instance(self, instance_id: str, *, force: bool = False) -> None:
-        """StopInstances for one; `force` also skips the shutdown.
+        """Stop one instance; `force` also skips the shutdown.
 
         Raises:
-            AwsError: as the API refuses.
+            AwsError: the same errors as StopInstances.
         """
         self.lifecycle.stop(self.estate.instance(instance_id), force=force, skip_shutdown=force)
 
     async def reboot_instance(self, instance_id: str) -> None:
-        """RebootInstances for one.
+        """Reboot one instance.
 
         Raises:
-            AwsError: as the API refuses.
+            AwsError: the same errors as RebootInstances.
         """
         self.lifecycle.reboot(self.estate.instance(instance_id))
 
     async def terminate_instance(self, instance_id: str) -> None:
-        """TerminateInstances for one.
+        """Terminate one instance.
 
         Raises:
-            AwsError: as the API refuses.
+            AwsError: the same errors as TerminateInstances.
         """
         self.lifecycle.terminate(self.estate.instance(instance_id))
 
     def describe(self) -> list[Instance]:
-        """All instances, terminated ones too, in the order they were launched."""
+        """Return all instances in launch order, including terminated ones."""
         return list(self.estate.instances.values())
 
     async def settled(self, instance_id: str) -> Instance:
-        """The instance, once nothing is under way for it.
+        """Return the instance once it has no transition in progress.
 
         Raises:
             AwsError: no such instance.

@@ -13,17 +13,17 @@ from .services import Services
 
 @dataclass(frozen=True)
 class Request:
-    """One call, parsed and past its faults.
+    """One parsed call, after fault injection.
 
     Attributes:
         action: such as `StopInstances`.
         params: parameters with boto3's names and types.
-        caller: who signed it.
-        estate: the region as it is: what changes go to.
-        seen: the region as a read may see it (late or incomplete when a fault says so).
-        lifecycle: moves instances.
-        services: what EC2 itself asks of S3 and IAM.
-        permissions: what else the caller may do.
+        caller: the signer.
+        estate: the region's current state, to which changes are applied.
+        seen: the state for reads, which a fault can make stale or incomplete.
+        lifecycle: changes instance states.
+        services: S3 and IAM, for EC2's own calls.
+        permissions: for further authorization checks.
     """
 
     action: str

@@ -33,11 +33,11 @@ class Services:
     """STS, Systems Manager, Secrets Manager, Route 53, CloudWatch, SNS, S3 and IAM.
 
     Args:
-        permissions: who may read which secret and change which DNS name; S3 and IAM are open to
-            every caller.
-        credentials: whose keys AssumeRole hands out, for any role and to every caller.
+        permissions: authorizes access to secrets and DNS names; S3 and IAM are open to every
+            caller.
+        credentials: issues the keys for AssumeRole, for any role and to every caller.
         systems_manager: runs commands on instances.
-        metrics: CloudWatch's.
+        metrics: CloudWatch's metrics.
 
     Attributes:
         auto_scaling: groups, and the instances in them.
@@ -66,10 +66,10 @@ class Services:
         body: bytes,
         caller: Caller | None,
     ) -> web.Response:
-        """Answer one request.
+        """Handle one request.
 
         Raises:
-            AwsError: the region has no such service, or the caller may not.
+            AwsError: the region has no such service, or access is denied.
         """
         if service == "sts" and action == "GetCallerIdentity" and caller is not None:
             return _caller_identity(caller)
@@ -128,13 +128,13 @@ class Services:
         return str(bucket.region_name)
 
     def resolve(self, name: str) -> hosted_zones.Answer | None:
-        """What a hosted zone has for a name in lower case without its final dot."""
+        """Look up a lower-case name without its final dot in the hosted zones."""
         if self._application is None:  # nobody has made a zone
             return None
         return hosted_zones.resolve(self._backend("route53"), name)
 
     async def has_role(self, name: str) -> bool:
-        """Whether IAM has a role of that name."""
+        """Return True if IAM has a role of that name."""
 
         def look() -> bool:
             roles = self._backend("iam").roles.values()
@@ -144,7 +144,7 @@ class Services:
             return await asyncio.to_thread(look)
 
     async def object_size(self, bucket: str, key: str) -> int | None:
-        """The size in bytes of an object in S3; None if there is no such object."""
+        """Return the size of an S3 object in bytes; None if there is no such object."""
 
         def look() -> int | None:
             backend = self._backend("s3")

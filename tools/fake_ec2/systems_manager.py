@@ -34,7 +34,7 @@ class _Invocation:
     task: asyncio.Task[tuple[int, str, str] | None]  # None: the agent did not take it
 
     def shown(self) -> dict[str, object]:
-        """As GetCommandInvocation answers; the output comes with the end."""
+        """Return GetCommandInvocation's response; the output appears only on completion."""
         result = self.task.result() if self.task.done() else None
         code, out, err = result or (-1, "", "")
         ended = "TimedOut" if result is None else "Failed" if code else "Success"
@@ -55,8 +55,8 @@ class SystemsManager:
     """Runs commands on instances, for every caller.
 
     Args:
-        estate: whose instances.
-        machines: where they run.
+        estate: holds the instances.
+        machines: the hypervisor that runs them.
 
     Attributes:
         documents: the content of the account's documents, by name.
@@ -69,10 +69,10 @@ class SystemsManager:
         self._invocations: dict[tuple[str, str], _Invocation] = {}
 
     def answer(self, action: str, body: bytes) -> web.Response:
-        """Answer one request.
+        """Handle one request.
 
         Raises:
-            AwsError: the service refuses it, or is asked for something that is not here.
+            AwsError: the request is rejected, or needs something that does not exist here.
         """
         asked = json.loads(body)
         match action:
@@ -101,7 +101,7 @@ class SystemsManager:
         ]
 
     def follow(self, action: str, body: bytes) -> None:
-        """Note a change of the account's documents, which moto has accepted."""
+        """Record a change to the account's documents that moto has accepted."""
         asked = json.loads(body)
         if action in ("CreateDocument", "UpdateDocument"):
             self.documents[asked["Name"]] = asked["Content"]

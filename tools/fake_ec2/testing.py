@@ -38,7 +38,7 @@ LAYOUT = Layout(
 
 @dataclass
 class RecordingMachines:
-    """Machines without hosts: each call is written down, boots can be held or refused."""
+    """A fake hypervisor that records each call; boots can be delayed or made to fail."""
 
     asked: list[tuple[str, ...]] = field(default_factory=list)
     addresses: dict[str, frozenset[IPv4Address]] = field(default_factory=dict)
@@ -137,7 +137,7 @@ class Aws:
         )
 
     async def raw(self, form: dict[str, str], service: str = "ec2") -> tuple[int, str]:
-        """A form that boto3 would not send; status and body of the answer."""
+        """Send a form that boto3 would not; return the response's status and body."""
         scope = f"{self.access_key}/20261123/eu-west-1/{service}/aws4_request"
         layout = self.region.layout
         trust = ssl.create_default_context(cafile=self.region.ca_certificate)
@@ -168,7 +168,7 @@ class Aws:
 async def on_loopback(
     machines: RecordingMachines, timing: Timing, folder: Path, ca_directory: Path
 ) -> AsyncIterator[Region]:
-    """A region that serves on ports the kernel chose."""
+    """Provide a region that listens on ephemeral ports."""
     region = Region(
         machines,
         state_dir=folder / "region",
@@ -182,7 +182,7 @@ async def on_loopback(
 
 
 def environment(region: Region) -> dict[str, str]:
-    """The variables that make boto3 call the region as its administrator."""
+    """Return the variables that make boto3 call the region as its administrator."""
     layout = region.layout
     return {
         "AWS_ENDPOINT_URL": f"https://{layout.api}:{layout.api_port}",
@@ -217,13 +217,13 @@ async def region(
 
 @pytest.fixture
 def aws(region: Region) -> Aws:
-    """The administrator."""
+    """Provide the administrator's clients."""
     return Aws(region)
 
 
 @pytest.fixture
 def running(region: Region) -> Callable[..., Awaitable[list[str]]]:
-    """Launch so many instances and return their ids once they run."""
+    """Launch a number of instances, and return their ids once they run."""
 
     async def launch(count: int = 1, **wanted: Any) -> list[str]:
         wanted.setdefault("tags", {"muster:cluster": "web"})

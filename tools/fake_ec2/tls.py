@@ -27,12 +27,12 @@ _BACKDATE = timedelta(days=1)
 
 
 def ensure_ca(directory: Path) -> Path:
-    """Make the authority in the directory unless it is there already.
+    """Create the CA in the directory, unless it already exists.
 
-    Two callers at once end up with one authority: the folder is filled aside and renamed.
+    Concurrent callers get the same CA, because it is written to a temporary directory and renamed.
 
     Returns:
-        The authority's certificate (PEM), `ca.pem`; its key is `ca.key` beside it, mode 0600.
+        The CA's certificate (PEM), `ca.pem`; its key is `ca.key` next to it, mode 0600.
     """
     certificate = directory / CERTIFICATE
     if certificate.exists():
@@ -53,13 +53,13 @@ def ensure_ca(directory: Path) -> Path:
 def server_context(
     ca_directory: Path, scratch: Path, region: str, *also: IPv4Address
 ) -> ssl.SSLContext:
-    """A TLS context with a fresh certificate for AWS's host names in the region.
+    """Return a TLS context with a fresh certificate for AWS's host names in the region.
 
     Args:
-        ca_directory: where `ensure_ca` made the authority.
-        scratch: where the key may lie while it is read (0600, removed at once).
+        ca_directory: the directory in which `ensure_ca` created the CA.
+        scratch: a directory for the temporary key file (0600, removed at once).
         region: such as `eu-west-1`.
-        also: addresses the certificate is good for too.
+        also: additional addresses that the certificate is valid for.
     """
     authority = x509.load_pem_x509_certificate((ca_directory / CERTIFICATE).read_bytes())
     signer = serialization.load_pem_private_key((ca_directory / KEY).read_bytes(), None)

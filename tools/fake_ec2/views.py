@@ -11,17 +11,17 @@ Shape = dict[str, Any]
 
 
 def tag_list(tags: dict[str, str]) -> list[Shape]:
-    """Tags as the API lists them."""
+    """Return tags in the API's list format."""
     return [{"Key": key, "Value": value} for key, value in tags.items()]
 
 
 def state(value: State) -> Shape:
-    """An InstanceState."""
+    """Return an InstanceState."""
     return {"Code": value.code, "Name": value.value}
 
 
 def state_change(instance: Instance, before: State) -> Shape:
-    """An InstanceStateChange."""
+    """Return an InstanceStateChange."""
     return {
         "InstanceId": instance.instance_id,
         "CurrentState": state(instance.state),
@@ -30,12 +30,12 @@ def state_change(instance: Instance, before: State) -> Shape:
 
 
 def groups(estate: Estate, interface: Interface) -> list[Shape]:
-    """The security groups of an interface."""
+    """Return the security groups of an interface."""
     return [{"GroupId": i, "GroupName": estate.group(i).name} for i in interface.group_ids]
 
 
 def elastic_of(estate: Estate, interface: Interface) -> dict[object, ElasticAddress]:
-    """The interface's associations by private address."""
+    """Return the interface's associations by private address."""
     return {
         elastic.private: elastic
         for elastic in estate.elastic.values()
@@ -44,13 +44,13 @@ def elastic_of(estate: Estate, interface: Interface) -> dict[object, ElasticAddr
 
 
 def public_name(estate: Estate, elastic: ElasticAddress) -> str:
-    """The DNS name of a public address."""
+    """Return the DNS name of a public address."""
     dashed = str(elastic.public).replace(".", "-")
     return f"ec2-{dashed}.{estate.region}.compute.amazonaws.com"
 
 
 def instance(estate: Estate, one: Instance) -> Shape:
-    """An Instance. A terminated one has lost its network, as on EC2."""
+    """Return an Instance. A terminated one has no network, as on EC2."""
     shape: Shape = {
         "InstanceId": one.instance_id,
         "ImageId": one.image.image_id,
@@ -119,7 +119,7 @@ def _devices(estate: Estate, one: Instance) -> list[Shape]:
 
 
 def profile(one: Instance) -> Shape:
-    """The instance profile; its id is made up from the reservation's."""
+    """Return the instance profile; its id is derived from the reservation's."""
     return {
         "Arn": f"arn:aws:iam::{ACCOUNT}:instance-profile/{one.profile}",
         "Id": "AIPA" + one.reservation_id[-16:].upper(),
@@ -127,7 +127,7 @@ def profile(one: Instance) -> Shape:
 
 
 def metadata_options(one: Instance) -> Shape:
-    """The InstanceMetadataOptionsResponse."""
+    """Return the InstanceMetadataOptionsResponse."""
     options = one.metadata
     return {
         "State": "applied",
@@ -182,7 +182,7 @@ def _private_addresses(estate: Estate, interface: Interface) -> list[Shape]:
 
 
 def instance_interface(estate: Estate, one: Instance, interface: Interface) -> Shape:
-    """An InstanceNetworkInterface: the interface as DescribeInstances shows it."""
+    """Return an InstanceNetworkInterface, as in DescribeInstances."""
     shape: Shape = {
         "Attachment": {
             "AttachTime": interface.attach_time,
@@ -214,7 +214,7 @@ def instance_interface(estate: Estate, one: Instance, interface: Interface) -> S
 
 
 def network_interface(estate: Estate, one: Instance, interface: Interface) -> Shape:
-    """A NetworkInterface: the same as DescribeNetworkInterfaces shows it, with fuller detail."""
+    """Return a NetworkInterface, as in DescribeNetworkInterfaces, which has more detail."""
     shape = instance_interface(estate, one, interface)
     del shape["Attachment"]["NetworkCardIndex"]
     shape["Attachment"] |= {"InstanceId": one.instance_id, "InstanceOwnerId": ACCOUNT}
@@ -240,7 +240,7 @@ def _full_association(estate: Estate, elastic: ElasticAddress) -> Shape:
 
 
 def address(estate: Estate, elastic: ElasticAddress) -> Shape:
-    """An Address, with the instance even when it was associated by interface."""
+    """Return an Address, with its instance even if it was associated by interface."""
     shape: Shape = {
         "PublicIp": str(elastic.public),
         "AllocationId": elastic.allocation_id,
@@ -262,7 +262,7 @@ def address(estate: Estate, elastic: ElasticAddress) -> Shape:
 
 
 def subnet(estate: Estate, one: Subnet) -> Shape:
-    """A Subnet. AWS keeps five addresses of each for itself."""
+    """Return a Subnet. AWS reserves five addresses in each."""
     used = sum(
         len(interface.addresses)
         for _, interface in estate.interfaces()

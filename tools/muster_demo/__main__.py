@@ -20,11 +20,11 @@ from muster_lab.image import newest_package, newest_page
 from muster_lab.recipe import PASSWORD, USER
 
 FORMED = 300.0
-"""Seconds that founding may take before the demo calls it failed; 30 to 60 are usual."""
+"""The founding timeout in seconds; it usually takes 30 to 60."""
 
 
 class BrokenPromiseError(Exception):
-    """Something is not as the demo said it would be."""
+    """A check of the demo failed."""
 
 
 def main() -> int:

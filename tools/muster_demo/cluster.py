@@ -45,7 +45,7 @@ group = "networking-group"
 
 
 def service_only() -> str:
-    """A cloud-config with the service alone, for who forms the cluster by hand."""
+    """Return a cloud-config with only the service, for forming the cluster by hand."""
     return f"{_with_service()}runcmd:\n  - [systemctl, daemon-reload]\n"
 
 
@@ -62,12 +62,12 @@ def _with_service(files: Mapping[str, str] = NO_FILES) -> str:
 
 
 def user_data(elastic: str, address: str = "", files: Mapping[str, str] = NO_FILES) -> str:
-    """The cloud-config that every instance gets: a service, the spec, and `muster join`.
+    """Return every instance's cloud-config: a service, the spec, and `muster join`.
 
     Args:
-        elastic: the elastic address.
-        address: what else the spec says of the floating address, as TOML.
-        files: more executable files, by path.
+        elastic: the Elastic IP.
+        address: additional spec keys for the floating address, as TOML.
+        files: additional executable files, by path.
     """
     spec = _SPEC.format(
         cluster=CLUSTER, size=SIZE, private=PRIVATE, elastic=elastic, address=address
@@ -76,7 +76,7 @@ def user_data(elastic: str, address: str = "", files: Mapping[str, str] = NO_FIL
 
 
 def with_spec(spec: str, files: Mapping[str, str] = NO_FILES) -> str:
-    """The same with any spec."""
+    """Return the same cloud-config as `user_data`, with any spec."""
     return f"""{_with_service(files)}  - path: /etc/muster/muster.toml
     owner: root:musterd
     permissions: "0640"
@@ -108,19 +108,19 @@ class Fence:
 
 
 def status(lab: Lab, node: str) -> dict[str, Any]:
-    """What `muster status --json` says on a node (schema 1)."""
+    """Return the output of `muster status --json` on a node (schema 1)."""
     document: dict[str, Any] = json.loads(lab.run(node, "muster", "status", "--json").stdout)
     return document
 
 
 def events(lab: Lab, node: str) -> list[dict[str, Any]]:
-    """What happened on a node since its musterd started."""
+    """Return a node's events since its musterd started."""
     said = lab.run(node, "muster", "events", "--json").stdout
     return [json.loads(line) for line in said.splitlines()]
 
 
 def fences(lab: Lab, node: str) -> list[Fence]:
-    """The fencing history as the cluster keeps it (crm_mon(8), --fence-history)."""
+    """Return the cluster's fencing history (crm_mon(8), --fence-history)."""
     said = lab.run(node, "crm_mon", "--one-shot", "--fence-history=2", "--output-as=xml").stdout
     return [
         Fence(
@@ -134,9 +134,9 @@ def fences(lab: Lab, node: str) -> list[Fence]:
 
 
 def ask(lab: Lab, place: str, address: str) -> str:
-    """One visit; returns the name of the node that answered, or nothing.
+    """Send one request; return the name of the node that responded, or "".
 
-    systemd calls the service started before it listens: who is refused asks again for a while.
+    systemd reports the service as started before it listens, so a refused connection is retried.
     """
     patient = ["--retry", "10", "--retry-connrefused", "--retry-delay", "1"]
     page = ["curl", "--silent", "--max-time", "5", *patient, f"http://{address}/"]

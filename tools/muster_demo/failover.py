@@ -14,7 +14,7 @@ from muster_demo.screen import Screen
 from muster_lab.client import Lab
 
 LIMIT = 120.0
-"""Seconds after the crash by which the address must answer from elsewhere."""
+"""Seconds after the crash within which another node must respond at the address."""
 
 # Asks the address twice a second, for ever, and says who answers; an empty line is no answer.
 _ASK = """
@@ -29,12 +29,12 @@ _LOOK = 0.2  # seconds between looks at EC2: a question to the lab, not to the n
 
 @dataclass(frozen=True)
 class News:
-    """Something that a watcher saw.
+    """An observation of a watcher.
 
     Attributes:
-        at: reading of the monotonic clock.
-        where: `ec2`, `fence`, or the address that answered.
-        words: the new state, the fencing history's entry, or who answered.
+        at: the monotonic time.
+        where: `ec2`, `fence`, or the address that responded.
+        words: the new state, the fencing history's entry, or the node that responded.
     """
 
     at: float
@@ -44,7 +44,7 @@ class News:
 
 @dataclass
 class Outcome:
-    """Seconds from the crash to each thing that must follow it."""
+    """Seconds from the crash to each expected event."""
 
     fenced: float | None = None
     answered: dict[str, float] = field(default_factory=dict)
@@ -52,17 +52,17 @@ class Outcome:
 
 
 def watch(lab: Lab, screen: Screen, victim: str, survivor: str, elastic: str) -> Outcome:
-    """Crash the node and print what follows, until the address answers from elsewhere.
+    """Crash the node and print the events, until another node responds at the address.
 
     Args:
-        lab: with a formed cluster.
+        lab: a lab with a formed cluster.
         screen: where to print.
         victim: name of the node that holds the address.
-        survivor: name of another one, which is asked for the fencing history.
-        elastic: the address as the internet knows it.
+        survivor: name of another node, which is queried for the fencing history.
+        elastic: the public address.
 
     Raises:
-        MachineError: the address did not answer before the crash.
+        MachineError: the address did not respond before the crash.
     """
     news: SimpleQueue[News] = SimpleQueue()
     with ExitStack() as stack:

@@ -15,23 +15,23 @@ class Screen:
 
     @property
     def environment(self) -> list[str]:
-        """What to put before a command in a node whose output comes here (no-color.org)."""
+        """The prefix for a node command whose output is shown here (no-color.org)."""
         return [] if self.colour else ["env", "NO_COLOR=1"]
 
     def heading(self, words: str) -> None:
-        """Begin a part."""
+        """Print a section heading."""
         print(f"\n{self._paint(words, _STRONG)}", flush=True)
 
     def line(self, words: str) -> None:
-        """Say something."""
+        """Print a line."""
         print(f"  {words}", flush=True)
 
     def command(self, words: str) -> None:
-        """Show what is run, as a person would type it."""
+        """Print a command as a user would type it."""
         print(f"  {self._paint(f'$ {words}', _FAINT)}", flush=True)
 
     def at(self, seconds: float, words: str, *, good: bool = False) -> None:
-        """Say what happened, and how long after the beginning of this part."""
+        """Print an event, with its time since the start of this section."""
         print(
             f"  {self._paint(f'{seconds:6.1f} s', _FAINT)}  "
             f"{self._paint(words, _GOOD) if good else words}",
@@ -39,7 +39,7 @@ class Screen:
         )
 
     def failed(self, words: str) -> None:
-        """Say what was promised and is not so."""
+        """Print a failed check."""
         sys.stdout.flush()
         print(self._paint(f"demo: {words}", _BAD), file=sys.stderr, flush=True)
 

@@ -9,11 +9,11 @@ from pathlib import Path
 from muster_lab.layout import cgroup_hierarchies
 
 PATIENCE = 10.0
-"""Seconds killed processes get to disappear."""
+"""Seconds to wait for killed processes to exit."""
 
 
 def make(name: str) -> list[Path]:
-    """Make the group in every hierarchy and return the `cgroup.procs` files to enter it by."""
+    """Create the group in every hierarchy, and return its `cgroup.procs` files."""
     entries = []
     for hierarchy in cgroup_hierarchies():
         (hierarchy / name).mkdir(exist_ok=True)
@@ -22,7 +22,7 @@ def make(name: str) -> list[Path]:
 
 
 def processes(name: str) -> set[int]:
-    """Every process in the group or below it."""
+    """Return every process in the group or its descendants."""
     found: set[int] = set()
     for hierarchy in cgroup_hierarchies():
         for each in (hierarchy / name).rglob("cgroup.procs"):
@@ -42,7 +42,7 @@ def kill(name: str) -> None:
 def end(name: str) -> None:
     """Kill the group's processes and remove it as soon as they are reaped.
 
-    The kernel tells nobody when a version 1 group empties, so this looks, for a bounded time.
+    The kernel sends no notification when a v1 group becomes empty, so this polls, with a timeout.
     """
     deadline = time.monotonic() + PATIENCE
     kill(name)
@@ -52,7 +52,7 @@ def end(name: str) -> None:
 
 
 def remove(name: str) -> bool:
-    """Remove the emptied group everywhere; False while a process or a child is still in it."""
+    """Remove the group everywhere; return False if it still has a process or a child group."""
     gone = True
     for hierarchy in cgroup_hierarchies():
         for folder, _, _ in os.walk(hierarchy / name, topdown=False):
@@ -66,7 +66,7 @@ def remove(name: str) -> bool:
 
 
 def named(prefix: str) -> set[str]:
-    """The groups at the top of any hierarchy that begin with `prefix`."""
+    """Return the top-level groups of any hierarchy that begin with `prefix`."""
     return {
         each.name
         for hierarchy in cgroup_hierarchies()
@@ -76,12 +76,12 @@ def named(prefix: str) -> set[str]:
 
 
 def freeze(name: str) -> None:
-    """Stop every process in the group where it is: a hung kernel, seen from outside."""
+    """Freeze every process in the group; from outside this looks like a hung kernel."""
     _write_freezer(name, "FROZEN", "1")
 
 
 def thaw(name: str) -> None:
-    """Let the group run on."""
+    """Thaw the group."""
     _write_freezer(name, "THAWED", "0")
 
 

@@ -12,12 +12,12 @@ from muster_lab.layout import NETNS, Layout
 
 
 def sweep(layout: Layout) -> None:
-    """Remove the lab's processes, groups, namespaces and folders; nothing happens twice.
+    """Remove the lab's processes, cgroups, namespaces and directories. Idempotent.
 
-    The caller is the lab's server on its way out, or has made sure that there is none.
+    The caller is the exiting lab server, or has made sure that no server is running.
 
     Raises:
-        MachineError: something resisted.
+        MachineError: something could not be removed.
     """
     for group in cgroups.named(layout.prefix):
         cgroups.end(group)
@@ -32,7 +32,7 @@ def sweep(layout: Layout) -> None:
 
 
 def leftovers(layout: Layout) -> list[str]:
-    """What of the lab still exists, as sentences' objects; empty after a good `sweep`."""
+    """Return descriptions of the lab's remaining resources; empty after a successful `sweep`."""
     groups = [f"cgroup {each}" for each in sorted(cgroups.named(layout.prefix))]
     spaces = [f"namespace {each.name}" for each in sorted(NETNS.glob(f"{layout.prefix}*"))]
     folders = [f"folder {each}" for each in (layout.disks, layout.run) if each.exists()]

@@ -15,7 +15,7 @@ from muster_lab.recipe import SUITES
 
 
 def tag(text: str) -> tuple[str, str]:
-    """KEY=VALUE of a tag.
+    """Parse a tag in the form KEY=VALUE.
 
     Raises:
         argparse.ArgumentTypeError: there is no `=` or no key.
@@ -27,7 +27,7 @@ def tag(text: str) -> tuple[str, str]:
 
 
 def parser() -> argparse.ArgumentParser:
-    """All verbs and their options."""
+    """Return the parser for all verbs and their options."""
     top = argparse.ArgumentParser(
         prog="lab",
         description="Real Pacemaker nodes in network namespaces around a fake AWS region.",
@@ -178,7 +178,7 @@ def _add_trouble(add: _Verbs) -> None:
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Do one verb and return the exit code."""
+    """Run one verb and return the exit code."""
     options = parser().parse_args(arguments)
     try:
         lab = Lab(options.name, options.suite)

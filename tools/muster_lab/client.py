@@ -25,7 +25,7 @@ CHECKOUT = Path(__file__).resolve().parents[2]
 COCKPIT_PORT = 9090
 
 END_TIMEOUT = 30.0
-"""Seconds the server gets to end by itself before it is killed."""
+"""Seconds to wait for the server to exit before it is killed."""
 
 # PID 1 runs before its socket and the bus are there. `running` and `degraded` both end the boot.
 _BOOTED = """
@@ -36,19 +36,19 @@ do sleep 0.1; done
 
 
 def say_on_stderr(line: str) -> None:
-    """Progress, for a person."""
+    """Print a progress line on standard error."""
     print(f"lab: {line}", file=sys.stderr, flush=True)
 
 
 class Lab:
     """One lab, up or down.
 
-    Every method that changes something returns when it has happened. Nodes are named by instance
-    id, host name or number (1 is the first ever launched). They run the release of Debian that
-    `suite` names (default: $MUSTER_SUITE, then bookworm).
+    Every mutating method blocks until the change is complete. Nodes are identified by instance id,
+    host name or number (1 is the first ever launched). They run the Debian release that `suite`
+    names (default: $MUSTER_SUITE, then bookworm).
 
     Raises:
-        MachineError: from any method, with a sentence that says what went wrong.
+        MachineError: from any method, with a message that describes the failure.
     """
 
     def __init__(self, name: str | None = None, suite: str | None = None) -> None:
@@ -59,7 +59,7 @@ class Lab:
     # --- life -----------------------------------------------------------------------------------
 
     def running(self) -> bool:
-        """Whether the lab server answers."""
+        """Return True if the lab server responds."""
         try:
             self._ask("GET", "/v1/lab")
         except MachineError:
@@ -67,7 +67,7 @@ class Lab:
         return True
 
     def prepare(self, *, package: Path | None, page: Path | None = None) -> image.Image:
-        """Build what the image still lacks.
+        """Build the missing layers of the image.
 
         Args:
             package: the .deb that nodes get, or None for nodes without it.
@@ -92,13 +92,13 @@ class Lab:
         stop: float = 2.0,
         start: float = 1.0,
     ) -> None:
-        """Start the server, with its networks and no nodes, unless it runs.
+        """Start the server, with its networks and no nodes, unless it is already running.
 
         Args:
-            built: what nodes boot from.
-            region: its name.
-            stop: seconds in which EC2 stops an instance, at least.
-            start: seconds until a started one boots.
+            built: the image that nodes boot from.
+            region: the region's name.
+            stop: minimum seconds that EC2 takes to stop an instance.
+            start: seconds until a started instance boots.
         """
         if self.running():
             return
@@ -152,7 +152,7 @@ class Lab:
         return self.launch(count, tags=tags, user_data=user_data, stock=stock, built=built)
 
     def down(self) -> None:
-        """End everything of the lab, whatever state it is in; nothing stays but the image."""
+        """Tear down the lab, whatever state it is in; only the image is kept."""
         server = self._server()
         if server is not None:
             try:
@@ -205,11 +205,11 @@ class Lab:
         return [Node.from_json(each) for each in self._ask("POST", "/v1/nodes", body)]
 
     def nodes(self) -> list[Node]:
-        """All instances ever launched, terminated ones too."""
+        """Return all instances ever launched, including terminated ones."""
         return [Node.from_json(each) for each in self._ask("GET", "/v1/nodes")]
 
     def node(self, wanted: str) -> Node:
-        """One node by instance id, host name (the newest that has it) or number."""
+        """Return a node by instance id, host name (the newest with that name) or number."""
         everything = self.nodes()
         if wanted.isdecimal() and 1 <= int(wanted) <= len(everything):
             return everything[int(wanted) - 1]
@@ -219,19 +219,19 @@ class Lab:
         raise MachineError(f"cannot find node {wanted}: `lab list` shows ids, names and numbers")
 
     def kill(self, node: str) -> Node:
-        """Crash: off the wire, then dead; EC2 goes on saying `running`."""
+        """Crash a node: disconnect it, then kill it. EC2 still reports it as `running`."""
         return self._act(node, "kill")
 
     def boot(self, node: str) -> Node:
-        """Boot a node that was killed, with the disk it had."""
+        """Boot a node that was killed, with its existing disk."""
         return self._act(node, "boot")
 
     def freeze(self, node: str) -> Node:
-        """Stop the node where it is, as a hung kernel would."""
+        """Freeze a node, like a hung kernel."""
         return self._act(node, "freeze")
 
     def thaw(self, node: str) -> Node:
-        """Let a frozen node run on."""
+        """Resume a frozen node."""
         return self._act(node, "thaw")
 
     def stop(self, node: str, *, force: bool = False, wait: bool = True) -> Node:
@@ -255,9 +255,9 @@ class Lab:
         return self._act(node, "terminate", wait=wait)
 
     def attach_interface(self, node: str) -> str:
-        """Give an instance one more interface, and the node's kernel its address; return that.
+        """Add an interface to an instance, and its address to the kernel; return the address.
 
-        The machine itself has one interface, with the addresses of all.
+        The machine itself has a single interface, which carries all addresses.
         """
         address = str(self._ask("POST", f"/v1/nodes/{node}/interface", {})["address"])
         device = "$(ip -o -4 route show default | sed 's/.* dev //; s/ .*//')"
@@ -265,11 +265,11 @@ class Lab:
         return address
 
     def announce(self, node: str, items: Mapping[str, str]) -> Node:
-        """Have the metadata service announce to a node what EC2 will do: path -> content."""
+        """Publish EC2 notices in a node's metadata: path -> content."""
         return self._act(node, "announce", items=dict(items))
 
     def snapshot(self, node: str, name: str) -> Path:
-        """Copy a stopped node's root volume; returns the copy, which ends with the lab."""
+        """Copy a stopped node's root volume; return the copy, which is removed with the lab."""
         kept = self._root_volume(node).with_name(name)
         subprocess.run(["cp", "-a", self._root_volume(node), kept], check=True)
         return kept
@@ -293,7 +293,7 @@ class Lab:
     # --- commands -------------------------------------------------------------------------------
 
     def node_command(self, node: str, command: Sequence[str]) -> list[str]:
-        """The command line, on this machine, that runs `command` in the node."""
+        """Return the host command line that runs `command` in the node."""
         found = self.node(node)
         if found.leader is None:
             raise MachineError(
@@ -303,19 +303,19 @@ class Lab:
         return enter.in_node(found.leader, command)
 
     def journal(self, node: str) -> Path:
-        """Where the node's journal is on this machine, whether it runs or not."""
+        """Return the host path of the node's journal, whether or not the node is running."""
         folder = self.layout.disks / self.node(node).instance_id / "upper/var/log/journal"
         if not folder.exists():
             raise MachineError(f"cannot find the journal of {node}: its disk is gone")
         return folder
 
     def place_command(self, place: str, command: Sequence[str]) -> list[str]:
-        """The same for the `bastion` and the `internet`."""
+        """Return the host command line that runs `command` in the `bastion` or the `internet`."""
         known = self._ask("GET", "/v1/lab")
         return enter.in_namespace(self.layout, place, known["layers"], known["region"], command)
 
     def forward(self, node: str, port: int) -> int:
-        """Return a port of this machine's loopback that leads to the node's, also after a boot."""
+        """Return a host loopback port that forwards to the node's port, also after a reboot."""
         found: int = self._ask("POST", f"/v1/nodes/{node}/forward", {"port": port})["port"]
         return found
 
@@ -331,7 +331,7 @@ class Lab:
         check: bool = True,
         timeout: float = 300.0,
     ) -> subprocess.CompletedProcess[str]:
-        """Run a command in a node and return what it said."""
+        """Run a command in a node and return the result."""
         return _run(self.node_command(node, command), command, stdin, check, timeout)
 
     def outside(
@@ -360,36 +360,36 @@ class Lab:
     # --- trouble --------------------------------------------------------------------------------
 
     def partition(self, *nodes: str, cut: str = "peers", direction: str = "both") -> None:
-        """Take `cut` (peers, api, imds, all) from the nodes; adds to partitions in force."""
+        """Cut the nodes off from `cut` (peers, api, imds, all), on top of active partitions."""
         body = {"nodes": nodes, "cut": cut, "direction": direction}
         self._ask("POST", "/v1/partitions", body)
 
     def heal(self) -> None:
-        """End all partitions."""
+        """Remove all partitions."""
         self._ask("DELETE", "/v1/partitions")
 
     def fault(self, action: str, **options: object) -> int:
-        """Put a fault in force; options are the fields of `fake_ec2.Fault`."""
+        """Inject a fault; options are the fields of `fake_ec2.Fault`."""
         number: int = self._ask("POST", "/v1/faults", {"action": action, **options})["number"]
         return number
 
     def faults(self) -> list[dict[str, Any]]:
-        """The faults in force, with their hits."""
+        """Return the active faults, with their hit counts."""
         found: list[dict[str, Any]] = self._ask("GET", "/v1/faults")
         return found
 
     def clear_faults(self) -> None:
-        """End all faults."""
+        """Remove all faults."""
         self._ask("DELETE", "/v1/faults")
 
     def enforce(self, policy: Mapping[str, Any]) -> None:
-        """Put the nodes' role under a policy document (`fake_ec2.policy.fill`)."""
+        """Enforce a policy document on the nodes' role (`fake_ec2.policy.fill`)."""
         self._ask("PUT", "/v1/policy", dict(policy))
 
     def calls(
         self, *, action: str | None = None, caller: str | None = None, service: str | None = None
     ) -> list[Call]:
-        """The API and IMDS calls so far, oldest first."""
+        """Return the API and IMDS calls so far, oldest first."""
         given = {"action": action, "caller": caller, "service": service}
         query = urlencode({key: value for key, value in given.items() if value})
         return [Call(**each) for each in self._ask("GET", f"/v1/calls?{query}")]

@@ -6,7 +6,7 @@ from ipaddress import IPv4Address
 
 
 def user_data(cluster: str, size: int, addresses: Sequence[IPv4Address]) -> bytes:
-    """A cloud-config that writes the spec with one group per floating address, and joins."""
+    """Return a cloud-config that writes a spec with one group per floating address, and joins."""
     # A TOML basic string and a YAML double-quoted scalar both accept what JSON writes.
     spec = [f"[cluster]\nname = {json.dumps(cluster)}\nsize = {size}\n"]
     for number, address in enumerate(addresses, start=1):

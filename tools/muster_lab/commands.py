@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from fake_ec2.ports import MachineError
 
 UMASK = 0o022
-"""What is made for a node has a system's modes, whatever the caller's mask is."""
+"""Files for a node get a system's usual modes, whatever the caller's umask is."""
 
 
 def _failure(command: Sequence[str], code: int | None, output: bytes) -> MachineError:
@@ -16,7 +16,7 @@ def _failure(command: Sequence[str], code: int | None, output: bytes) -> Machine
 
 
 async def run(*command: str, stdin: str = "", check: bool = True) -> str:
-    """Run a command to its end and return its standard output.
+    """Run a command to completion and return its standard output.
 
     Raises:
         MachineError: it exited non-zero (unless `check` is false).
@@ -35,7 +35,7 @@ async def run(*command: str, stdin: str = "", check: bool = True) -> str:
 
 
 def run_now(*command: str, stdin: str = "", check: bool = True) -> str:
-    """The same, for code that has no event loop."""
+    """Run a command like `run`, for code that has no event loop."""
     done = subprocess.run(
         command, input=stdin.encode(), capture_output=True, check=False, umask=UMASK
     )

@@ -39,27 +39,27 @@ exec "$@"
 
 @dataclass(frozen=True)
 class Disk:
-    """Where a machine's writable layer is."""
+    """The location of a machine's writable layer."""
 
     folder: Path
 
     @property
     def upper(self) -> Path:
-        """What the machine has written."""
+        """The directory with the machine's writes."""
         return self.folder / "upper"
 
     @property
     def root(self) -> Path:
-        """Where the overlay is mounted, seen only by the machine's own processes."""
+        """The overlay's mount point, visible only to the machine's own processes."""
         return self.folder / "root"
 
     @property
     def console(self) -> Path:
-        """What PID 1 and nspawn print."""
+        """The file with the output of PID 1 and nspawn."""
         return self.folder / "console.log"
 
     def prepare(self, machine: Machine, search_domain: str) -> None:
-        """Make a new disk, or make the old one mountable again."""
+        """Create a new disk, or make the old one mountable again."""
         # overlay refuses a second mount of a `volatile` upper layer while this is there
         # (kernel documentation, overlayfs, "Volatile mount").
         shutil.rmtree(self.folder / "work", ignore_errors=True)
@@ -82,7 +82,7 @@ class Disk:
                 (wants / unit).symlink_to(f"/lib/systemd/system/{unit}")
 
     def overlay_options(self, image: Image) -> str:
-        """The options of the overlay mount; `volatile` because nothing here outlives the host."""
+        """Return the overlay's mount options; `volatile` because nothing outlives the host."""
         return (
             f"lowerdir={image.lowerdir},upperdir={self.upper},"
             f"workdir={self.folder / 'work'},volatile"
@@ -105,7 +105,7 @@ class Container:
         """Boot the guest and return as soon as its PID 1 runs.
 
         Raises:
-            MachineError: it ended before, or did not start in time; the console's end is quoted.
+            MachineError: it exited early or timed out; the message quotes the console's tail.
         """
         entries = await asyncio.to_thread(cgroups.make, name)
         with _ready_socket(disk.folder / "ready") as ready, disk.console.open("ab") as console:
@@ -136,12 +136,12 @@ class Container:
         return cls(name, process, leader)
 
     def ask_to_power_off(self) -> None:
-        """Have PID 1 shut down in order."""
+        """Ask PID 1 to shut down cleanly."""
         with contextlib.suppress(ProcessLookupError):
             os.kill(self.leader, POWER_OFF_SIGNAL)
 
     async def kill(self) -> None:
-        """End the guest at once, frozen or not, and wait until it is gone."""
+        """Kill the guest, even if it is frozen, and wait until it is gone."""
         with contextlib.suppress(ProcessLookupError):
             os.kill(self.leader, signal.SIGKILL)
         await asyncio.to_thread(cgroups.kill, self._name)

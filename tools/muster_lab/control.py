@@ -55,7 +55,7 @@ class Control:
         self._stop = stop
 
     def application(self) -> web.Application:
-        """The routes."""
+        """Return the application with its routes."""
         app = web.Application(middlewares=[_explain])
         app.add_routes(
             [
@@ -77,7 +77,7 @@ class Control:
         return app
 
     async def lab(self, _request: web.Request) -> web.Response:
-        """What commands outside the nodes need to know."""
+        """Return the lab details that commands outside the nodes need."""
         return web.json_response(
             {
                 "name": self._layout.name,
@@ -87,11 +87,11 @@ class Control:
         )
 
     async def nodes(self, _request: web.Request) -> web.Response:
-        """All instances in the order of their launch."""
+        """Return all instances in launch order."""
         return web.json_response([self._node(each) for each in self._region.describe()])
 
     async def launch(self, request: web.Request) -> web.Response:
-        """RunInstances; answers when the guests' first processes run."""
+        """RunInstances; responds once the guests' first processes run."""
         body = await request.json()
         if layers := body.get("layers"):
             self._hypervisor.image = Image(tuple(map(Path, layers)))
@@ -115,7 +115,7 @@ class Control:
         return web.json_response([self._node(each) for each in made])
 
     async def act(self, request: web.Request) -> web.Response:
-        """Do one thing to one node; answers when it is done, not when it is begun."""
+        """Run one action on one node; responds once it is complete."""
         instance = self._find(request.match_info["node"])
         options = await request.json() if request.can_read_body else {}
         instance_id = instance.instance_id
@@ -150,7 +150,7 @@ class Control:
         return web.json_response(self._node(instance))
 
     async def forward(self, request: web.Request) -> web.Response:
-        """Let this machine reach a port of a node: port 9090 of node 2 is 9092, if that is free."""
+        """Forward a host port to a node's port: 9090 on node 2 gets 9092, if that is free."""
         node = self._node(self._find(request.match_info["node"]))
         port = (await request.json())["port"]
         if node["address"] is None:
@@ -159,7 +159,7 @@ class Control:
         return web.json_response({"port": own})
 
     async def partition(self, request: web.Request) -> web.Response:
-        """Add one partition; those in force stay."""
+        """Add one partition to the active ones."""
         body = await request.json()
         ports = frozenset(
             self._hypervisor.port(self._find(each).instance_id) for each in body["nodes"]
@@ -169,12 +169,12 @@ class Control:
         return web.json_response({})
 
     async def heal(self, _request: web.Request) -> web.Response:
-        """End all partitions."""
+        """Remove all partitions."""
         await self._network.set_partitions(())
         return web.json_response({})
 
     async def faults(self, _request: web.Request) -> web.Response:
-        """The faults in force."""
+        """Return the active faults."""
         rules = self._region.faults.list()
         return web.json_response(
             [
@@ -184,7 +184,7 @@ class Control:
         )
 
     async def add_fault(self, request: web.Request) -> web.Response:
-        """Put a fault in force; a `caller` may be named like any node."""
+        """Inject a fault; `caller` accepts any form of node name."""
         body: dict[str, Any] = await request.json()
         if (caller := body.get("caller", "*")) not in ("*", "admin"):
             body["caller"] = self._find(caller).instance_id
@@ -193,12 +193,12 @@ class Control:
         return web.json_response({"number": number})
 
     async def clear_faults(self, _request: web.Request) -> web.Response:
-        """End all faults."""
+        """Remove all faults."""
         self._region.faults.clear()
         return web.json_response({})
 
     async def calls(self, request: web.Request) -> web.Response:
-        """The log of API and IMDS calls."""
+        """Return the log of API and IMDS calls."""
         query = request.query
         caller = query.get("caller")
         if caller not in (None, "admin", "unknown"):
@@ -209,12 +209,12 @@ class Control:
         return web.json_response([each.as_json() for each in found])
 
     async def set_policy(self, request: web.Request) -> web.Response:
-        """Put the nodes' role under a policy; without one it may do everything."""
+        """Set the policy of the nodes' role; without one it has full access."""
         self._region.permissions.set(PROFILE, Policy(await request.json()))
         return web.json_response({})
 
     async def shut_down(self, _request: web.Request) -> web.Response:
-        """End the lab."""
+        """Shut the lab down."""
         self._stop.set()
         return web.json_response({})
 

@@ -71,10 +71,10 @@ def in_namespace(
 
 
 def scratch(layout: Layout) -> Path:
-    """Where each such command mounts a root of its own."""
+    """Return the directory in which each such command mounts its own root."""
     return layout.run / "root"
 
 
 def credentials(layout: Layout) -> Path:
-    """The administrator's keys of the fake account, as aws reads them (0600)."""
+    """Return the file with the fake account's administrator keys, in aws's format (0600)."""
     return layout.run / "credentials"

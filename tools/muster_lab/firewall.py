@@ -16,7 +16,7 @@ ROUTER_PORT = "aws"
 
 
 class Cut(StrEnum):
-    """What a partition takes away from a machine."""
+    """The traffic that a partition blocks for a machine."""
 
     PEERS = "peers"
     API = "api"
@@ -25,7 +25,7 @@ class Cut(StrEnum):
 
 
 class Direction(StrEnum):
-    """Which way a partition cuts, seen from the machine."""
+    """The direction that a partition blocks, as seen from the machine."""
 
     BOTH = "both"
     IN = "in"
@@ -34,7 +34,7 @@ class Direction(StrEnum):
 
 @dataclass(frozen=True)
 class Partition:
-    """One cut: these ports lose `cut`, in `direction`."""
+    """One partition: it blocks `cut` on these ports, in `direction`."""
 
     ports: frozenset[str]
     cut: Cut
@@ -43,11 +43,11 @@ class Partition:
 
 @dataclass(frozen=True)
 class VpcState:
-    """What the bridge must know.
+    """The input for the bridge's rules.
 
     Attributes:
-        addresses: of each port but the router's, what EC2 has on that interface.
-        partitions: in force.
+        addresses: for each port except the router's, the addresses that EC2 assigns to it.
+        partitions: the active partitions.
     """
 
     addresses: Mapping[str, frozenset[IPv4Address]] = field(default_factory=dict)
@@ -55,7 +55,7 @@ class VpcState:
 
 
 def vpc_rules(state: VpcState) -> str:
-    """The bridge table: a port passes only the addresses EC2 has on it, and no multicast."""
+    """Return the bridge table: a port passes only its EC2 addresses, and no multicast."""
     owned = sorted(
         f'"{port}" . {address}'
         for port, addresses in state.addresses.items()
@@ -130,7 +130,7 @@ def _names(ports: Iterable[str]) -> str:
 
 
 def edge_rules(associations: Mapping[IPv4Address, IPv4Address]) -> str:
-    """The router's table: elastic IPs are translated both ways, nothing else leaves the VPC.
+    """Return the router's table: NAT for Elastic IPs both ways; nothing else leaves the VPC.
 
     Args:
         associations: public address to private address.

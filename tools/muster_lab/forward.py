@@ -11,9 +11,9 @@ ANSWERS = 5.0  # seconds that a node gets to accept a connection
 
 
 class Forwarder:
-    """Listens on this machine and connects from the network of AWS.
+    """Listens on the host, and connects from the AWS network namespace.
 
-    Make it before the server joins that network: the thread that it starts stays outside.
+    Create it before the server joins that namespace, so that its thread stays outside.
     """
 
     def __init__(self) -> None:
@@ -22,12 +22,12 @@ class Forwarder:
         self._servers: dict[tuple[str, int], asyncio.Server] = {}
 
     async def open(self, address: str, port: int, wanted: int) -> int:
-        """Return the port of this machine that leads to a node's, the same for each call.
+        """Return the host port that forwards to a node's port; it is the same on every call.
 
         Args:
-            address: of the node.
-            port: of the node.
-            wanted: of this machine; a free one is taken if somebody has it.
+            address: the node's address.
+            port: the node's port.
+            wanted: the preferred host port; if it is in use, a free one is chosen.
         """
         if (address, port) not in self._servers:
             loop = asyncio.get_running_loop()
@@ -38,7 +38,7 @@ class Forwarder:
         return own
 
     def close(self) -> None:
-        """Listen no more."""
+        """Stop listening."""
         for server in self._servers.values():
             server.close()
         self._outside.shutdown()

@@ -84,12 +84,12 @@ def build(
         suite: the release of Debian.
         package: the project's .deb, or None for nodes without it.
         ca_certificate: PEM of the test CA, put into the node's system bundle.
-        say: told what takes time, one line each.
+        say: called with a progress line for each slow step.
         page: the .deb with the page for Cockpit; with it, nodes run Cockpit too.
         cache: where layers are kept.
 
     Raises:
-        MachineError: a build step failed; its last words are in the message.
+        MachineError: a build step failed; the message has the end of its output.
     """
     cache.mkdir(parents=True, exist_ok=True)
     with _locked(cache / "lock"):
@@ -125,7 +125,7 @@ def build(
 
 
 def newest_package(checkout: Path, suite: Suite | None = None) -> Path:
-    """The newest package of a checkout for a suite (default: the one that $MUSTER_SUITE names).
+    """Return a checkout's newest package for a suite (default: $MUSTER_SUITE).
 
     Raises:
         MachineError: there is none.
@@ -142,7 +142,7 @@ def newest_package(checkout: Path, suite: Suite | None = None) -> Path:
 
 
 def newest_page(checkout: Path) -> Path:
-    """The newest package of a checkout with the page for Cockpit.
+    """Return a checkout's newest package with the Cockpit page.
 
     Raises:
         MachineError: there is none.
@@ -173,7 +173,7 @@ def _digest(*parts: bytes) -> str:
 
 
 def apt_sources(suite: Suite, folder: Path) -> list[Path]:
-    """Write this machine's own sources of Debian into `folder`, for another release if need be.
+    """Write the host's Debian apt sources to `folder`, adapted to another release if needed.
 
     Raises:
         MachineError: it has none.

@@ -23,7 +23,7 @@ class Layout:
     """The paths and names of one lab.
 
     Everything outside the image cache begins with the lab's name, so that `down` finds all of it
-    even when the server that made it is gone.
+    even when the server that created it is gone.
     """
 
     name: str
@@ -38,7 +38,7 @@ class Layout:
 
     @property
     def prefix(self) -> str:
-        """What the lab's namespaces, cgroups and machines begin with."""
+        """The name prefix of the lab's namespaces, cgroups and machines."""
         return f"{self.name}-"
 
     @property
@@ -58,25 +58,25 @@ class Layout:
 
     @property
     def server_log(self) -> Path:
-        """What the lab server prints."""
+        """The lab server's log file."""
         return self.run / "server.log"
 
     @property
     def disks(self) -> Path:
-        """One folder a machine: the writable layer of its disk, its console."""
+        """One directory per machine, with its disk's writable layer and its console."""
         return DISKS / self.name
 
     def namespace(self, what: str) -> str:
-        """The network namespace of `what`: `aws`, `vpc`, `bastion`, `internet` or an instance."""
+        """Return the network namespace of `aws`, `vpc`, `bastion`, `internet` or an instance."""
         return f"{self.prefix}{what}"
 
     def namespace_path(self, what: str) -> Path:
-        """Where iproute2 keeps the namespace of `what`."""
+        """Return iproute2's path for the namespace of `what`."""
         return NETNS / self.namespace(what)
 
 
 def cgroup_hierarchies() -> list[Path]:
-    """The hierarchies a machine's processes get a group of their own in.
+    """Return the cgroup hierarchies in which each machine gets its own group.
 
     A hybrid layout has `systemd`, `unified` and `freezer` side by side (cgroups(7)); a machine
     that mounts version 2 alone has it at the top.

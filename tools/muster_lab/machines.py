@@ -18,7 +18,7 @@ from muster_lab.network import Network, port_of
 from muster_lab.volumes import Volumes
 
 GRACE = 60.0
-"""Seconds a guest gets to shut down in order before it is crashed."""
+"""Seconds that a guest gets to shut down cleanly before it is crashed."""
 
 _log = structlog.get_logger()
 
@@ -36,10 +36,10 @@ class _Host:
 
 
 class Hypervisor:
-    """Implements `ports.Machines`, and what only the lab's operator may do to a machine.
+    """Implements `ports.Machines`, plus the operations that only the lab's operator has.
 
     Attributes:
-        image: what machines booted for the first time get; a machine keeps its own for life.
+        image: the image for a machine's first boot; the machine then keeps it permanently.
     """
 
     def __init__(self, layout: Layout, network: Network, image: Image, *, region: str) -> None:
@@ -53,19 +53,19 @@ class Hypervisor:
         self._callbacks: list[Callable[[str, ExitKind], None]] = []
 
     def on_exit(self, callback: Callable[[str, ExitKind], None]) -> None:
-        """Have `callback` told of guests that end by themselves."""
+        """Register `callback` for guests that exit by themselves."""
         self._callbacks.append(callback)
 
     def known(self, instance_id: str) -> Machine:
-        """The machine as it was last booted.
+        """Return the machine as it was last booted.
 
         Raises:
-            MachineError: it never was.
+            MachineError: it was never booted.
         """
         return self._host(instance_id).machine
 
     def leader(self, instance_id: str) -> int | None:
-        """The process id of the guest's PID 1 on this machine, or None when it is down."""
+        """Return the host process id of the guest's PID 1, or None if it is down."""
         host = self._hosts.get(instance_id)
         return host.container.leader if host and host.container else None
 
@@ -151,7 +151,7 @@ class Hypervisor:
                 await self._volumes.show(host.container.leader, host.volumes)
 
     async def console(self, instance_id: str) -> bytes:
-        """See `ports.Machines`. A container has no such device: what is written there is a file."""
+        """See `ports.Machines`. A container has no such device, so the output goes to a file."""
         file = Path(f"/proc/{self.leader(instance_id)}/root/dev/console")
         try:
             return await asyncio.to_thread(file.read_bytes)
@@ -176,7 +176,7 @@ class Hypervisor:
         await self._network.set_elastic(associations)
 
     def freeze(self, instance_id: str) -> None:
-        """Stop the guest where it is: it holds its address and answers nothing.
+        """Freeze the guest: it keeps its address, but does not respond.
 
         Raises:
             MachineError: it is not running.
@@ -186,7 +186,7 @@ class Hypervisor:
         host.frozen = True
 
     def thaw(self, instance_id: str) -> None:
-        """Let a frozen guest run on, unaware of the time it lost.
+        """Resume a frozen guest, which is unaware of the time it lost.
 
         Raises:
             MachineError: it is not running.
@@ -196,7 +196,7 @@ class Hypervisor:
         host.frozen = False
 
     async def close(self) -> None:
-        """Crash everything that runs."""
+        """Crash all running machines."""
         await asyncio.gather(*(self.crash(each) for each in list(self._hosts)))
 
     async def _watch(self, host: _Host, container: Container) -> None:
@@ -228,5 +228,5 @@ class Hypervisor:
         return host
 
     def port(self, instance_id: str) -> str:
-        """The machine's port on the VPC's bridge."""
+        """Return the machine's port on the VPC's bridge."""
         return port_of(instance_id)

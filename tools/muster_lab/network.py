@@ -25,12 +25,12 @@ _PORT_LENGTH = 15
 
 
 def port_of(instance_id: str) -> str:
-    """The name of an instance's port on the bridge."""
+    """Return the name of an instance's port on the bridge."""
     return instance_id.removeprefix("i-")[-_PORT_LENGTH:]
 
 
 class Network:
-    """Makes and changes the network of one lab; nothing is added to the machine's own."""
+    """Creates and changes the network of one lab, without touching the host's own."""
 
     def __init__(self, layout: Layout) -> None:
         self._layout = layout
@@ -39,7 +39,7 @@ class Network:
         self._rules = asyncio.Lock()
 
     async def set_up(self) -> None:
-        """Make the namespaces of AWS, the VPC, the bastion and the internet.
+        """Create the namespaces of AWS, the VPC, the bastion and the internet.
 
         Raises:
             MachineError: a tool failed.
@@ -74,7 +74,7 @@ class Network:
             await run("nsenter", aws, "sh", "-c", f"echo {value} > {path}")
 
     async def attach(self, machine: Machine) -> None:
-        """Make the machine a new namespace, with its interface up as a DHCP client leaves it."""
+        """Create a new namespace for the machine, with its interface configured as by DHCP."""
         name = machine.instance_id
         await self.detach(name)
         await self._add_namespace(name)
@@ -83,14 +83,14 @@ class Network:
         await self._ip(name, f"route add default via {machine.gateway}")
 
     async def detach(self, instance_id: str) -> None:
-        """Take the machine off the wire at once, then its namespace away."""
+        """Disconnect the machine at once, then remove its namespace."""
         await self.unplug(instance_id)
         namespace = self._layout.namespace(instance_id)
         if self._layout.namespace_path(instance_id).exists():
             await run("ip", "netns", "delete", namespace)
 
     async def unplug(self, instance_id: str) -> None:
-        """Delete the machine's interface: from now on its peers hear nothing."""
+        """Delete the machine's interface, so that its peers receive nothing more from it."""
         await run(
             "ip",
             "-n",
@@ -102,7 +102,7 @@ class Network:
         )
 
     async def set_addresses(self, instance_id: str, addresses: frozenset[IPv4Address]) -> None:
-        """Let exactly these addresses pass on the instance's port; none removes the port."""
+        """Allow exactly these addresses on the instance's port; with none, remove the port."""
         ports = {**self._vpc.addresses, port_of(instance_id): addresses}
         if not addresses:
             del ports[port_of(instance_id)]
@@ -110,17 +110,17 @@ class Network:
         await self._apply_vpc()
 
     async def set_partitions(self, partitions: tuple[Partition, ...]) -> None:
-        """Have exactly these partitions in force."""
+        """Replace the active partitions with these."""
         self._vpc = replace(self._vpc, partitions=partitions)
         await self._apply_vpc()
 
     @property
     def partitions(self) -> tuple[Partition, ...]:
-        """The partitions in force."""
+        """The active partitions."""
         return self._vpc.partitions
 
     async def set_routes(self, routes: Mapping[IPv4Network, IPv4Address]) -> None:
-        """Have the router send exactly these blocks to these private addresses."""
+        """Make the router send exactly these blocks to these private addresses."""
         async with self._rules:
             for block in self._routes.keys() - routes.keys():
                 await self._ip("aws", f"route delete {block} dev vpc")

@@ -12,8 +12,8 @@ class Suite:
     """A release of Debian that nodes can run.
 
     Attributes:
-        name: as apt knows it.
-        release: its number, which the file names of muster's packages have.
+        name: its name in apt.
+        release: its number, as in the file names of muster's packages.
         own: packages that only this release has, or has under this name.
     """
 
@@ -39,10 +39,10 @@ SUITES = {
 
 
 def suite(name: str | None = None) -> Suite:
-    """Return the suite of this name; without one $MUSTER_SUITE, then Debian 12.
+    """Return the suite with this name; the default is $MUSTER_SUITE, then Debian 12.
 
     Raises:
-        MachineError: the lab does not know it.
+        MachineError: the lab does not support it.
     """
     wanted = name or os.environ.get("MUSTER_SUITE") or "bookworm"
     if wanted not in SUITES:

@@ -19,12 +19,12 @@ TOOLS = {
 
 
 def missing_packages() -> list[str]:
-    """The Debian packages whose commands the machine lacks, sorted."""
+    """Return the Debian packages whose commands the host lacks, sorted."""
     return sorted({package for tool, package in TOOLS.items() if shutil.which(tool) is None})
 
 
 def why_not() -> str | None:
-    """One sentence that says why the lab cannot run here, or None when it can."""
+    """Return one sentence that explains why the lab cannot run here, or None if it can."""
     if os.geteuid() != 0:
         return "cannot run the lab: it makes namespaces and mounts, so run it as root"
     if not Path("/proc/sys/user/max_user_namespaces").exists() or not _overlay_available():
@@ -48,10 +48,10 @@ def _overlay_available() -> bool:
 
 
 def install_missing() -> None:
-    """Install what the machine lacks with apt-get, by name (`make lab-deps`).
+    """Install the missing packages by name with apt-get (`make lab-deps`).
 
     Raises:
-        MachineError: apt-get could not.
+        MachineError: apt-get failed.
     """
     if lacking := missing_packages():
         run_now("apt-get", "install", "--yes", "--no-install-recommends", *lacking)

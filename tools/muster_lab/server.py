@@ -45,14 +45,14 @@ def join_network_namespace(path: Path) -> None:
 
 
 async def serve(layout: Layout, image: Image, region_name: str, timing: Timing, ready: int) -> None:
-    """Run the lab until told to stop, then remove every trace of it.
+    """Run the lab until it is stopped, then remove all of its resources.
 
     Args:
         layout: names and paths.
-        image: what machines boot from until a launch names another.
-        region_name: of the fake region.
+        image: the image that machines boot from, until a launch names another.
+        region_name: the fake region's name.
         timing: how long it takes to stop and start instances.
-        ready: file descriptor that gets one line when the lab can be used.
+        ready: file descriptor that gets one line when the lab is ready.
     """
     forwarder = Forwarder()
     network = Network(layout)
@@ -86,7 +86,7 @@ async def serve(layout: Layout, image: Image, region_name: str, timing: Timing, 
 
 
 def main() -> int:
-    """Parse arguments, serve, sweep."""
+    """Parse the arguments, serve, and clean up."""
     parser = argparse.ArgumentParser(prog="muster_lab.server")
     parser.add_argument("name")
     parser.add_argument("--layer", action="append", required=True, type=Path)

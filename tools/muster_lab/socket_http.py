@@ -9,7 +9,7 @@ from typing import Any
 from fake_ec2.ports import MachineError
 
 REQUEST_TIMEOUT = 180.0
-"""Seconds; the longest request is a stop that waits for a guest that does not obey."""
+"""In seconds; the slowest request is a stop that waits for an unresponsive guest."""
 
 
 class _UnixConnection(http.client.HTTPConnection):
@@ -24,12 +24,12 @@ class _UnixConnection(http.client.HTTPConnection):
 
 
 def request(path: Path, method: str, target: str, body: object = None) -> Any:
-    """One request; returns the decoded JSON.
+    """Send one request, and return the decoded JSON.
 
     Raises:
-        ConnectionError: nobody listens on the socket.
+        ConnectionError: nothing listens on the socket.
         FileNotFoundError: there is no socket.
-        MachineError: the lab refused; the message is its sentence.
+        MachineError: the lab rejected the request; the message is its reason.
     """
     connection = _UnixConnection(path)
     try:

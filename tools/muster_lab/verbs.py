@@ -18,7 +18,7 @@ from muster_lab.views import Node
 
 
 def up(lab: Lab, options: argparse.Namespace) -> int:
-    """Start and launch."""
+    """Start the lab and launch nodes."""
     size = options.size or options.count
     tags = {"muster:cluster": options.cluster, "muster:size": str(size), **dict(options.tag)}
     given = _read(options.user_data)
@@ -58,7 +58,7 @@ def launch(lab: Lab, options: argparse.Namespace) -> int:
 
 
 def down(lab: Lab, options: argparse.Namespace) -> int:
-    """End the lab, and the cache if asked."""
+    """Tear down the lab, and remove the cache if requested."""
     if options.purge:
         lab.purge()
     else:
@@ -67,7 +67,7 @@ def down(lab: Lab, options: argparse.Namespace) -> int:
 
 
 def deps(_lab: Lab, _options: argparse.Namespace) -> int:
-    """Install what is missing."""
+    """Install the missing dependencies."""
     requirements.install_missing()
     if reason := requirements.why_not():
         raise MachineError(reason)
@@ -92,7 +92,7 @@ def list_nodes(lab: Lab, options: argparse.Namespace) -> int:
 
 
 def act(lab: Lab, options: argparse.Namespace) -> int:
-    """Do the verb to each node in turn."""
+    """Apply the verb to each node in turn."""
     for each in options.nodes:
         match options.verb:
             case "kill":
@@ -115,32 +115,32 @@ def act(lab: Lab, options: argparse.Namespace) -> int:
 
 
 def wait_boot(lab: Lab, options: argparse.Namespace) -> int:
-    """Wait."""
+    """Wait until the nodes have booted."""
     lab.wait_boot(*options.nodes, timeout=options.timeout)
     return 0
 
 
 def run(lab: Lab, options: argparse.Namespace) -> int:
-    """Become the command in the node: its input, output and exit code are this process's."""
+    """Exec the command in the node, with this process's input, output and exit code."""
     _become(lab.node_command(options.node, _command(options.command)))
     return 0
 
 
 def cockpit(lab: Lab, options: argparse.Namespace) -> int:
-    """Print the address, and who may log in."""
+    """Print Cockpit's address and the login credentials."""
     print(f"{lab.cockpit(options.node)}/muster  (user {USER}, password {PASSWORD})")
     return 0
 
 
 def logs(lab: Lab, options: argparse.Namespace) -> int:
-    """Become journalctl on the node's journal, which a crash leaves on its disk."""
+    """Exec journalctl on the node's journal, which stays on its disk after a crash."""
     folder = lab.journal(options.node)
     _become(["journalctl", f"--directory={folder}", "--no-pager", *options.command])
     return 0
 
 
 def place(lab: Lab, options: argparse.Namespace) -> int:
-    """Become the command in the bastion or on the internet."""
+    """Exec the command in the bastion or on the internet."""
     if options.verb == "aws":
         _become(lab.place_command("bastion", ["aws", *options.command]))
     _become(lab.place_command(_PLACES[options.verb], _command(options.command)))
@@ -151,13 +151,13 @@ _PLACES = {"outside": "bastion", "internet": "internet"}
 
 
 def partition(lab: Lab, options: argparse.Namespace) -> int:
-    """Cut."""
+    """Add a partition."""
     lab.partition(*options.nodes, cut=options.cut, direction=options.direction)
     return 0
 
 
 def heal(lab: Lab, _options: argparse.Namespace) -> int:
-    """End all cuts."""
+    """Remove all partitions."""
     lab.heal()
     return 0
 
@@ -179,7 +179,7 @@ _FAULT_FIELDS = (
 
 
 def fault(lab: Lab, options: argparse.Namespace) -> int:
-    """Add one, end all, or list."""
+    """Add a fault, clear all faults, or list them."""
     given = {key: value for key in _FAULT_FIELDS if (value := getattr(options, key)) is not None}
     if options.clear:
         lab.clear_faults()
@@ -195,7 +195,7 @@ def fault(lab: Lab, options: argparse.Namespace) -> int:
 
 
 def calls(lab: Lab, options: argparse.Namespace) -> int:
-    """Print the log of calls."""
+    """Print the call log."""
     for each in lab.calls(action=options.action, caller=options.caller, service=options.service):
         if options.json:
             print(json.dumps(asdict(each)))

@@ -12,7 +12,7 @@ class Node:
         number: 1 for the first ever launched in this lab.
         address: primary private address; None once terminated.
         addresses: all private addresses EC2 has on the interface.
-        state: what EC2 says, such as `running`.
+        state: its state in EC2, such as `running`.
         machine: `up`, `down` or `frozen`, which EC2 need not know.
         leader: process id, on this machine, of the guest's PID 1.
     """
@@ -31,7 +31,7 @@ class Node:
 
     @classmethod
     def from_json(cls, source: dict[str, Any]) -> Self:
-        """From the control socket's answer."""
+        """Parse the control socket's response."""
         return cls(**{**source, "addresses": tuple(source["addresses"])})
 
 

@@ -70,10 +70,10 @@ class Volumes:
     _turn: asyncio.Lock = field(default_factory=asyncio.Lock)
 
     async def show(self, leader: int, wanted: Mapping[str, int]) -> None:
-        """Have a guest show exactly these volumes (id -> GiB).
+        """Present exactly these volumes (id -> GiB) to a guest.
 
         Raises:
-            MachineError: a tool failed; its words are in it.
+            MachineError: a tool failed; the message includes its output.
         """
         async with self._turn:
             lines = [await self._line(each, size) for each, size in wanted.items()]
@@ -95,18 +95,18 @@ class Volumes:
 
 
 def folder(layout: Layout) -> Path:
-    """Where the volumes' contents are."""
+    """Return the directory with the volumes' contents."""
     return layout.disks / "volumes"
 
 
 def detach(layout: Layout) -> None:
-    """Give the loop devices of a lab back, also of one whose server was killed."""
+    """Detach a lab's loop devices, even if its server was killed."""
     for device in attached(layout):
         run_now("losetup", "--detach", device, check=False)
 
 
 def attached(layout: Layout) -> list[str]:
-    """Return the loop devices whose content is a lab's."""
+    """Return the loop devices that are backed by a lab's files."""
     listed = run_now("losetup", "--list", "--noheadings", "--output", "NAME,BACK-FILE")
     rows = [line.split(None, 1) for line in listed.splitlines()]
     inside = f"{folder(layout)}/"

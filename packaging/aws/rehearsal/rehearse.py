@@ -32,23 +32,23 @@ NAME = re.compile(r"rehearsal[A-Za-z0-9_-]{0,23}")
 
 
 class RehearsalError(Exception):
-    """A step failed, or took too long."""
+    """A step failed or timed out."""
 
 
 @dataclass
 class Console:
-    """What the nodes have written to their serial consoles.
+    """The progress that the nodes have reported on their serial consoles.
 
     Attributes:
-        done: step -> the instance that did it, and when (seconds since 1970).
-        failed: step -> why.
+        done: step -> the instance that did it, and when (Unix time).
+        failed: step -> reason.
     """
 
     done: dict[str, tuple[str, float]] = field(default_factory=dict)
     failed: dict[str, str] = field(default_factory=dict)
 
     def hear(self, instance: str, text: str) -> None:
-        """Take in a console's text, which repeats earlier lines."""
+        """Parse a console's text, which repeats earlier lines."""
         says: dict[str, list[str]] = {}
         for at, step, result, rest in LINE.findall(text):
             if result == "says":
@@ -67,7 +67,7 @@ def user_data(*, founder: bool) -> str:
 
 
 class Stack:
-    """Nodes of the CloudFormation template, with a role and a security group of their own."""
+    """Nodes from the CloudFormation template, with their own role and security group."""
 
     def __init__(self, aws: Aws, options: argparse.Namespace) -> None:
         self._aws = aws
@@ -161,7 +161,7 @@ class Stack:
 
 
 class Instances:
-    """Nodes with an instance profile and a security group that exist already."""
+    """Nodes with an existing instance profile and security group."""
 
     def __init__(self, aws: Aws, options: argparse.Namespace) -> None:
         self._aws = aws
@@ -176,7 +176,7 @@ class Instances:
         self._run(1, founder=False)
 
     def remove(self, _: "Wait") -> None:
-        """Nothing is left once the instances are gone."""
+        """Do nothing: the instances are the only resources."""
 
     def _run(self, count: int, *, founder: bool) -> None:
         params = request(self._options, user_data(founder=founder).encode(), count, str(SIZE))
@@ -191,8 +191,8 @@ class Rehearsal:
 
     Args:
         aws: the account.
-        options: of the command line.
-        sleep: waits so many seconds.
+        options: the command-line options.
+        sleep: waits for a number of seconds.
     """
 
     def __init__(
@@ -207,11 +207,11 @@ class Rehearsal:
         self._sleep = sleep
 
     def run(self) -> None:
-        """Do every step but the removal.
+        """Run every step except the cleanup.
 
         Raises:
-            RehearsalError: a step failed, or took too long.
-            ClientError: AWS refused something.
+            RehearsalError: a step failed or timed out.
+            ClientError: AWS rejected a call.
         """
         begun = time.time()
         self._nodes.launch(self._wait)
@@ -237,7 +237,7 @@ class Rehearsal:
             )
 
     def remove(self) -> None:
-        """Remove everything that carries the cluster's name; a repetition does no harm."""
+        """Remove everything that has the cluster's name. Idempotent."""
         begun = time.time()
         if not self._aws.dry:
             self._sleep(POLL)  # EC2 lists a new instance seconds after its launch
@@ -363,7 +363,7 @@ def _interrupted(signum: int, _: object) -> NoReturn:
 
 
 def main(arguments: list[str] | None = None) -> int:
-    """Rehearse, remove, print the table; return 0 if every step went well."""
+    """Rehearse, clean up and print the table; return 0 if every step succeeded."""
     parser = _parser()
     options = parser.parse_args(arguments)
     if not (options.profile or options.subnet):

@@ -22,7 +22,7 @@ STOPPED_SINCE = Path(os.environ.get("RUNTIME_DIRECTORY", "/run/muster-scaling-gr
 
 
 def main() -> int:
-    """Tell the group what has happened to this node, and to the others."""
+    """Report the state of this node and of the others to the group."""
     shown = _run("muster", "status", "--json")
     status = json.loads(shown.stdout) if shown.returncode == 0 else {}
     own = status.get("self", {}).get("instance_id")
@@ -39,7 +39,7 @@ def main() -> int:
 
 
 def for_this_node(group: str, own: str, state: str, status: Any) -> None:
-    """End this node's hook once it has joined the cluster, or left it."""
+    """Complete this node's lifecycle hook once it has joined or left the cluster."""
     is_member = status["phase"] == "formed"
     if SOURCE_CHECK in {status.get("code"), *(each["code"] for each in status.get("findings", []))}:
         accept_overlay_addresses(own)
@@ -61,8 +61,8 @@ def accept_overlay_addresses(own: str) -> None:
 def for_the_others(group: str, status: Any) -> None:
     """Have the group replace the instances that will not come back.
 
-    Every node reports a terminated one. All else is left to the conductor, which has quorum: a
-    stopped majority has the cluster's data.
+    Every node reports terminated instances. All other cases are left to the conductor, which has
+    quorum, because a stopped majority holds the cluster's data.
     """
     conductor = status["self"].get("conductor")
     silent = lost(status, datetime.now(timezone.utc)) if conductor else []  # noqa: UP017
@@ -104,7 +104,7 @@ def lost(status: Any, now: datetime) -> list[str]:
 
 
 def moment(text: str) -> datetime:
-    """Return a time of `muster status`."""
+    """Parse a timestamp of `muster status`."""
     found = datetime.strptime(text, "%Y-%m-%dT%H:%M:%SZ")  # noqa: DTZ007 (the zone follows)
     return found.replace(tzinfo=timezone.utc)  # noqa: UP017 (Python 3.9)
 
@@ -112,7 +112,7 @@ def moment(text: str) -> datetime:
 def stopped_for_long(instances: dict[str, Any]) -> set[str]:
     """Return the instances that this node has seen stopped for longer than `AWAY`.
 
-    musterd knows no time for one that is no member any more, or stopped before the daemon started.
+    musterd has no timestamp for a former member, or one that stopped before the daemon started.
     Each start changes the launch time, and so resets the count.
     """
     try:
@@ -131,7 +131,7 @@ def stopped_for_long(instances: dict[str, Any]) -> set[str]:
 
 
 def described(instance_ids: list[str]) -> dict[str, Any]:
-    """Return what EC2 says of these instances, without those that it does not know."""
+    """Return EC2's descriptions of these instances, omitting unknown ones."""
     if not instance_ids:
         return {}
     named = json.dumps([{"Name": "instance-id", "Values": instance_ids}])
@@ -146,14 +146,14 @@ def report(instance_id: str) -> None:
 
 
 def end_hook(group: str, instance_id: str, stage: str, result: str) -> None:
-    """End the group's wait for an instance."""
+    """Complete an instance's lifecycle action."""
     hook = ["--lifecycle-hook-name", HOOKS[stage], "--lifecycle-action-result", result]
     of = ["--auto-scaling-group-name", group, "--instance-id", instance_id]
     _tell(f"{HOOKS[stage]} of {instance_id} is ended", "complete-lifecycle-action", *hook, *of)
 
 
 def aws(*words: str) -> Any:
-    """Run a command of AWS; return its answer."""
+    """Run an aws command and return its response."""
     done = _run("aws", *words, "--output", "json")
     done.check_returncode()
     return json.loads(done.stdout or "{}")

@@ -7,10 +7,10 @@ _FIRST = 3  # SD_LISTEN_FDS_START
 
 
 def listen_fds_with_names(unset_environment: bool = True) -> dict[int, str]:
-    """Return descriptor -> name of what systemd passed to this process.
+    """Return descriptor -> name for the descriptors that systemd passed to this process.
 
     Args:
-        unset_environment: take the variables away, so that no child takes the descriptors for its.
+        unset_environment: unset the variables, so that no child takes the descriptors for its own.
     """
     told = {
         name: os.environ.get(name, "") for name in ("LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES")
@@ -30,7 +30,7 @@ def listen_fds_with_names(unset_environment: bool = True) -> dict[int, str]:
 
 
 def notify(status: str) -> bool:
-    """Send one message to the supervisor of this process; False if there is none.
+    """Send one message to the service manager; return False if there is none.
 
     Raises:
         OSError: the message could not be sent.

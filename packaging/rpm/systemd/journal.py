@@ -7,10 +7,10 @@ PATH = "/run/systemd/journal/socket"
 
 
 def send(MESSAGE: str, **fields: object) -> None:  # noqa: N803 (python3-systemd's name)
-    """Send one entry: its message and further fields.
+    """Send one entry with a message and additional fields.
 
     Raises:
-        OSError: the journal did not take it.
+        OSError: the journal did not accept it.
     """
     entry = {"MESSAGE": MESSAGE, **fields}
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_CLOEXEC) as sender:

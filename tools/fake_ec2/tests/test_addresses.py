@@ -22,7 +22,7 @@ def interface_id(region: Region, instance_id: str) -> str:
 
 
 async def held(aws: Aws, instance_id: str) -> list[str]:
-    """The addresses that DescribeInstances shows on the instance."""
+    """Return the addresses that DescribeInstances lists for the instance."""
     answer = await aws.ec2("describe_instances", InstanceIds=[instance_id])
     interface = answer["Reservations"][0]["Instances"][0]["NetworkInterfaces"][0]
     return [address["PrivateIpAddress"] for address in interface["PrivateIpAddresses"]]

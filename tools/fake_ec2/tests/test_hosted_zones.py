@@ -33,7 +33,7 @@ def change(zone: str, action: str, name: str, address: str) -> dict[str, Any]:
 
 
 def resolved(region: Region, name: str) -> tuple[list[str], int]:
-    """What the resolver answers, and how long that may be kept."""
+    """Return the resolver's answer and its TTL."""
     wire = region.resolver.reply(dns.message.make_query(name, "A").to_wire())
     assert wire is not None
     answer = dns.message.from_wire(wire).answer

@@ -45,7 +45,7 @@ class Node:
         return token
 
     async def get(self, path: str) -> tuple[int, str]:
-        """Read with a fresh token; the path is sent as it is written."""
+        """Read with a fresh token; the path is sent verbatim."""
         return await self.ask("GET", path, {TOKEN: await self.token()})
 
 
