@@ -17,7 +17,7 @@ from muster_lab.cloud_config import user_data
 from muster_lab.image import newest_package
 
 PROMISED = 60.0
-"""Milliseconds, median."""
+"""The limit for the median, in milliseconds."""
 
 HELD = ("muster status", "muster status --json")
 
@@ -40,7 +40,7 @@ json.dump(taken, sys.stdout)
 
 
 def main() -> int:
-    """Form a cluster, measure, print, and hold the figures against the promise."""
+    """Form a cluster, measure, print the results, and check them against the limit."""
     parser = options.parser("cli", __doc__, "benchcli")
     parser.add_argument("--rounds", type=int, default=15, help="(default 15)")
     asked = parser.parse_args()

@@ -35,7 +35,7 @@ PACES = {"quick": (2.0, 1.0), "own": (20.0, 10.0)}  # seconds in which EC2 stops
 
 
 def main() -> int:
-    """Measure what is missing; print, and write when asked."""
+    """Run the missing measurements, print the results, and write them if requested."""
     parser = options.parser("failover", __doc__, "benchfail")
     parser.add_argument("--rounds", type=int, default=5, help="of each case (default 5)")
     parser.add_argument("--cases", default=",".join(CASES), help=f"of {', '.join(CASES)}")

@@ -20,7 +20,7 @@ PAUSES = (2.0, 3.0, 4.0, 5.0, 6.0, 7.0, 9.0)
 
 
 def main() -> int:
-    """Form a cluster, keep it busy, pause a node; fail if a busy node was given up."""
+    """Form a cluster, load it, and pause a node; fail if a busy node was declared lost."""
     parser = options.parser("false-alarms", __doc__, "benchalarm")
     parser.add_argument("--minutes", type=float, default=10.0, help="of load (default 10)")
     asked = parser.parse_args()

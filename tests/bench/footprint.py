@@ -18,12 +18,12 @@ from muster_lab.cloud_config import user_data
 from muster_lab.image import newest_package
 
 WAITING = 60.0
-"""Seconds for which two founders wait for the third, and their calls are counted."""
+"""Seconds that two founders wait for the third while their calls are counted."""
 
 
 @dataclass
 class Limits:
-    """What the run is held to."""
+    """The limits that the run must meet."""
 
     rss: float = 72.0  # MiB of musterd: two thirds are the libraries it imports
     cpu: float = 0.3  # per cent of one core, at rest
@@ -31,7 +31,7 @@ class Limits:
 
 
 def main() -> int:
-    """Measure, print, and hold the figures against the limits."""
+    """Measure, print the results, and check them against the limits."""
     parser = options.parser("footprint", __doc__, "benchrest")
     parser.add_argument("--seconds", type=float, default=120.0, help="of rest (default 120)")
     asked = parser.parse_args()

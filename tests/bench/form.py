@@ -13,7 +13,7 @@ from muster_lab.image import newest_package
 
 
 def main() -> int:
-    """Run the rounds; print, and write when asked."""
+    """Run the rounds, print the results, and write them if requested."""
     parser = options.parser("form", __doc__, "benchform")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--address", default="", help="TOML for muster's [[address]]")

@@ -35,14 +35,14 @@ OF_ONE_CLUSTER = 20  # failures, then a new one is formed
 
 @dataclass(frozen=True)
 class Failure:
-    """One failure and what was seen of it.
+    """One failure and its observations.
 
     Attributes:
-        case: what happened.
-        holder: whether it happened to the node that had the address.
-        looks: at all kernels meanwhile.
-        writes: that were answered meanwhile.
-        faults: sentences; empty if the address was on one node at most, and came back.
+        case: the kind of failure.
+        holder: whether it hit the node that had the address.
+        looks: the number of polls of all kernels during it.
+        writes: the number of writes acknowledged during it.
+        faults: descriptions; empty if the address was on at most one node, and came back.
     """
 
     case: str
@@ -53,7 +53,7 @@ class Failure:
 
 
 def main() -> int:
-    """Go on until there were enough failures; print, and write when asked."""
+    """Inject failures until there are enough, print the results, and write them if requested."""
     parser = options.parser("one_holder", __doc__, "oneholder")
     parser.add_argument("--failures", type=int, default=200, help="in all (default 200)")
     parser.add_argument("--first", type=int, default=0, help="number of the first one in the file")
@@ -81,7 +81,7 @@ def main() -> int:
 
 
 def table(found: list[Failure]) -> str:
-    """Return what happened how often, and each fault."""
+    """Return a table of failure counts by kind, and each fault."""
     counted = Counter((one.case, one.holder) for one in found)
     wrong = [fault for one in found for fault in one.faults]
     lines = [

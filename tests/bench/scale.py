@@ -22,7 +22,7 @@ CLUSTERS = 100  # of the largest size, in one account
 
 
 def main() -> int:
-    """Measure what is missing; print, and write when asked."""
+    """Run the missing measurements, print the results, and write them if requested."""
     parser = options.parser("scale", __doc__, "benchscale")
     parser.add_argument("--sizes", default="3,5,8,16", help="(default: 3,5,8,16)")
     parser.add_argument("--rounds", type=int, default=1, help="of each size (default 1)")

@@ -113,7 +113,7 @@ class Node:
 
     @property
     def assigned(self) -> bool:
-        """Whether EC2 sends the address's traffic here."""
+        """Return True if EC2 routes the address's traffic to this node."""
         assert self.instance.interface is not None
         return IPv4Address(IP) in self.instance.interface.addresses
 
@@ -123,7 +123,7 @@ class Node:
         return str(made.public), made.allocation_id
 
     def leads(self, public: str) -> bool:
-        """Whether an Elastic IP leads to the address on this node."""
+        """Return True if an Elastic IP is associated with the address on this node."""
         assert self.instance.interface is not None
         target = (self.instance.interface.interface_id, IPv4Address(IP))
         return target in [
@@ -133,17 +133,17 @@ class Node:
         ]
 
     def free(self, public: str) -> None:
-        """Let an Elastic IP lead nowhere, as somebody would in the console."""
+        """Disassociate an Elastic IP, as a user would in the console."""
         for one in self.region.estate.elastic.values():
             if str(one.public) == public:
                 addressing.disassociate(self.region.estate, one)
 
     def route(self) -> str:
-        """Add a route to the address that leads nowhere yet; return its table."""
+        """Add a route for the address that has no target yet; return its table."""
         table = self.region.estate.route_table
         table.routes.append(Route(IPv4Network(f"{IP}/32")))
         return table.route_table_id
 
     def calls(self) -> list[str]:
-        """The actions of EC2 that were called, in order."""
+        """Return the EC2 actions that were called, in order."""
         return [call.action for call in self.region.calls.list(service="ec2")]

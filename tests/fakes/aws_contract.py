@@ -31,17 +31,17 @@ class Call:
 
     @property
     def name(self) -> str:
-        """Return what IAM and the log call it, such as `ec2:StopInstances`."""
+        """Return its name in IAM and in the log, such as `ec2:StopInstances`."""
         return f"{self.service}:{self.operation}"
 
 
 @dataclass(frozen=True)
 class Text:
-    """What a parameter takes beside its shape.
+    """Constraints on a parameter beyond its shape.
 
     Attributes:
         allowed: a pattern for the whole text.
-        said: words of botocore's documentation of the parameter; "" where a guide says it.
+        said: a quote from botocore's documentation of the parameter; "" if the source is a guide.
     """
 
     allowed: str
@@ -79,7 +79,7 @@ def model(service: str) -> ServiceModel:
 
 
 def faults(call: Call) -> list[str]:
-    """Return what AWS would refuse in a call, whatever the account has."""
+    """Return the reasons why AWS would reject a call in any account."""
     if call.operation not in model(call.service).operation_names:
         return [f"{call.name} does not exist"]
     shape = model(call.service).operation_model(call.operation).input_shape
@@ -129,9 +129,9 @@ def _text(shape: StructureShape, name: str, value: Any) -> Iterator[str]:
 
 @contextmanager
 def heard(listener: Callable[[Call], Any]) -> Iterator[None]:
-    """Have the listener called with each call of botocore but those of a test's administrator.
+    """Pass each botocore call to the listener, except those of a test's administrator.
 
-    What it returns is the answer; None sends the call.
+    Its return value is the response; None lets the call be sent.
     """
     send = BaseClient._make_api_call  # type: ignore[attr-defined]
 
@@ -148,7 +148,7 @@ def heard(listener: Callable[[Call], Any]) -> Iterator[None]:
 
 @pytest.fixture(autouse=True)
 def held_to_aws() -> Iterator[None]:
-    """For conftests: no test below it makes a call that AWS would refuse for its form."""
+    """Check that no test makes a call that AWS would reject as malformed. For conftests."""
     found: list[str] = []
     with heard(lambda call: found.extend(faults(call))):
         yield

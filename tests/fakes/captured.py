@@ -43,7 +43,7 @@ KNOWN = (*MEMBERS, NEWCOMER, OF_ANOTHER_CLUSTER)
 
 
 def honest(node: FakeMember) -> dict[Verb, tuple[Any, ...]]:
-    """Return what the daemon of this node may ask for, each verb at least once."""
+    """Return legitimate requests of this node's daemon, with each verb at least once."""
     compare = comparison(node, IDENTITY, "fencing.agent")
     return {
         Verb.SURVEY: (wire.SurveyParams(IDENTITY, TAGS),),
@@ -124,7 +124,7 @@ Leaf = tuple[tuple[Any, ...], Any]  # where it is, its kind
 
 
 def leaves(shape: Any, value: Any, path: tuple[Any, ...] = ()) -> Iterator[Leaf]:
-    """Yield every single value of a request in JSON, with its kind by the request model."""
+    """Yield every leaf value of a JSON request, with its kind according to the request model."""
     origin, parts = get_origin(shape), get_args(shape)
     if value is None or value == {}:
         return
@@ -145,7 +145,7 @@ def leaves(shape: Any, value: Any, path: tuple[Any, ...] = ()) -> Iterator[Leaf]
 
 
 def at(request: Any, path: Sequence[Any]) -> Any:
-    """Return the value there."""
+    """Return the value at a path."""
     for key in path:
         request = request[key]
     return request
@@ -224,13 +224,13 @@ _FLOATING = {"10.0.0.68"}
 
 
 def wrong(node: FakeMember, gone: set[str], argv: Sequence[str], stdin: bytes) -> Iterator[str]:
-    """Say what a command does by musterd's mere word.
+    """Yield the effects of a command that rest on nothing but musterd's claims.
 
     Args:
-        node: before the command.
-        gone: the instances that EC2 calls terminated.
+        node: the node before the command.
+        gone: the instances that EC2 reports as terminated.
         argv: the command.
-        stdin: what it reads.
+        stdin: its standard input.
     """
     program, words = argv[0], list(argv[1:])
     if program not in {"pcs", "cibadmin", "stonith_admin"}:
@@ -275,7 +275,7 @@ def _misnamed(node: FakeMember, text: str) -> Iterator[str]:
 
 @contextmanager
 def untouched(node: FakeMember) -> Iterator[None]:
-    """Have the node afterwards as it was: a copy of its files takes five times as long."""
+    """Restore the node afterwards; copying its files would take five times as long."""
     files, rest = node.snapshot(), deepcopy(node.__dict__)
     try:
         yield
@@ -291,7 +291,7 @@ def untouched(node: FakeMember) -> Iterator[None]:
 
 
 def described(gone: set[str]) -> Callable[[str, str], Any]:
-    """Return what EC2 says once these instances are terminated."""
+    """Return EC2's response once these instances are terminated."""
     ended = replace(EC2[TERMINATED])
     known = EC2 | dict.fromkeys(gone, ended)
     return lambda instance_id, _region: known.get(instance_id, replace(ended, state=""))

@@ -23,11 +23,11 @@ AGENTS = 6.0  # seconds until configured resources run
 
 
 class FakeCluster:
-    """Corosync and Pacemaker of all hosts: who sees whom, the DC, the resources.
+    """Corosync and Pacemaker of all hosts: membership, the DC and the resources.
 
-    A partition is quorate with more than half of its corosync.conf's members. Of two, one goes on
-    alone once it has seen the other (wait_for_all) and the other is off. Fencing itself is not
-    simulated: while the other one runs somewhere, neither is quorate alone.
+    A partition is quorate with more than half of the members in its corosync.conf. In a two-node
+    cluster, one node continues alone once it has seen the other (wait_for_all) and the other is
+    off. Fencing itself is not simulated: while the other node is running, neither is quorate alone.
     """
 
     def __init__(self, now: Callable[[], float], wanted: tuple[str, ...]) -> None:
@@ -43,7 +43,7 @@ class FakeCluster:
         self.remotes = FakeRemotes(self)
 
     def configure(self, host: FakeHost) -> None:
-        """Push the configuration; only a quorate partition takes it."""
+        """Push the configuration; only a quorate partition accepts it."""
         state = self.state_of(host)
         if state is None or not state.quorate:
             raise HelperError(Problem("made-up", "the cluster is not quorate"), refused=False)
@@ -71,7 +71,7 @@ class FakeCluster:
         newcomer.disk.members = (*host.disk.members, newcomer.instance_id)
 
     def admit(self, host: FakeHost, params: AdmitParams) -> None:
-        """Write the new list on every member that can be reached."""
+        """Write the new member list on every reachable member."""
         self.unless_quorate(host)
         newcomer = self.reachable(host, params.newcomer)
         listed = tuple(dict.fromkeys((*host.disk.members, newcomer.instance_id)))
@@ -79,7 +79,7 @@ class FakeCluster:
             member.disk.members = listed
 
     def expel(self, host: FakeHost, params: ExpelParams) -> None:
-        """Take a terminated member off every list, if the rest keeps its quorum."""
+        """Remove a terminated member from every list, if the others keep quorum."""
         self.unless_quorate(host)
         if not params.asked and not self.terminated(params.leaving):
             raise HelperError(Problem("made-up", "EC2 does not call it terminated"), refused=True)
@@ -104,7 +104,7 @@ class FakeCluster:
             raise HelperError(Problem("made-up", "the cluster is not quorate"), refused=False)
 
     def reachable(self, host: FakeHost, instance_id: str) -> FakeHost:
-        """Return the host of an instance, which this one must reach."""
+        """Return the host of an instance, which must be reachable from this one."""
         found = next((each for each in self.hosts if each.instance_id == instance_id), None)
         if found is None or not self.connected(host.instance_id, instance_id):
             raise HelperError(Problem("made-up", f"{instance_id} cannot be reached"), refused=False)

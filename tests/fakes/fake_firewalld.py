@@ -11,12 +11,12 @@ OPENED = frozenset({"high-availability", "7224/tcp"})
 
 @dataclass
 class Firewalld:
-    """Zones are named; `public` is the default one.
+    """Named zones; `public` is the default.
 
     Attributes:
-        root: of the node, for the permanent rules.
-        bound: zone -> kind ("interfaces", "sources") -> what belongs to it.
-        open: zone -> what is let in now.
+        root: the node's root directory, for the permanent rules.
+        bound: zone -> kind ("interfaces", "sources") -> its entries.
+        open: zone -> the traffic that is currently allowed.
     """
 
     root: Path
@@ -41,7 +41,7 @@ class Firewalld:
             file.write_text(before.replace("</zone>", f"{entry}</zone>"))
 
     def command(self, argv: Sequence[str]) -> Ran:
-        """Play `firewall-cmd`, which takes one kind of rule at a time (firewalld 1.3)."""
+        """Emulate `firewall-cmd`, which takes one kind of rule at a time (firewalld 1.3)."""
         _, *scope, zone, rule = argv
         if not zone.startswith("--zone="):
             return Ran(2, "", f"argument {rule}: not allowed with argument {zone}")
@@ -51,7 +51,7 @@ class Firewalld:
         return Ran(0, "", "")
 
     def bus(self, argv: Sequence[str]) -> Ran:
-        """Play `busctl call` of firewalld's methods."""
+        """Emulate `busctl call` for firewalld's methods."""
         method, *arguments = argv[4:]
         match method:
             case "getDefaultZone":

@@ -62,14 +62,14 @@ DURATION = {
     Verb.REBOOT: 0.5,
     Verb.RESUME: 1.0,
 }
-"""Seconds that a verb takes, more or less."""
+"""Approximate duration of each verb, in seconds."""
 
 CLEARED = 3.0  # seconds from the end of a leaving node's corosync until its files are gone
 
 
 @dataclass
 class Disk:
-    """What survives a crash of the node: the cluster's files, as the helper leaves them."""
+    """The state that survives a node crash: the cluster's files, as the helper leaves them."""
 
     uuid: str = ""
     members: tuple[str, ...] = ()  # the nodelist of corosync.conf, as instance ids
@@ -87,12 +87,12 @@ class Disk:
     def facts(
         self, instance_id: str, name: str, identity: Identity | None, *, running: bool
     ) -> NodeFacts:
-        """Return what `survey` finds with this disk.
+        """Return the result of `survey` for this disk.
 
         Args:
-            instance_id: of the node.
+            instance_id: the node's instance id.
             name: its host name.
-            identity: the cluster asked about.
+            identity: the cluster in the request.
             running: whether Corosync and Pacemaker run.
         """
         uuid = identity.uuid if identity is not None else ""
@@ -150,11 +150,11 @@ class FakeHost:
 
     @property
     def boot_id(self) -> str:
-        """What names this boot."""
+        """The id of the current boot."""
         return f"{self.instance_id}-{self.boots}"
 
     async def survey(self, params: Params) -> NodeFacts:
-        """Answer as the helper would."""
+        """Respond as the helper would."""
         assert isinstance(params, SurveyParams)
         self.reach("survey:before")
         await asyncio.sleep(self.durations[Verb.SURVEY] / 2)
@@ -190,7 +190,7 @@ class FakeHost:
         return tuple(sorted(self.cluster.host(each).name for each in marked))
 
     async def change(self, verb: Verb, params: Params, progress: Callable[[str], None]) -> Done:
-        """Do it beside the daemon: a helper that has begun goes on when the daemon is killed."""
+        """Run a verb independently of the daemon, so that it continues if the daemon is killed."""
         before = self.at_work[-1] if self.at_work else None
         task = asyncio.create_task(self._work(verb, params, before))
         self.at_work = [*(t for t in self.at_work if not t.done()), task]
@@ -214,7 +214,7 @@ class FakeHost:
         self.reach(f"{verb}:after")
 
     def power_off(self) -> None:
-        """Stop everything that runs; the disk stays, but pcsd is to be waited for again."""
+        """Stop everything; the disk is kept, but pcsd must be waited for again."""
         self.is_on = False
         self.disk.prepared = False
         for task in self.at_work:
@@ -225,14 +225,14 @@ class FakeHost:
         self.starts.clear()
 
     async def validate(self, params: Params) -> ValidateResult:
-        """Answer with `refusals`."""
+        """Respond with `refusals`."""
         del params
         self.verbs.append(Verb.VALIDATE)
         await asyncio.sleep(self.durations[Verb.VALIDATE])
         return ValidateResult(self.refusals)
 
     async def probe(self, params: Params) -> ProbeResult:
-        """Every member is on."""
+        """Report every member as powered on."""
         self.verbs.append(Verb.PROBE_FENCING)
         self.reach("probe-fencing:before")
         await asyncio.sleep(self.durations[Verb.PROBE_FENCING] / 2)
@@ -244,18 +244,18 @@ class FakeHost:
         return ProbeResult({node.name: "on" for node in everybody})
 
     async def repair(self, params: Params, progress: Callable[[str], None]) -> RepairResult:
-        """Nothing to repair: `muster_sim.voting` has the cluster for which root does."""
+        """Repair nothing; `muster_sim.voting` models the cluster in which root does repair."""
         del params, progress
         return RepairResult()
 
     async def compare(self, params: Params) -> Comparison:
-        """The cluster is as the spec says: nobody changes either in a simulation."""
+        """Report no difference: a simulation changes neither the cluster nor the spec."""
         del params
         await asyncio.sleep(self.durations[Verb.COMPARE])
         return Comparison("0" * 64)
 
     async def export(self, params: Params) -> ClusterExport:
-        """The cluster has nothing that a spec would name, and nothing to take over."""
+        """Report an empty cluster: nothing to put in a spec, and nothing to adopt."""
         del params
         return ClusterExport({}, obstacles=(Problem("made-up", "muster made this cluster"),))
 
@@ -325,14 +325,14 @@ class FakeHost:
             self.disk.offered = self.disk.offer = self.disk.serves = ""
 
     def start_cluster(self) -> None:
-        """Corosync and Pacemaker come up, by the helper or because the node boots enabled."""
+        """Start Corosync and Pacemaker, as the helper or the boot of an enabled node does."""
         if self.started_at is None:
             self.started_at = self.cluster.now()
             self.disk.cib = True
             self.starts.set()
 
     def leave_cluster(self) -> None:
-        """Corosync and Pacemaker end at once, as pcs has them; their files go a little later."""
+        """Stop Corosync and Pacemaker at once, as pcs does; remove their files shortly after."""
         self.started_at = None
         self.starts.clear()
 

@@ -27,7 +27,7 @@ CALLED_FOR = Described("running", frozenset({str(THIRD.address)}), {"muster:clus
 
 @dataclass
 class FakeMember(FakeNode):
-    """Plays the verbs of day two; `nodes` is what crm_mon shows: name -> attributes."""
+    """Emulates the day-two verbs; `nodes` is crm_mon's view: name -> attributes."""
 
     nodes: dict[str, dict[str, str]] = field(default_factory=dict)
     known_at_removal: list[str] = field(default_factory=list)  # to whom pcs could have talked
@@ -49,7 +49,7 @@ class FakeMember(FakeNode):
         return object.__getattribute__(self, name.replace("-", "_"))
 
     def host(self):
-        """The node as the verbs see it, with the EC2 and the pcsd of the repair rules."""
+        """The node as the verbs see it, with the EC2 and pcsd that the repair rules use."""
         return replace(
             super().host(),
             tagged=lambda _key, _value, _region: self.tagged,
@@ -87,7 +87,7 @@ class FakeMember(FakeNode):
         return {p.get("name", ""): p.get("value", "") for p in root.iterfind(path)}
 
     def mark(self, name: str) -> None:
-        """Have the cluster show that root wants a node to leave, as crm_attribute does."""
+        """Set root's mark that a node is to leave, as crm_attribute does."""
         self._attribute(name, "muster-leaves", "true")
 
     def listed(self) -> list[str]:
@@ -229,7 +229,7 @@ class FakeMember(FakeNode):
         return ""
 
     def without_resource(self, name: str) -> None:
-        """Have a removal end in the middle."""
+        """Remove only the resource, as an interrupted removal would."""
         self._without("resources", name)
 
     def _without(self, section: str, name: str) -> None:

@@ -94,7 +94,7 @@ PROGRAMS = (
 
 @dataclass
 class FakeNode:
-    """Plays systemd, pcs and Pacemaker's tools upon files below `root`."""
+    """Emulates systemd, pcs and Pacemaker's tools on files under `root`."""
 
     root: Path
     units: dict[str, list[str]] = field(default_factory=dict)  # name -> [load, active, file]
@@ -165,7 +165,7 @@ class FakeNode:
         return {each: Described("running", zone=zones[each]) for each in instance_ids}
 
     def configure_params(self, tags: Tags = NO_TAGS) -> ConfigureParams:
-        """What the daemon of this node asks `build` and `configure` for."""
+        """Return the parameters that this node's daemon passes to `build` and `configure`."""
         paths = self.paths
         return ConfigureParams(
             IDENTITY,
@@ -174,7 +174,7 @@ class FakeNode:
         )
 
     def snapshot(self) -> dict[str, bytes]:
-        """Every file's content, to see that nothing changed."""
+        """Return the content of every file, to check that nothing changed."""
         return {
             str(path.relative_to(self.root)): path.read_bytes()
             for path in sorted(self.root.rglob("*"))
@@ -182,7 +182,7 @@ class FakeNode:
         }
 
     def ran(self, *words: str) -> list[tuple[str, ...]]:
-        """The calls that begin with these words."""
+        """Return the calls that begin with these words."""
         return [call for call in self.calls if call[: len(words)] == words]
 
     def __call__(

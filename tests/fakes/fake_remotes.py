@@ -29,7 +29,7 @@ class FakeRemotes:
         return ClusterNode(remote.name, state, is_remote=True)
 
     def view(self, host: "FakeHost") -> ClusterState | None:
-        """Return what crm_mon shows on a remote node: the cluster of the member it talks to."""
+        """Return crm_mon's view on a remote node: the cluster of the member it is connected to."""
         for member in self._world.hosts:
             if member.disk.uuid == host.disk.serves and self._reach(member, host):
                 shown = self._world.state_of(member)
@@ -50,7 +50,7 @@ class FakeRemotes:
         self._known.setdefault(host.disk.uuid, {})[remote.instance_id] = own
 
     def remove(self, host: "FakeHost", params: ExpelParams) -> None:
-        """Remove a remote node that EC2 has terminated, that is to leave, or that is away."""
+        """Remove a remote node that is terminated, marked to leave, or offline."""
         self._world.unless_quorate(host)
         remote = self._known.get(host.disk.uuid, {}).get(params.leaving)
         if remote is None:

@@ -42,7 +42,7 @@ EC2 = {
 
 
 def form(folder: Path, *, tags_alone: bool = False) -> FakeMember:
-    """Return the DC of a running cluster that is configured as its spec says."""
+    """Return the DC of a running cluster whose configuration matches its spec."""
     node = FakeMember(folder, quorate=True)
     if tags_alone:
         node.paths.spec.unlink()
@@ -74,26 +74,26 @@ def digest(node: FakeMember, tags: Tags = TAGS) -> str:
 
 
 def host(node: FakeMember) -> Host:
-    """The node with its EC2."""
+    """Return the node with its EC2."""
     return replace(node.host(), instance=lambda instance_id, _: EC2.get(instance_id, Described()))
 
 
 def with_members(*members: WireMember) -> Identity:
-    """The cluster as a request would have it."""
+    """Return the cluster as it appears in a request."""
     return replace(IDENTITY, members=members)
 
 
 def admission(node: FakeMember, newcomer: WireMember, *others: WireMember) -> AdmitParams:
-    """What musterd asks for to admit a node beside others."""
+    """Return musterd's request to admit another node."""
     identity = with_members(*others, newcomer)
     return AdmitParams(identity, newcomer.instance_id, OFFERED, TAGS, digest(node))
 
 
 def departure(node: FakeMember, identity: Identity, leaving: str, *, asked: bool) -> ExpelParams:
-    """What musterd asks for to take a member out."""
+    """Return musterd's request to remove a member."""
     return ExpelParams(identity, leaving, asked, TAGS, digest(node), stays=False)
 
 
 def comparison(node: FakeMember, identity: Identity = IDENTITY, *changed: str) -> CompareParams:
-    """What musterd asks for when somebody types `muster plan`."""
+    """Return musterd's request for `muster plan`."""
     return CompareParams(replace(node.configure_params(TAGS), identity=identity), changed)

@@ -39,13 +39,13 @@ def members(spec: Spec) -> tuple[Member, ...]:
 
 
 def agents(parameters: Mapping[str, Iterable[str]]) -> dict[str, Metadata]:
-    """The metadata of agents that have these parameters."""
+    """Return the metadata of agents with these parameters."""
     none = frozenset[str]()
     return {name: Metadata(frozenset(each), none, none) for name, each in parameters.items()}
 
 
 def facts(spec: Spec, **given: Any) -> Facts:
-    """The facts of a cluster with this spec in the usual subnet."""
+    """Return the facts of a cluster with this spec in the default subnet."""
     usual = Facts(
         members(spec),
         region=REGION,
@@ -58,19 +58,19 @@ def facts(spec: Spec, **given: Any) -> Facts:
 
 
 def problems(spec: Spec, subnet: IPv4Network = SUBNET, vpc=()) -> tuple[Problem, ...]:
-    """What a node in this subnet finds wrong with a spec."""
+    """Return the problems that a node in this subnet finds in a spec."""
     return validate(spec, Facts(subnet=subnet, vpc=tuple(vpc)))
 
 
 def without_keys(found: Iterable[Problem]) -> tuple[Problem, ...]:
-    """The problems as the catalogue makes them."""
+    """Return the problems as the catalogue creates them, without the `key` parameter."""
     return tuple(
         replace(each, params={k: v for k, v in each.params.items() if k != "key"}) for each in found
     )
 
 
 def commands(spec: Spec, *keys: str, **given: Any) -> tuple[PcsCommand, ...]:
-    """The commands that build the CIB: all, or those of the tables with these keys."""
+    """Return the commands that build the CIB: all, or those of the tables with these keys."""
     known = facts(spec, **given)
     if not keys:
         return build.commands(spec, known)
@@ -79,7 +79,7 @@ def commands(spec: Spec, *keys: str, **given: Any) -> tuple[PcsCommand, ...]:
 
 
 def made(spec: Spec) -> Element:
-    """The CIB of a cluster that is founded by this spec."""
+    """Return the CIB of a cluster that is founded with this spec."""
     root = cib.parse(EMPTY)
     for command in commands(spec):
         configure(root, command.argv)
@@ -87,7 +87,7 @@ def made(spec: Spec) -> Element:
 
 
 def sections(spec: Spec) -> dict[str, str]:
-    """corosync.conf of that cluster, as far as the spec sets it: its sections."""
+    """Return the sections of corosync.conf that the spec sets."""
     found = {"totem": f" cluster_name: {spec.cluster.name}\n", "quorum": ""}
     if device := spec.quorum.device:
         net = f"host: {device.host}\n algorithm: {device.algorithm}"
@@ -101,14 +101,14 @@ def sections(spec: Spec) -> dict[str, str]:
 
 
 def only_monitors(_agent: str) -> Recommended:
-    """What agents recommend to the pcs that is played."""
+    """Return the operations that agents recommend to the emulated pcs."""
     return {"monitor": ({},)}
 
 
 def live_cluster(
     root: Element, spec: Spec, recommended: Callable[[str], Recommended] = only_monitors
 ) -> Live:
-    """A cluster with this CIB, and with the members and corosync.conf of the spec."""
+    """Return a cluster with this CIB, and with the spec's members and corosync.conf."""
     conf = "".join(f"{name} {{\n{held}}}\n" for name, held in sections(spec).items())
     nodes = {member.name: member.address for member in members(spec)}
     return Live(root, corosync_conf.parse(conf), nodes, REGION, lambda _: PARAMETERS, recommended)
@@ -117,16 +117,16 @@ def live_cluster(
 def exported_from(
     root: Element, spec: Spec, recommended: Callable[[str], Recommended] = only_monitors
 ) -> Spec:
-    """The spec of a cluster with this CIB, which has nothing unsupported."""
+    """Export the spec of a cluster with this CIB, which must be fully supported."""
     found, unsupported = exported(live_cluster(root, spec, recommended))
     assert unsupported == ()
     return found
 
 
 def compared(spec: Spec, live: Element, fresh: Element, *changed: str) -> Comparison:
-    """The plan for a cluster with the CIB `live`, where these keys of the spec have changed.
+    """Return the plan for a cluster with the CIB `live`, given these changed spec keys.
 
-    `fresh` is the CIB that the spec makes.
+    `fresh` is the CIB that the spec produces.
     """
     values = (read.values(fresh), read.values(live))
     return diff.compare(spec, *values, commands(spec), diff.Change(changed), live)
@@ -139,7 +139,7 @@ values = st.one_of(st.integers(0, 99), st.booleans(), st.sampled_from(["x y", "0
 
 
 def tables(**parts: st.SearchStrategy[Any]) -> st.SearchStrategy[Table]:
-    """Tables that have each of these keys or not."""
+    """Generate tables in which each of these keys is optional."""
     return st.fixed_dictionaries({}, optional=parts)
 
 
@@ -158,7 +158,7 @@ clones = st.sampled_from([False, True, {"promotable": True}, {"id": "each", "int
 
 @st.composite
 def specs(draw: st.DrawFn) -> Spec:
-    """Whole specs that muster takes."""
+    """Generate complete, valid specs."""
     names = draw(st.lists(st.sampled_from(NAMES), unique=True, min_size=1))
     grouped = draw(st.integers(0, len(names)))
     listed: list[Table] = []
@@ -270,7 +270,7 @@ DEVICES = {
 
 
 def constraint(names: list[str]) -> st.SearchStrategy[Table]:
-    """Constraints among these resources."""
+    """Generate constraints among these resources."""
     one, score = st.sampled_from(names), st.sampled_from([-5, 7, "-INFINITY"])
     kinds: dict[str, dict[str, st.SearchStrategy[Any]]] = {
         "location": {"resource": one, "rule": st.sampled_from(RULES), "score": score},
@@ -291,7 +291,7 @@ RULES = ("zone eq x", "zone eq x and (not_defined y or y eq 3)", "defined y or z
 
 
 def canonical(spec: Spec) -> Mapping[str, Any]:
-    """What a spec says, however its values are spelt: pcs gets the same words of all."""
+    """Return a spec's canonical form, equal for all spellings that give the same pcs commands."""
 
     def plain(value: object) -> object:
         if isinstance(value, dict):
@@ -308,4 +308,4 @@ BY_HAND = (
     "constraint colocation add other with g score=9 id=mine",
     "resource defaults update failure-timeout=9min",
 )
-"""What somebody may type with pcs meanwhile."""
+"""Manual pcs commands that a user may run in between."""

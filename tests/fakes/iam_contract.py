@@ -31,7 +31,7 @@ def needed(call: Call) -> set[str]:
     """Return the IAM actions that a call needs.
 
     Raises:
-        KeyError: the reference lists something for the action that no rule here explains.
+        KeyError: the reference lists something for the action that no rule here covers.
     """
     if call.name in image_policy.NEEDS:  # of S3 and STS, whose actions have names of their own
         return set(image_policy.NEEDS[call.name][0])
@@ -57,15 +57,16 @@ def allowed(statements: Iterable[Statement]) -> set[str]:
 
 
 def listed(value: Any) -> list[Any]:
-    """Return a policy's element as a list: one value may stand for itself."""
+    """Return a policy element as a list; IAM also allows a single value."""
     return value if isinstance(value, list) else [value]
 
 
 def faults(statement: Statement) -> Iterator[str]:
-    """Yield what makes a statement other than it reads.
+    """Yield the reasons why a statement does not mean what it appears to.
 
-    An unknown action, a resource that none of the actions knows, an action for which no resource is
-    left, a condition that an action never fulfils because its request does not have the key.
+    These are an unknown action, a resource that applies to none of the actions, an action with no
+    applicable resource, and a condition that an action never meets because its request lacks the
+    key.
     """
     if statement["Effect"] == "Deny" and statement["Action"] == "*":
         return

@@ -6,6 +6,6 @@ REGION = "eu-west-1"
 
 
 def member(number: int) -> Member:
-    """Return a node as the cluster lists it, under the name that EC2 gives."""
+    """Return a node as the cluster lists it, with its EC2 host name."""
     address = f"10.0.0.{10 + number}"
     return Member(f"i-{number:017x}", f"ip-{address.replace('.', '-')}", address)

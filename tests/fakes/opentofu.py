@@ -11,7 +11,7 @@ MODULE = Path(__file__).resolve().parents[2] / "packaging" / "terraform"
 
 
 def local_provider():
-    """Return the folder of an AWS provider that conda installed beside `tofu`, or None."""
+    """Return the directory of an AWS provider that conda installed with `tofu`, or None."""
     prefix = Path(shutil.which("tofu")).parent.parent
     found = prefix.glob("plugins/*/hashicorp/aws/*/*/terraform-provider-aws*")
     return next((each.parent for each in found), None)
@@ -22,7 +22,7 @@ class Tofu:
     """One root module.
 
     Attributes:
-        folder: where it is.
+        folder: its directory.
         environment: variables for `tofu`.
         wrapper: a command that starts `tofu`, such as nsenter.
     """
@@ -34,9 +34,9 @@ class Tofu:
 
     @classmethod
     def prepared(cls, scratch, root=".", main=""):
-        """Copy the module into `scratch`, and initialize the root module at this path of it.
+        """Copy the module into `scratch`, and initialize the root module at path `root` in it.
 
-        With `main`, that root module is a new one with this text.
+        If `main` is given, the root module is a new one with that text.
         """
         copy = scratch / "muster"
         shutil.copytree(MODULE, copy, ignore=shutil.ignore_patterns(".terraform*", "*.tfstate*"))

@@ -11,7 +11,7 @@ from muster_common.model.steps import Verb
 
 @dataclass
 class PlannedReboots:
-    """What the configuration of the running cluster says of its nodes.
+    """The reboot state of the nodes, as stored in the running cluster's configuration.
 
     Attributes:
         marks: by node; `muster reboot` writes the first.
@@ -26,16 +26,16 @@ class PlannedReboots:
         self.marks |= {node: RebootMark(Stage.ASKED, 1, "anna") for node in nodes}
 
     def first_half(self, verb: Verb, node: str, boot_id: str, offline: tuple[str, ...]) -> None:
-        """Do what a helper does up to the middle of a step.
+        """Run the first half of a helper's step.
 
         Args:
             verb: the step.
             node: the node that is to reboot.
-            boot_id: its present boot.
-            offline: members that the cluster misses.
+            boot_id: its current boot id.
+            offline: the members that are offline.
 
         Raises:
-            HelperError: another member is away.
+            HelperError: another member is unavailable.
         """
         mark = self.marks.get(node)
         if mark is None:
@@ -50,7 +50,7 @@ class PlannedReboots:
             self.standby.discard(node)
 
     def second_half(self, verb: Verb, node: str, boot_id: str) -> bool:
-        """Do the rest of a step; return True if the node reboots now."""
+        """Run the rest of a step; return True if the node reboots now."""
         mark = self.marks.get(node)
         if mark is None:
             return False

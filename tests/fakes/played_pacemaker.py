@@ -40,7 +40,7 @@ def prints(folder: Path, name: str, text: str) -> Path:
 
 
 def pacemaker(folder: Path, monkeypatch) -> Path:
-    """Put the tools on the PATH; return the file that lists the changing commands, one a line."""
+    """Put the tools on the PATH; return the file that logs mutating commands, one per line."""
     log = folder / "ran"
     for name in ("pcs", "crm_resource", "crm_attribute"):
         fails = f'[ ! -e {log}.broken ] || {{ echo "no quorum" >&2; exit 1; }}'
@@ -55,6 +55,6 @@ def pacemaker(folder: Path, monkeypatch) -> Path:
 
 
 def helper(folder: Path, monkeypatch, result: object) -> None:
-    """Have the root helper give this answer to every question."""
+    """Make the root helper return this result for every request."""
     answers = prints(folder, "muster-helper", json.dumps({"ok": True, "result": result}))
     monkeypatch.setattr(root_helper, "PROGRAM", str(answers))

@@ -14,7 +14,7 @@ def configure(root: Element, words: Sequence[str]) -> None:
     """Change a CIB as pcs does for these arguments.
 
     Raises:
-        AssertionError: muster has never given pcs such a command.
+        AssertionError: the command is not one that muster uses.
     """
     match list(words):
         case ["property", "set", *pairs]:
@@ -155,7 +155,7 @@ def _only(parent: Element, tag: str) -> Element:
 
 
 def set_pairs(holder: Element, pairs: Sequence[str]) -> None:
-    """Give a set these `name=value` pairs; an empty value takes one away."""
+    """Apply these `name=value` pairs to a set; an empty value removes a pair."""
     for pair in pairs:
         name, _, value = pair.partition("=")
         for old in holder.findall(f"nvpair[@name='{name}']"):

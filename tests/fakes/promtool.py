@@ -33,7 +33,7 @@ def _program():
 
 
 def promtool(*words, stdin=""):
-    """Return the exit code and everything that it printed."""
+    """Run promtool; return its exit code and all of its output."""
     done = subprocess.run(
         [_program(), *map(str, words)], input=stdin, capture_output=True, text=True, check=False
     )

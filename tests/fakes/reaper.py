@@ -14,7 +14,7 @@ EFFECTS = ("busctl", "pcs", "systemctl", "cibadmin", "crm_attribute", "systemd-r
 
 
 class Killed(BaseException):
-    """SIGKILL: nothing catches it, so no code of ours runs afterwards."""
+    """Emulates SIGKILL: nothing catches it, so none of muster's code runs afterwards."""
 
 
 class Reaper:
@@ -26,7 +26,7 @@ class Reaper:
 
     @contextmanager
     def armed(self, at: int, *, after: bool) -> Iterator[None]:
-        """Kill at effect number `at`; -1 counts only."""
+        """Kill at effect number `at`; with -1, only count."""
         self.left, self.after, self.count = at, after, 0
         with self.patch.context() as patch:
             for name in ("rename", "unlink"):

@@ -13,11 +13,11 @@ Caught = Iterator[pytest.ExceptionInfo[MusterError]]
 
 @contextmanager
 def refused(message: Message, **params: object) -> Caught:
-    """Expect this message; from the root helper as a refusal, after which musterd waits.
+    """Expect this message; from the root helper, as a refusal after which musterd waits.
 
     Args:
-        message: of the catalogue.
-        params: those of its parameters that matter to the test, each as its `str`.
+        message: a message of the catalogue.
+        params: the parameters that matter to the test, each as its `str`.
     """
     with _raised(message, params) as caught:
         yield caught
@@ -26,7 +26,7 @@ def refused(message: Message, **params: object) -> Caught:
 
 @contextmanager
 def failed(message: Message, **params: object) -> Caught:
-    """Expect this message as a failure of the root helper, after which musterd tries again."""
+    """Expect this message as a failure of the root helper, after which musterd retries."""
     with _raised(message, params) as caught:
         yield caught
     assert not getattr(caught.value, "refused", True)

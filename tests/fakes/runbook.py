@@ -20,7 +20,7 @@ _SELECTOR = re.compile(r"\.(\w+)|\[(\d+)\]")
 
 
 def play(path: Path, parameters: Mapping[str, str]) -> dict[str, str]:
-    """Run every step in order; return the values that steps and parameters have given."""
+    """Run every step in order; return the values of the parameters and step outputs."""
     runbook = yaml.safe_load(path.read_text(encoding="utf-8"))
     declared = runbook["parameters"]
     assert parameters.keys() <= declared.keys()

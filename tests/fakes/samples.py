@@ -40,7 +40,7 @@ NOW = 100.0
 
 
 def settings() -> Settings:
-    """Return the spec that two tags give."""
+    """Return the spec that results from two tags."""
     return load(Tags(cluster="web", size=3), NOWHERE, NOWHERE)
 
 
@@ -65,14 +65,14 @@ def decision() -> FoundingDecision:
 
 
 def facts(number: int = 1, *, laid: bool = False, running: bool = False) -> NodeFacts:
-    """Return a prepared node's look at itself, as far as said."""
+    """Return the facts of a prepared node, with the given progress."""
     uuid = decision().uuid if laid else ""
     disk = Disk(prepared=True, uuid=uuid, keys=uuid, enabled=running)
     return disk.facts(IDS[number - 1], NAMES[number - 1], IDENTITY, running=running)
 
 
 def hello(number: int, phase: Phase = Phase.WAITING, uuid: str = "") -> Hello:
-    """Return what a fellow founder says that agrees with us."""
+    """Return the hello of another founder that agrees with this node."""
     return Hello(
         instance_id=IDS[number - 1],
         name=NAMES[number - 1],
@@ -127,24 +127,24 @@ def founder(durable: Durable = Durable()) -> NodeState:  # noqa: B008 -- frozen
 
 
 def heard(state: NodeState, number: int, at: float = NOW, **changes: Any) -> NodeState:
-    """Return the state after a fellow founder has said `hello`, with these changes."""
+    """Return the state after another founder has sent `hello` with these changes."""
     said = replace(hello(number), **changes)
     return replace(state, hellos={**state.hellos, said.instance_id: ReceivedHello(said, at)})
 
 
 def unheard(state: NodeState, *peers: str) -> NodeState:
-    """Return the state of a node that has never heard these peers."""
+    """Return the state of a node that has never heard from these peers."""
     others = {peer: one for peer, one in state.hellos.items() if peer not in peers}
     return replace(state, hellos=others)
 
 
 def codes(problems: Problems) -> tuple[str, ...]:
-    """Return the codes of what a node says together."""
+    """Return the codes of a node's problems."""
     return tuple(problem.code for problem in problems)
 
 
 def task(found: NextStep) -> tuple[Verb, str] | None:
-    """Return the verb of a next step, and the instance that it is about."""
+    """Return the verb of a next step, and its target instance."""
     return (found.step.verb, found.step.target) if found.step is not None else None
 
 
@@ -154,12 +154,12 @@ def verb(found: NextStep) -> Verb | None:
 
 
 def terminated(state: NodeState, *instances: str) -> NodeState:
-    """Return the state of a node to which EC2 calls exactly these instances terminated."""
+    """Return the state of a node for which EC2 reports exactly these instances as terminated."""
     return replace(state, candidates=replace(state.candidates, gone=frozenset(instances)))
 
 
 def wanting(state: NodeState, **parts: Any) -> NodeState:
-    """Return the state of a node whose spec says something else in these parts."""
+    """Return the state of a node whose spec differs in these parts."""
     assert state.settings is not None
     spec = replace(state.settings.spec, **parts)
     return replace(state, settings=replace(state.settings, spec=spec))

@@ -41,7 +41,7 @@ ON_MEMBERS = (
 
 
 def on_node() -> tuple[tuple[str, ...], ...]:
-    """Return what needs a running cluster or other nodes: a release shows if it knows the words."""
+    """Return the commands that need a cluster or other nodes; only their syntax is checked."""
     spec = settings("spec").spec
     watched = replace(spec, quorum=replace(spec.quorum, device=QuorumDevice("qnetd.example.com")))
     names = (word for node in NODES for word in (node.name, f"addr={node.address}"))
@@ -73,7 +73,7 @@ def settings(name: str) -> Settings:
 
 
 def commands(spec: Settings, parameters: Mapping[str, list[str]]) -> tuple[PcsCommand, ...]:
-    """Return every command that makes a configuration, for agents with these parameters."""
+    """Return every command that builds a configuration, for agents with these parameters."""
     known = agents({Path(path).name: names for path, names in parameters.items()})
     facts = Facts(
         NODES,
@@ -89,7 +89,7 @@ def commands(spec: Settings, parameters: Mapping[str, list[str]]) -> tuple[PcsCo
 def compared(
     wanted: ElementTree.Element, live: ElementTree.Element, parameters: Mapping[str, list[str]]
 ) -> Comparison:
-    """Return what `muster plan` says after the spec was changed, and that CIB still runs."""
+    """Return the result of `muster plan` for the changed spec, with the old CIB still live."""
     before, after = settings("spec"), settings("changed")
     return diff.compare(
         after.spec,
@@ -103,13 +103,13 @@ def compared(
 
 @dataclass(frozen=True)
 class Recording:
-    """What one release of pcs answered."""
+    """The recorded output of one pcs release."""
 
     folder: Path
 
     @cached_property
     def answers(self) -> dict[str, Any]:
-        """Return all that is no XML."""
+        """Return all recorded data except the XML."""
         found: dict[str, Any] = json.loads((self.folder / "said.json").read_text(encoding="utf-8"))
         return found
 
@@ -120,9 +120,9 @@ class Recording:
         return found
 
     def said(self, part: str) -> dict[tuple[str, ...], tuple[int, str]]:
-        """Return each command of a part -> its exit status and its words."""
+        """Return each command of a part -> its exit status and its output."""
         return {tuple(argv): (status, words) for argv, status, words in self.answers[part]}
 
     def cib(self, name: str) -> ElementTree.Element:
-        """Return the CIB that the commands of a spec made."""
+        """Return the CIB that a spec's commands produced."""
         return cib.parse((self.folder / f"{name}.xml").read_text(encoding="utf-8"))

@@ -10,7 +10,7 @@ from musterd.interfaces.ports import SMALLEST
 
 
 class Surroundings:
-    """Plays ports of the daemon. A subclass plays the others, and what is to go wrong."""
+    """Fakes some of the daemon's ports. A subclass fakes the others, and injects failures."""
 
     instance_id: str
     address: str
@@ -90,7 +90,7 @@ class Surroundings:
         return self.address
 
     def close(self) -> None:
-        """Nothing is open."""
+        """Do nothing: nothing is open."""
 
     def supervision(self):
         return None

@@ -6,7 +6,7 @@ from pathlib import Path
 
 
 def unix_listener(path: Path, mode: int = 0o600) -> socket.socket:
-    """Bind a unix socket of that mode, in the place of what is there."""
+    """Bind a unix socket with that mode, replacing any existing file."""
     path.unlink(missing_ok=True)
     listener = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
     before = os.umask(0o777 & ~mode)

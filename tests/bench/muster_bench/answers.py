@@ -18,7 +18,7 @@ def table(taken: dict[str, list[float]], load: float) -> str:
 
     Args:
         taken: milliseconds of each round, by command.
-        load: the machine's load average meanwhile.
+        load: the machine's load average during the run.
     """
     rounds = len(next(iter(taken.values())))
     lines = [

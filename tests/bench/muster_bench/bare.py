@@ -67,7 +67,7 @@ def run(lab: Lab, built: Image) -> Round:
 
 
 def form(lab: Lab, nodes: Sequence[Node], elastic: str, watch: Stopwatch) -> None:
-    """Form a cluster of these nodes with Corosync's own timeouts.
+    """Form a cluster of these nodes with Corosync's default timeouts.
 
     Raises:
         MachineError: a command failed, or not everything ran in time.

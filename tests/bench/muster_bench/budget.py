@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from musterd.adapters.aws.ec2 import STARTED
 
 Calls = Sequence[tuple[float, int, str]]
-"""Seconds since the begin, number of the node, action."""
+"""Each call's seconds since the start, node number and action."""
 
 READING, CHANGING = (100, 20), (50, 5)  # tokens, and how many come back a second
 REQUESTS = {
@@ -33,7 +33,7 @@ SPREAD = 10.0  # seconds within which the clusters begin
 
 @dataclass
 class Bucket:
-    """Tokens of one action; a call takes some if there are enough."""
+    """The token bucket of one action."""
 
     size: float
     refill: float
@@ -55,13 +55,13 @@ class Bucket:
 
 @dataclass(frozen=True)
 class Outcome:
-    """What became of the calls.
+    """The outcome of the calls.
 
     Attributes:
-        seconds: until the last one was answered.
-        alone: the same without limits.
-        calls: that were answered, by action.
-        refused: tries that were throttled, by action.
+        seconds: time until the last response.
+        alone: the same without rate limits.
+        calls: successful calls, by action.
+        refused: throttled attempts, by action.
     """
 
     seconds: float
@@ -71,13 +71,13 @@ class Outcome:
 
 
 def simulate(calls: Calls, size: int, clusters: int, seed: int = 1) -> Outcome:
-    """Have so many clusters make the calls of one, all at once.
+    """Simulate several clusters that each make the calls of one founding at the same time.
 
     Args:
-        calls: of one founding.
-        size: nodes of a cluster; a dry run of StopInstances names all, one of StartInstances some.
-        clusters: how many.
-        seed: of chance, which spreads the begins and the tries.
+        calls: the calls of one founding.
+        size: nodes per cluster; a dry run of StopInstances names all, one of StartInstances some.
+        clusters: the number of clusters.
+        seed: the random seed for the jitter of starts and retries.
     """
     chance = random.Random(seed)
     script = [[(at, action) for at, node, action in calls if node == n] for n in range(size)]
@@ -112,7 +112,7 @@ def simulate(calls: Calls, size: int, clusters: int, seed: int = 1) -> Outcome:
 
 
 def table(found: Outcome, size: int, clusters: int) -> str:
-    """Return the actions that were called, the one with the most refusals first."""
+    """Return a table of the called actions, the most throttled first."""
     lines = [
         f"{clusters} clusters of {size} nodes begin within {SPREAD:.0f} s: the last call is"
         f" answered after {found.seconds:.0f} s, without limits after {found.alone:.0f} s.",

@@ -22,17 +22,18 @@ from muster_lab.image import Image
 
 CROWD = 200
 EVERY = 10.0
-"""Seconds from one wave of callers to the next, at least."""
+"""Minimum seconds between two waves of callers."""
 
 WHILE = 60.0
-"""Seconds until the last wave may begin."""
+"""Seconds after which no new wave starts."""
 
 SLOWER = 1.10
-"""The founding may take so many times as long."""
+"""The maximum factor by which the founding may slow down."""
 
 GROWTH = 6.0
-"""MiB that musterd's memory may be larger at its most than without callers: the answers under way,
-and what Python keeps of them."""
+"""MiB by which musterd's peak memory may exceed that without callers. This covers the responses
+in flight, and the memory that Python retains from them.
+"""
 
 SIDES: Mapping[str, Sequence[str]] = {
     "nobody asks": (),
@@ -74,15 +75,15 @@ _START = "until systemctl --quiet is-active musterd.service; do sleep 0.1; done\
 
 @dataclass(frozen=True)
 class Crowded:
-    """One founding.
+    """The measurements of one founding.
 
     Attributes:
-        seconds: from the start of musterd until every node calls the cluster formed.
-        memory: the most that musterd of the node that is asked had resident, MiB.
-        calls: how many were made.
-        errors: what those said that did not end with 0.
-        slowest: seconds from the start of a wave until its last caller had its answer.
-        load: the machine's load average (1 minute) when it began.
+        seconds: from the start of musterd until every node reports the cluster as formed.
+        memory: peak resident memory of musterd on the queried node, in MiB.
+        calls: the number of calls.
+        errors: the output of the calls that exited non-zero.
+        slowest: seconds from the start of a wave until its last caller had a response.
+        load: the machine's 1-minute load average at the start.
     """
 
     seconds: float
@@ -97,7 +98,7 @@ def run(lab: Lab, built: Image, command: Sequence[str]) -> Crowded:
     """Found a cluster on fresh nodes while a crowd runs a command on the first of them.
 
     Raises:
-        MachineError: a node did not call the cluster formed in time.
+        MachineError: a node did not report the cluster as formed in time.
     """
     with fresh(lab, built, mustered.user_data()) as (nodes, _):
         asked = nodes[0].instance_id
@@ -153,7 +154,7 @@ def table(rounds: Mapping[str, Sequence[Crowded]]) -> str:
 
 
 def wrongs(rounds: Mapping[str, Sequence[Crowded]]) -> list[str]:
-    """Return what was promised and is not so."""
+    """Return the limits that were violated."""
     quiet, asked = rounds[QUIET], rounds[ASKED]
     slower = tables.ratio([one.seconds for one in asked], [one.seconds for one in quiet])
     grown = max(one.memory for one in asked) - max(one.memory for one in quiet)

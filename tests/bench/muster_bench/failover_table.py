@@ -31,7 +31,7 @@ PACES = {
 
 
 def table(found: Sequence["Outage"]) -> str:
-    """Return for each pace of EC2 the seconds without an answer, and their parts."""
+    """Return the outage durations and their breakdown, for each EC2 pace."""
     parts = [
         _pace(words, [one for one in found if one.pace == pace]) for pace, words in PACES.items()
     ]

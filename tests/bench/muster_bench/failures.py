@@ -25,12 +25,12 @@ class Outage:
     """One failure.
 
     Attributes:
-        side: whose cluster it was.
+        side: the kind of cluster.
         pace: how fast EC2 stops and starts instances.
-        case: what happened.
-        seconds: without an answer at the address; infinite if it was away longer than we waited.
-        parts: seconds until the fence began, until it was done, until the address answered.
-        load: load average when it happened.
+        case: the kind of failure.
+        seconds: duration of the outage; infinite if it exceeded the timeout.
+        parts: seconds until the fence began, until it was done, and until the address responded.
+        load: the load average at the time.
     """
 
     side: str
@@ -84,7 +84,7 @@ UNFENCED = {"service", *MOVES}  # EC2 stops no instance, so its pace does not co
 def happen(
     lab: Lab, nodes: Sequence[Node], visits: Visits, case: str
 ) -> tuple[float, dict[str, float]]:
-    """Do it to the holder of the address; return the seconds of the outage, and its parts."""
+    """Inject a failure on the address's holder; return the outage in seconds, and its parts."""
     holder = _holder(visits, nodes)
     # A service that dies before Pacemaker has confirmed its start counts as a failed start.
     lab.run(holder.instance_id, "crm_resource", "--wait", f"--timeout={LIMIT}", timeout=2 * LIMIT)
@@ -101,7 +101,7 @@ def happen(
 
 
 def mend(lab: Lab, nodes: Sequence[Node], case: str) -> None:
-    """Undo what was done, and wait until all nodes are online again and run what they should."""
+    """Undo the failure, and wait until all nodes are online and run their resources."""
     if case == "cut":
         lab.heal()
     if case in MOVES:

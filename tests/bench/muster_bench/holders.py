@@ -76,11 +76,11 @@ for number in itertools.count(1):
 
 @dataclass
 class Watch:
-    """What was seen so far.
+    """The observations so far.
 
     Attributes:
-        looks: at all kernels.
-        doubles: sentences about moments in which two nodes had the address.
+        looks: the number of polls of all kernels.
+        doubles: descriptions of the moments at which two nodes had the address.
     """
 
     lab: Lab
@@ -90,7 +90,7 @@ class Watch:
     over: threading.Event = field(default_factory=threading.Event)
 
     def run(self) -> None:
-        """Look until it is over."""
+        """Poll until stopped."""
         while not self.over.wait(EVERY):
             nodes = [node for node in self.lab.nodes() if node.state != "terminated"]
             self.looks += 1
@@ -138,7 +138,7 @@ def watched(lab: Lab, address: str) -> Iterator[Watch]:
 
 
 class Writes:
-    """The answered writes so far: each number, and the node that answered."""
+    """The acknowledged writes so far: each number, and the node that acknowledged it."""
 
     def __init__(self, output: Path) -> None:
         self._output = output
@@ -163,7 +163,7 @@ def written(lab: Lab, address: str) -> Iterator[Writes]:
 
 
 def faults(lab: Lab, nodes: Sequence[Node], answered: Sequence[tuple[int, str]]) -> Iterator[str]:
-    """Yield what is wrong with the answered writes of one failure: split or lost ones."""
+    """Yield the errors in one failure's acknowledged writes: split brain or lost writes."""
     turns = [name for name, _ in itertools.groupby(name for _, name in answered)]
     if len(turns) > len(set(turns)):
         yield f"the answers came in turns from {', '.join(turns)}"

@@ -26,13 +26,13 @@ from muster_lab.image import Image
 
 
 def user_data(size: int = SIZE, address: str = "") -> str:
-    """The nodes' user data, with a place for the elastic address.
+    """Return the nodes' user data, with a placeholder for the Elastic IP.
 
-    The daemon is held back until all nodes have booted, so that both sides begin the same way.
+    The daemon is held back until all nodes have booted, so that both sides start in the same state.
 
     Args:
-        size: of the cluster.
-        address: what else the spec says of the floating address, as TOML.
+        size: the cluster size.
+        address: additional spec keys for the floating address, as TOML.
     """
     return f"""#cloud-config
 bootcmd:
@@ -74,12 +74,12 @@ def run(lab: Lab, built: Image, address: str = "") -> Round:
     """Found a cluster on fresh nodes.
 
     Args:
-        lab: where.
+        lab: the lab to use.
         built: the nodes' image, with muster's package.
-        address: what else the spec says of the floating address, as TOML.
+        address: additional spec keys for the floating address, as TOML.
 
     Raises:
-        MachineError: a node did not call the cluster formed in time.
+        MachineError: a node did not report the cluster as formed in time.
     """
     with fresh(lab, built, user_data(address=address)) as (nodes, elastic):
         used, busy, begun = cpu(lab), load(), time.monotonic()
@@ -108,9 +108,9 @@ def _at(events: list[dict[str, Any]], kind: str, field: str, begins: str) -> flo
 
 
 def parts(events: list[dict[str, Any]], total: float) -> dict[str, float]:
-    """The conductor's parts; what it does not tell apart is in the next one.
+    """Return the conductor's time per part; a part without its own event counts toward the next.
 
-    What is left of the whole is the start of the daemon and the wait for the last node.
+    The remainder of the total is the daemon's startup and the wait for the last node.
     """
     found: dict[str, float] = {}
     last = 0.0

@@ -5,7 +5,7 @@ from pathlib import Path
 
 
 def parser(prog: str, about: str | None, lab: str) -> ArgumentParser:
-    """Return a parser of the options that all have; `lab` is the default name of theirs."""
+    """Return a parser with the common options; `lab` is the default lab name."""
     made = ArgumentParser(prog=prog, description=about)
     made.add_argument("--name", default=lab, help=f"which lab (default: {lab})")
     made.add_argument("--deb", type=Path, help="package (default: newest dist/muster_*.deb)")

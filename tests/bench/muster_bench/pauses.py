@@ -27,12 +27,12 @@ def saturated(lab: Lab, nodes: Sequence[Node]) -> Iterator[None]:
 
 
 def lost(lab: Lab, nodes: Sequence[Node], since: float) -> int:
-    """Return how often Corosync on any node has given up a member since a moment."""
+    """Return how often Corosync on any node has declared a member lost since a given time."""
     return sum(_said(lab, node, since).count("Members left") for node in nodes)
 
 
 def waits(lab: Lab, nodes: Sequence[Node], since: float) -> list[int]:
-    """Return the milliseconds of each wait for the token that Corosync warned of."""
+    """Return the milliseconds of each token delay that Corosync warned about."""
     words = "\n".join(_said(lab, node, since) for node in nodes).split(
         "Token has not been received in "
     )
@@ -40,7 +40,7 @@ def waits(lab: Lab, nodes: Sequence[Node], since: float) -> list[int]:
 
 
 def pause(lab: Lab, nodes: Sequence[Node], seconds: float) -> bool:
-    """Hold the last node for some seconds; return True if the others gave it up for that."""
+    """Pause the last node for some seconds; return True if the others declared it lost."""
     since = time.time()
     lab.freeze(nodes[-1].instance_id)
     time.sleep(seconds)
@@ -57,5 +57,5 @@ def _said(lab: Lab, node: Node, since: float) -> str:
 
 
 def say(line: str) -> None:
-    """Progress, for a person."""
+    """Print a progress line."""
     print(line, file=sys.stderr, flush=True)

@@ -16,13 +16,13 @@ SERVICES = (
 
 @dataclass(frozen=True)
 class Usage:
-    """A service at one moment.
+    """A snapshot of a service's resource usage.
 
     Attributes:
         rss: resident memory, MiB (proc(5), VmRSS).
-        pss: the same with shared pages counted in parts, MiB.
-        private: what would be free without it, MiB.
-        cpu: processor seconds since the service started.
+        pss: proportional set size, MiB.
+        private: memory that would be freed without the service, MiB.
+        cpu: CPU seconds since the service started.
     """
 
     rss: float
@@ -45,7 +45,7 @@ class Usage:
 
 
 def most_resident(layout: Layout, instance_id: str, service: str) -> float:
-    """The most resident memory that a process of a service ever had, MiB (proc(5), VmHWM)."""
+    """Return the highest peak resident memory of a service's processes, MiB (proc(5), VmHWM)."""
     pids = _lines(_group(layout, instance_id, service) / "cgroup.procs")
     told = [line for pid in pids for line in _lines(Path("/proc", pid, "status"))]
     return max(int(line.split()[1]) for line in told if line.startswith("VmHWM:")) / 1024

@@ -23,13 +23,13 @@ LIMIT = 300
 
 @dataclass
 class Round:
-    """One founding.
+    """The measurements of one founding.
 
     Attributes:
-        seconds: from the first command to everything running and usable.
-        cpu: processor seconds of all nodes in that time.
+        seconds: from the first command until everything is running and usable.
+        cpu: CPU seconds of all nodes in that time.
         parts: seconds of each part, in order; they add up to `seconds`.
-        load: the machine's load average (1 minute) when it began.
+        load: the machine's 1-minute load average at the start.
     """
 
     seconds: float
@@ -40,13 +40,13 @@ class Round:
 
 @dataclass
 class Stopwatch:
-    """Splits the time since it was made into named parts."""
+    """Splits the time since its creation into named parts."""
 
     begun: float = field(default_factory=time.monotonic)
     parts: dict[str, float] = field(default_factory=dict)
 
     def lap(self, name: str) -> None:
-        """End the part that ran until now."""
+        """End the current part."""
         self.parts[name] = time.monotonic() - self.begun - sum(self.parts.values())
 
 
@@ -54,7 +54,7 @@ class Stopwatch:
 def fresh(
     lab: Lab, built: Image, user_data: str | None, size: int = SIZE
 ) -> Iterator[tuple[list[Node], str]]:
-    """Booted, quiet nodes that know of no cluster, and an elastic address; removed afterwards."""
+    """Provide booted, idle nodes without a cluster, and an Elastic IP; remove them afterwards."""
     lab.down()
     try:
         lab.start(built, region=REGION)
@@ -74,11 +74,11 @@ def fresh(
 def everywhere(
     lab: Lab, nodes: Sequence[Node], script: str, stdin: str = "", limit: float = LIMIT
 ) -> None:
-    """Run a shell script on all nodes side by side, each for `limit` seconds at most.
+    """Run a shell script on all nodes in parallel, with a timeout of `limit` seconds each.
 
     Raises:
         MachineError: it failed on a node.
-        subprocess.TimeoutExpired: it took too long.
+        subprocess.TimeoutExpired: it timed out.
     """
     running = [
         (
@@ -105,11 +105,11 @@ def everywhere(
 
 
 def cpu(lab: Lab, unit: str = "") -> float:
-    """Processor seconds of all the lab's nodes until now (cgroup v2, cpu.stat).
+    """Return the CPU seconds that the lab's nodes have used so far (cgroup v2, cpu.stat).
 
     Args:
-        lab: whose nodes.
-        unit: count only this unit of systemd, since it was started last.
+        lab: the lab.
+        unit: count only this systemd unit, since its last start.
     """
     groups = CGROUPS / "unified" if (CGROUPS / "unified").exists() else CGROUPS
     below = f"payload/system.slice/{unit}/" if unit else ""
@@ -121,11 +121,11 @@ def cpu(lab: Lab, unit: str = "") -> float:
 
 
 def load() -> float:
-    """The load average of the last minute."""
+    """Return the 1-minute load average."""
     return float(Path("/proc/loadavg").read_text(encoding="ascii").split()[0])
 
 
 def must_answer(lab: Lab, elastic: str) -> None:
-    """Hold the result against what both sides promise: the address answers, inside and out."""
+    """Check that the address responds, from inside and outside the VPC."""
     lab.outside("ping", "-c1", "-W2", PRIVATE)
     lab.outside("ping", "-c1", "-W2", elastic, place="internet")

@@ -33,19 +33,19 @@ WORK = {
 
 @dataclass(frozen=True)
 class Founding:
-    """What was measured.
+    """The measurements of one founding.
 
     Attributes:
-        size: nodes.
-        seconds: from the start of musterd until every node called the cluster formed.
-        cpu: processor seconds a node in that time, of all that runs there.
-        work: those of them that each part of `WORK` took.
-        calls: of EC2 in that time: seconds since its begin, number of the node, action.
-        resting: share of a core that musterd uses at rest, in per cent; the most of all nodes.
-        resident: MiB of musterd; the most.
-        private: MiB that would be free without musterd; the most.
-        polled: calls of EC2 a minute and node at rest, by action.
-        load: the machine's load average before.
+        size: the number of nodes.
+        seconds: from the start of musterd until every node reported the cluster as formed.
+        cpu: CPU seconds per node in that time, for all processes.
+        work: the share of those seconds for each part of `WORK`.
+        calls: EC2 calls in that time: seconds since the start, node number, action.
+        resting: idle musterd's CPU usage in per cent of a core; maximum over all nodes.
+        resident: musterd's resident memory in MiB; maximum.
+        private: MiB that would be freed without musterd; maximum.
+        polled: EC2 calls per minute and node while idle, by action.
+        load: the machine's load average before the run.
     """
 
     size: int
@@ -61,10 +61,10 @@ class Founding:
 
 
 def measure(lab: Lab, built: Image, size: int, address: str, rest: float) -> Founding:
-    """Found a cluster on fresh nodes, and leave it alone for `rest` seconds.
+    """Found a cluster on fresh nodes, and let it idle for `rest` seconds.
 
     Raises:
-        MachineError: a node did not call the cluster formed in time.
+        MachineError: a node did not report the cluster as formed in time.
     """
     with fresh(lab, built, mustered.user_data(size, address), size) as (nodes, _):
         used, busy, begun, wall = _used(lab), load(), time.monotonic(), time.time()
@@ -120,7 +120,7 @@ def table(found: Sequence[Founding]) -> str:
 
 
 def work_table(found: Sequence[Founding]) -> str:
-    """Return what the processor seconds of a node were spent on, one column for each size."""
+    """Return a breakdown of a node's CPU seconds, with one column for each size."""
     sizes = sorted({each.size for each in found})
     lines = [
         f"| processor seconds a node | {' | '.join(f'{size} nodes' for size in sizes)} |",

@@ -12,7 +12,7 @@ DOCUMENT = Path(__file__).resolve().parents[3] / "docs" / "benchmarks.md"
 
 
 def spread(values: Sequence[float], digits: int = 1) -> str:
-    """The median, and the least and the most when there are several."""
+    """Format the median, with the minimum and maximum if there are several values."""
     middle = f"{median(values):.{digits}f}"
     if len(values) == 1:
         return middle
@@ -20,17 +20,17 @@ def spread(values: Sequence[float], digits: int = 1) -> str:
 
 
 def middle(values: Sequence[float]) -> float:
-    """The median."""
+    """Return the median."""
     return median(values)
 
 
 def ratio(ours: Sequence[float], theirs: Sequence[float]) -> float:
-    """Ratio of the medians."""
+    """Return the ratio of the medians."""
     return median(ours) / median(theirs)
 
 
 def founding(mustered: Sequence["Round"], bare: Sequence["Round"], size: int) -> str:
-    """The comparison, with the parts of both sides."""
+    """Return the comparison of both sides, with their breakdowns."""
     seconds = ([each.seconds for each in mustered], [each.seconds for each in bare])
     used = ([each.cpu for each in mustered], [each.cpu for each in bare])
     loads = [each.load for each in (*mustered, *bare)]
@@ -56,7 +56,7 @@ def founding(mustered: Sequence["Round"], bare: Sequence["Round"], size: int) ->
 
 
 def write(section: str, text: str, path: Path | None = None) -> None:
-    """Replace what stands between the section's two marks in a document (default: DOCUMENT)."""
+    """Replace the text between a section's two markers in a document (default: DOCUMENT)."""
     path = path or DOCUMENT
     begin, end = f"<!-- {section}: begin -->", f"<!-- {section}: end -->"
     document = path.read_text(encoding="utf-8")

@@ -42,7 +42,7 @@ asyncio.run(main())
 
 
 class Visits:
-    """The answers so far: when each came (seconds since 1970), and from which node."""
+    """The responses so far, each with its Unix time and node."""
 
     def __init__(self, output: Path) -> None:
         self._output = output
@@ -53,17 +53,17 @@ class Visits:
         return sorted((float(at), node) for at, node in (line.split() for line in lines))
 
     def away(self, since: float) -> tuple[float, float] | None:
-        """Return the first outage that ended after a moment, None while there is none.
+        """Return the first outage that ended after a given time, or None if there is none yet.
 
-        It lasts from the last answer before it to the first one after it.
+        It lasts from the last response before it to the first one after it.
         """
         return first_gap(self.answers(), since)
 
 
 def first_gap(answers: list[tuple[float, str]], since: float) -> tuple[float, float] | None:
-    """Return the first pause between answers that ended after a moment and is an outage.
+    """Return the first gap between responses that ended after a given time and is an outage.
 
-    If another node answers after it, it is one however short it was.
+    A gap after which another node responds is an outage, however short it is.
     """
     for (before, was), (after, node) in itertools.pairwise(answers):
         if after > since and (after - before > SHORTEST or node != was):
@@ -73,7 +73,7 @@ def first_gap(answers: list[tuple[float, str]], since: float) -> tuple[float, fl
 
 @contextmanager
 def visited(lab: Lab, address: str) -> Iterator[Visits]:
-    """Visit an address from the bastion while the block runs."""
+    """Poll an address from the bastion while the block runs."""
     command = lab.place_command("bastion", ("python3", "-c", _CLIENT, address))
     with TemporaryDirectory() as folder:
         output = Path(folder, "answers")

@@ -44,7 +44,7 @@ def table(reports: list[Report]) -> str:
 
 
 def main() -> int:
-    """Run; return 1 when anything was found."""
+    """Run the targets; return 1 if any failure was found."""
     options = argparse.ArgumentParser(prog="muster_fuzz", description=__doc__)
     options.add_argument("--inputs", type=int, default=20_000, help="to each target")
     options.add_argument("--only", choices=[run.__name__ for run, _ in RUNS])

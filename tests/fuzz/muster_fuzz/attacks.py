@@ -52,7 +52,7 @@ REQUESTS: tuple[dict[str, Any], ...] = tuple(
 
 
 def measured(victim: Target, inputs: int, attack: Callable[[Random], object]) -> Report:
-    """Attack that often; memory may not grow after the first tenth."""
+    """Send this many inputs; memory must not grow after the first tenth."""
     began = time.monotonic()
     for number in range(inputs):
         if number == inputs // 10:
@@ -111,7 +111,7 @@ ODD_LINES = (
 
 
 def request(dice: Random) -> bytes:
-    """Return the bytes of a request: usually whole, with a body for its route or for another."""
+    """Return the bytes of a request: usually complete, with a body for this or another route."""
     content = body(dice, SAID)
     route = next((each for each in ROUTES if f'"type": "{each}"'.encode() in content), "hello")
     method, length, more = "POST", len(content), b""
@@ -144,7 +144,7 @@ ODD_NAMES: tuple[list[list[str]], ...] = (
 
 
 def connection(dice: Random) -> dict[str, Any]:
-    """Return a connection: whose certificate, from where, and its bytes in pieces."""
+    """Return a connection: its certificate, its source address, and its bytes in chunks."""
     names, address = certified(FIRST), "127.0.0.1"
     odd = dice.randrange(16)
     if odd == 0:
@@ -163,13 +163,13 @@ def connection(dice: Random) -> dict[str, Any]:
 
 
 def peer(inputs: int) -> Report:
-    """The peer port in memory: everything above TLS."""
+    """Fuzz the peer port in memory: every layer above TLS."""
     with target("peer", "in memory, from the HTTP parser on") as victim:
         return measured(victim, inputs, lambda dice: victim.give(connection(dice)))
 
 
 def peer_tls(inputs: int) -> Report:
-    """The peer port over sockets: a member's certificate, or bytes in place of a handshake."""
+    """Fuzz the peer port over sockets, with a member's certificate or noise for a handshake."""
     with target(
         "peer-tls", "over TCP: two of three inside mutual TLS, one instead of it"
     ) as victim:
@@ -215,7 +215,7 @@ def _answer(connection: socket.socket, data: bytes) -> str:
 
 
 def helper(inputs: int) -> Report:
-    """muster-helper's one line."""
+    """Fuzz muster-helper's request line."""
     with target("helper", "over a socket pair, up to the verb") as victim:
 
         def attack(dice: Random) -> None:
@@ -234,7 +234,7 @@ ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 
 
 def token_text(dice: Random) -> str:
-    """Return a text that may be a token, or a secret with one or two."""
+    """Return a text that may be a token, or a secret with one or two tokens."""
     good, at = dice.choice(GOOD), dice.randrange(55)
     near: str = (
         good[:at] + dice.choice((*ALPHABET, "", " ", "\n", "\uff21", "\u00e9")) + good[at + 1 :]
@@ -258,6 +258,6 @@ def token_text(dice: Random) -> str:
 
 
 def token(inputs: int) -> Report:
-    """The parsers of a token and of a secret."""
+    """Fuzz the token and secret parsers."""
     with target("token", "both parsers") as victim:
         return measured(victim, inputs, lambda dice: victim.give(token_text(dice)))

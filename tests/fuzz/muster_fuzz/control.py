@@ -48,7 +48,7 @@ class _Connection(http.client.HTTPConnection):
 
 
 def control(inputs: int) -> Report:
-    """Every operation in turn, with values that fit its description and values that do not."""
+    """Fuzz every operation in turn, with valid and invalid values."""
     with target("control", "schemathesis over the unix socket") as victim:
         path = str(victim.ask({"input": None})["outcome"])
         schema = schemathesis.openapi.from_dict(_described(path))

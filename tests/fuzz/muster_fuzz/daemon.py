@@ -66,7 +66,7 @@ def hello_of(own_id: str) -> Hello:
 
 
 def host_with(disk: Disk) -> FakeHost:
-    """Return the last founder's host, where the first change goes on for ever."""
+    """Return the last founder's host, on which the first mutating verb never finishes."""
     looks = dict.fromkeys((Verb.SURVEY, Verb.PROBE_FENCING, Verb.COMPARE), 0.0)
     durations = dict.fromkeys(Verb, math.inf) | looks
     own, cluster = MEMBERS[-1], FakeCluster(time.monotonic, ())
@@ -76,7 +76,7 @@ def host_with(disk: Disk) -> FakeHost:
 
 
 class ShiftedClock(SystemClock):
-    """The host's clock, which tests can put forward, and whose wall clock they can set."""
+    """The host's clock; tests can advance it, and set its wall time."""
 
     ahead = 0.0
     wrong = 0.0  # seconds by which the wall clock is wrong
@@ -90,7 +90,7 @@ class ShiftedClock(SystemClock):
 
 @dataclass
 class Founder(Surroundings):
-    """What the daemon asks beside its peers: metadata, EC2, the token's source, the helper."""
+    """The daemon's dependencies other than peers: metadata, EC2, token source and helper."""
 
     secret: str
     heard: Callable[[cluster_token.Tokens], None] = lambda _tokens: None
@@ -142,7 +142,7 @@ class Founder(Surroundings):
 
 @dataclass
 class Daemon:
-    """A running daemon and what it stands in."""
+    """A running daemon and its environment."""
 
     engine: Engine
     around: Founder
@@ -156,11 +156,11 @@ class Daemon:
         return self.listener.port
 
     def remembered(self) -> bytes:
-        """Return the bytes of its durable record, b"" before there is one."""
+        """Return the bytes of its durable record, or b"" if there is none yet."""
         return self.record.read_bytes() if self.record.exists() else b""
 
     def said(self) -> list[str]:
-        """Return its events' sentences."""
+        """Return the messages of its events."""
         return [event.message for event in self.engine.events(-1)]
 
     async def until(self, wanted: Callable[[Status], bool]) -> None:
@@ -176,7 +176,7 @@ class Daemon:
                     return
 
     async def later(self, seconds: float) -> None:
-        """Put its clock forward, and let it see that."""
+        """Advance its clock, and let it react."""
         self.clock.ahead += seconds
         await self.engine.ping()
 
@@ -239,7 +239,7 @@ async def mint_here(
     own_id: str,
     now: float,
 ) -> Minted:
-    """Mint as `adapters.mint` does, but in this process: children would take most of the time."""
+    """Issue certificates like `adapters.mint`, but in process: children would dominate the time."""
     issuer = certificates.authority(issue, cluster)
     believed = [certificates.authority(token, cluster).pem() for token in trusted]
     own = certificates.leaf(issuer, own_id, generate_private_key(SECP256R1()), now)

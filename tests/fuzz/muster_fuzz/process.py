@@ -14,33 +14,33 @@ ALLOCATOR = {"MALLOC_ARENA_MAX": "1", "MALLOC_MMAP_THRESHOLD_": "131072"}  # as 
 
 
 class Target:
-    """Asks `muster_fuzz.target` and keeps the report."""
+    """Sends inputs to `muster_fuzz.target`, and keeps the report."""
 
     def __init__(self, process: subprocess.Popen[str], report: Report) -> None:
         self._process = process
         self.report = report
 
     def give(self, given: Any) -> str:
-        """Give one input, note what came of it, return the outcome."""
+        """Send one input, then record and return the outcome."""
         outcome = str(self.ask({"input": given})["outcome"])
         self.note(outcome)
         return outcome
 
     def note(self, outcome: str) -> None:
-        """Count an input that reached the target by another way."""
+        """Count an input that reached the target by another route."""
         self.report.inputs += 1
         self.report.outcomes[outcome] += 1
 
     def measure(self) -> float:
-        """Return the target's resident memory in MiB; its log is looked at too."""
+        """Return the target's resident memory in MiB, and check its log."""
         return float(self.ask({"measure": True})["resident"])
 
     def resident_now(self) -> float:
-        """Return its resident memory in MiB as it is, garbage included."""
+        """Return its current resident memory in MiB, including garbage."""
         return pages_of(self._process.pid)
 
     def ask(self, request: dict[str, Any]) -> dict[str, Any]:
-        """Send one line, return the answer; complaints go to the report."""
+        """Send one line and return the response; complaints go to the report."""
         assert self._process.stdin is not None
         assert self._process.stdout is not None
         self._process.stdin.write(json.dumps(request) + "\n")

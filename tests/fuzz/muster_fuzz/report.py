@@ -20,12 +20,12 @@ class Report:
 
     Attributes:
         target: its name.
-        how: in which way the inputs reached it.
-        inputs: how many there were.
-        outcomes: such as HTTP statuses -> how often.
-        complaints: server errors, tracebacks, answers of a wrong shape; must be empty.
+        how: how the inputs reached it.
+        inputs: the number of inputs.
+        outcomes: outcome, such as an HTTP status -> count.
+        complaints: server errors, tracebacks and malformed responses; must be empty.
         before: MiB resident after the first tenth of the inputs.
-        after: at the end.
+        after: MiB resident at the end.
         seconds: wall time.
     """
 
@@ -40,11 +40,11 @@ class Report:
 
     @property
     def growth(self) -> float:
-        """MiB by which it grew."""
+        """The memory growth in MiB."""
         return self.after - self.before
 
     def problems(self) -> list[str]:
-        """Return why this run is a failure; empty when it is none."""
+        """Return the reasons why this run failed; empty if it passed."""
         found = self.complaints[:10]
         if self.growth > GROWTH:
             found.append(f"{self.target} grew by {self.growth:.1f} MiB")
@@ -52,11 +52,11 @@ class Report:
 
 
 class Tracebacks(logging.Handler):
-    """Keeps what a log must not say: errors, and anything with a traceback.
+    """Collects log entries that must not occur: errors, and anything with a traceback.
 
     Attributes:
-        found: these, in words.
-        written: bytes that went to the journal.
+        found: those entries, as text.
+        written: bytes written to the journal.
     """
 
     def __init__(self) -> None:
@@ -65,7 +65,7 @@ class Tracebacks(logging.Handler):
         self.written = 0
 
     def send(self, line: str, **fields: object) -> None:
-        """Count an entry of the journal, and keep nothing: it would look like growth."""
+        """Count a journal entry without storing it, which would look like memory growth."""
         self.written += len(line.encode())
         self.written += sum(len(f"{name}={value}".encode()) for name, value in fields.items())
 
@@ -76,7 +76,7 @@ class Tracebacks(logging.Handler):
 
 
 def listen_to_log() -> Tracebacks:
-    """Log as the daemon does, to nowhere; return what watches it."""
+    """Set up the daemon's logging with its output discarded; return the collector."""
     watching = Tracebacks()
     logging_setup.configure(debug=True, send=watching.send)
     for handler in logging.getLogger().handlers:
@@ -87,7 +87,7 @@ def listen_to_log() -> Tracebacks:
 
 
 def resident() -> float:
-    """Return this process's resident memory in MiB, garbage given back first."""
+    """Return this process's resident memory in MiB, after releasing garbage."""
     gc.collect()
     ctypes.CDLL(None).malloc_trim(0)
     return pages_of("self")

@@ -18,9 +18,9 @@ _BUFFER = 4 * 1024 * 1024  # bytes; a whole request must fit, nobody reads meanw
 
 
 def prepared(folder: Path) -> Callable[[bytes], tuple[str, list[str]]]:
-    """Return a function that asks the helper and judges its answer.
+    """Return a function that sends a request to the helper and checks the response.
 
-    Validated requests end where the verb would begin: what verbs do, other tests say.
+    A valid request stops where the verb would start; other tests cover the verbs.
     """
     (folder / "var/lib").mkdir(parents=True)
     paths = Paths(folder, "root", "root")

@@ -43,7 +43,7 @@ TOKEN = cluster_token.make_token(bytes(range(32)))
 
 
 async def founder(stack: AsyncExitStack, folder: Path) -> Daemon:
-    """Run a daemon that agrees with its peers, so that every word of the election has effect."""
+    """Run a daemon that agrees with its peers, so that every election message has an effect."""
     around = Founder(cluster_token.secret_text(TOKEN))
     daemon = await stack.enter_async_context(whole_daemon(folder, around))
     await daemon.until(lambda _: daemon.engine.member_addresses(FIRST) is not None)
@@ -54,7 +54,7 @@ async def founder(stack: AsyncExitStack, folder: Path) -> Daemon:
 
 
 async def peer(stack: AsyncExitStack, folder: Path) -> Judge:
-    """Judge requests on the peer port, from the HTTP parser on, as whatever certificate names."""
+    """Check requests on the peer port from the HTTP parser up, with any given certificate."""
     daemon = await founder(stack, folder)
     runner = _runner(peer_application(daemon.engine, Refusals()))
     await runner.setup()
@@ -76,7 +76,7 @@ async def peer(stack: AsyncExitStack, folder: Path) -> Judge:
 
 
 async def peer_tls(stack: AsyncExitStack, folder: Path) -> Judge:
-    """Say where the port is; what is sent there, over TLS or not, the other side judges."""
+    """Report the port's address; the generator sends the inputs and checks the results."""
     daemon = await founder(stack, folder)
 
     async def judge(_given: Any) -> Answer:
@@ -87,7 +87,7 @@ async def peer_tls(stack: AsyncExitStack, folder: Path) -> Judge:
 
 
 async def control(stack: AsyncExitStack, folder: Path) -> Judge:
-    """Serve the administrator's socket, and say where it is."""
+    """Serve the admin socket, and report its path."""
     daemon = await founder(stack, folder)
     path = folder / "admin.sock"
     _, admin = control_applications(daemon.engine)
@@ -101,7 +101,7 @@ async def control(stack: AsyncExitStack, folder: Path) -> Judge:
 
 
 async def helper(_stack: AsyncExitStack, folder: Path) -> Judge:
-    """Judge requests to muster-helper, up to the verb itself."""
+    """Check requests to muster-helper, up to the verb itself."""
     ask = root_side.prepared(folder)
 
     async def judge(given: Any) -> Answer:
@@ -111,7 +111,7 @@ async def helper(_stack: AsyncExitStack, folder: Path) -> Judge:
 
 
 async def token(_stack: AsyncExitStack, _folder: Path) -> Judge:
-    """Judge texts that may be tokens or secrets."""
+    """Check texts that may be tokens or secrets."""
 
     async def judge(given: Any) -> Answer:
         return tokens.judge(given)
@@ -123,7 +123,7 @@ TARGETS = {"peer": peer, "peer-tls": peer_tls, "control": control, "helper": hel
 
 
 async def serve(name: str) -> None:
-    """Answer the lines on standard input until it ends."""
+    """Respond to the lines on standard input until EOF."""
     watching: Tracebacks = listen_to_log()
     setattr(tls, "mint", mint_here)  # noqa: B010 mypy forbids the assignment
     loop = asyncio.get_running_loop()

@@ -10,7 +10,7 @@ SHOWN = 12  # characters in a row of a refused text that no error may repeat
 
 
 def judge(text: str) -> tuple[str, list[str]]:
-    """Give the text to both parsers; return what came of it, and what should not have."""
+    """Pass the text to both parsers; return the outcome and any failures."""
     complaints: list[str] = []
     accepted = _accepts(cluster_token.parse_token, text, complaints)
     if accepted != _is_token(text):

@@ -11,7 +11,7 @@ _STATUS = re.compile(rb"HTTP/1\.[01] (\d{3}) ")
 
 
 class Wire(asyncio.Transport):
-    """What aiohttp's server writes to."""
+    """The transport that aiohttp's server writes to."""
 
     def __init__(self, certificate: object, peer: tuple[str, int] | None) -> None:
         super().__init__({"peercert": certificate, "peername": peer})
@@ -48,7 +48,7 @@ class Wire(asyncio.Transport):
 
 
 async def exchange(server: web.Server, wire: Wire, chunks: Iterable[bytes]) -> list[int]:
-    """Deliver the chunks on a new connection; return the statuses answered until it idles."""
+    """Deliver the chunks on a new connection; return the response statuses until it is idle."""
     protocol = server()
     protocol.connection_made(wire)
     for chunk in chunks:

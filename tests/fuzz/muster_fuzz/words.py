@@ -28,7 +28,7 @@ LETTERS = "abcABC019 _-.:/\\\"'{}[]\x00\n\x1b\u00e9\u4e2d\U0001f980"
 
 
 def text(dice: Random, most: int = 12) -> str:
-    """Return a few letters, some of them awkward."""
+    """Return a few characters, some of them unusual."""
     return "".join(dice.choices(LETTERS, k=dice.randint(0, most)))
 
 
@@ -48,7 +48,7 @@ def json_value(dice: Random, depth: int = 2) -> Any:
 
 
 def wounded(dice: Random, document: Any, most: int = 3) -> Any:
-    """Return the document with up to `most` places changed, removed or added to."""
+    """Return the document with up to `most` changes, removals or additions."""
     document = copy.deepcopy(document)
     for _ in range(dice.randint(0, most)):
         place = document
@@ -75,7 +75,7 @@ def _wound(dice: Random, place: Any, key: Any) -> None:
 
 
 def torn(dice: Random, data: bytes) -> bytes:
-    """Return the bytes with a piece cut out, doubled, or replaced by noise."""
+    """Return the bytes with a slice removed, duplicated, or replaced by noise."""
     start = dice.randint(0, len(data))
     end = min(len(data), start + dice.randint(0, 64))
     piece = dice.choice((b"", data[start:end] * 2, dice.randbytes(dice.randint(0, 16))))
@@ -83,12 +83,12 @@ def torn(dice: Random, data: bytes) -> bytes:
 
 
 def as_json(document: Any) -> bytes:
-    """Return JSON, as loosely as Python writes it (NaN and lone surrogates included)."""
+    """Return JSON in Python's lenient format, including NaN and lone surrogates."""
     return json.dumps(document).encode()
 
 
 def body(dice: Random, documents: tuple[Any, ...]) -> bytes:
-    """Return a body: most are nearly right, some broken, some nothing of the kind."""
+    """Return a body: most are nearly valid, some are malformed, and some are unrelated."""
     near = as_json(wounded(dice, dice.choice(documents)))
     kind = dice.randrange(40)
     if kind < 30:

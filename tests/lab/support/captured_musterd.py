@@ -12,7 +12,7 @@ sys.path[:0] = ["/usr/lib/muster/app", "/usr/lib/muster/lib"]
 
 
 def main() -> None:
-    """Ask, and print what became of it."""
+    """Send the request, and print the outcome."""
     from muster_common.spec.loader import load
     from muster_common.spec.schema import Tags
 

@@ -12,13 +12,13 @@ _ASSUMED = {"clone-node-max": "1", "promoted-max": "1", "promoted-node-max": "1"
 
 
 def meaning(root: Element, addresses: Collection[str]) -> set[str]:
-    """Return what a CIB says, in words: without ids and what Pacemaker assumes anyway.
+    """Return a CIB's meaning as strings, without ids and Pacemaker's defaults.
 
-    A group is what it stands for: its members run together, one after the other. Fence devices are
-    left out, and how something answers on an address.
+    A group is expanded to its meaning: its members run together, in order. Fence devices are
+    omitted, and so is the way in which an address is served.
 
     Args:
-        root: the CIB; it is changed.
+        root: the CIB; it is modified.
         addresses: the ids of the resources that are floating addresses.
     """
     _without_groups(root)

@@ -17,7 +17,7 @@ from typing import Any
 
 
 def read(user_data: bytes, scratch: Path) -> Any:
-    """Have cloud-init process the user data as in its first stage, below `scratch`."""
+    """Process the user data as cloud-init's first stage does, under `scratch`."""
     from cloudinit import stages, util
     from cloudinit.sources.DataSourceNone import DataSourceNone
 
@@ -56,7 +56,7 @@ def _archive(parts: list[list[str]]) -> bytes:
 
 
 def main() -> None:
-    """Answer for each user data."""
+    """Print the result for each item of user data."""
     libraries, scratch = sys.argv[1:]
     sys.path.insert(0, libraries)
     logging.disable()

@@ -20,7 +20,7 @@ rm -r /root/packages /usr/sbin/policy-rc.d
 
 
 def install(lab: Lab, nodes: Sequence[str], names: Sequence[str]) -> None:
-    """Install packages, with what they depend on, in nodes that have the same ones so far."""
+    """Install packages and their dependencies on nodes that have identical package sets."""
     with _downloaded(lab, nodes[0], names) as files:
         for node in nodes:
             said(lab, node, "mkdir", "/root/packages")

@@ -22,7 +22,7 @@ ADDRESS = "10.0.0.100"
 
 @dataclass(frozen=True)
 class Founding:
-    """One run: the uuids its nodes name (one, if all is well), times in seconds, EC2 reads."""
+    """One run: the uuids that its nodes report (normally one), times in seconds, EC2 reads."""
 
     uuids: frozenset[str]
     launch: float
@@ -32,14 +32,14 @@ class Founding:
 
     @property
     def verdict(self) -> str:
-        """What the table says of it."""
+        """The run's result, for the table."""
         if self.failure:
             return self.failure
         return "ok" if len(self.uuids) == 1 else f"{len(self.uuids)} clusters"
 
 
 def main() -> int:
-    """Found, print, tell by the exit code whether every founding made one cluster."""
+    """Run the foundings and print them; the exit code shows whether each made one cluster."""
     parser = argparse.ArgumentParser(prog="foundings", description=__doc__.partition("\n")[0])
     parser.add_argument("--count", type=int, default=10, help="how many (default 10)")
     parser.add_argument("--nodes", type=int, default=3, help="nodes of each (default 3)")
@@ -82,7 +82,7 @@ def found(lab: Lab, name: str, size: int) -> Founding:
 
 
 def formed_after(lab: Lab, node: str) -> float:
-    """Seconds from the daemon's start until it said formed; 0 if it has not."""
+    """Return the seconds from the daemon's start until it reported formed; 0 if it has not."""
     told = [json.loads(line) for line in said(lab, node, "muster", "events", "--json").splitlines()]
     return next((float(event["seconds"]) for event in told if event["phase"] == "formed"), 0.0)
 

@@ -26,7 +26,7 @@ FILES = ("/etc/corosync/corosync.conf", "/etc/corosync/authkey", "/etc/pacemaker
 
 @dataclass
 class Grown:
-    """A cluster that was founded; the tests run in their order and change it."""
+    """A founded cluster, which the tests change in order."""
 
     lab: Lab
     uuid: str
@@ -34,7 +34,7 @@ class Grown:
 
 
 def place(found: Document) -> str:
-    """The name of the node where the group `net` runs, by a status."""
+    """Return the name of the node that runs the group `net`, according to a status."""
     return next(str(one["node"]) for one in found["resources"] if one["group"] == "net")
 
 
@@ -42,7 +42,7 @@ def place(found: Document) -> str:
 def founded(
     lab_name: str, size: int = 3, user_data: bytes | None = None, timeout: float = PATIENCE
 ) -> Iterator[Grown]:
-    """Found a cluster in a lab of its own, which ends with the block."""
+    """Found a cluster in its own lab, which is removed after the block."""
     with own_lab(lab_name) as lab:
         nodes = lab.launch(size, tags=tags("web", size), user_data=user_data)
         wait_for(lab, "healthy", ids(nodes), timeout=timeout)
@@ -51,13 +51,13 @@ def founded(
 
 
 def conductor_of(grown: Grown) -> str:
-    """Return the instance id of the member that acts for the cluster."""
+    """Return the conductor's instance id."""
     [found] = [n for n in grown.nodes if status(grown.lab, n.instance_id)["self"]["conductor"]]
     return found.instance_id
 
 
 def whole(grown: Grown, node: Node) -> Document:
-    """The node's status once it knows exactly the present members, all of them online."""
+    """Return the node's status once it lists exactly the current members, all online."""
     names = {each.hostname for each in grown.nodes}
 
     def is_whole(found: Document) -> bool:
@@ -74,7 +74,7 @@ def whole(grown: Grown, node: Node) -> Document:
 
 
 def assert_one_cluster(grown: Grown) -> None:
-    """Every member has the same files, fences every other, and its pcs reaches all of them."""
+    """Assert that all members have identical files, and can fence and reach (pcs) each other."""
     told = [whole(grown, node) for node in grown.nodes]
     assert {each["cluster"]["uuid"] for each in told} == {grown.uuid}
     first = grown.nodes[0].instance_id
@@ -90,12 +90,12 @@ def assert_one_cluster(grown: Grown) -> None:
 
 
 def until_rebooted(lab: Lab, before: Mapping[str, int | None], patience: float = PATIENCE) -> None:
-    """Wait until every node has another boot, from outside: a command inside delays its end.
+    """Wait until every node has rebooted. Polls from outside: a command inside delays shutdown.
 
     Args:
-        lab: whose nodes they are.
-        before: the first process of each node's last boot.
-        patience: seconds.
+        lab: the nodes' lab.
+        before: the first process of each node's previous boot.
+        patience: the timeout in seconds.
     """
     deadline = time.monotonic() + patience
     while any(lab.node(node).leader in {None, boot} for node, boot in before.items()):

@@ -14,7 +14,7 @@ def blocks(name: str, language: str) -> list[str]:
 
 
 def commands(block: str) -> list[str]:
-    """What is to be typed one after the other; a block with a structure of its own is one."""
+    """Split a block into commands; a block with control flow or a function is one command."""
     if re.search(r"^(if|for|while|\w+\(\)) ?", block, re.MULTILINE):
         return [block]
     lines = block.replace("\\\n", " ").splitlines()

@@ -36,7 +36,7 @@ def _context(token: str, cluster: str, name: str, protocol: int) -> ssl.SSLConte
 
 
 def call(cluster: str, name: str, target: str, target_id: str) -> object:
-    """Say hello as `name`; return the status and the body of the answer, or the TLS error."""
+    """Send a hello as `name`; return the response's status and body, or the TLS error."""
     token = sys.stdin.read().strip()
     from muster_common.model.cluster import Phase
     from musterd.interfaces import peer_protocol
@@ -68,7 +68,7 @@ def call(cluster: str, name: str, target: str, target_id: str) -> object:
 
 
 def stand_in(cluster: str, name: str, address: str, seconds: str) -> object:
-    """Answer at an address as `name`; return how many handshakes came through."""
+    """Listen on an address as `name`; return the number of completed handshakes."""
     context = _context(sys.stdin.read().strip(), cluster, name, ssl.PROTOCOL_TLS_SERVER)
     context.verify_mode = ssl.CERT_REQUIRED
     tried = served = 0
@@ -88,7 +88,7 @@ def stand_in(cluster: str, name: str, address: str, seconds: str) -> object:
 
 
 def record(target: str, seconds: str) -> object:
-    """Have this node's musterd connect again; return the bytes of its first call to the target."""
+    """Make this node's musterd reconnect; return the bytes of its first call to the target."""
     found = bytearray()
     port = None
     now = time.monotonic()
@@ -119,7 +119,7 @@ def record(target: str, seconds: str) -> object:
 
 
 def replay(target: str) -> object:
-    """Send what was recorded to the target, on a new connection; return what came back."""
+    """Replay the recording to the target on a new connection; return the response."""
     data = bytes.fromhex(sys.stdin.read().strip())
     with socket.create_connection((target, PORT), timeout=5) as plain:
         plain.sendall(data)
@@ -134,7 +134,7 @@ def replay(target: str) -> object:
 
 
 def crowd(*targets: str) -> object:
-    """Hold silent connections to each target, opening new ones as they are ended, until killed."""
+    """Hold idle connections to each target, reopening them as they close, until killed."""
     selector = selectors.DefaultSelector()
     counts = dict.fromkeys(targets, 0)
     while True:

@@ -26,14 +26,14 @@ from muster_lab.image import newest_package, newest_page
 from muster_lab.views import Call, Node
 
 PATIENCE = 600.0
-"""Seconds that founding may take; half a minute at rest, but two cores may be busy."""
+"""The founding timeout in seconds; it takes 30 s when idle, but the two cores may be busy."""
 
 RECHECK = 5.0
-"""Seconds after which a status is read again although no event came."""
+"""Seconds after which the status is polled again even without an event."""
 
 MACHINE_RECHECK = 0.5  # seconds
 CALLS_RECHECK = 1.0
-"""Seconds after which the region is asked again for its calls."""
+"""Seconds between polls of the region's call log."""
 
 TIME_FILE = "/run/other-time"
 OTHER_TIME = f"""
@@ -48,10 +48,10 @@ END
 systemctl daemon-reload
 systemctl restart musterd
 """
-"""Tells musterd alone another time, "+60" seconds or "-3d": all nodes share one kernel's clock.
+"""Shifts only musterd's time, by "+60" seconds or "-3d", since all nodes share a kernel clock.
 
-Timers are left as they are. What stands in `TIME_FILE` later holds within a second, as if somebody
-had set the clock.
+Timers are not affected. A later change to `TIME_FILE` takes effect within a second, as if the clock
+had been set.
 """
 OWN_TIME = """
 rm /run/systemd/system/musterd.service.d/other-time.conf
@@ -74,15 +74,15 @@ def own_lab(
     region: str = "eu-west-1",
     pace: tuple[float, float] = (2.0, 1.0),
 ) -> Iterator[Lab]:
-    """A lab without nodes, which ends with the block.
+    """Provide a lab without nodes, which is removed after the block.
 
     Args:
-        suffix: what its name ends with, one per test file.
+        suffix: the end of its name, unique per test file.
         with_muster: whether nodes get the package (the newest that `make deb` built).
-        suite: their release of Debian, instead of the one that $MUSTER_SUITE names.
+        suite: their Debian release, overriding $MUSTER_SUITE.
         cockpit: whether they run Cockpit with muster's page.
         region: the name of its fake region.
-        pace: seconds in which EC2 stops and starts an instance.
+        pace: seconds that EC2 takes to stop and to start an instance.
     """
     lab = Lab(os.environ.get("MUSTER_LAB", "test") + suffix, suite)
     lab.down()
@@ -100,17 +100,17 @@ def own_lab(
 
 @pytest.fixture(scope="module")
 def lab(request: pytest.FixtureRequest) -> Iterator[Lab]:
-    """One lab for a test file, called after the last word of the file's name."""
+    """Provide one lab per test file, named after the last word of the file's name."""
     with own_lab(request.path.stem.rpartition("_")[2]) as started:
         yield started
 
 
 def spec_as_user_data(spec: str, files: Mapping[str, str] | None = None) -> bytes:
-    """A cloud-config that writes the spec and joins, as packaging/cloud-init/write-file.yaml.
+    """Return a cloud-config that writes the spec and joins (packaging/cloud-init/write-file.yaml).
 
     Args:
         spec: content of muster.toml.
-        files: more files for root alone, path to content; they are there before musterd starts.
+        files: additional root-only files, path -> content; written before musterd starts.
     """
     lines = [
         "#cloud-config",
@@ -135,17 +135,17 @@ def spec_as_user_data(spec: str, files: Mapping[str, str] | None = None) -> byte
 
 
 def tags(cluster: str, size: int) -> dict[str, str]:
-    """The two tags that make an instance a founder."""
+    """Return the two tags that make an instance a founder."""
     return {"muster:cluster": cluster, "muster:size": str(size)}
 
 
 def ids(nodes: Sequence[Node]) -> list[str]:
-    """Their instance ids."""
+    """Return the nodes' instance ids."""
     return [node.instance_id for node in nodes]
 
 
 def bring(lab: Lab, node: str, file: Path, path: str) -> None:
-    """Put a file of this machine into a node."""
+    """Copy a file from the host to a node."""
     packed = base64.b64encode(file.read_bytes()).decode("ascii")
     lab.run(node, "sh", "-euc", 'base64 -d > "$0"', path, stdin=packed)
 
@@ -156,7 +156,7 @@ def bring(lab: Lab, node: str, file: Path, path: str) -> None:
 def wait_for(lab: Lab, goal: str, nodes: Sequence[str], timeout: float = PATIENCE) -> None:
     """Wait with `muster wait` until every node is `formed` or `healthy`.
 
-    A node that is fenced while it is waited for is asked again when it is back.
+    If a node is fenced during the wait, it is queried again once it is back.
     """
     deadline = time.monotonic() + timeout
     for node in nodes:
@@ -178,15 +178,15 @@ def _answered(lab: Lab, goal: str, node: str, deadline: float) -> bool:
 
 
 def story(lab: Lab, node: str) -> str:
-    """Everything a node tells of itself, for the message of a test that failed."""
+    """Return a node's diagnostics, for the message of a failed test."""
     told = [lab.run(node, "muster", verb, check=False) for verb in ("status", "events")]
     return "\n".join(done.stdout + done.stderr for done in told)
 
 
 class Feed:
-    """The events of several nodes as they happen, what they remember first.
+    """A live stream of several nodes' events, starting with their stored ones.
 
-    Use `following`, which ends the processes behind it.
+    Create it with `following`, which stops its processes afterwards.
     """
 
     def __init__(self, streams: dict[str, IO[bytes]]) -> None:
@@ -198,7 +198,7 @@ class Feed:
             self._selector.register(stream, selectors.EVENT_READ, node)
 
     def wait(self, seconds: float) -> bool:
-        """Wait until there are more events, or the time is over; return True if there are."""
+        """Wait for more events until the timeout; return True if there are any."""
         for key, _ in self._selector.select(0 if self._untold else seconds):
             node = key.data
             data = os.read(key.fd, 65_536)
@@ -209,7 +209,7 @@ class Feed:
         return bool(self._untold)
 
     def pass_over(self, seconds: float) -> None:
-        """Drop what has come, or what comes first within the time."""
+        """Discard the pending events, or the first to arrive within the timeout."""
         self.wait(seconds)
         self._untold.clear()
 
@@ -220,12 +220,12 @@ class Feed:
         *,
         of: Container[str] | None = None,
     ) -> tuple[str, Document]:
-        """Return the next event that is wanted, and whose it is; earlier ones are passed over.
+        """Return the next matching event and its node, skipping earlier ones.
 
         Args:
-            wanted: tells whether an event is it.
-            timeout: seconds until the test fails instead.
-            of: the nodes whose event it may be; None for all.
+            wanted: the predicate that an event must match.
+            timeout: seconds until the test fails.
+            of: the nodes whose events count; None for all.
         """
         deadline = time.monotonic() + timeout
         seen = []
@@ -244,7 +244,7 @@ def following(
     nodes: Sequence[str],
     command: Sequence[str] = ("muster", "events", "--follow", "--json"),
 ) -> Iterator[Feed]:
-    """Follow the events of some nodes, or what another command prints as one JSON a line."""
+    """Follow the events of some nodes, or the JSON lines of another command."""
     with ExitStack() as stack:
         streams = {}
         for node in nodes:
@@ -259,7 +259,7 @@ def following(
 
 
 def stops(lab: Lab, node: str) -> list[str]:
-    """The calls that really stopped and started an instance."""
+    """Return the calls that actually stopped and started an instance."""
     return [
         call.action
         for call in lab.calls(service="ec2")
@@ -270,7 +270,7 @@ def stops(lab: Lab, node: str) -> list[str]:
 
 
 def leads(event: Document) -> bool:
-    """Whether the node tells that it was elected."""
+    """Return True if the event reports that the node was elected."""
     message = str(event["message"])
     return (
         event["kind"] == "election"
@@ -279,19 +279,19 @@ def leads(event: Document) -> bool:
 
 
 def decides(event: Document) -> bool:
-    """Whether the node tells that the founding is decided."""
+    """Return True if the event reports that the founding is decided."""
     return event["kind"] == "election" and str(event["message"]).startswith("decided")
 
 
 def steps(words: str) -> Callable[[Document], bool]:
-    """Whether an event is a step of the helper with these words in it."""
+    """Return a predicate for helper step events that contain these words."""
     return lambda event: event["kind"] == "step" and words in str(event["message"])
 
 
 def until(
     lab: Lab, node: str, wanted: Callable[[Document], bool], timeout: float = PATIENCE
 ) -> Document:
-    """Return the node's status as soon as it is as wanted; looked at again at each event."""
+    """Return the node's status as soon as it matches; it is rechecked at each event."""
     deadline = time.monotonic() + timeout
     found: Document = {}
     with following(lab, [node]) as feed:
@@ -306,13 +306,13 @@ def until(
 def until_calls(
     lab: Lab, wanted: Callable[[Sequence[Call]], bool], timeout: float = PATIENCE, **which: str
 ) -> None:
-    """Wait until the calls to AWS so far, at least one, are as wanted.
+    """Wait until there is at least one AWS call, and the calls so far match.
 
     Args:
-        lab: whose region.
-        wanted: tells it of the calls, oldest first.
-        timeout: seconds until the test fails instead.
-        which: calls of this `action`, `caller`, `service`.
+        lab: the region's lab.
+        wanted: a predicate on the calls, oldest first.
+        timeout: seconds until the test fails.
+        which: filters by `action`, `caller` and `service`.
     """
     deadline = time.monotonic() + timeout
     while not ((calls := lab.calls(**which)) and wanted(calls)):
@@ -325,47 +325,47 @@ def until_calls(
 
 
 def status(lab: Lab, node: str) -> Document:
-    """`muster status --json`; empty while the daemon has not said anything yet."""
+    """Return `muster status --json`; empty if the daemon has not reported anything yet."""
     done = lab.run(node, "muster", "status", "--json", check=False)
     found: Document = json.loads(done.stdout) if done.stdout.startswith("{") else {}
     return found
 
 
 def said(lab: Lab, node: str, *command: str) -> str:
-    """What a command prints that must succeed."""
+    """Return the output of a command that must succeed."""
     return lab.run(node, *command).stdout.strip()
 
 
 def boot_id(lab: Lab, node: str) -> str:
-    """Which boot this is."""
+    """Return the node's boot id."""
     return said(lab, node, "cat", "/proc/sys/kernel/random/boot_id")
 
 
 def decisions(lab: Lab, node: str) -> set[str]:
-    """Every uuid the node ever knew to be decided, from its journal of all boots."""
+    """Return every uuid that the node ever knew as decided, from its journal of all boots."""
     told = said(lab, node, "journalctl", "--unit=musterd", "--output=cat")
     return set(re.findall(r"decided: cluster (\w+)", told))
 
 
 def digests(lab: Lab, node: str, *paths: str) -> str:
-    """Content, owner, mode, inode and time of change of files: equal means never rewritten."""
+    """Return the files' content, owner, mode, inode and change time, to detect any rewrite."""
     return said(lab, node, "stat", "--format=%n %U:%G %a %i %.9Y", *paths) + said(
         lab, node, "sha256sum", *paths
     )
 
 
 def configuration(lab: Lab, node: str) -> str:
-    """The CIB's configuration, what an administrator or muster may have set."""
+    """Return the CIB's configuration section, which an administrator or muster may set."""
     return said(lab, node, "cibadmin", "--query", "--scope", "configuration")
 
 
 def epoch(lab: Lab, node: str) -> str:
-    """The CIB's `admin_epoch.epoch`, which every change of the configuration counts up."""
+    """Return the CIB's `admin_epoch.epoch`, which every configuration change increments."""
     first = said(lab, node, "cibadmin", "--query").partition(">")[0]
     found = dict(re.findall(r'([\w-]+)="([^"]*)"', first))
     return f"{found['admin_epoch']}.{found['epoch']}"
 
 
 def moments(calls: Sequence[Call]) -> list[float]:
-    """When the calls were answered, in seconds."""
+    """Return the times of the calls' responses, in seconds."""
     return [datetime.fromisoformat(call.at).timestamp() for call in calls]

@@ -18,12 +18,12 @@ SHORTEST = 1.0  # seconds without an answer that count as an outage
 
 @dataclass
 class Outages:
-    """What was seen while the block ran; complete once it has ended.
+    """The outages observed during the block; complete once it has ended.
 
     Attributes:
-        seconds: of each outage, in order; one that had not ended counts up to the end.
-        lasted: seconds of the whole watch.
-        recovered: whether the address answered again after the block.
+        seconds: the duration of each outage, in order; an ongoing one counts up to the end.
+        lasted: seconds of the whole observation.
+        recovered: whether the address responded again after the block.
     """
 
     seconds: list[float] = field(default_factory=list)
@@ -31,7 +31,7 @@ class Outages:
     recovered: bool = False
 
     def told(self) -> str:
-        """In one line, for those who read figures."""
+        """Return a one-line summary."""
         each = ", ".join(f"{one:.1f} s" for one in self.seconds) or "none"
         return f"outages in {self.lasted:.0f} s: {each}"
 
@@ -40,13 +40,13 @@ class Outages:
 def watched(
     lab: Lab, address: str, *, interval: float = INTERVAL, shortest: float = SHORTEST
 ) -> Iterator[Outages]:
-    """Ask the address all the time from the bastion, and tell when it did not answer.
+    """Ping the address continuously from the bastion, and record its outages.
 
     Args:
-        lab: whose bastion asks.
-        address: that is asked.
-        interval: seconds between two questions.
-        shortest: seconds without an answer that count.
+        lab: the bastion's lab.
+        address: the address to ping.
+        interval: seconds between two pings.
+        shortest: the shortest gap that counts as an outage, in seconds.
     """
     seen = Outages()
     command = ("ping", "-n", "-D", "-i", str(interval), address)
@@ -66,10 +66,10 @@ def watched(
 
 
 def gaps(said: str, began: float, ended: float, shortest: float = SHORTEST) -> list[float]:
-    """Return the seconds between answers wherever that is longer than `shortest`.
+    """Return the gaps between replies that are longer than `shortest`, in seconds.
 
     Args:
-        said: what `ping -D` printed, an answer a line with its time (seconds since 1970).
+        said: the output of `ping -D`: one reply per line, with its Unix time.
         began: when it was started.
         ended: when it was stopped.
         shortest: in seconds.

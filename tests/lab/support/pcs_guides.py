@@ -12,9 +12,9 @@ class Guide:
     """A guide's commands, without the word `pcs`.
 
     Attributes:
-        commands: in order; a line that begins with a space goes on.
-        names: what the guide calls something -> the id that it has in the example's cluster.
-        apart: what only one of both says, for a reason.
+        commands: in order; a line that begins with a space is a continuation.
+        names: a name in the guide -> the corresponding id in the example's cluster.
+        apart: intended differences between the guide and the example.
     """
 
     commands: str
@@ -23,7 +23,7 @@ class Guide:
 
     @property
     def lines(self) -> list[str]:
-        """One command each."""
+        """The commands, one per line."""
         return self.commands.strip().replace("\n ", " ").splitlines()
 
 

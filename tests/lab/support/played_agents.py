@@ -62,12 +62,12 @@ _ABSENT = {
 
 
 def play(lab: Lab, node: str, agents: Iterable[str]) -> None:
-    """Put played agents in place of those that a node has, or lacks.
+    """Install stub agents on a node, replacing any real ones.
 
     Args:
-        lab: whose node.
+        lab: the node's lab.
         node: its instance id.
-        agents: as a spec names them, such as `ocf:heartbeat:SAPInstance`.
+        agents: names as in a spec, such as `ocf:heartbeat:SAPInstance`.
     """
     for agent in agents:
         place = agent.removeprefix("ocf:").replace(":", "/")

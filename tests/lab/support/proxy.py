@@ -41,7 +41,7 @@ asyncio.run(main())
 
 @contextmanager
 def running(lab: Lab) -> Iterator[None]:
-    """Have the proxy run while the block does."""
+    """Run the proxy for the duration of the block."""
     command = lab.place_command("bastion", ("python3", "-c", _SCRIPT))
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as proxy:
         try:

@@ -14,7 +14,7 @@ def codes(lab, node):
 
 
 def is_quorate(lab, node):
-    """Ask Corosync itself."""
+    """Return True if Corosync itself reports quorum."""
     shown = lab.run(node.instance_id, "corosync-quorumtool", "-s", check=False).stdout
     return "Quorate: Yes" in " ".join(shown.split())
 
@@ -32,7 +32,7 @@ def looks(lab, node):
 
 
 def keeps_waiting(until, lab, node, message):
-    """Assert that a node reports this wait, and has no quorum after several more looks by root."""
+    """Assert that a node reports this wait, and still lacks quorum after several repair passes."""
     until(lambda: message.code in codes(lab, node), f"{node.hostname} reports {message.code}")
     before = looks(lab, node)
     until(lambda: looks(lab, node) >= before + LOOKS, "root looks again")
@@ -41,7 +41,7 @@ def keeps_waiting(until, lab, node, message):
 
 
 def served_after(day, since, timeout):
-    """Wait for the first answer from now on; return the seconds from `since` until it came."""
+    """Wait for the next response; return the seconds from `since` until it arrived."""
     now = time.time()
 
     def answers():
@@ -52,5 +52,5 @@ def served_after(day, since, timeout):
 
 
 def forget(day, *nodes):
-    """Leave nodes out of what `day.healthy` waits for."""
+    """Exclude nodes from those that `day.healthy` waits for."""
     day.nodes = day.others(*nodes)

@@ -13,13 +13,13 @@ def write(lab: Lab, node: str, text: str, path: str = FILE) -> None:
 
 
 def push(lab: Lab, node: str, text: str) -> str:
-    """Have the cluster take a spec; return what the command warns of."""
+    """Push a spec to the cluster; return the command's warnings."""
     write(lab, node, text)
     return lab.run(node, "muster", "spec", "push").stderr
 
 
 def apply(lab: Lab, conductor: str) -> None:
-    """Have the cluster follow the conductor's spec."""
+    """Apply the conductor's spec to the cluster."""
     lab.run(conductor, "muster", "apply", "--allow-restart")
 
 

@@ -26,10 +26,10 @@ from observe import (
 
 @dataclass
 class Case:
-    """A cluster to be founded from instances with two tags, and what becomes of it.
+    """A founding from instances with two tags, and its progress.
 
     Attributes:
-        cluster: its name, the tag's value.
+        cluster: its name, which is the tag's value.
         nodes: every instance launched for it so far.
         began: when the first was launched (monotonic seconds).
     """
@@ -41,20 +41,20 @@ class Case:
     began: float = field(default_factory=time.monotonic)
 
     def launch(self, count: int, user_data: bytes | None = None) -> list[str]:
-        """Launch instances at once; returns when their first processes run."""
+        """Launch instances together; return once their first processes run."""
         tagged = tags(self.cluster, self.size)
         launched = ids(self.lab.launch(count, tags=tagged, user_data=user_data))
         self.nodes += launched
         return launched
 
     def says(self, node: str, phase: str, *words: str, cure: str) -> Document:
-        """Wait until the node says so, by `muster status --json` and on the screen alike.
+        """Wait until the node reports this, both in `muster status --json` and on the screen.
 
         Args:
-            node: who is asked.
-            phase: the phase it must be in.
-            words: what its reason must hold, all of it.
-            cure: what it must say comes next.
+            node: the node to query.
+            phase: the expected phase.
+            words: strings that must all appear in its reason.
+            cure: the expected fix.
         """
 
         def wanted(now: Document) -> bool:
@@ -71,7 +71,7 @@ class Case:
         return all(now[key] in screen for key in ("phase", "reason", "next"))
 
     def founds(self, members: Sequence[str], goal: str = "healthy") -> str:
-        """Wait until the members run one cluster, and nobody ever knew of another; its uuid."""
+        """Wait until the members run one cluster, with no other ever known; return its uuid."""
         wait_for(self.lab, goal, members, timeout=2 * PATIENCE)
         uuid = one_cluster(self.lab, members)
         up = {each.instance_id for each in self.lab.nodes() if each.machine == "up"}
@@ -86,7 +86,7 @@ class Case:
         return uuid
 
     def never_founded(self, node: str, uuid: str) -> None:
-        """Check that a node took no part in any founding; it may have joined what was founded."""
+        """Check that a node took no part in any founding; it may have joined afterwards."""
         assert decisions(self.lab, node) == set()
         assert self.phases(node) <= {"starting", "waiting", "joining", "formed"}
         now = status(self.lab, node)
@@ -94,18 +94,18 @@ class Case:
         self.tell(f"{now['self']['name']} {now['phase']}: {now['reason']} -> {now['next']}")
 
     def phases(self, node: str) -> set[str]:
-        """Every phase the node was in since its daemon started."""
+        """Return every phase that the node has been in since its daemon started."""
         told = said(self.lab, node, "muster", "events", "--json").splitlines()
         return {json.loads(line)["phase"] for line in told}
 
     def tell(self, sentence: str) -> None:
-        """Print it with the seconds since the launch."""
+        """Print a message with the seconds since the launch."""
         print(f"{self.cluster} {time.monotonic() - self.began:6.1f} s  {sentence}", flush=True)
 
 
 @contextmanager
 def case(lab: Lab, cluster: str, size: int = 3) -> Iterator[Case]:
-    """One case in a lab; its instances are terminated and faults and cuts ended behind it."""
+    """Provide one case in a lab; afterwards terminate its nodes, clear faults and partitions."""
     one = Case(lab, cluster, size)
     try:
         yield one

@@ -24,7 +24,7 @@ MOVED = spec().replace("[cluster]", f"[cluster]\nedition = {NEWEST}")
 
 
 def main(older: Path) -> None:
-    """Run all steps; the first one that goes wrong raises."""
+    """Run all steps; the first failure raises."""
     with bad_day("upgradefrom", package=older) as day:
         began = time.time()
         upgrade(day)
@@ -67,7 +67,7 @@ def join(day: Day) -> None:
 
 
 def move(day: Day) -> list[float]:
-    """Move to the newest edition as docs/upgrading.md says, and return the interruptions."""
+    """Move to the newest edition following docs/upgrading.md, and return the interruptions."""
     lab, dc, began = day.lab, day.dc().instance_id, time.time()
     lab.run(dc, "sh", "-c", "cat > /etc/muster/muster.toml", stdin=MOVED)
     lab.run(dc, "muster", "spec", "push")

@@ -17,7 +17,7 @@ READER = Path(__file__).with_name("cloud_init_reader.py")
 EXAMPLE = Path(__file__).parents[3] / "packaging" / "cloud-init" / "mapping.yaml"
 
 Shape = str | bytes | list[tuple[str, str]]
-"""User data, or the texts and types that `cloud-init devel make-mime` gets."""
+"""User data, or the texts and types to pass to `cloud-init devel make-mime`."""
 
 ASKED = {"cluster": {"name": "web", "size": 3}, "address": [{"private_ip": "10.0.0.68"}]}
 MAPPING = "muster:\n  cluster: {name: web, size: 3}\n  address: [{private_ip: 10.0.0.68}]\n"
@@ -42,7 +42,7 @@ def archive(*entries: object) -> str:
 
 
 def message(*texts: str, encoding: str = "utf-8", **headers: str) -> bytes:
-    """An archive that no tool of cloud-init makes: encoded, nested, with headers of its own."""
+    """Return an archive that cloud-init's tools do not create: encoded, nested, custom headers."""
     inner = MIMEMultipart("alternative")
     for text in texts:
         part = MIMEText(text, "cloud-config", encoding)
@@ -113,7 +113,7 @@ READ: Mapping[str, Shape] = {
     "a mapping after a patch": [(PATCH, "cloud-config-jsonp"), (CONFIG, "cloud-config")],
     "a mapping after an included text": [(INCLUDE, "x-include-url"), (CONFIG, "cloud-config")],
 }
-"""Both find what is asked for."""
+"""Both cloud-init and muster find the expected mapping."""
 
 READ_BY_MUSTER: Mapping[str, Shape] = {
     "a byte order mark": f"\ufeff{CONFIG}",
@@ -126,7 +126,7 @@ READ_BY_MUSTER: Mapping[str, Shape] = {
     "MIME with a gzipped cloud-config": in_gzip_part(CONFIG, "text/cloud-config"),
     "MIME with another type": [(CONFIG, "yaml")],
 }
-"""Cloud-init finds nothing there, and muster what is asked for."""
+"""cloud-init finds nothing, and muster finds the expected mapping."""
 
 REFUSED: Mapping[str, tuple[Refusal, Shape]] = {
     "an expression elsewhere": (
@@ -184,7 +184,7 @@ REFUSED: Mapping[str, tuple[Refusal, Shape]] = {
     "two documents": (Refusal.YAML, f"{CONFIG}---\n{MAPPING}"),
     "torn gzip": (Refusal.TORN, gzip.compress(CONFIG.encode())[:-12]),
 }
-"""Whatever cloud-init finds, muster founds nothing and says why."""
+"""Whatever cloud-init finds, muster rejects the user data and reports why."""
 
 NOTHING: Mapping[str, Shape] = {
     "empty": "",
@@ -203,7 +203,7 @@ NOTHING: Mapping[str, Shape] = {
     "words of others": "role=database\n",
     "MIME of others": [(PLATFORM, "cloud-config"), (SCRIPT, "x-shellscript")],
 }
-"""Nobody finds a mapping, and muster goes by the tags."""
+"""Neither finds a mapping, and muster uses the tags."""
 
 SHAPES = {
     **READ,
@@ -214,9 +214,9 @@ SHAPES = {
 
 
 def judged(scratch: Path, shapes: Mapping[str, Shape] = SHAPES) -> dict[str, tuple[bytes, Any]]:
-    """The user data of each shape, and the mapping that cloud-init finds there.
+    """Return the user data of each shape, and the mapping that cloud-init finds in it.
 
-    The judge is cloud-init's own code, of the package that the lab's nodes have.
+    The reference is cloud-init's own code, from the package that the lab's nodes have.
     """
     libraries = Lab("shapes").prepare(package=None).base / "usr/lib/python3/dist-packages"
     given = [

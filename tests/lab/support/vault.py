@@ -40,7 +40,7 @@ METADATA = "http://169.254.169.254/latest"
 
 @dataclass(frozen=True)
 class Vault:
-    """The founded lab, and what was seen of it meanwhile."""
+    """The lab with the founded cluster, and the observations made during the founding."""
 
     lab: Lab
     nodes: tuple[str, ...]
@@ -48,7 +48,7 @@ class Vault:
 
 
 def user_data(spec: str) -> bytes:
-    """A cloud-config: spec and drop-in written, the guard up, and only then the join."""
+    """Return a cloud-config that writes spec and drop-in, starts the guard, and then joins."""
     lines = ["#cloud-config", "write_files:"]
     for path, content, mode in (
         ("/etc/muster/muster.toml", spec, "0640"),
@@ -67,19 +67,19 @@ def user_data(spec: str) -> bytes:
 
 
 def tagged(lab: Lab, *resources: str) -> None:
-    """Give resources the tag by which the policy knows them; they inherit none."""
+    """Add the tag that the policy requires to resources, which do not inherit it."""
     tag = f"Key=muster:cluster,Value={CLUSTER}"
     lab.aws("ec2", "create-tags", "--resources", *resources, "--tags", tag)
 
 
 def memory(lab: Lab, node: str) -> Path:
-    """The daemon's record, on this machine."""
+    """Return the host path of the daemon's record."""
     return lab.layout.disks / node / "upper/var/lib/musterd/record.json"
 
 
 @contextmanager
 def founded() -> Iterator[Vault]:
-    """Found it; the lab ends with the block."""
+    """Found the cluster; the lab is removed after the block."""
     with own_lab("hardening") as lab:
         policy = fill(POLICY.read_text("utf-8"), region=REGION, account=ACCOUNT, cluster=CLUSTER)
         lab.enforce(policy)
@@ -110,7 +110,7 @@ def founded() -> Iterator[Vault]:
 
 
 def canaries(vault: Vault) -> list[Canary]:
-    """Every secret of the cluster, and where it may be."""
+    """Return every secret of the cluster, with its allowed locations."""
     lab, first = vault.lab, vault.nodes[0]
     query = ["--secret-id", f"musterd/{CLUSTER}", "--query", "SecretString", "--output", "text"]
     secret = lab.aws("secretsmanager", "get-secret-value", *query).stdout.strip()
@@ -144,12 +144,12 @@ ASK = """curl -s -m 20 --data '{"now": true}'"""
 
 
 def filled(route: Route) -> str:
-    """Return a path of the route."""
+    """Return the route's path with its parameters filled in."""
     return re.sub(r"{\w+}", "0", route.path)
 
 
 def control_answers(vault: Vault, node: str) -> bytes:
-    """All that the control sockets say, errors included."""
+    """Return all responses of the control sockets, including errors."""
     asked = [(route.method, filled(route)) for route in ROUTES]
     asked += [("GET", "/v1/nothing"), ("DELETE", "/v1/status"), ("POST", "/v1/join?force=1")]
     lines = [
@@ -160,11 +160,11 @@ def control_answers(vault: Vault, node: str) -> bytes:
 
 
 def places(vault: Vault, spare: Path) -> list[Place]:
-    """Everything that can be read: each disk, each tmpfs, the journals, answers, processes.
+    """Return everything readable: each disk, each tmpfs, journals, responses and processes.
 
     Args:
         vault: the lab.
-        spare: a folder for what is no file of a node.
+        spare: a directory for data that is not in a node's files.
     """
     lab = vault.lab
     (spare / "processes").write_bytes(b"\n".join(vault.witness.seen))

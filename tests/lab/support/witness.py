@@ -25,13 +25,13 @@ _SAMPLE = 0.5  # seconds between looks at the files that change
 
 
 class Witness(threading.Thread):
-    """Keeps every command line and environment of the machine, and what files said in between.
+    """Records every command line and environment on the host, and transient file contents.
 
-    Each program is looked at in the moment it starts, so that one that runs for milliseconds only
-    is hardly missed.
+    Each process is inspected as it starts, so even one that runs for only milliseconds is rarely
+    missed.
 
     Args:
-        memories: record files of daemons, which hold the decision's seed for a while.
+        memories: the daemons' record files, which temporarily hold the decision's seed.
 
     Attributes:
         seen: command lines and environments.
@@ -70,7 +70,7 @@ class Witness(threading.Thread):
                 self._look(Path(f"/proc/{pid}"))
 
     def stop(self) -> None:
-        """End it."""
+        """Stop listening."""
         self._over = True
         self.join()
         self._netlink.close()
@@ -100,7 +100,7 @@ class Canary:
     """A secret, and the files that are meant to hold it.
 
     Attributes:
-        name: of the secret, for a person.
+        name: the secret's display name.
         value: its bytes.
         homes: paths on a node.
     """
@@ -110,9 +110,9 @@ class Canary:
     homes: frozenset[str] = frozenset()
 
     def spellings(self) -> Iterator[bytes]:
-        """Yield how a part of it would look: as it is, in hex, and inside any base64.
+        """Yield the encodings of a part of it: raw, in hex, and at any offset in base64.
 
-        None of them holds a line break, for grep's sake.
+        None contains a line break, so that grep can match them.
         """
         for part in {self.value[:33], self.value[-33:]}:
             yield max(part.split(b"\n"), key=len)[:12]
@@ -129,12 +129,12 @@ class Canary:
 
 @dataclass(frozen=True)
 class Place:
-    """A folder of a node as this machine sees it.
+    """A node's directory as seen from the host.
 
     Attributes:
-        whose: the node, for a person.
-        root: where the node's root, or its disk, is.
-        below: the folder in it.
+        whose: the node's display name.
+        root: the path of the node's root or disk.
+        below: the directory within it.
     """
 
     whose: str
@@ -142,12 +142,12 @@ class Place:
     below: str = ""
 
     def path_of(self, file: str) -> str:
-        """Return what the node calls a file of this place."""
+        """Return a file's path as seen by the node."""
         return f"/{Path(file).relative_to(self.root)}"
 
 
 def found(canaries: Sequence[Canary], places: Iterable[Place]) -> list[tuple[str, str, str]]:
-    """Return which canary is in which file of whom, its homes as well: (canary, whose, path)."""
+    """Return (canary, whose, path) for every occurrence of a canary, including its homes."""
     told = []
     spelt = {canary: set(canary.spellings()) for canary in canaries}
     needles = b"".join(sorted({b"%s\n" % each for words in spelt.values() for each in words}))

@@ -14,12 +14,12 @@ PATIENCE = 120.0  # seconds
 
 
 class Workstation:
-    """`muster image` on this machine, in the network of the bastion, with the account's keys.
+    """Runs `muster image` on the host, in the bastion's network, with the account's keys.
 
     Args:
-        lab: whose region.
-        home: the user's folder.
-        patience: seconds that a command may take.
+        lab: the region's lab.
+        home: the user's home directory.
+        patience: the timeout of a command, in seconds.
     """
 
     def __init__(self, lab: Lab, home: Path, patience: float = PATIENCE) -> None:
@@ -52,14 +52,14 @@ class Workstation:
         )
 
     def run(self, *words: str) -> str:
-        """Run to the end; return what was said."""
+        """Run to completion; return the output."""
         with self._start(*words) as process:
             out, _ = process.communicate(timeout=self._patience)
         assert process.returncode == 0, out
         return out
 
     def refused(self, *words: str) -> str:
-        """Run what must not be done; return why."""
+        """Run a command that must be refused; return the reason."""
         with self._start(*words) as process:
             out, _ = process.communicate(timeout=self._patience)
         assert process.returncode == 1, out
@@ -78,7 +78,7 @@ class Workstation:
         assert process.returncode == -signal.SIGKILL, "".join(heard)
 
     def killed_after(self, call: str, *words: str) -> None:
-        """Run until the region has answered a call of that name, then SIGKILL."""
+        """Run until the region has responded to a call of that name, then SIGKILL."""
         before = self._count(call)
         with self._start(*words) as process:
             deadline = time.monotonic() + self._patience

@@ -17,7 +17,7 @@ TELL_EVERY = 30.0  # seconds
 
 
 def main(argv: list[str] | None = None) -> int:
-    """Run what is asked; the exit status is 1 when a promise was broken."""
+    """Run the requested simulation; the exit status is 1 if an invariant was violated."""
     parser = argparse.ArgumentParser(prog="muster_sim", description=__doc__)
     parser.add_argument("--seeds", type=int, default=300, help="how many seeds (default 300)")
     parser.add_argument("--first", type=int, default=0, help="the first seed (default 0)")

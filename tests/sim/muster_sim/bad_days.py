@@ -19,7 +19,7 @@ LONG = 200.0  # seconds within which a rule would have acted
 
 @dataclass(frozen=True)
 class Day:
-    """A story, and the cluster that it happens to."""
+    """A story, and the cluster on which it runs."""
 
     story: object
     size: int = 3
@@ -28,7 +28,7 @@ class Day:
     settings: dict = field(default_factory=dict)  # of the cluster, once it is formed
 
     def run(self, seed=0):
-        """Found the cluster and play the story; return the codes of the repairs."""
+        """Found the cluster and run the story; return the codes of the repairs."""
 
         async def whole():
             region = BadRegion(seed, self.size, policy=self.policy, promotable=self.promotable)
@@ -132,7 +132,7 @@ async def first_boots_first(region):
 
 
 async def ec2_hides_the_return(region):
-    """The peer comes back unnoticed by musterd and takes over; EC2 goes on showing it stopped."""
+    """The peer returns unnoticed by musterd and takes over; EC2 still reports it as stopped."""
     first, last = await _one_runs_alone(region)
     last.kill()
     region.ec2.stale[last.instance_id] = region.now() - 1
@@ -205,7 +205,7 @@ async def primary_moves_unnoticed(region):
 
 
 async def everybody_ends(region):
-    """The replacements have heard of the cluster before its last member ends."""
+    """The replacements learn of the cluster before its last member is terminated."""
     region.cluster.maintained = True
     await majority_ends(region)
     await region.within(2 * LATER)
@@ -274,7 +274,7 @@ async def another_cannot_start(region):
 
 
 async def capacity_returns_at_last(region):
-    """Only root's own start succeeds, and EC2 goes on showing the instance as stopped."""
+    """Only root's own start succeeds, and EC2 still reports the instance as stopped."""
     lost = region.holder()
     await cannot_start(region)
     await region.within(WAIT - 70)

@@ -27,7 +27,7 @@ ONE_REMOVAL = 4.0  # seconds that pcs takes
 
 
 class BadRegion(SimRegion):
-    """A region with a `VotingCluster`, in which instances stop, end and fail to start."""
+    """A region with a `VotingCluster`, in which instances stop, terminate and fail to start."""
 
     def __init__(self, seed, size, *, policy=None, **cluster):
         super().__init__(seed, size)
@@ -77,7 +77,7 @@ class BadRegion(SimRegion):
         return node
 
     def crash(self, node, down=BOOT):
-        """A node crashes, and boots again after some seconds; None: it hangs."""
+        """Crash a node, which boots again after `down` seconds; with None it hangs."""
         node.crash()
         node.host.boots += 1
         if down is not None:
@@ -92,7 +92,7 @@ class BadRegion(SimRegion):
             node.boot()
 
     def stop(self, node, *, by_ec2=False):
-        """A clean shutdown, by the owner or for a scheduled event."""
+        """Shut a node down cleanly, as its owner or a scheduled event does."""
         self.cluster.shut_down(node.host)
         if by_ec2:
             self.fenced_at.setdefault(node.instance_id, self.now())
@@ -297,7 +297,7 @@ class BadRegion(SimRegion):
     # --- watching -----------------------------------------------------------------------------
 
     def look(self):
-        """Raise the first broken promise."""
+        """Raise the first invariant violation."""
         # EC2 is read more often while a fence waits for a termination.
         broken = [one for one in self.broken if "read EC2 again" not in one]
         for violation in (*self.cluster.violations, *broken):
@@ -318,7 +318,7 @@ class BadRegion(SimRegion):
             raise ViolationError(f"not within {seconds:.0f} s: {what}\n{told}")
 
     def holder(self):
-        """Return the node that serves, None if none does."""
+        """Return the node that runs the service, or None."""
         stacks = ((node, self.cluster.stack(node.host)) for node in self.nodes)
         return next((node for node, stack in stacks if stack is not None and stack.holds), None)
 
@@ -326,7 +326,7 @@ class BadRegion(SimRegion):
         return [node for node in self.nodes if node.state is InstanceState.RUNNING]
 
     def is_whole(self):
-        """Return True if the running instances are exactly the members, and one serves."""
+        """Return True if the running instances are exactly the members, and one has the service."""
         ids = {node.instance_id for node in self.running()}
         holder = self.holder()
         if holder is None or len(self.cluster.partition_of(holder.host)) != len(ids):
@@ -347,7 +347,7 @@ class BadRegion(SimRegion):
     # --- what people do -----------------------------------------------------------------------
 
     def force_quorum(self, node):
-        """Type the commands that status names for going on without the absent members."""
+        """Run the commands that status suggests for continuing without the absent members."""
         absent = set(node.host.disk.members) - {
             h.instance_id for h in self.cluster.partition_of(node.host)
         }
@@ -360,7 +360,7 @@ class BadRegion(SimRegion):
             self.cluster.remove(node.host, absent)
 
     def cut(self, *nodes):
-        """Cut each of these nodes off from all others, present and future ones."""
+        """Isolate each of these nodes from all others, including future ones."""
         self.faults.cut |= {
             pair
             for node in nodes

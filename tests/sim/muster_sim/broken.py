@@ -24,7 +24,7 @@ TWO_STAND = replace(spaces.THREE_REPLACED, standing=("a", "d"))
 
 @dataclass(frozen=True)
 class Variant:
-    """One wrong election: what is wrong, the space that shows it, and the promise it breaks."""
+    """A broken election: its defect, the space that exposes it, and the invariant it violates."""
 
     name: str
     scenario: Scenario
@@ -34,7 +34,7 @@ class Variant:
 
     @contextmanager
     def written(self) -> Iterator[None]:
-        """Let the election be written so, for a while."""
+        """Apply the defect to the election for the duration of the block."""
         before = [(module, name, getattr(module, name)) for module, name, _ in self.patches]
         for module, name, wrong in self.patches:
             setattr(module, name, wrong)
@@ -45,13 +45,13 @@ class Variant:
                 setattr(module, name, right)
 
     def sought(self, seeds: int) -> Verdict | None:
-        """Return the first story of so many that breaks under the wrong election."""
+        """Return the first failing story among this many seeds, under the broken election."""
         with self.written():
             verdicts = (run(seed, recall=self.recall) for seed in range(seeds))
             return next((verdict for verdict in verdicts if verdict.problem), None)
 
     def explored(self) -> Found:
-        """Explore the wrong election's space."""
+        """Explore the broken election's state space."""
         with self.written():
             return Explorer(self.scenario, self.recall).run()
 

@@ -39,13 +39,13 @@ Sent = tuple[tuple[int, int], ...]  # (place, messages for it as bits)
 
 
 def persisted(durable: Durable) -> Durable:
-    """Return everything: what the engine promises of `Persist`."""
+    """Return the whole durable state, as the engine guarantees for `Persist`."""
     return durable
 
 
 @dataclass(frozen=True)
 class Move:
-    """One thing that can happen to a node: its cell afterwards, and messages for other places."""
+    """A transition of a node: its next cell, and its messages to other nodes."""
 
     what: int | str  # the message that is heard, or words
     cell: int
@@ -53,7 +53,7 @@ class Move:
 
 
 class Cells:
-    """All cells met so far, numbered, with what can happen to each."""
+    """All cells seen so far, numbered, with their transitions."""
 
     def __init__(
         self, ids: tuple[str, ...], recall: Recall = persisted, *, thrifty: bool = False
@@ -88,7 +88,7 @@ class Cells:
         return self._cells[cell][0] if cell != GONE else GONE
 
     def moves(self, cell: int) -> tuple[Move, ...]:
-        """Return the distinct outcomes of delivering each message on its way."""
+        """Return the distinct outcomes of delivering each pending message."""
         if cell not in self._moves:
             number, waiting = self._cells[cell]
             found: dict[tuple[int, Sent], Move] = {}
@@ -101,14 +101,14 @@ class Cells:
         return self._moves[cell]
 
     def told(self, move: Move) -> str:
-        """Return in words what the move is."""
+        """Return a description of the move."""
         if isinstance(move.what, str):
             return move.what
         sender, to, message = self.messages[move.what]
         return f"{to} hears {sender}: {told(message)}"
 
     def ticked(self, cell: int) -> tuple[Move, ...]:
-        """Return what the end of the node's patience (or a leader's pause) does."""
+        """Return the moves when the node's election timeout (or a leader's pause) expires."""
         if cell not in self._ticked:
             state = self.state(cell)
             what = "repeats itself" if machine.leads(state) else "stands"
@@ -116,7 +116,7 @@ class Cells:
         return self._ticked[cell]
 
     def shown(self, cell: int, seen: View, uuid: str) -> tuple[Move, ...]:
-        """Return what a new view does; `uuid` is the one it would found under."""
+        """Return the moves for a new view; `uuid` is the one that the node would found with."""
         key = (cell, uuid)
         if key not in self._shown:
             event = PeersSeen(seen, 0.0, uuid, "")
@@ -124,14 +124,14 @@ class Cells:
         return self._shown[key]
 
     def restarted(self, cell: int) -> int:
-        """Return the cell after a crash: what was not durable is gone."""
+        """Return the cell after a crash, which loses all state that is not durable."""
         number, waiting = self._cells[cell]
         before = self.states[number]
         kept = machine.start(before.own_id, self._recall(before.durable))
         return self._cell(self._number(kept), waiting)
 
     def added(self, cell: int, mask: int) -> int:
-        """Return the cell with further messages on their way to it."""
+        """Return the cell with additional pending messages."""
         if cell == GONE:
             return GONE
         key = (cell, mask)
@@ -219,7 +219,7 @@ class Cells:
 
 
 def is_dead(state: State, message: Message) -> bool:
-    """Return True if the node ignores the message now and for ever (terms never fall)."""
+    """Return True if the node will always ignore the message (terms never decrease)."""
     term = state.durable.term
     match message:
         case VoteReply(term=said) if said <= term:
@@ -236,9 +236,9 @@ def is_dead(state: State, message: Message) -> bool:
 
 
 def is_stale(state: State, sender: str, message: Message) -> bool:
-    """Return True if the message can only bring about that its sender hears of a later term.
+    """Return True if the message's only possible effect is that its sender learns a later term.
 
-    Thrifty explorations lose these: a loss like any other, but one they insist on.
+    Thrifty explorations always drop these, which is an ordinary message loss.
     """
     durable = state.durable
     match message:

@@ -11,7 +11,7 @@ TOGETHER = 3.0  # virtual seconds within which the instances of a launch boot
 
 @dataclass(frozen=True)
 class Cost:
-    """Requests until all nodes say formed; times in virtual seconds since the last one's boot."""
+    """Requests until all nodes report formed; times are virtual seconds since the last boot."""
 
     nodes: int
     decided: float
@@ -23,12 +23,12 @@ class Cost:
 
     @property
     def rounds(self) -> float:
-        """How often the node with most hellos said one to each of the others."""
+        """The number of hellos per peer, for the node that sent the most."""
         return self.most_hellos / (self.nodes - 1)
 
 
 def cost(nodes: int) -> Cost:
-    """Found a cluster of so many nodes that boot together."""
+    """Found a cluster of this many nodes, which boot together."""
     return play(_found(nodes))
 
 

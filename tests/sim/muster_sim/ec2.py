@@ -17,13 +17,13 @@ class _Shown:
     what: list[Instance | None] = field(default_factory=list)
 
     def at(self, moment: float) -> Instance | None:
-        """Return how it was listed at that moment, None before it existed."""
+        """Return its listing at that moment, or None if it did not exist yet."""
         place = bisect_right(self.since, moment)
         return self.what[place - 1] if place else None
 
 
 class Ec2:
-    """The list of tagged instances, with its history; `errors`, `hidden`, `lag` are by reader."""
+    """The list of tagged instances, with its history; `errors`, `hidden`, `lag` are per reader."""
 
     def __init__(self, now: Callable[[], float], chance: random.Random) -> None:
         self._now = now
@@ -37,7 +37,7 @@ class Ec2:
         self.lag: dict[str, float] = {}  # seconds by which an answer may be old, at most
 
     def note(self, what: Instance, *, tagged: bool = True) -> None:
-        """Remember how the instance is listed from now on, or that it is not, without its tag."""
+        """Record the instance's listing from now on; without its tag it is unlisted."""
         instance_id = what.instance_id
         self._known[instance_id] = what
         shown = self._shown.setdefault(instance_id, _Shown())
@@ -45,7 +45,7 @@ class Ec2:
         shown.what.append(what if tagged else None)
 
     def described(self, reader: str, instance_ids: tuple[str, ...]) -> tuple[Instance, ...]:
-        """Return the instances of these ids, whatever their tags. Raises CloudError."""
+        """Return the instances with these ids, whatever their tags. Raises CloudError."""
         error = self.errors.get(reader)
         if error is not None:
             raise error
@@ -60,9 +60,9 @@ class Ec2:
         return now - self._chance.uniform(0.0, lag) if lag else now
 
     def answer(self, reader: str) -> tuple[Instance, ...]:
-        """Return what this reader sees now: of each instance by itself, how it once was.
+        """Return this reader's view, in which each instance is independently out of date.
 
-        So an answer may mix new and old, and a later one may be older. Raises CloudError.
+        So a response may mix new and old data, and a later one may be older. Raises CloudError.
         """
         error = self.errors.get(reader)
         if error is not None:

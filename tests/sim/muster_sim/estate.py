@@ -19,18 +19,18 @@ if TYPE_CHECKING:
 
 @dataclass
 class Estate:
-    """One region's, for every node of it.
+    """The resources of one region, shared by all of its nodes.
 
     Attributes:
-        chance: how long calls take.
+        chance: the random source for call durations.
         power_on: starts an instance.
-        lag: seconds until what was made shows in reads.
-        allocations: allocation id -> public address, tags, when it was made.
+        lag: seconds until a new resource is visible in reads.
+        allocations: allocation id -> public address, tags, creation time.
         made: volumes by id.
         tokens: client token -> volume id, as EC2 remembers them.
-        denied: calls that are refused.
-        largest: GiB of a volume that the role may create.
-        odd: volumes whose disks have another serial on every instance.
+        denied: calls that are denied.
+        largest: the largest volume that the role may create, in GiB.
+        odd: volumes whose disks have a different serial on every instance.
         old_types: instance types that are not built on Nitro.
         protected: instances with stop protection.
         records: DNS name -> the addresses that its record has had, the latest last.
@@ -53,15 +53,15 @@ class Estate:
     untagged: set[str] = field(default_factory=set)
 
     def at(self, instance_id: str) -> "Disks":
-        """Return what an instance's kernel shows."""
+        """Return the disks that an instance's kernel sees."""
         return Disks(self, instance_id)
 
     def put(self, volume: Volume) -> None:
-        """Have a volume that somebody made."""
+        """Add a volume that was created outside muster."""
         self.made[volume.volume_id] = volume
 
     async def elastics(self, tags: Mapping[str, str]) -> tuple[tuple[str, str], ...]:
-        """Return those with the tags that show already."""
+        """Return the Elastic IPs with these tags that are already visible."""
         now = await self.called("DescribeAddresses")
         return tuple(
             (public, allocation)
@@ -70,7 +70,7 @@ class Estate:
         )
 
     async def allocate(self, tags: Mapping[str, str]) -> tuple[str, str]:
-        """Make one each time it is asked."""
+        """Allocate a new Elastic IP on every call."""
         now = await self.called("AllocateAddress")
         number = len(self.allocations) + 1
         public, allocation = f"203.0.113.{number}", f"eipalloc-{number:08x}"
@@ -78,12 +78,12 @@ class Estate:
         return public, allocation
 
     async def volumes(self, volume_ids: tuple[str, ...]) -> tuple[Volume, ...]:
-        """Return those that there are."""
+        """Return the volumes that exist among these ids."""
         await self.called("DescribeVolumes")
         return tuple(self.made[each] for each in volume_ids if each in self.made)
 
     async def tagged_volumes(self, tags: Mapping[str, str]) -> tuple[Volume, ...]:
-        """Return those with the tags."""
+        """Return the volumes with these tags."""
         await self.called("DescribeVolumes")
         found = (each for each, carried in self.tags.items() if tags.items() <= carried.items())
         return tuple(self.made[each] for each in found)
@@ -91,7 +91,7 @@ class Estate:
     async def create_volume(
         self, wanted: NewVolume, zone: str, tags: Mapping[str, str], token: str
     ) -> Volume:
-        """Make one for a token."""
+        """Create one volume per client token."""
         await self.called("CreateVolume")
         if token not in self.tokens:
             volume_id = f"vol-{len(self.made) + 1:017x}"
@@ -101,7 +101,7 @@ class Estate:
         return self.made[self.tokens[token]]
 
     async def attach(self, volume_id: str, instance_id: str, device: str) -> None:
-        """Attach it."""
+        """Attach a volume."""
         assert device.startswith("/dev/sd")
         await self.called("AttachVolume")
         volume = self.made[volume_id]
@@ -109,7 +109,7 @@ class Estate:
         self.made[volume_id] = replace(volume, state="in-use", attachments=attached)
 
     async def start(self, instance_id: str) -> None:
-        """Start it."""
+        """Start an instance."""
         await self.called("StartInstances")
         self.power_on(instance_id)
 
@@ -119,7 +119,7 @@ class Estate:
         return self.records.get(name.name, [""])[-1]
 
     async def create_record(self, name: DnsName, address: str) -> None:
-        """Create it once."""
+        """Create a record, only once."""
         await self.called("ChangeResourceRecordSets")
         self.records.setdefault(name.name, [address])
 
@@ -133,7 +133,7 @@ class Estate:
 
 
 class Permissions(Surroundings):
-    """What EC2 lets a node of this region do, and instances be."""
+    """A node's EC2 permissions in this region, and the limits of its instances."""
 
     region: "SimRegion"
     instance_id: str
@@ -146,7 +146,7 @@ class Permissions(Surroundings):
         volume: NewVolume = SMALLEST,
         role: str = "",
     ) -> None:
-        """Allow everything but volumes that are too large, and stops of some instances."""
+        """Allow everything except oversized volumes, and stops of some instances."""
         estate = self.region.estate
         untagged = action == "ec2:StopInstances" and not estate.untagged.isdisjoint(about.split())
         if volume.size > estate.largest or untagged:
@@ -156,13 +156,13 @@ class Permissions(Surroundings):
         await super().rehearse(action, about, where, volume, role)
 
     async def types(self, names: tuple[str, ...]) -> Mapping[str, InstanceType]:
-        """Return what instances of these types can have."""
+        """Return the capabilities of these instance types."""
         estate = self.region.estate
         await estate.called("DescribeInstanceTypes")
         return {name: InstanceType(name not in estate.old_types) for name in names}
 
     async def attributes(self, instances: tuple[Instance, ...]) -> Mapping[str, Attributes]:
-        """Return whether each has stop protection."""
+        """Return whether each instance has stop protection."""
         estate = self.region.estate
         await estate.called("DescribeInstanceAttribute")
         return {
@@ -173,13 +173,13 @@ class Permissions(Surroundings):
 
 @dataclass(frozen=True)
 class Disks:
-    """One kernel's."""
+    """The disks that one kernel sees."""
 
     estate: Estate
     instance_id: str
 
     def serials(self) -> Mapping[str, str]:
-        """Return those of the volumes that are attached here."""
+        """Return the serials of the attached volumes."""
         return {
             f"other{volume_id}" if volume_id in self.estate.odd else volume_id.replace("-", ""): "n"
             for volume_id, volume in self.estate.made.items()

@@ -25,10 +25,10 @@ _NOBODY: frozenset[str] = frozenset()
 
 @dataclass(frozen=True)
 class Scenario:
-    """What may happen: the views EC2 can give each node, in order, and the bounds.
+    """The views that EC2 can give each node, in order, and the bounds of the exploration.
 
-    A view is seen only once every instance it calls gone is terminated, unless EC2 `lies`.
-    Without `flapping` a running daemon never returns to an earlier view.
+    A view is seen only once every instance that it lists as gone is terminated, unless EC2 `lies`.
+    Without `flapping`, a running daemon never returns to an earlier view.
     """
 
     name: str
@@ -45,7 +45,7 @@ class Scenario:
 
 @dataclass(frozen=True)
 class Found:
-    """How an exploration ended: the broken rule, "" when all held, and how to get there."""
+    """The result of an exploration: the violated invariant ("" for none), and the path to it."""
 
     states: int
     decided: int  # states in which somebody has known a decision
@@ -54,7 +54,7 @@ class Found:
 
 
 class BoundError(Exception):
-    """The scenario has more states than it allows itself."""
+    """The scenario exceeds its limit on the number of states."""
 
 
 def view(text: str, gone: str = "") -> View:
@@ -64,7 +64,7 @@ def view(text: str, gone: str = "") -> View:
 
 
 class Explorer:
-    """One scenario's exploration. `recall` says what of the durable part survives a crash."""
+    """One scenario's exploration. `recall` selects the durable state that survives a crash."""
 
     def __init__(self, scenario: Scenario, recall: Recall = persisted) -> None:
         self.scenario = scenario
@@ -75,7 +75,7 @@ class Explorer:
         self._sound: set[Whole] = set()
 
     def run(self) -> Found:
-        """Visit every state; stop at the first broken rule."""
+        """Visit every state; stop at the first violation."""
         start: Whole = (*self.cells.first(), 0, 0)
         came_from: dict[Whole, Whole | None] = {start: None}
         frontier, decided = [start], 0

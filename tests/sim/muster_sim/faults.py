@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 
 @dataclass
 class Faults:
-    """What goes wrong in the network; probabilities and sets that tests change as they go."""
+    """Network faults: probabilities and sets that tests change as they run."""
 
     lose: float = 0.0
     repeat: float = 0.0

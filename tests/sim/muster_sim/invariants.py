@@ -7,14 +7,14 @@ from musterd.election.messages import Role, State
 
 
 class InvariantError(AssertionError):
-    """A promise of the election was broken: a bug, never an operating condition."""
+    """An invariant of the election was violated: a bug, never an operating condition."""
 
 
 def check(before: State, after: State) -> None:
     """Check one node's step.
 
     Raises:
-        InvariantError: naming the rule that was broken.
+        InvariantError: names the violated invariant.
     """
     old, new = before.durable, after.durable
     _require(after.own_id == before.own_id, "a node's own id never changes")

@@ -15,7 +15,7 @@ CONDUCTOR, FOLLOWER = "conductor", "follower"
 
 @dataclass(frozen=True)
 class Cell:
-    """What is killed where."""
+    """One kill: its verb, moment, role and victim."""
 
     verb: Verb
     moment: str
@@ -24,7 +24,7 @@ class Cell:
 
     @property
     def point(self) -> str:
-        """The point at which it happens."""
+        """The fault point of the kill."""
         return f"{self.verb}:{self.moment}"
 
     def __str__(self) -> str:
@@ -33,7 +33,7 @@ class Cell:
 
 
 class Executioner:
-    """Kills once, at the cell's point, on the first node of its role (or of the number) there."""
+    """Kills once, on the first node of the cell's role (or number) that reaches its point."""
 
     def __init__(self, region: SimRegion, cell: Cell, number: int = 0) -> None:
         self._region = region

@@ -29,7 +29,7 @@ KINDS = (
 
 
 def live(seed: int, *, transcript: bool = False) -> Verdict:
-    """Run the seed's life: found, events, calm; then every living instance must be a member."""
+    """Run the seed's life: founding, events, calm; then every live instance must be a member."""
 
     async def story() -> Verdict:
         life = _Life(seed, transcript=transcript)
@@ -52,7 +52,7 @@ class _Life:
         self._launched = LATER
 
     async def whole(self) -> Verdict:
-        """Found, live, and judge."""
+        """Found the cluster, run the events, and check the result."""
         called = asyncio.create_task(call_back(self.region, self._chance))
         loop, problem, calm_at, whole_at = asyncio.get_running_loop(), "", 0.0, None
         try:

@@ -20,7 +20,7 @@ BLOCK = 20  # seeds a process takes at a time
 
 @dataclass(frozen=True)
 class Result:
-    """A run in few words. Times are virtual seconds."""
+    """The summary of a run. Times are virtual seconds."""
 
     seed: int
     size: int
@@ -38,7 +38,7 @@ class Result:
 def results(
     run: Callable[[int], Verdict], seeds: Sequence[int], processes: int
 ) -> Iterator[Result]:
-    """Yield what came of each seed (`run` runs one, and is a function of a module), in no order."""
+    """Yield each seed's result, in any order; `run` runs one seed and must be module-level."""
     blocks = [seeds[first : first + BLOCK] for first in range(0, len(seeds), BLOCK)]
     if processes <= 1:
         for block in blocks:
@@ -51,20 +51,20 @@ def results(
 
 
 def processors() -> int:
-    """Return how many processors this process may use; PyPy tells only how many there are."""
+    """Return the number of CPUs that this process may use; on PyPy, the total number."""
     usable = getattr(os, "sched_getaffinity", None)
     return len(usable(0)) if usable is not None else os.cpu_count() or 1
 
 
 def quiet() -> None:
-    """Let daemons log nothing: their transcript is what counts."""
+    """Disable the daemons' logging; only the transcript matters."""
     structlog.configure(
         wrapper_class=structlog.make_filtering_bound_logger(50), cache_logger_on_first_use=True
     )
 
 
 def commit() -> str:
-    """Return the commit whose stories these are; a change of the stories changes all seeds."""
+    """Return the current commit; any change to the stories changes all seeds."""
     asked = ("git", "describe", "--always", "--dirty", "--abbrev=10")
     told = subprocess.run(
         asked, cwd=Path(__file__).parent, capture_output=True, text=True, check=False
@@ -73,7 +73,7 @@ def commit() -> str:
 
 
 def kept(path: Path, found: Iterable[Result]) -> Iterator[Result]:
-    """Yield the results on, each written to a file of JSON lines first."""
+    """Yield the results, after appending each to a JSON Lines file."""
     now = commit()
     with path.open("a", encoding="utf-8", buffering=1) as file:
         for result in found:
@@ -82,7 +82,7 @@ def kept(path: Path, found: Iterable[Result]) -> Iterator[Result]:
 
 
 def read(paths: Iterable[Path]) -> tuple[tuple[Result, ...], tuple[str, ...]]:
-    """Return the results in such files, by seed, and the commits they are of."""
+    """Return the results in such files by seed, and the commits that they came from."""
     found: dict[int, Result] = {}
     commits: dict[str, None] = {}
     for path in paths:

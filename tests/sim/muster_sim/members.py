@@ -10,7 +10,7 @@ PATIENCE = 900.0  # virtual seconds: EC2 is read every 300 while nobody is missi
 
 
 async def whole(region: SimRegion, seconds: float = PATIENCE) -> None:
-    """Wait until every living member lists the same living instances; promises hold meanwhile."""
+    """Wait until all live members list the same live instances, checking invariants meanwhile."""
     watch = Watch(region)
 
     def looked() -> bool:
@@ -23,14 +23,14 @@ async def whole(region: SimRegion, seconds: float = PATIENCE) -> None:
 
 
 def all_list_all(region: SimRegion) -> bool:
-    """Return True if every living instance is a member and lists the others, and no more."""
+    """Return True if every live instance is a member and lists exactly the others."""
     here = [node for node in region.nodes if not node.terminated and not node.stays_off]
     ids = {node.instance_id for node in here}
     return all(lists(node, ids) for node in here)
 
 
 def lists(node: SimNode, ids: set[str]) -> bool:
-    """Return True if a node is formed and its memory, corosync.conf and pcs list exactly these."""
+    """Return True if a node is formed and its record, corosync.conf and pcs list exactly these."""
     decided = node.record.durable.decided if node.record is not None else None
     return (
         node.engine is not None
@@ -42,14 +42,14 @@ def lists(node: SimNode, ids: set[str]) -> bool:
 
 
 def dispensable(region: SimRegion, node: SimNode) -> bool:
-    """Return True if the others go on without it: a majority of the list that all of them have."""
+    """Return True if the others keep a majority without it, of a member list they all share."""
     here, listed = region.cluster.partition_of(node.host), node.host.disk.members
     agreed = all(set(other.disk.members) == set(listed) for other in here)
     return agreed and len(here) > 2 and (len(here) - 1) * 2 > len(listed)
 
 
 async def call_back(region: SimRegion, chance: random.Random) -> None:
-    """Do what status says on the removed node, some time after: clear it, have it join."""
+    """Follow status's advice on a removed node, after a delay: clear it, and make it rejoin."""
     while True:
         await asyncio.sleep(30.0 * chance.random())
         for node in region.nodes:

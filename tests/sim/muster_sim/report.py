@@ -12,7 +12,7 @@ PARTS = {"min": 0.0, "median": 0.5, "p90": 0.9, "p99": 0.99, "max": 1.0}
 
 
 def percentile(sorted_values: Sequence[float], part: float) -> float:
-    """Return the least value that at least this part of the values does not exceed."""
+    """Return the smallest value that at least this fraction of the values does not exceed."""
     count = len(sorted_values)
     place = min(count - 1, max(0, int(-(-part * count // 1)) - 1))
     return sorted_values[place]
@@ -93,7 +93,7 @@ EXPLORED = ("| scenario | bounds | states |", "|---|---|---|")
 
 
 def explored(name: str, bounds: str, found: Found) -> str:
-    """Return a scenario's row of the table that `EXPLORED` begins."""
+    """Return a scenario's row for the table with the header `EXPLORED`."""
     return f"| {name} | {bounds} | {found.states:,}{' up to a violation' * bool(found.broken)} |"
 
 
@@ -104,7 +104,7 @@ WRONG = (
 
 
 def wrong(name: str, found: Found, verdict: Verdict | None, seeds: int) -> str:
-    """Return a wrong election's row of the table that `WRONG` begins."""
+    """Return a broken election's row for the table with the header `WRONG`."""
     told = f"{found.states:,} | {len(found.transcript)}" if found.broken else "not found | "
     after = f"not among {seeds:,}"
     if verdict is not None:
@@ -120,7 +120,7 @@ COST = (
 
 
 def cost(found: Cost) -> str:
-    """Return a founding's row of the table that `COST` begins."""
+    """Return a founding's row for the table with the header `COST`."""
     peers = found.nodes - 1
     return (
         f"| {found.nodes} | {found.decided:.1f} s | {found.formed:.1f} s"

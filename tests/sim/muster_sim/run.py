@@ -22,7 +22,7 @@ LOOK_EVERY = 0.5
 
 @dataclass(frozen=True)
 class Verdict:
-    """How a run ended. Times are virtual seconds."""
+    """The outcome of a run. Times are virtual seconds."""
 
     seed: int
     size: int
@@ -49,11 +49,11 @@ def run(
     """Run the seed's story.
 
     Args:
-        seed: whose story.
-        transcript: tell what happens.
-        patient: watch a region that waits to the very end.
-        mixed: day two does not wait until the founding and its troubles are over.
-        recall: what of the durable part a daemon finds when it starts again.
+        seed: selects the story.
+        transcript: produce a transcript.
+        patient: keep checking a waiting region until the very end.
+        mixed: start day-two events before the founding and its faults are over.
+        recall: selects the durable state that a daemon finds after a restart.
     """
 
     async def whole() -> Verdict:
@@ -78,7 +78,7 @@ class _Run:
         self._lasting: list[asyncio.Task[None]] = []  # what goes on to the end
 
     async def whole(self) -> Verdict:
-        """Boot, trouble, calm, judge."""
+        """Boot the nodes, inject the faults, let the region settle, and check the result."""
         region, told, loop = self.region, self._story, asyncio.get_running_loop()
         for node, at in zip(tuple(region.nodes), told.boots, strict=True):
             if node.number in told.untagged:

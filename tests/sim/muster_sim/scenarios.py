@@ -32,10 +32,10 @@ KINDS = (
 
 @dataclass(frozen=True)
 class Trouble:
-    """One thing that goes wrong: when, for how long, what, and to which nodes (by number).
+    """One fault: its start, duration, kind and nodes (by number).
 
-    `after` a moment of the founding, `at` counts from it, and without `nodes` the trouble befalls
-    the node whose moment it was.
+    If `after` names a moment of the founding, `at` is relative to it, and without `nodes` the fault
+    hits the node that reached that moment.
     """
 
     at: float
@@ -102,7 +102,7 @@ def story(seed: int) -> Story:
 
 
 def day_two(told: Story) -> tuple[Trouble, ...]:
-    """Return what of day two is mixed into a story, from before its founding to well after."""
+    """Return the day-two events to mix into a story, from before its founding to well after."""
     chance = random.Random(f"day two/{told.seed}")
     return tuple(
         Trouble(
@@ -116,10 +116,10 @@ def day_two(told: Story) -> tuple[Trouble, ...]:
 
 
 def varied(seeds: Iterable[int], times: int, *, mixed: bool = False) -> Iterator[int]:
-    """Yield the first seeds whose stories together tell everything so many times.
+    """Yield the first seeds whose stories together cover everything `times` times.
 
-    Everything is: any two kinds of trouble in one story, each kind with each size of a cluster, and
-    each trouble that is aimed at a moment, at each moment.
+    That is: any two kinds of fault in one story, each kind with each cluster size, and each fault
+    that is aimed at a moment, at each moment.
     """
     heard: Counter[tuple[str, str]] = Counter()
     for seed in seeds:

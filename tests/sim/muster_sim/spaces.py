@@ -97,7 +97,7 @@ LARGE = (
 
 @dataclass(frozen=True)
 class Bounds:
-    """A space's bounds in words."""
+    """A description of a space's bounds."""
 
     scenario: Scenario
 

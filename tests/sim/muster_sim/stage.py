@@ -8,11 +8,11 @@ from muster_sim.world import SimRegion
 
 T = TypeVar("T")
 Simulate = Callable[..., SimRegion]
-"""What tests make regions with, see tests/sim/conftest.py."""
+"""The type of the fixture that creates regions; see tests/sim/conftest.py."""
 
 
 def play(whole: Coroutine[Any, Any, T]) -> T:
-    """Run a coroutine to its end in virtual time, and return what it returns."""
+    """Run a coroutine to completion in virtual time, and return its result."""
     loop = VirtualLoop()
     try:
         return loop.run_until_complete(whole)

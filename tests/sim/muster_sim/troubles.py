@@ -15,20 +15,20 @@ _MISTAKEN = 0.6  # strength up to which a tag that was taken away comes back
 
 
 class Troubles:
-    """Makes troubles come and go. `absent` instances are switched off for good."""
+    """Starts and ends faults. `absent` instances are permanently off."""
 
     def __init__(self, region: SimRegion, absent: frozenset[int]) -> None:
         self._region = region
         self._absent = absent
 
     def boot(self, node: SimNode) -> None:
-        """Start a node's daemon, unless it runs or the instance does not."""
+        """Start a node's daemon, unless it is already running or the instance is not."""
         if node.engine is None and node.state is InstanceState.RUNNING:
             self._region.tell(f"{node.short} boots")
             node.boot()
 
     async def befall(self, trouble: Trouble) -> None:
-        """Wait for the trouble's moment, let it last, end it."""
+        """Wait for the fault's start, keep it for its duration, and end it."""
         nodes = [self._region.nodes[number - 1] for number in trouble.nodes]
         if trouble.after:
             try:

@@ -20,7 +20,7 @@ class _Jumping(selectors.SelectSelector):
 
 
 class VirtualLoop(asyncio.SelectorEventLoop):
-    """Runs hours of daemon life in milliseconds, the same way each time."""
+    """Runs hours of daemon time in milliseconds, deterministically."""
 
     def __init__(self) -> None:
         self._jumping = _Jumping()

@@ -28,7 +28,7 @@ FENCE_DELAY = 10.0  # seconds more for the half of a pair that does not hold the
 
 @dataclass(eq=False)
 class Stack:
-    """Corosync and Pacemaker of one host, from one start until their end."""
+    """Corosync and Pacemaker on one host, from one start until they stop."""
 
     host: object
     started: float
@@ -63,13 +63,13 @@ class VotingCluster(FakeCluster):
         self._shown, self._changed, self._operations = {}, {}, 0
 
     async def run(self):
-        """Let time act, until cancelled."""
+        """Advance the model over time, until cancelled."""
         while True:
             self.step()
             await asyncio.sleep(TICK)
 
     def step(self):
-        """Form rings, fence, place the service, check the invariants, and tell the watchers."""
+        """Form rings, fence, place the service, check the invariants, and notify the watchers."""
         self._follow_hosts()
         rings = self._rings()
         for ring in rings:
@@ -150,7 +150,7 @@ class VotingCluster(FakeCluster):
         return [one.host for one in stack.ring] if stack is not None else []
 
     def stack(self, host):
-        """Return the programs that run on a host, None if they do not."""
+        """Return the stack that runs on a host, or None if it is not running."""
         stack = self.stacks.get(host.instance_id)
         return stack if stack is not None and stack.started == host.started_at else None
 
@@ -255,7 +255,7 @@ class VotingCluster(FakeCluster):
         return self._shown.get(host.instance_id) if self.stack(host) is not None else None
 
     async def changed(self, host, told):
-        """Return once crm_mon on a host shows something else."""
+        """Return once crm_mon's view on a host has changed."""
         while self.state_of(host) == told:
             self._event(host).clear()
             await self._event(host).wait()

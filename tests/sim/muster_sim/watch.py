@@ -10,7 +10,7 @@ if TYPE_CHECKING:
 
 
 class Watch:
-    """The running cluster as this node's watch unit would tell it."""
+    """The running cluster as this node's watch unit would report it."""
 
     def __init__(self, node: "SimNode") -> None:
         self._node = node
@@ -21,7 +21,7 @@ class Watch:
         return self._told
 
     async def changed(self) -> None:
-        """Return when crm_mon would show something else than was last told."""
+        """Return once crm_mon's view differs from the last one reported."""
         if self._node.host.started_at is None and self._told is None:
             await self._node.host.starts.wait()
         while self._node.region.cluster.state_of(self._node.host) == self._told:  # noqa: ASYNC110 -- time changes it

@@ -10,11 +10,11 @@ from muster_sim.world import SimNode, SimRegion
 
 
 class ViolationError(AssertionError):
-    """A promise was broken."""
+    """An invariant was violated."""
 
 
 class Watch:
-    """Looks at all nodes of a region again and again; `absent` ones never boot."""
+    """Checks all nodes of a region repeatedly; `absent` ones never boot."""
 
     def __init__(self, region: SimRegion, absent: frozenset[int] = frozenset()) -> None:
         self._region = region
@@ -134,10 +134,10 @@ def _blames(status: Status | None, node: SimNode) -> bool:
 
 
 def stuck(region: SimRegion, absent: frozenset[int]) -> str:
-    """Return what is wrong with a region that did not form, "" when it rightly waits.
+    """Return the problem of a region that did not form, or "" if it is correct to wait.
 
-    It rightly waits when everybody names one and the same instance that is off for good, was
-    terminated or has lost its tag.
+    Waiting is correct if all nodes name the same instance, which is permanently off, is terminated
+    or has lost its tag.
     """
     lost = _lost(region, absent)
     waiting = [n for n in _here(region, absent) if n.tagged and not _waits_to_join(n)]

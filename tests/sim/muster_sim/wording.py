@@ -13,7 +13,7 @@ from musterd.election.messages import (
 
 
 def told(message: Message) -> str:
-    """Return what the message says, on one line."""
+    """Return a one-line description of the message."""
     match message:
         case VoteRequest(term, roster):
             return f"vote for me in term {term} of {_joined(roster)}"

@@ -43,7 +43,7 @@ REMEMBERED = LONGEST_LAG + STALE_AFTER  # seconds for which daemons may go by ho
 
 @dataclass
 class Counts:
-    """What founding cost one node."""
+    """The cost of the founding for one node."""
 
     hellos: int = 0  # requests; each is answered by a hello
     messages: int = 0  # of the election, as sent
@@ -90,7 +90,7 @@ class SimNode(Permissions):
 
     @property
     def terminated(self) -> bool:
-        """Return True if EC2 has ended the instance."""
+        """Return True if the instance is terminated."""
         return self.state is InstanceState.TERMINATED
 
     # --- ports --------------------------------------------------------------------------------
@@ -243,7 +243,7 @@ class SimNode(Permissions):
     # --- life ---------------------------------------------------------------------------------
 
     def becomes(self, state: InstanceState | None = None, *, tagged: bool | None = None) -> None:
-        """Change what EC2 knows of the instance."""
+        """Change the instance's state in EC2."""
         self.state = self.state if state is None else state
         if tagged and not self.tagged:
             self.tagged_since = self.region.now()
@@ -272,7 +272,7 @@ class SimNode(Permissions):
         return replace(settings, spec=spec)
 
     def boot(self) -> None:
-        """Start the daemon; a node whose cluster is enabled starts that too."""
+        """Start the daemon, and the cluster too if it is enabled on this node."""
         self.host.is_on = True
         if self.host.disk.serves:
             self.host.starts.set()
@@ -307,38 +307,38 @@ class SimNode(Permissions):
         self.region.broken += (f"{self.short}: {one.what}" for one in crashed)
 
     def kill(self) -> None:
-        """SIGKILL the daemon: what was not saved is gone."""
+        """SIGKILL the daemon; unsaved state is lost."""
         if self.task is not None:
             self.task.cancel()
             self.region.ended.append(self.task)
         self.engine, self.task = None, None
 
     async def leave(self) -> None:
-        """Type `muster leave` on the node. Raises MusterError."""
+        """Run `muster leave` on the node. Raises MusterError."""
         assert self.engine is not None
         await self.engine.leave("", "uid 0")
         self.region.cluster.marked.add(self.instance_id)
 
     def crash(self) -> None:
-        """The whole node goes: daemon, corosync, everything but the disk."""
+        """Crash the node: the daemon, Corosync and everything else but the disk is lost."""
         self.kill()
         self.written = None
         self.host.power_off()
 
     def reboot(self) -> None:
-        """The operating system restarts, as an administrator asked."""
+        """Reboot the operating system, as on an administrator's request."""
         self.crash()
         self.host.boots += 1
         self.region.boot_later(self)
 
     def lose_disk(self) -> None:
-        """The whole node goes, and the next root volume is as launched."""
+        """Crash the node, and reset its root volume to its state at launch."""
         self.crash()
         self.record, self.host.disk = None, Disk()
         self.region.foundings.forgets(self)
 
     def terminate(self) -> None:
-        """EC2 ends the instance for good."""
+        """Terminate the instance."""
         self.crash()
         self.becomes(InstanceState.TERMINATED)
 
@@ -349,7 +349,7 @@ def _on_the_wire(hello: Hello) -> Hello:
 
 
 class SimRegion:
-    """All nodes, the network between them, and what EC2 says of them."""
+    """All nodes, the network between them, and their state in EC2."""
 
     def __init__(self, seed: int, size: int, created: Sequence[float] = ()) -> None:
         self.seed = seed
@@ -381,7 +381,7 @@ class SimRegion:
             self.launch(at)
 
     async def reach(self, sender: SimNode, address: str) -> SimNode:
-        """Carry a call over the network, or lose it."""
+        """Deliver a call over the network, or drop it."""
         assert sender.open_door
         low, high = self.faults.latency
         await asyncio.sleep(self.chance.uniform(low, high))
@@ -395,20 +395,20 @@ class SimRegion:
         return peer
 
     def moment(self, what: str, node: SimNode) -> None:
-        """Let those who wait for this moment know whose it was; only the first counts."""
+        """Signal to waiters that a node reached this moment; only the first node counts."""
         if what not in self.moments:
             self.moments[what] = asyncio.get_running_loop().create_future()
         if not self.moments[what].done():
             self.moments[what].set_result(node)
 
     async def await_moment(self, what: str) -> SimNode:
-        """Return the node that first did this, once one has."""
+        """Wait for the first node to reach this moment, and return it."""
         if what not in self.moments:
             self.moments[what] = asyncio.get_running_loop().create_future()
         return await asyncio.shield(self.moments[what])
 
     def saved(self, node: SimNode) -> None:
-        """Compare what all daemons know at the moment one of them has written it down."""
+        """Check the invariants across all daemons when one of them has saved its record."""
         there = (n for n in self.nodes if self.foundings.binds(n))
         elections = (n.engine.election() for n in there if n.engine is not None)
         try:
@@ -430,7 +430,7 @@ class SimRegion:
         return node
 
     async def end(self) -> None:
-        """End every daemon and wait for it; one that does not end is a bug."""
+        """Stop every daemon and wait for it; one that does not exit is a bug."""
         for node in self.nodes:
             node.crash()
         if self.ended:
@@ -439,7 +439,7 @@ class SimRegion:
         await asyncio.sleep(0.01)  # until what they had begun has ended too
 
     def fence(self, instance_id: str) -> None:
-        """EC2 stops an instance, which is off until somebody starts it."""
+        """Stop an instance through EC2; it stays off until it is started."""
         node = next(each for each in self.nodes if each.instance_id == instance_id)
         now = self.now()
         self.fences.append((now, instance_id, tuple(n.host.name for n in self.nodes if n.engine)))
@@ -449,7 +449,7 @@ class SimRegion:
         self.cluster.fenced[node.host.name] = LAUNCHES + now
 
     def start(self, instance_id: str) -> None:
-        """EC2 starts a stopped instance; its daemon runs a boot later."""
+        """Start a stopped instance through EC2; its daemon runs after the boot time."""
         node = next(each for each in self.nodes if each.instance_id == instance_id)
         if node.state is not InstanceState.STOPPED:
             return
@@ -460,7 +460,7 @@ class SimRegion:
         self.boot_later(node)
 
     def boot_later(self, node: SimNode) -> None:
-        """Have a node's daemon run a boot later."""
+        """Start a node's daemon after the boot time."""
         self.ended.append(asyncio.create_task(self._boot_later(node)))
 
     async def _boot_later(self, node: SimNode) -> None:
@@ -469,7 +469,7 @@ class SimRegion:
             node.boot()
 
     async def until(self, condition: Callable[[], bool], seconds: float) -> bool:
-        """Let virtual time pass until the condition holds; False when it never did."""
+        """Advance virtual time until the condition holds; return False on timeout."""
         loop = asyncio.get_running_loop()
         end = loop.time() + seconds
         while not condition():

@@ -22,14 +22,14 @@ from muster_lab.client import CHECKOUT, Lab
 from observe import own_lab
 
 Job = Callable[[Lab, str], Run]
-"""Runs something in a lab, with a cluster of that name."""
+"""A job that runs in a lab, with a cluster of the given name."""
 
 CELLS_PER_LAB = 50
-"""Runs after which a new lab is made: terminated instances stay listed."""
+"""The number of runs per lab; it is then recreated, because terminated instances stay listed."""
 
 
 def main() -> int:
-    """Run, tell, write; 0 when every cell that was run kept the promises."""
+    """Run the cells, print and write the results; return 0 if every cell that ran passed."""
     parser = argparse.ArgumentParser(prog="kill-matrix", description=__doc__.partition("\n")[0])
     parser.add_argument("--only", default="", help="cells whose name contains this")
     parser.add_argument("--again", action="store_true", help="also those that were good before")

@@ -10,14 +10,14 @@ from muster_helper.system.fault_points import POINTS
 FOUNDING: Mapping[Verb, tuple[str, ...]] = {
     verb: points for verb, points in POINTS.items() if verb not in {Verb.FENCE, *DAY_TWO}
 }
-"""The points of every founding; a real fence is only for those who ask for that proof."""
+"""The points that every founding reaches; a real fence happens only on request."""
 
 CONDUCTED = frozenset({Verb.BUILD, Verb.CONFIGURE})
-"""What only the conductor does."""
+"""The verbs that only the conductor runs."""
 
 
 class Victim(StrEnum):
-    """Who is killed."""
+    """The target of the kill."""
 
     HELPER = "helper"  # SIGKILL
     DAEMON = "daemon"  # SIGKILL of musterd; the helper goes on
@@ -25,7 +25,7 @@ class Victim(StrEnum):
 
 
 class Role(StrEnum):
-    """On which node."""
+    """The role of the node on which the kill happens."""
 
     CONDUCTOR = "conductor"
     FOLLOWER = "follower"
@@ -42,7 +42,7 @@ class Cell:
 
     @property
     def key(self) -> str:
-        """Its name in the file of results."""
+        """Its key in the results file."""
         return f"{self.point} {self.victim} {self.role}"
 
     @property
@@ -52,7 +52,7 @@ class Cell:
 
     @property
     def late(self) -> bool:
-        """Whether it is armed once the founding is decided: surveys come before, too."""
+        """True if it is armed only after the decision, because surveys also run before it."""
         return self.verb is Verb.SURVEY and self.role is not Role.EVERYBODY
 
 
@@ -83,10 +83,11 @@ _NODES = {
 
 
 def roles(point: str) -> tuple[Role, ...]:
-    """Return on which nodes the helper dies at a point, a run each.
+    """Return the roles on which the helper is killed at a point, with one run for each.
 
-    Half done, a node differs from its fellows: conductor and follower die in runs of their own.
-    Before and after a verb all nodes may die in one. Before the election nobody has a role.
+    A half-finished verb leaves a node different from the others, so conductor and follower get
+    separate runs. Before and after a verb, all nodes can be killed in one run. Before the election
+    there are no roles.
     """
     verb = Verb(point.partition(":")[0])
     if verb in CONDUCTED:
@@ -96,7 +97,7 @@ def roles(point: str) -> tuple[Role, ...]:
 
 
 def cells() -> tuple[Cell, ...]:
-    """Return all runs, what is likely to find something first."""
+    """Return all runs, with those most likely to find a bug first."""
     helpers = tuple(_helpers())
     return (
         *_more_than_the_helper(Victim.NODE, _NODES),

@@ -10,14 +10,14 @@ HELPERS = (
     *("journalctl", "--follow", "--lines=all", "--identifier=muster-helper"),
     *("--output=json", "--output-fields=MESSAGE"),
 )
-"""The command whose lines `point_of` understands."""
+"""The command whose output `point_of` parses."""
 
 ARM = """
 mkdir --parents "$1.new"
 printf stop > "$1.new/$2"
 mv "$1.new" "$1"
 """
-"""Has the helper stop (SIGSTOP) at point $2; $1 is `POINTS_FOLDER`. Run by `sh -c`."""
+"""Makes the helper stop (SIGSTOP) at point $2; $1 is `POINTS_FOLDER`. Run by `sh -c`."""
 
 _TOLD = re.compile(r"fault point (\S+): process (\d+) gets SIGSTOP")
 

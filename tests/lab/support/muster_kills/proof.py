@@ -9,7 +9,7 @@ from observe import epoch, said, status, wait_for
 
 CONF = "/etc/corosync/corosync.conf"
 SHARED = (CONF, "/etc/corosync/authkey", "/etc/pacemaker/authkey")
-"""The same bytes on every node."""
+"""Files that must be identical on every node."""
 
 # Whatever muster writes on a node, its own record and a built configuration included.
 _WRITTEN = (
@@ -41,7 +41,7 @@ def equal_files(lab: Lab, nodes: Sequence[str]) -> None:
 
 
 def enabled(lab: Lab, nodes: Sequence[str]) -> None:
-    """Assert that the cluster starts at boot, by the links on disk."""
+    """Assert that the cluster starts at boot, according to the symlinks on disk."""
     for node in nodes:
         told = lab.run(node, "systemctl", "is-enabled", "corosync", "pacemaker", check=False)
         assert told.stdout.split() == ["enabled", "enabled"], f"the cluster of {node} stays off"

@@ -17,7 +17,7 @@ GAUNTLET = "every point, every node"
 
 @dataclass(frozen=True)
 class Result:
-    """One run; `verdict` is OK or what was wrong, times in seconds from the launch."""
+    """One run; `verdict` is OK or the error, and times are seconds since the launch."""
 
     key: str
     verdict: str
@@ -38,7 +38,7 @@ def load(path: Path = FILE) -> dict[str, Result]:
 
 
 def append(result: Result, path: Path = FILE) -> None:
-    """Keep a result."""
+    """Save a result."""
     path.parent.mkdir(parents=True, exist_ok=True)
     with path.open("a", encoding="utf-8") as file:
         file.write(json.dumps(asdict(result)) + "\n")

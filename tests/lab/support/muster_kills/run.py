@@ -40,7 +40,7 @@ kill -s "$2" "$1"
 
 @dataclass(frozen=True)
 class Run:
-    """How a cell went; times in seconds from the launch."""
+    """The outcome of a cell; times are seconds since the launch."""
 
     uuid: str
     struck_after: float
@@ -48,15 +48,15 @@ class Run:
 
 
 def run(lab: Lab, cell: Cell, name: str) -> Run:
-    """Launch, kill, wait, prove, and terminate the nodes.
+    """Launch the nodes, kill, wait, verify, and terminate the nodes.
 
     Args:
-        lab: running, with muster in its image.
-        cell: what to kill where.
-        name: of the cluster, new in this lab.
+        lab: a running lab, with muster in its image.
+        cell: the victim and the fault point.
+        name: a cluster name that is unused in this lab.
 
     Raises:
-        AssertionError: a promise was not kept; the message tells the nodes' stories.
+        AssertionError: a check failed; the message includes the nodes' diagnostics.
     """
     orders = {} if cell.late else {cell.point: "stop"}
     stock = cell.verb is Verb.PREPARE  # with the distribution's own cluster running
@@ -70,10 +70,10 @@ def run(lab: Lab, cell: Cell, name: str) -> Run:
 
 
 def run_the_gauntlet(lab: Lab, name: str) -> Run:
-    """Kill every helper at every point it comes to, one after the other, in a single founding.
+    """Kill every helper at every point that it reaches, in turn, in a single founding.
 
     Raises:
-        AssertionError: a promise was not kept, or a point was not reached.
+        AssertionError: a check failed, or a point was not reached.
     """
     orders = {point: "kill" for points in FOUNDING.values() for point in points}
     # Killed once it has pushed, `configure` is not asked for again: the cluster shows it.
@@ -148,7 +148,7 @@ class _Execution:
         self._struck: list[str] = []
 
     def perform(self) -> str:
-        """Strike once the point is reached; return the uuid the victim knew, "" for none yet."""
+        """Kill once the point is reached; return the uuid that the victim knew, or ""."""
         self._lab.wait_boot(*self._nodes)
         reporting = set(self._nodes)
         if self._cell.late:
