@@ -18,7 +18,7 @@ class Muster(Plugin, RedHatPlugin, DebianPlugin, UbuntuPlugin):  # type: ignore[
 
     def setup(self) -> None:
         """Register the commands."""
-        archive = self.get_cmd_output_path() + "/muster-report.tar.gz"  # it makes the folder
+        archive = self.get_cmd_output_path() + "/muster-report.tar.gz"  # it creates the directory
         self.add_cmd_output(
             [
                 "muster status",

@@ -15,7 +15,7 @@ class Checkout:
 
     root: Path
     version: str
-    epoch: int  # seconds since 1970 that every packed file carries
+    epoch: int  # Unix timestamp of every packaged file
 
     @property
     def build(self) -> Path:

@@ -22,7 +22,7 @@ muster ({version}) {suite}; urgency=medium
 
  -- muster maintainers <muster@localhost>  {date}
 """
-# Packs in a second what xz needs ten for; the size differs by a tenth. Debian 12's dpkg reads it.
+# Takes a second where xz takes ten; the size differs by a tenth. Debian 12's dpkg reads it.
 COMPRESSION = ("-Zzstd", "-z12")
 
 
@@ -52,7 +52,7 @@ def build(checkout: Checkout, target: Target | None = None) -> Path:
     for name in SCRIPTS:
         (stage / "DEBIAN" / name).chmod(0o755)
     checkout.dist.mkdir(exist_ok=True)
-    # Under another name first: who installs meanwhile gets a whole package.
+    # Build under a temporary name, so that a concurrent installation gets a complete package.
     partial = checkout.build / package.name
     _pack(stage, partial, checkout.epoch)
     partial.replace(package)
@@ -103,7 +103,7 @@ def _control(checkout: Checkout, stage: Path, version: str, target: Target) -> N
 
 
 def _md5(path: Path) -> str:
-    # dpkg's format (deb-md5sums(5)): it finds damaged files, it is no protection.
+    # dpkg's format (deb-md5sums(5)): it detects corruption, but not tampering.
     return hashlib.md5(path.read_bytes(), usedforsecurity=False).hexdigest()
 
 

@@ -38,7 +38,7 @@ class Distribution:
     files: tuple[tuple[str, str], ...] = ()
 
 
-_SOS = "sos/report/plugins/muster.py"  # below the folder of the system's own Python
+_SOS = "sos/report/plugins/muster.py"  # relative to the system Python's directory
 
 DEBIAN_12 = Distribution(
     name="deb12",

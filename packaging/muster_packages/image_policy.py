@@ -21,7 +21,7 @@ BUCKET = "arn:aws:s3:::BUCKET"
 UPLOADS = "arn:aws:s3:::BUCKET/muster-image/*"
 ROLE = "arn:aws:iam::ACCOUNT:role/ROLE"
 
-# call -> (actions, resource). EC2's descriptions and imports know no resource.
+# call -> (actions, resource). EC2's describe and import actions take no resource.
 NEEDS: dict[str, tuple[tuple[str, ...], str]] = {
     "sts:GetCallerIdentity": ((), "*"),  # needs no permission
     "s3:HeadBucket": (("s3:ListBucket",), BUCKET),
@@ -46,13 +46,13 @@ NEEDS: dict[str, tuple[tuple[str, ...], str]] = {
     "iam:PutRolePolicy": (("iam:PutRolePolicy",), ROLE),
     "iam:DeleteRolePolicy": (("iam:DeleteRolePolicy",), ROLE),
 }
-# What EC2 asks of the caller beside the call itself (VM Import/Export user guide, "Required
+# Permissions that EC2 requires beyond the call itself (VM Import/Export user guide, "Required
 # permissions"): action -> resource.
 BESIDE: dict[str, dict[str, str]] = {
     "ec2:ImportSnapshot": {"s3:GetBucketLocation": BUCKET, "s3:GetObject": UPLOADS},
 }
 EC2 = "*"
-# Of EC2's calls, those that could hurt others' things: only on what carries muster's own tag.
+# EC2 calls that could damage other resources: allowed only on those with muster's own tag.
 REMOVALS = {"ec2:DeleteSnapshot", "ec2:DeregisterImage"}
 TAGGING = {"ec2:CreateTags"}
 

@@ -78,14 +78,14 @@ def _trim_botocore(botocore: Path) -> None:
     aws_models.trim(botocore / "data", trimmed, aws_models.wanted())
     shutil.rmtree(botocore / "data")
     trimmed.rename(botocore / "data")
-    # botocore would trust its own copy of the public authorities; the node's administrator decides.
+    # botocore would trust its own CA bundle; use the one that the node's administrator controls.
     (botocore / "cacert.pem").unlink()
     (botocore / "cacert.pem").symlink_to(DEBIAN_12.certificates)
 
 
 def _strip(tree: Path, machine: str) -> None:
     """Drop debugging symbols, a quarter of the whole."""
-    program = f"{machine}-linux-gnu-strip"  # of that processor, whatever this machine's is
+    program = f"{machine}-linux-gnu-strip"  # for the target architecture, not the host's
     modules = sorted(map(str, tree.rglob("*.so")))
     try:
         done = subprocess.run(  # noqa: S603 (files of our own build folder)
@@ -111,6 +111,6 @@ def _drop_unused(tree: Path) -> None:
         for path in tree.rglob(pattern):
             path.unlink()
     for path in tree.glob("*.dist-info/*"):
-        # pip's own notes of where and how it installed.
+        # pip's own records of where and how it installed.
         if path.name in {"RECORD", "INSTALLER", "REQUESTED", "direct_url.json"}:
             path.unlink()

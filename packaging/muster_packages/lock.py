@@ -30,7 +30,7 @@ def write(checkout: Checkout) -> None:
     found = _resolved(first, wanted)
     pinned = [f"{name}=={version}" for name, version in found]
     for target in others:
-        # Equal options, equal wheels: pip answers from its cache.
+        # The same options give the same wheels, which pip takes from its cache.
         for library, hashes in _resolved(target, pinned).items():
             found[library] |= hashes
     checkout.lock.write_text(HEADER + "".join(map(_entry, sorted(found.items()))), encoding="utf-8")

@@ -21,10 +21,10 @@ muster
 Each library keeps the full text of its licence in NAME-VERSION.dist-info. On Debian, that of
 Apache-2.0 is in /usr/share/common-licenses/Apache-2.0 too.
 """
-# Older metadata says it with a classifier: "License :: OSI Approved :: MIT License".
-# Short forms that name no terms; the classifiers then do.
+# Older metadata uses a classifier: "License :: OSI Approved :: MIT License".
+# Short forms that name no licence; the classifiers are used instead.
 VAGUE = {"Dual License"}
-# A part whose terms no bill says, and one that is in no bill, by their projects' own licence files.
+# From upstream licence files: a component whose SBOM has no licence, and one that is in no SBOM.
 TERMS = {"openssl": "Apache-2.0"}
 UNLISTED = {"cffi": ("MIT", "libffi")}
 UNTOLD = "not told"

@@ -12,7 +12,7 @@ from muster_packages.deb import inputs_of
 from muster_packages.distribution import RHEL_8, Target
 from muster_packages.errors import PackagingError
 
-# Folders that are ours alone; all others belong to packages that everybody has.
+# Directories that only muster owns; all others belong to base packages.
 OWNED = (
     "/usr/lib/muster",
     "/usr/lib/systemd/system/corosync.service.d",
@@ -87,7 +87,7 @@ def _listed(stage: Path) -> Iterator[str]:
         else:
             kind = "%doc " if installed.startswith(tree.DOCUMENTS) else ""
             if path.suffix == ".pyc":
-                kind = "%ghost "  # made at installation
+                kind = "%ghost "  # created at installation
             yield f"{kind}%attr({path.stat().st_mode & 0o777:04o},root,root) {quoted}"
 
 

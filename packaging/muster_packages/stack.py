@@ -14,7 +14,7 @@ from muster_packages.errors import PackagingError
 
 MODULE_FILES = ("inspect-document.json", "ssm-agent-policy.json")
 POLICIES = ("node-policy.json", "volume-key-policy.json", "dns-policy.json", *MODULE_FILES)
-# What the policy leaves to be filled in -> what CloudFormation fills it with.
+# Placeholder in the policy -> CloudFormation's value for it.
 FILLED = {
     "REGION": "${AWS::Region}",
     "ACCOUNT": "${AWS::AccountId}",
@@ -83,7 +83,7 @@ def _key(key: str) -> str:
 def _scalar(value: Json) -> str:
     if not isinstance(value, str):
         return json.dumps(value)
-    # IAM's own variables must reach IAM as they are.
+    # IAM's own variables must reach IAM unchanged.
     text = value.replace("${", "${!").replace("arn:aws:", "arn:${AWS::Partition}:")
     text = re.sub(rf"\b({'|'.join(FILLED)})\b", lambda found: FILLED[found[0]], text)
     return json.dumps(value) if text == value else f"!Sub {json.dumps(text)}"

@@ -14,7 +14,7 @@ from muster_packages.distribution import Distribution, Target
 APPLICATION = "/usr/lib/muster/app"
 LIBRARIES = "/usr/lib/muster/lib"
 BYTE_CODE = "/usr/lib/muster/byte_code.py"  # compiles the two above at installation
-# What systemd starts. Not in /usr/lib: SELinux lets systemd execute nothing there.
+# Programs that systemd starts. Not in /usr/lib: SELinux lets systemd execute nothing there.
 STARTED = "/usr/libexec/muster"
 DOCUMENTS = "/usr/share/doc/muster"
 MANUAL = "/usr/share/man"
@@ -28,8 +28,8 @@ EXAMPLES = (
     "image/subscription.yaml",
     "monitoring/[agm]*",
 )
-# NetworkManager starts what is in this folder (NetworkManager-dispatcher(8)). SELinux leaves it
-# unconfined as long as it is a file there, and no link.
+# NetworkManager runs the scripts in this directory (NetworkManager-dispatcher(8)). SELinux leaves
+# a script unconfined only if it is a regular file there, not a link.
 DISPATCHER = "/usr/lib/NetworkManager/dispatcher.d/90-muster"
 BASH_COMPLETION = "/usr/share/bash-completion/completions/muster"
 
@@ -81,7 +81,7 @@ LAUNCHERS = {
     "/usr/lib/ocf/resource.d/muster/awsaddress": ("muster_agent.__main__", [APPLICATION]),
 }
 
-# The distribution's agent for DNS names reads the command's answers as text, and cannot ask for it.
+# The distribution's DNS agent parses the command's output as text, but cannot request that format.
 AWS_AS_TEXT = f"{STARTED}/muster-aws-text"
 AS_TEXT = """\
 #!/bin/sh

@@ -11,7 +11,7 @@ from muster_common.messages.user_data import USER_DATA_CORRECT
 from muster_pages.messages import catalogue, plain
 
 PARAMETER = re.compile(r"(?<!\{)\{(\w+)\}(?!\})")
-# Names of parameters that say little outside of the source.
+# Parameter names that mean little outside the source.
 _CAPITALS = {"free": "NAME", "member": "NODE", "first": "NODE"}
 
 
@@ -300,7 +300,7 @@ def page() -> str:
 
 def _entry(message: Message, note: str) -> str:
     why = "" if _only_parameters(message.why) else f": {_seen(message.why)}"
-    fix = message.fix.removesuffix(USER_DATA_CORRECT)  # said once, above them
+    fix = message.fix.removesuffix(USER_DATA_CORRECT)  # printed once, above them
     cure = "" if _only_parameters(fix) else _typed(fix)
     lines = [f"**{_seen(message.what)}**{why} ({message.code})"]
     lines += [f"- {each}" for each in (cure, note) if each]

@@ -24,7 +24,7 @@ HELD = ("muster status", "muster status --json")
 ROUND = 60.0
 """Seconds that one round of all commands may take; `pcs status` alone takes several when busy."""
 
-# Runs in the node; prints milliseconds of each command, by its place in the list.
+# Runs in the node; prints each command's milliseconds, by its index in the list.
 PROGRAM = """
 import json, subprocess, sys, time
 rounds, commands = json.load(sys.stdin)

@@ -31,7 +31,7 @@ from muster_lab.views import Node
 KEPT = CHECKOUT / "build" / "failover.json"
 # What each side adds to its spec, after `[[address]]`.
 AGENTS = {"muster": "", "distribution": 'agent = "distribution"\n[fencing]\nagent = "fence_aws"'}
-PACES = {"quick": (2.0, 1.0), "own": (20.0, 10.0)}  # seconds in which EC2 stops, starts
+PACES = {"quick": (2.0, 1.0), "own": (20.0, 10.0)}  # seconds for EC2 to stop, start
 
 
 def main() -> int:

@@ -26,8 +26,8 @@ class Limits:
     """The limits that the run must meet."""
 
     rss: float = 72.0  # MiB of musterd: two thirds are the libraries it imports
-    cpu: float = 0.3  # per cent of one core, at rest
-    reads: float = 1.0  # DescribeInstances in ten seconds a node, while forming
+    cpu: float = 0.3  # per cent of one core, when idle
+    reads: float = 1.0  # DescribeInstances per node and ten seconds, while forming
 
 
 def main() -> int:

@@ -9,7 +9,7 @@ from muster_bench.crowd import ASKED, QUIET, SIDES, Crowded
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.image import newest_package
 
-ROOM = 70e6 / 2**20 + crowd.GROWTH  # MiB: what a daemon at rest may have, and what a crowd may add
+ROOM = 70e6 / 2**20 + crowd.GROWTH  # MiB: an idle daemon's limit, plus the growth under load
 
 
 def rounds(quiet: float, asked: float, **changes: object) -> dict[str, list[Crowded]]:

@@ -105,7 +105,7 @@ def _walk(shape: Shape, value: Any) -> Iterator[str]:
         for below in value.values():
             yield from _walk(shape.value, below)
     elif isinstance(value, str):
-        # A pattern or an enum of the model holds for the whole text.
+        # A pattern or an enum of the model applies to the whole text.
         enum, pattern = shape.metadata.get("enum"), shape.metadata.get("pattern")
         if enum and value not in enum and shape.name not in _OPEN:
             yield f"{shape.name} is none of its values: {value!r}"
@@ -120,7 +120,7 @@ def _text(shape: StructureShape, name: str, value: Any) -> Iterator[str]:
     if text and not re.fullmatch(text.allowed, value):
         yield f"{shape.name}.{name} takes {text.allowed}: {value!r}"
     if name == "Filters":
-        # The names are no enum: the documentation of the parameter lists them.
+        # The names are not an enum: the parameter's documentation lists them.
         known = set(re.findall(r"<code>([^<]+)</code>", shape.members[name].documentation))
         for one in value:
             if re.sub(r"^tag:.+", "tag", one["Name"]) not in {*known, "tag"}:

@@ -103,8 +103,8 @@ def _patterns(metadata: Sequence[Any]) -> Iterator[str]:
             yield getattr(one, "pattern", None) or ""
 
 
-# Kind of value -> values to put in the place of others. A kind that a new field brings is missing
-# here until somebody has thought of what a captured daemon would write there.
+# Kind of value -> replacement values. A kind that a new field introduces is missing here until
+# somebody has considered what a compromised daemon would write there.
 VALUES: Mapping[Any, tuple[Any, ...]] = {
     INSTANCE_ID: (*(member.instance_id for member in KNOWN), TERMINATED),
     HOST_NAME: (*(member.name for member in KNOWN), "localhost"),
@@ -120,7 +120,7 @@ VALUES: Mapping[Any, tuple[Any, ...]] = {
     bool: (False, True),
 }
 
-Leaf = tuple[tuple[Any, ...], Any]  # where it is, its kind
+Leaf = tuple[tuple[Any, ...], Any]  # its path, its kind
 
 
 def leaves(shape: Any, value: Any, path: tuple[Any, ...] = ()) -> Iterator[Leaf]:
@@ -170,7 +170,7 @@ def _one(where: int, what: int) -> Change:
     """Write another value of its kind in one place."""
 
     def change(request: Any, found: list[Leaf]) -> None:
-        if found:  # not every verb takes something
+        if found:  # not every verb has parameters
             path, kind = found[where % len(found)]
             at(request, path[:-1])[path[-1]] = VALUES[kind][what % len(VALUES[kind])]
 
@@ -195,7 +195,7 @@ def _of(member: wire.WireMember) -> tuple[str, str, str]:
 
 _ids = st.sampled_from(VALUES[INSTANCE_ID])
 _field = st.integers(0, 2)
-# Who is in a request, and who could be in that place.
+# The members in a request, and their possible replacements.
 _pairs = st.sampled_from([(_of(a), _of(b)) for a in (*MEMBERS, NEWCOMER) for b in KNOWN if a != b])
 CHANGES = st.one_of(
     st.builds(lambda pair, i: _exchanged({pair[0][i]: pair[1][i]}), _pairs, _field),
@@ -215,7 +215,7 @@ def changed(params: Any, changes: Sequence[Change]) -> Any:
     return request
 
 
-# --- what must not happen ------------------------------------------------------------------------
+# --- forbidden effects ---------------------------------------------------------------------------
 
 _CHANGING = {"cluster", "stonith", "property", "resource", "node"}
 _OURS = {member.instance_id: member for member in (*MEMBERS, NEWCOMER)}
@@ -238,7 +238,7 @@ def wrong(node: FakeMember, gone: set[str], argv: Sequence[str], stdin: bytes) -
     text = " ".join(words) + (stdin.decode() if program == "cibadmin" else "")
     yield from _misnamed(node, text)
     if program == "pcs" and ("accept_token" in words or "--token" in words):
-        # To a newcomer alone pcs presents what that one has offered.
+        # pcs presents a newcomer's offered token only to that newcomer.
         to_newcomer = "--token" in words and not any(m.name in words for m in MEMBERS)
         known = b64encode(stdin).decode() in pcs_tokens.accepted(node.host())
         if not known and not to_newcomer:
@@ -261,7 +261,7 @@ def _misnamed(node: FakeMember, text: str) -> Iterator[str]:
     for address in re.findall(r"\b\d+\.\d+\.\d+\.\d+\b", text):
         if address not in {*_NUMBERS, *_FLOATING}:
             yield f"address {address}"
-    # A newcomer's host name is nobody's knowledge but its own: any will do that is no member's.
+    # Only a newcomer knows its own host name: any name that no member has is acceptable.
     for name, address in re.findall(r"(\S+) (?:addr=)?([0-9.]{7,})\b", text):
         if any((m.name == name) != (str(m.address) == address) for m in MEMBERS):
             yield f"{name} at {address}"

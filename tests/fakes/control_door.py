@@ -33,9 +33,9 @@ class Door:
     kept: list[Event] = field(default_factory=lambda: [event_at(1.0), event_at(2.0)])
     leaves: list[tuple[str, str]] = field(default_factory=list)
     joins: list[str] = field(default_factory=list)
-    refusal: Exception | None = None  # of what asks for a change, a plan or an export
+    refusal: Exception | None = None  # for requests for a change, a plan or an export
     news: asyncio.Queue[Event | None] = field(default_factory=asyncio.Queue)
-    left: asyncio.Event = field(default_factory=asyncio.Event)  # a follower has gone
+    left: asyncio.Event = field(default_factory=asyncio.Event)  # a follower has disconnected
 
     def status(self) -> Status:
         return STATUS

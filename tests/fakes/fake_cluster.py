@@ -95,7 +95,7 @@ class FakeCluster:
         for member in there:
             member.disk.members = listed
         self.marked.discard(params.leaving)  # with its entry in the CIB
-        if params.asked and leaver.started_at is not None:  # pcs talks to nobody who is offline
+        if params.asked and leaver.started_at is not None:  # pcs skips offline nodes
             leaver.leave_cluster()
 
     def unless_quorate(self, host: FakeHost) -> None:
@@ -117,7 +117,7 @@ class FakeCluster:
             for other in self.hosts
             if other.started_at is not None
             and other.instance_id in host.disk.members
-            and host.instance_id in other.disk.members  # Corosync hears nobody it does not list
+            and host.instance_id in other.disk.members  # Corosync ignores unlisted nodes
             and (other.disk.uuid, other.disk.keys) == (host.disk.uuid, host.disk.keys)
             and (other is host or self._settled(other, host))
         ]

@@ -75,14 +75,14 @@ class Disk:
     members: tuple[str, ...] = ()  # the nodelist of corosync.conf, as instance ids
     keys: str = ""
     prepared: bool = False
-    trusted: tuple[str, ...] = ()  # whom pcs knows, as instance ids
-    offered: str = ""  # the uuid of the cluster whose conductor is let in
-    offer: str = ""  # the token by which it is
+    trusted: tuple[str, ...] = ()  # the nodes that pcs knows, as instance ids
+    offered: str = ""  # the uuid of the cluster whose conductor has access
+    offer: str = ""  # the token that grants this access
     enabled: bool = False
     built: bool = False
     cib: bool = False  # Pacemaker has written one of its own
     serves: str = ""  # the uuid of the cluster whose remote node it is
-    foreign: str = ""  # what the corosync.conf says that is no cluster of muster's
+    foreign: str = ""  # the content of a corosync.conf that is not muster's
 
     def facts(
         self, instance_id: str, name: str, identity: Identity | None, *, running: bool
@@ -134,8 +134,8 @@ class FakeHost:
     chance: random.Random
     disk: Disk = field(default_factory=Disk)
     durations: Mapping[Verb, float] = field(default_factory=lambda: DURATION)
-    lacks: tuple[Problem, ...] = ()  # what is not installed
-    refusals: tuple[Problem, ...] = ()  # what pcs says of the spec
+    lacks: tuple[Problem, ...] = ()  # missing software
+    refusals: tuple[Problem, ...] = ()  # pcs's errors for the spec
     is_on: bool = False  # the operating system runs
     started_at: float | None = None  # when corosync started, None while it does not run
     saw_other: bool = False  # of two members, since this one started

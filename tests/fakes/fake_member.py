@@ -21,7 +21,7 @@ LIVE = EMPTY_CIB.format(epoch=9, nodes="").replace(
     f'<nvpair name="pcmk_host_map" value="{MAP}"/><nvpair name="pcmk_delay_max" value="5"/>'
     "</instance_attributes></primitive></resources>",
 )
-# What EC2 says of the third, when it may join.
+# EC2's description of the third node, when it may join.
 CALLED_FOR = Described("running", frozenset({str(THIRD.address)}), {"muster:cluster": "web"})
 
 

@@ -105,7 +105,7 @@ class FakeNode:
     stdins: list[bytes] = field(default_factory=list)
     environments: list[Mapping[str, str]] = field(default_factory=list)  # beside the common one
     said: list[str] = field(default_factory=list)
-    # program -> what it says instead
+    # program -> its replacement output
     answers: dict[str, Ran | Callable[[Sequence[str]], Ran]] = field(default_factory=dict)
     owned: list[Owned] = field(default_factory=list)  # what EC2 has in the region
     asked: list[dict[str, bool]] = field(default_factory=list)  # of EC2

@@ -62,7 +62,7 @@ class FakeRemotes:
             raise HelperError(Problem("made-up", "nobody has asked for it"), refused=True)
         del self._known[host.disk.uuid][params.leaving]
         self._world.marked.discard(params.leaving)
-        if online:  # pcs has ended the service there
+        if online:  # pcs has stopped the service there
             self._world.host(params.leaving).disk.serves = ""
 
     def _connected(self, remote: Member) -> bool:

@@ -14,7 +14,7 @@ from policy_sentry.util.arns import ARN
 from aws_contract import Call
 from muster_packages import image_policy
 
-Statement = dict[str, Any]  # of a policy, as JSON has it
+Statement = dict[str, Any]  # of a policy, in JSON form
 
 # Known to every service (IAM user guide, "AWS global condition context keys").
 GLOBAL = {"aws:RequestedRegion"}

@@ -34,7 +34,7 @@ class Reaper:
             patch.setattr(os, "write", self._wrap(os.write))
             run = FakeNode.__call__
             patch.setattr(FakeNode, "__call__", self._wrap(run, self._is_effect))
-            # What a killed process would not do either: clear its private folder.
+            # A killed process would not clean up its private directory either.
             patch.setattr("muster_helper.system.node.rmtree", lambda _: None)
             yield
 

@@ -15,7 +15,7 @@ ADMIN = "admin"
 ADMIN_KEY = "AKIAMUSTERLABADMIN00"
 ADMIN_SECRET = "muster-lab-admin"
 
-# A role's keys are replaced while the old ones are still good for a while, as on EC2.
+# A role's keys are replaced some time before the old ones expire, as on EC2.
 RENEW_BEFORE = timedelta(minutes=15)
 
 _SCOPE = re.compile(r"Credential=([^/,\s]+)/(\d{8})/([a-z0-9-]+)/([a-z0-9-]+)/aws4_request")

@@ -164,7 +164,7 @@ class _Datagrams(asyncio.DatagramProtocol):
         self._closed = asyncio.Event()
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        # asyncio's own class for this is no subclass of DatagramTransport before Python 3.12.
+        # asyncio's own class for this is not a subclass of DatagramTransport before Python 3.12.
         self._transport = cast(asyncio.DatagramTransport, transport)
 
     def connection_lost(self, exc: Exception | None) -> None:

@@ -41,7 +41,7 @@ _STATUS = {
     "AccessDeniedException": 400,
 }
 
-# What each service says to a key it does not know: code, status.
+# Each service's response to an unknown key: code, status.
 _UNKNOWN_KEY = {
     "ec2": ("AuthFailure", 401),
     "secretsmanager": ("UnrecognizedClientException", 400),
@@ -102,7 +102,7 @@ class Endpoint:
         self._faults = faults
         self._calls = calls
         self._services = services
-        # TLS connections end only with the peer's answer, which a client that is gone never sends.
+        # TLS connections close only on the peer's reply, which a vanished client never sends.
         self.transports: WeakSet[asyncio.Transport] = WeakSet()
 
     async def handle(self, request: web.Request) -> web.StreamResponse:

@@ -127,7 +127,7 @@ class Estate:
         self.placement_groups: dict[str, PlacementGroup] = {}
         self.launches: dict[str, tuple[Launch, list[str]]] = {}
         self.launch_templates: dict[str, LaunchTemplate] = {}
-        # Client token -> parameters and id of the volume, for longer than there is the volume.
+        # Client token -> parameters and id of the volume; the entry outlives the volume.
         self.volume_tokens: dict[str, tuple[Mapping[str, Any], str]] = {}
         self.import_tokens: dict[str, tuple[Mapping[str, Any], str]] = {}  # and id of the task
         self.prefix_lists: dict[str, PrefixList] = {}

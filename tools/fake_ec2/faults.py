@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 
-# A request that hangs is let go at last, so that a forgotten fault holds no connection for ever.
+# A hanging request is released eventually, so that a forgotten fault holds no connection forever.
 HANG_SECONDS = 600.0
 
 
@@ -20,7 +20,7 @@ class Fault:
         service: `ec2`, `imds`, `secretsmanager`, `sts`, `s3`, `iam` or `*`.
         caller: instance id or `admin`.
         code: the error code to return, such as `RequestLimitExceeded`.
-        status: its HTTP status; without a code, the response lacks the body that AWS would send.
+        status: its HTTP status; without `code`, the API reports it as `InternalError`.
         message: its error message.
         probability: the chance that a matching request is hit, from the seeded generator.
         delay: seconds before the request is handled.

@@ -68,7 +68,7 @@ class MetadataService:
         if request.remote is not None:
             found = self._estate.holder(IPv4Address(request.remote))
         caller = found[0].instance_id if found else "unknown"
-        # As it was sent: a service that decodes nothing knows no tag `muster%3Acluster`.
+        # The raw path: the service does not decode it, so it has no tag `muster%3Acluster`.
         parts = [part for part in request.rel_url.raw_path.split("/") if part]
         path = "/".join(parts)
         canonical = "/latest/" + "/".join(parts[1:]) if len(parts) > 1 else f"/{path}"

@@ -110,7 +110,7 @@ class Lifecycle:
         self._estate = estate
         self._machines = machines
         self._timing = timing
-        # What is set is read under the lock, so that of two changes the later one stays in force.
+        # The state is read under the lock, so that the later of two changes wins.
         self._ports = asyncio.Lock()
         self._tasks: dict[str, asyncio.Task[None]] = {}
         machines.on_exit(self.guest_ended)
@@ -204,7 +204,7 @@ class Lifecycle:
         """Wait until the instance has no transition in progress."""
         while (task := self._tasks.get(instance_id)) is not None:
             await asyncio.wait([task])
-            await asyncio.sleep(0)  # the task's own callback forgets it
+            await asyncio.sleep(0)  # the task's own callback removes it
 
     async def apply_addresses(self, instance: Instance) -> None:
         """Send the hypervisor the addresses that the instance's port now allows."""

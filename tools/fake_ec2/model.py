@@ -224,7 +224,7 @@ class Instance:
     # Launch settings without any effect here, in the shape in which they are described.
     settings: dict[str, Any] = field(default_factory=dict)
     cpu_credits: str | None = None
-    # What EC2 has planned for it: items below `meta-data/`, such as `spot/instance-action`.
+    # Scheduled events: items under `meta-data/`, such as `spot/instance-action`.
     announcements: dict[str, str] = field(default_factory=dict)
 
     @property

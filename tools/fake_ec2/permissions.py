@@ -15,9 +15,9 @@ from .model import ACCOUNT, ElasticAddress
 from .policy import EVERYTHING, Context, Policy, Resource
 from .query import Params
 
-# What is made, as tag specifications and ARNs call it.
+# The type of the created resource, as named in tag specifications and ARNs.
 _MADE = {"AllocateAddress": "elastic-ip", "CreateVolume": "volume"}
-# Condition keys of a volume that is made, and the parameters they are about.
+# Condition keys of a new volume, and their corresponding parameters.
 _OF_VOLUME = {"ec2:VolumeType": "VolumeType", "ec2:VolumeSize": "Size", "ec2:VolumeIops": "Iops"}
 
 
@@ -34,7 +34,7 @@ class Permissions:
     def __init__(self, estate: Estate) -> None:
         self._estate = estate
         self._policies: dict[str, Policy] = {}
-        # The organization's service control policy, which holds for every role; None: no limit.
+        # The organization's service control policy, which applies to every role; None: no limit.
         self.organization: Policy | None = None
 
     def set(self, role: str, policy: Policy | None) -> None:
@@ -63,7 +63,7 @@ class Permissions:
         if action == "CreateVolume":
             made |= {key: str(params[name]) for key, name in _OF_VOLUME.items() if name in params}
         allowed = policy.allows(f"ec2:{action}", resources, {**context, **made})
-        if allowed and tags:  # who tags what it makes needs CreateTags as well
+        if allowed and tags:  # tagging on creation also needs CreateTags
             tagging = {**context, **made, "ec2:CreateAction": action}
             allowed = policy.allows("ec2:CreateTags", resources, tagging)
         if not allowed:
@@ -133,7 +133,7 @@ class Permissions:
         name = asked.get("SecretId") or asked.get("Name")
         resource = EVERYTHING
         if name is not None:
-            # A secret's ARN ends in six characters that its name does not tell.
+            # A secret's ARN ends in six characters that cannot be derived from its name.
             named = f"{self._arn('secret', 'secretsmanager')}:{name}-AbCdEf"
             bare = name.startswith("arn:") or (action != "CreateSecret" and name not in known)
             resource = Resource(name if bare else named, {})
@@ -203,7 +203,7 @@ class Permissions:
         if action in _MADE:
             yield Resource(f"{self._arn(_MADE[action])}/*", {})
             return
-        if "RouteTableId" in params:  # a route's target is no resource of the call
+        if "RouteTableId" in params:  # a route's target is not a resource of the call
             table = self._estate.route_table
             yield Resource(f"{self._arn('route-table')}/{params['RouteTableId']}", table.tags)
             return

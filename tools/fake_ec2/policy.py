@@ -62,7 +62,7 @@ def _number(compare: Callable[[float, float], bool]) -> Test:
     return lambda value, wanted: compare(float(value), float(wanted))
 
 
-# Here a key has one value at most: a question about several is one for each.
+# Here a key has at most one value: several values are evaluated one by one.
 _OF_ALL_VALUES = "ForAllValues:StringEquals"
 _OPERATORS: dict[str, Test] = {
     _OF_ALL_VALUES: lambda value, wanted: value == wanted,
@@ -78,7 +78,7 @@ _OPERATORS: dict[str, Test] = {
     "NumericLessThanEquals": _number(lambda value, wanted: value <= wanted),
     "NumericGreaterThan": _number(lambda value, wanted: value > wanted),
 }
-# Of these every value listed must differ; of the others one must fit.
+# For these operators every listed value must differ; for the others one must match.
 _NEGATED = ("StringNotEquals", "StringNotLike")
 
 
@@ -130,7 +130,7 @@ class Policy:
 
 
 def _applies(statement: Mapping[str, Any], action: str, arn: str, context: Context) -> bool:
-    # Action names are matched without case, resource names with it.
+    # Action names are case-insensitive, resource names are case-sensitive.
     if not any(like(action.lower(), p.lower()) for p in _listed(statement.get("Action", []))):
         return False
     if not any(like(arn, p) for p in _listed(statement.get("Resource", []))):

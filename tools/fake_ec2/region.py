@@ -182,7 +182,7 @@ class Region:
             instance_type=instance_type,
             address=address,
             tags=tuple((tags or {}).items()),
-            # Interfaces do not inherit tags, and the node's policy goes by their own.
+            # Interfaces do not inherit tags, and the node's policy checks the interface's own.
             interface_tags=tuple((tags or {}).items()),
             user_data=user_data,
             profile=profile,

@@ -129,7 +129,7 @@ class Services:
 
     def resolve(self, name: str) -> hosted_zones.Answer | None:
         """Look up a lower-case name without its final dot in the hosted zones."""
-        if self._application is None:  # nobody has made a zone
+        if self._application is None:  # no zone has been created
             return None
         return hosted_zones.resolve(self._backend("route53"), name)
 
@@ -181,7 +181,7 @@ class Services:
             headers=list(request.headers.items()),
             data=body,
         ).get_environ()
-        # The path as it was sent: S3 keys may hold percent signs.
+        # The raw path: S3 keys may contain percent signs.
         environ["RAW_URI"] = environ["REQUEST_URI"] = request.raw_path
         chunks, status, headers = run_wsgi_app(self._moto_application(), environ, buffered=True)
         response = web.Response(status=int(status.split()[0]), body=b"".join(chunks))
@@ -198,7 +198,7 @@ class Services:
                 create_backend_app,
             )
 
-            # moto's memory belongs to the process: what an earlier region left is forgotten.
+            # moto's state is global to the process: discard what an earlier region left.
             moto_api_backend.reset()
             self._application = DomainDispatcherApplication(create_backend_app)
         return self._application

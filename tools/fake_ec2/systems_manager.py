@@ -31,7 +31,7 @@ class _Invocation:
     command: str
     instance_id: str
     document: str
-    task: asyncio.Task[tuple[int, str, str] | None]  # None: the agent did not take it
+    task: asyncio.Task[tuple[int, str, str] | None]  # None: the agent did not accept it
 
     def shown(self) -> dict[str, object]:
         """Return GetCommandInvocation's response; the output appears only on completion."""

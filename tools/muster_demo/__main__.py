@@ -171,7 +171,7 @@ def _crash(lab: Lab, screen: Screen, holder: str, elastic: str) -> None:
         stdout=subprocess.DEVNULL,
     ):
         raise BrokenPromiseError(f"{holder} did not come back: `muster wait` ended with {code}")
-    # Only now: the page may answer a moment before crm_mon has written where Pacemaker started it.
+    # Only now: the page may respond before crm_mon has recorded where Pacemaker started it.
     said = next(each["node"] for each in status(lab, survivor)["addresses"])
     if said != outcome.holder:
         raise BrokenPromiseError(

@@ -14,7 +14,7 @@ SIZE = 3
 NO_FILES: Mapping[str, str] = MappingProxyType({})
 PRIVATE = "10.0.0.100"
 
-# What answers at the address: a page that names the node. Pacemaker alone starts it.
+# The service at the address: a page that names the node. Only Pacemaker starts it.
 _SERVICE = """\
 [Unit]
 Description=Answers with the name of its node

@@ -16,7 +16,7 @@ from muster_lab.client import Lab
 LIMIT = 120.0
 """Seconds after the crash within which another node must respond at the address."""
 
-# Asks the address twice a second, for ever, and says who answers; an empty line is no answer.
+# Polls the address twice a second and prints the responding node; an empty line is no response.
 _ASK = """
 while :; do
     echo "$(curl --silent --connect-timeout 0.4 --max-time 2 "http://$0/" || :)"
@@ -24,7 +24,7 @@ while :; do
 done
 """
 
-_LOOK = 0.2  # seconds between looks at EC2: a question to the lab, not to the nodes
+_LOOK = 0.2  # seconds between polls of EC2, which query the lab, not the nodes
 
 
 @dataclass(frozen=True)

@@ -27,7 +27,7 @@ def sweep(layout: Layout) -> None:
     volumes.detach(layout)
     for folder in (layout.disks, layout.run):
         shutil.rmtree(folder, ignore_errors=True)
-        with contextlib.suppress(OSError):  # another lab's folder is beside it
+        with contextlib.suppress(OSError):  # another lab's directory is next to it
             folder.parent.rmdir()
 
 

@@ -56,7 +56,7 @@ class Lab:
         self.suite = recipe.suite(suite)
         self._process: subprocess.Popen[bytes] | None = None  # the server, if started from here
 
-    # --- life -----------------------------------------------------------------------------------
+    # --- lifecycle ------------------------------------------------------------------------------
 
     def running(self) -> bool:
         """Return True if the lab server responds."""
@@ -357,7 +357,7 @@ class Lab:
             left = max(deadline - time.monotonic(), 1.0)
             self.run(each, "sh", "-c", _BOOTED, timeout=left)
 
-    # --- trouble --------------------------------------------------------------------------------
+    # --- faults ---------------------------------------------------------------------------------
 
     def partition(self, *nodes: str, cut: str = "peers", direction: str = "both") -> None:
         """Cut the nodes off from `cut` (peers, api, imds, all), on top of active partitions."""
@@ -394,7 +394,7 @@ class Lab:
         query = urlencode({key: value for key, value in given.items() if value})
         return [Call(**each) for each in self._ask("GET", f"/v1/calls?{query}")]
 
-    # --- inside ---------------------------------------------------------------------------------
+    # --- internals ------------------------------------------------------------------------------
 
     def _ask(self, method: str, target: str, body: object = None) -> Any:
         try:
@@ -444,7 +444,7 @@ def _wait_for_end(pid: int, timeout: float) -> None:
         if time.monotonic() > deadline:
             _kill(pid)
         with contextlib.suppress(ChildProcessError):
-            os.waitpid(pid, os.WNOHANG)  # it may be our own child: a zombie is an end too
+            os.waitpid(pid, os.WNOHANG)  # it may be our own child: a zombie counts as exited
         time.sleep(0.02)
 
 

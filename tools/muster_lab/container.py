@@ -73,7 +73,7 @@ class Disk:
         for each in (self.upper, etc):  # the guest sees these modes as its own
             each.chmod(0o755)
         (etc / "resolv.conf").write_text(f"nameserver 10.0.0.2\nsearch {search_domain}\n")
-        # EC2 shows its guests this Xen property; it is how cloud-init knows EC2.
+        # EC2 shows its guests this Xen property; cloud-init detects EC2 by it.
         (self.folder / "hypervisor-uuid").write_text(f"ec2{machine.instance_id[-5:]}-lab\n")
         if machine.stock:
             wants = etc / "systemd/system/multi-user.target.wants"

@@ -8,8 +8,8 @@ from muster_lab.layout import Layout
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 _ENVIRONMENT = (f"PATH={PATH}", "HOME=/root", "LANG=C.UTF-8", "TERM=linux")
 
-# $1: scratch folder, $2: lowerdir, $3: credentials, $4: region, the rest: the command.
-# The mounts vanish with the command; the current folder is at /mnt.
+# $1: scratch directory, $2: lowerdir, $3: credentials, $4: region, the rest: the command.
+# The mounts vanish with the command; the current directory is at /mnt.
 _IN_IMAGE = """
 set -eu
 mount -t tmpfs -o mode=755 tmpfs "$1"

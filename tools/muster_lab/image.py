@@ -28,7 +28,7 @@ APT_SOURCES = Path("/etc/apt")
 KEPT_PACKAGE_LAYERS = 8
 LAYER_IN_USE = 3 * 3600  # seconds after its last use in which a lab may still run on a layer
 PAGE = "cockpit-muster_*_all.deb"
-ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}  # the kernel's word, and dpkg's
+ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}  # the kernel's name -> dpkg's
 
 # Mounts live and die with this shell's mount namespace. $1: lower, $2: upper, $3: work, $4: place.
 # policy-rc.d (invoke-rc.d's documented hook) keeps services from starting during installation.

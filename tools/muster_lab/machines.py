@@ -114,7 +114,7 @@ class Hypervisor:
         host = self._hosts.get(instance_id)
         if host is None:
             return
-        async with host.lock:  # a boot under way is let through first: it would not be killed
+        async with host.lock:  # wait for a boot in progress, which would not be killed
             container = host.container
         if container is None:
             return

@@ -20,7 +20,7 @@ ELASTIC_POOL = "203.0.113.0/24"
 INTERNET_ROUTER = "198.51.100.1"
 INTERNET_HOST = "198.51.100.10"
 
-# Linux names at most 15 characters; the instance id's tail is what differs.
+# Linux allows 15 characters in a name; the instance id's tail is the part that differs.
 _PORT_LENGTH = 15
 
 
@@ -67,7 +67,7 @@ class Network:
         await self._ip("internet", f"address add {INTERNET_HOST}/24 dev eth0")
         await self._ip("internet", f"route add {ELASTIC_POOL} via {INTERNET_ROUTER}")
         aws = f"--net={self._layout.namespace_path('aws')}"
-        # A router that forwards, never redirects (the VPC is no shared wire).
+        # A router that forwards, but never redirects (the VPC is not a shared link).
         for key in ("ip_forward=1", "conf.all.send_redirects=0", "conf.vpc.send_redirects=0"):
             name, value = key.split("=")
             path = "/proc/sys/net/ipv4/" + name.replace(".", "/")

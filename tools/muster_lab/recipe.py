@@ -30,7 +30,7 @@ class Suite:
 SUITES = {
     each.name: each
     for each in (
-        # Debian 13's cloud-init does not go together with firewalld.
+        # Debian 13's cloud-init conflicts with firewalld.
         Suite("bookworm", 12, ("fence-agents", "firewalld")),
         # It has a package for each fence agent, and comes without ext4's programs.
         Suite("trixie", 13, ("e2fsprogs", "fence-agents-aws", "fence-agents-dummy")),
@@ -65,7 +65,7 @@ PACKAGES = (
     "iputils-arping",
     "iputils-ping",
     "jq",
-    "libfaketime",  # nodes share the kernel's clock: one process can be told another time
+    "libfaketime",  # nodes share the kernel's clock: this fakes the time for one process
     "netcat-openbsd",
     "nftables",
     "nginx-light",
@@ -84,12 +84,12 @@ PACKAGES = (
     "systemd-sysv",
 )
 
-# Debian does not install it beside Pacemaker. What it has is unpacked, as muster tells people to.
+# Debian does not install it alongside Pacemaker. It is unpacked instead, as muster advises.
 BESIDE = "pacemaker-remote"
 
-# What `--cockpit` adds: Cockpit without the pages that a cluster has no use for.
+# Packages for `--cockpit`: Cockpit without the pages that a cluster does not need.
 COCKPIT = ("cockpit-bridge", "cockpit-system", "cockpit-ws", "sudo")
-# Who may log in there. Only this machine reaches it, so the password is no secret.
+# The Cockpit login. Only the host can reach it, so the password is not secret.
 USER, PASSWORD = "admin", "muster"
 
 # A container has no consoles, no devices of its own and a network that is already up; timers
@@ -129,7 +129,7 @@ DISABLED_RESOURCES = ("corosync-qnetd.service", "firewalld.service", "nginx.serv
 # stage hands over to its second at once; with one it waits for an offer, up to a minute.
 DIVERTED = ("/usr/sbin/dhclient", "/usr/sbin/dhcpcd")
 
-# What a fresh instance makes for itself, and what only the build had.
+# Files that a fresh instance creates for itself, and files that only the build needed.
 REMOVED = (
     "etc/apt/sources.list",
     "etc/apt/sources.list.d",

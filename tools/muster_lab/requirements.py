@@ -7,7 +7,7 @@ from pathlib import Path
 from fake_ec2.ports import MachineError
 from muster_lab.commands import run_now
 
-# command -> Debian package that brings it
+# command -> Debian package that provides it
 TOOLS = {
     "ip": "iproute2",
     "journalctl": "systemd",

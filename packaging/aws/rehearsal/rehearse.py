@@ -23,11 +23,11 @@ from muster.image.launch import members, request
 HERE = Path(__file__).resolve().parent
 TEMPLATE = HERE.parent / "cluster.yaml"
 SIZE = 3
-POLL = 5.0  # seconds; EC2 and CloudFormation can only be asked
+POLL = 5.0  # seconds; EC2 and CloudFormation must be polled
 LINE = re.compile(r"muster-rehearsal (\d+) (\S+) (ok|failed|says) ?(.*)")
 GONE = "terminated"
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-# What carries the cluster's name is removed in the end, so no other cluster may have such a name.
+# Everything with the cluster's name is removed at the end, so no other cluster may have it.
 NAME = re.compile(r"rehearsal[A-Za-z0-9_-]{0,23}")
 
 

@@ -27,7 +27,7 @@ def main() -> int:
     status = json.loads(shown.stdout) if shown.returncode == 0 else {}
     own = status.get("self", {}).get("instance_id")
     if not own:
-        return 0  # musterd starts, or restarts
+        return 0  # musterd is starting or restarting
     found = aws("autoscaling", "describe-auto-scaling-instances", "--instance-ids", own)
     for here in found["AutoScalingInstances"]:
         group = here["AutoScalingGroupName"]
@@ -84,7 +84,7 @@ def for_the_others(group: str, status: Any) -> None:
         is_off = state == "terminated" or (conductor and state == "stopped")
         is_over = is_off and (state == "terminated" or instance_id in overdue)
         is_over = is_over or instance_id in silent
-        if stage == LEAVING and is_off:  # it cannot end the hook itself
+        if stage == LEAVING and is_off:  # it cannot complete the hook itself
             end_hook(group, instance_id, stage, "CONTINUE")
         elif stage == JOINING and is_over:
             end_hook(group, instance_id, stage, "ABANDON")

@@ -17,7 +17,7 @@ from musterd.adapters.aws.ec2 import STARTED
 Calls = Sequence[tuple[float, int, str]]
 """Each call's seconds since the start, node number and action."""
 
-READING, CHANGING = (100, 20), (50, 5)  # tokens, and how many come back a second
+READING, CHANGING = (100, 20), (50, 5)  # bucket size, and refill per second
 REQUESTS = {
     "StartInstances": (5, 2),
     "AssignPrivateIpAddresses": (100, 5),
@@ -28,7 +28,7 @@ REQUESTS = {
 INSTANCES = {"StartInstances": (1000, 2), "StopInstances": (1000, 20)}
 NAMED = {"StartInstances": STARTED, "StopInstances": 16}  # instances in one call, at most
 FIRST_WAIT, LAST_WAIT = 1.0, 20.0  # seconds; AWS SDKs and tools reference guide, "Retry behavior"
-SPREAD = 10.0  # seconds within which the clusters begin
+SPREAD = 10.0  # seconds within which the clusters start
 
 
 @dataclass
@@ -83,7 +83,7 @@ def simulate(calls: Calls, size: int, clusters: int, seed: int = 1) -> Outcome:
     script = [[(at, action) for at, node, action in calls if node == n] for n in range(size)]
     buckets: dict[tuple[str, str], Bucket] = {}
     begun = [chance.uniform(0.0, SPREAD) for _ in range(clusters)]
-    # When a call is made, whose it is, which of its calls, and how often it was refused.
+    # A call's time, its caller, its index, and how often it was throttled.
     due = [
         (begun[cluster] + one[0][0], cluster * size + node, 0, 0)
         for cluster in range(clusters)

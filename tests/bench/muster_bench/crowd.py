@@ -42,7 +42,7 @@ SIDES: Mapping[str, Sequence[str]] = {
 }
 QUIET, ASKED = "nobody asks", "200 ask at a time"
 
-# Runs in the node, from when its musterd has started.
+# Runs in the node, once its musterd has started.
 PROGRAM = """
 import json, os, subprocess, sys, time
 command, crowd, every, least = json.load(sys.stdin)

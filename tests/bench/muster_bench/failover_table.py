@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from muster_bench.tables import ratio, spread
 
-if TYPE_CHECKING:  # the lab behind it is not for who only writes a table
+if TYPE_CHECKING:  # writing a table must not import the lab
     from muster_bench.failures import Outage
 
 WORDS = {

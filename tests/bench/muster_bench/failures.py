@@ -16,8 +16,8 @@ from muster_lab.views import Node
 
 # Ids and agents that must be started: with the distribution's agents, or with muster's.
 RUNNING = ({SERVICE, "IPaddr2", "awsvip", "awseip"}, {SERVICE, "awsaddress"})
-LEAST_WATCH = 3.0  # seconds of answers before something happens
-GIVEN_UP = 120.0  # seconds of an outage; the longest that ends, of a killed service, has about 60
+LEAST_WATCH = 3.0  # seconds of responses before a failure is injected
+GIVEN_UP = 120.0  # outage timeout in seconds; the longest, of a killed service, lasts about 60
 
 
 @dataclass(frozen=True)

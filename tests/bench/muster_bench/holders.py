@@ -19,7 +19,7 @@ from tempfile import TemporaryDirectory
 from muster_lab.client import Lab
 from muster_lab.views import Node
 
-EVERY = 0.1  # seconds between two looks at all kernels
+EVERY = 0.1  # seconds between two polls of all kernels
 WRITTEN = "/var/lib/who/writes"
 
 # The service behind the address. It answers with the node's name once the number is on the disk.
@@ -56,7 +56,7 @@ FILES = {
     ),
 }
 
-# Runs in the bastion, with the image's Python: prints each number that was answered, and by whom.
+# Runs in the bastion, with the image's Python: prints each acknowledged number, and its node.
 _CLIENT = """
 import http.client, itertools, sys, time
 for number in itertools.count(1):
@@ -119,7 +119,7 @@ def _has(node: Node, address: str) -> bool:
         return False
     try:
         text = Path(f"/proc/{node.leader}/net/fib_trie").read_text(encoding="ascii")
-    except OSError:  # it ends just now
+    except OSError:  # it is just exiting
         return False
     return re.search(rf"-- {re.escape(address)}\n\s+/32 host LOCAL", text) is not None
 

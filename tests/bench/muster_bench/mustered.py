@@ -59,7 +59,7 @@ systemctl start musterd.service
 muster wait --timeout {LIMIT}
 """
 
-# A part ends with the first event (kind, field, value) that the conductor tells.
+# A part ends with the first event (kind, field, value) that the conductor reports.
 _ENDS = (
     ("discovery", "phase", "phase", "electing"),
     ("election", "election", "message", "decided"),

@@ -11,7 +11,7 @@ from muster_bench.failures import await_whole
 from muster_lab.client import Lab
 from muster_lab.views import Node
 
-# Of the machine's processors each has two of these, at normal priority in a node's own cgroup.
+# Two of these run per host CPU, at normal priority in a node's own cgroup.
 _LOAD = ("python3", "-c", "while True: pass")
 
 

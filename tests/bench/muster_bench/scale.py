@@ -15,7 +15,7 @@ from muster_lab.image import Image
 from muster_lab.views import Node
 
 PATIENCE = 900  # seconds for all nodes to form a cluster
-SETTLED = 15.0  # seconds from there to the measurement at rest
+SETTLED = 15.0  # seconds from then until the idle measurement
 FOUND = f"""
 systemctl unmask --runtime musterd.service
 systemctl start musterd.service

@@ -5,7 +5,7 @@ from pathlib import Path
 from statistics import median
 from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:  # the lab behind it is not for who only writes a table
+if TYPE_CHECKING:  # writing a table must not import the lab
     from muster_bench.rounds import Round
 
 DOCUMENT = Path(__file__).resolve().parents[3] / "docs" / "benchmarks.md"

@@ -12,7 +12,7 @@ from tempfile import TemporaryDirectory
 
 from muster_lab.client import Lab
 
-SHORTEST = 0.35  # seconds between two answers that are no outage: two visits may be lost
+SHORTEST = 0.35  # longest gap in seconds that is not an outage: two requests may be lost
 
 # Runs in the bastion, with the image's Python: prints the time and the node of each answer.
 _CLIENT = """

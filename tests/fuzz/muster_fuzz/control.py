@@ -26,8 +26,8 @@ from muster_fuzz.process import Target, target
 from muster_fuzz.report import Report
 
 PATIENCE = 10.0  # seconds
-STREAMING = 0.05  # seconds that a stream of events is listened to: it has no end
-# 503 is among what is described: too many streams, or a port of the world does not answer.
+STREAMING = 0.05  # seconds to read an event stream, which never ends
+# 503 is a documented response: too many streams, or an external port does not respond.
 CHECKS = (content_type_conformance, response_schema_conformance, status_code_conformance)
 
 

@@ -45,7 +45,7 @@ from surroundings import Surroundings
 FIRST, SECOND, OWN = ROSTER  # the last of the roster lets the others go first
 ADDRESS = "127.0.0.1"
 MEMBERS = tuple(replace(member, address=ADDRESS) for member in samples.MEMBERS)
-UNTIL = 30.0  # seconds; what is awaited takes about one
+UNTIL = 30.0  # seconds; the wait usually takes about one
 
 
 def settings() -> Settings:
@@ -190,7 +190,7 @@ async def whole_daemon(folder: Path, around: Founder) -> AsyncIterator[Daemon]:
     tls = Tls(refusals.handshake, lambda: held[0].engine.doubt_token())
     around.heard = tls.hear
     peers = HttpPeers(tls, clock, chance, lambda context: held[0].listener.listen(context))
-    nothing: Any = None  # this spec asks for nothing from EC2: every call is a mistake
+    nothing: Any = None  # this spec needs nothing from EC2: any call is a bug
     ports = Ports(
         clock=clock,
         metadata=around,

@@ -10,7 +10,7 @@ from typing import Any
 
 from muster_fuzz.report import Report, pages_of
 
-ALLOCATOR = {"MALLOC_ARENA_MAX": "1", "MALLOC_MMAP_THRESHOLD_": "131072"}  # as its unit says
+ALLOCATOR = {"MALLOC_ARENA_MAX": "1", "MALLOC_MMAP_THRESHOLD_": "131072"}  # as in its unit
 
 
 class Target:

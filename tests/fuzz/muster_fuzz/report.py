@@ -80,7 +80,7 @@ def listen_to_log() -> Tracebacks:
     watching = Tracebacks()
     logging_setup.configure(debug=True, send=watching.send)
     for handler in logging.getLogger().handlers:
-        handler.setLevel(logging.INFO)  # as on a node; what is below is made up all the same
+        handler.setLevel(logging.INFO)  # as on a node; lower records are still created
     calm_aiohttp()
     logging.getLogger().addHandler(watching)
     return watching

@@ -14,7 +14,7 @@ from muster_helper.connection import Caller
 from muster_helper.system.node import Host
 from muster_helper.system.paths import Paths
 
-_BUFFER = 4 * 1024 * 1024  # bytes; a whole request must fit, nobody reads meanwhile
+_BUFFER = 4 * 1024 * 1024  # bytes; a whole request must fit, since nothing reads meanwhile
 
 
 def prepared(folder: Path) -> Callable[[bytes], tuple[str, list[str]]]:

@@ -6,7 +6,7 @@ from binascii import Error
 from muster_common.errors import SecretError
 from musterd.security import cluster_token
 
-SHOWN = 12  # characters in a row of a refused text that no error may repeat
+SHOWN = 12  # consecutive characters of a rejected text that no error may repeat
 
 
 def judge(text: str) -> tuple[str, list[str]]:

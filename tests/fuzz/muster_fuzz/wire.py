@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from aiohttp import web
 
-TURNS = 60  # of the loop, in which an answer comes if one comes at all
+TURNS = 60  # event loop iterations within which any response arrives
 _STATUS = re.compile(rb"HTTP/1\.[01] (\d{3}) ")
 
 

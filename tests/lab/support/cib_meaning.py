@@ -7,7 +7,7 @@ from xml.etree.ElementTree import Element, SubElement
 from muster_common.model.config_diff import Place
 from muster_common.plan import read
 
-# What Pacemaker assumes of a clone that does not say it.
+# Pacemaker's defaults for a clone.
 _ASSUMED = {"clone-node-max": "1", "promoted-max": "1", "promoted-node-max": "1"}
 
 

@@ -28,7 +28,7 @@ def read(user_data: bytes, scratch: Path) -> Any:
     init._initialize_filesystem()
     init.datasource = init.paths.datasource = DataSourceNone({}, init.distro, init.paths)
     init.datasource.metadata = {"launch-index": 0}  # EC2's, of the first instance of a launch
-    # Since 23.3 the data source of EC2 takes off a second base64.
+    # Since 23.3 the EC2 data source decodes a second layer of base64.
     init.datasource.userdata_raw = getattr(util, "maybe_b64decode", _unwrapped)(user_data)
     init.instancify()
     facts = Path(init.paths.get_runpath("instance_data_sensitive"))

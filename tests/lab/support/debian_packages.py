@@ -10,7 +10,7 @@ from muster_lab.client import Lab
 from muster_lab.image import apt_sources
 from observe import bring, said
 
-# Their services are for the cluster to start.
+# Only the cluster may start their services.
 _INSTALL = """
 printf '#!/bin/sh\\nexit 101\\n' > /usr/sbin/policy-rc.d
 chmod 755 /usr/sbin/policy-rc.d

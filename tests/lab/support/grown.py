@@ -30,7 +30,7 @@ class Grown:
 
     lab: Lab
     uuid: str
-    nodes: list[Node] = field(default_factory=list)  # its members of the moment
+    nodes: list[Node] = field(default_factory=list)  # its current members
 
 
 def place(found: Document) -> str:
@@ -79,7 +79,7 @@ def assert_one_cluster(grown: Grown) -> None:
     assert {each["cluster"]["uuid"] for each in told} == {grown.uuid}
     first = grown.nodes[0].instance_id
     expected = said(grown.lab, first, "sha256sum", *FILES)
-    # The device forgets a member last, when all else of a departure is done.
+    # The device drops a member last, when the rest of a departure is done.
     until(grown.lab, first, lambda _: len(_mapped(_device(grown))) == len(grown.nodes))
     device = _device(grown)
     for node in grown.nodes:
@@ -100,7 +100,7 @@ def until_rebooted(lab: Lab, before: Mapping[str, int | None], patience: float =
     deadline = time.monotonic() + patience
     while any(lab.node(node).leader in {None, boot} for node, boot in before.items()):
         assert time.monotonic() < deadline
-        time.sleep(MACHINE_RECHECK)  # the lab tells nobody of boots; it is asked
+        time.sleep(MACHINE_RECHECK)  # the lab has no boot notifications, so poll
 
 
 def _device(grown: Grown) -> str:

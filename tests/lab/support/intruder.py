@@ -94,7 +94,7 @@ def record(target: str, seconds: str) -> object:
     now = time.monotonic()
     until, last = now + float(seconds), now
     with socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(0x0800)) as wire:
-        wire.bind(("eth0", 0x0003))  # ETH_P_ALL: what leaves is seen by such sockets only
+        wire.bind(("eth0", 0x0003))  # ETH_P_ALL: only such sockets see outgoing packets
         wire.settimeout(QUIET)
         subprocess.run(["systemctl", "restart", "musterd"], check=True)
         while now < until and (len(found) < 1000 or now < last + QUIET):
@@ -109,7 +109,7 @@ def record(target: str, seconds: str) -> object:
             if socket.inet_ntoa(packet[16:20]) != target or to != PORT:
                 continue
             flags, offset = packet[33], (packet[32] >> 4) * 4
-            if flags & 0x02 and not found:  # SYN: a connection from its beginning
+            if flags & 0x02 and not found:  # SYN: the start of a connection
                 port = source
             length = int.from_bytes(packet[2:4], "big")
             if port == source and length > 20 + offset:
@@ -129,7 +129,7 @@ def replay(target: str) -> object:
                 answer += part
         except OSError:
             pass
-    # 0x17 is a record of application data; its plain text nobody without the keys can read.
+    # 0x17 is an application data record; it cannot be read without the keys.
     return {"bytes": len(answer), "http": answer.startswith(b"HTTP")}
 
 

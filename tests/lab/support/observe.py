@@ -61,7 +61,7 @@ systemctl restart musterd
 
 Document = dict[str, Any]
 
-_KEPT: list[Lab] = []  # what is not taken down must live on, or its process is complained about
+_KEPT: list[Lab] = []  # a lab that stays up must stay referenced, or its process causes a warning
 
 
 @contextmanager
@@ -161,7 +161,7 @@ def wait_for(lab: Lab, goal: str, nodes: Sequence[str], timeout: float = PATIENC
     deadline = time.monotonic() + timeout
     for node in nodes:
         while not _answered(lab, goal, node, deadline):
-            time.sleep(MACHINE_RECHECK)  # the lab tells nobody of boots; it is asked
+            time.sleep(MACHINE_RECHECK)  # the lab has no boot notifications, so poll
 
 
 def _answered(lab: Lab, goal: str, node: str, deadline: float) -> bool:
@@ -170,7 +170,7 @@ def _answered(lab: Lab, goal: str, node: str, deadline: float) -> bool:
     if lab.node(node).machine != "up" and left > 1.0:
         return False
     done = lab.run(node, *command, check=False, timeout=left + 30)
-    # The kernel kills the waiting command with its node, a little before the lab knows of the end.
+    # The kernel kills the waiting command with its node, shortly before the lab notices.
     died = done.returncode == -signal.SIGKILL or done.stderr.startswith("nsenter: ")
     if done.returncode != 0 and not died:
         raise AssertionError(f"{node}: {done.stderr}\n{story(lab, node)}")
@@ -318,7 +318,7 @@ def until_calls(
     while not ((calls := lab.calls(**which)) and wanted(calls)):
         if time.monotonic() > deadline:
             raise AssertionError(f"the calls did not come to that: {calls}")
-        time.sleep(CALLS_RECHECK)  # the region tells nobody of calls; it is asked
+        time.sleep(CALLS_RECHECK)  # the region has no call notifications, so poll
 
 
 # --- looking ----------------------------------------------------------------------------------

@@ -12,7 +12,7 @@ from tempfile import TemporaryFile
 
 from muster_lab.client import Lab
 
-INTERVAL = 0.1  # seconds between two questions
+INTERVAL = 0.1  # seconds between two pings
 SHORTEST = 1.0  # seconds without an answer that count as an outage
 
 

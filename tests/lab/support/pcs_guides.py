@@ -202,7 +202,7 @@ constraint colocation add hana-oip with Promoted SAPHana_HDB_00-clone 2000
             "SAPHana_HDB_00-clone": "hana-clone",
             "hana-oip": "overlay-192-168-10-20",
         },
-        # Here no client reaches a database that is not the primary.
+        # Here clients can reach only the primary database.
         frozenset(
             {
                 "rsc_colocation rsc=overlay-192-168-10-20 score=2000 with-rsc=hana-clone"

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from muster_lab.client import Lab
 
 _FOLDER = "/usr/lib/ocf/resource.d"
-# $0: the agent below _FOLDER. Its metadata is kept first; what it may lack comes as the input.
+# $0: the agent under _FOLDER. Its metadata is saved first; any that it lacks comes on stdin.
 _PLAY = f"""
 agent={_FOLDER}/$0
 told=/usr/share/played/$0
@@ -33,7 +33,7 @@ _METADATA = """<?xml version="1.0"?>
 _PARAMETER = """<parameter name="{name}" required="{required}"><longdesc lang="en">-</longdesc>
 <shortdesc lang="en">-</shortdesc><content type="string"/></parameter>"""
 
-# What the metadata says of agents that Debian has not: parameters (! is required), and actions with
+# Metadata of the agents that Debian lacks: parameters (! is required), and actions with
 # their timeouts in seconds.
 _ABSENT = {
     # SAPHanaSR 0.162
@@ -53,7 +53,7 @@ _ABSENT = {
         "InstanceName! START_PROFILE",
         "start=60 stop=60 status=60 monitor=20 validate-all=5 meta-data=5",
     ),
-    # mssql-server-ha, as far as Microsoft's guides tell
+    # mssql-server-ha, as far as Microsoft's guides describe it
     "mssql/ag": (
         "ag_name! required_synchronized_secondaries_to_commit",
         "start=60 stop=60 promote=60 demote=10 monitor=60 notify=60 meta-data=5",

@@ -8,7 +8,7 @@ from muster_lab.client import Lab
 
 URL = "http://10.0.0.250:3128"  # BASTION_ADDRESS of muster_lab.network
 
-# It says a line once it listens, and then one for each connection: where it leads to.
+# It prints a line once it listens, and then the destination of each connection.
 _SCRIPT = """
 import asyncio
 

@@ -5,7 +5,7 @@ import time
 
 from observe import said, status
 
-LOOKS = 3  # by root, after which a wait counts as lasting
+LOOKS = 3  # repair passes by root, after which a wait counts as persistent
 
 
 def codes(lab, node):

@@ -86,7 +86,7 @@ def founded() -> Iterator[Vault]:
         elastic = json.loads(lab.aws("ec2", "allocate-address", "--domain", "vpc").stdout)
         spec = f'[cluster]\nname = "{CLUSTER}"\nsize = 2\n[[address]]\nprivate_ip = "{ADDRESS}"\n'
         spec += f'elastic_ip = "{elastic["PublicIp"]}"\n'
-        # Tags hidden from the nodes: none may begin before user data has said all.
+        # Tags are hidden from the nodes: none may start before its user data is fully applied.
         nodes = ids(
             lab.launch(
                 2,
@@ -139,7 +139,7 @@ def fetch(url: str) -> str:
     return f'curl -sf -m 3 -H "X-aws-ec2-metadata-token: $({token})" {url}'
 
 
-# With a value, which every route that changes something refuses: nothing is fenced here.
+# With a value, which every mutating route rejects: nothing is fenced here.
 ASK = """curl -s -m 20 --data '{"now": true}'"""
 
 

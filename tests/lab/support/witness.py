@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from urllib.parse import quote
 
-# <linux/connector.h>, <linux/cn_proc.h>: a netlink socket that tells of every exec on the machine.
+# <linux/connector.h>, <linux/cn_proc.h>: a netlink socket that reports every exec on the host.
 _NETLINK_CONNECTOR = 11
 _PROC = (1, 1)  # CN_IDX_PROC, CN_VAL_PROC
 _LISTEN = 1
@@ -21,7 +21,7 @@ _EXEC = 0x2
 _HEADER = struct.Struct("=IHHII")  # struct nlmsghdr
 _MESSAGE = struct.Struct("=IIIIHH")  # struct cn_msg
 _EVENT = struct.Struct("=IIQII")  # struct proc_event: what, cpu, time, then pid, tgid
-_SAMPLE = 0.5  # seconds between looks at the files that change
+_SAMPLE = 0.5  # seconds between polls of the files that change
 
 
 class Witness(threading.Thread):
@@ -63,7 +63,7 @@ class Witness(threading.Thread):
                 told = self._netlink.recv(4096)
             except TimeoutError:
                 continue
-            except OSError:  # ENOBUFS: some events were lost; what runs on is seen by the sample
+            except OSError:  # ENOBUFS: events were lost; polling finds running processes
                 continue
             what, _, _, pid, _ = _EVENT.unpack_from(told, _HEADER.size + _MESSAGE.size)
             if what == _EXEC:
@@ -91,7 +91,7 @@ class Witness(threading.Thread):
         for name in ("cmdline", "environ"):
             try:
                 self.seen.add((path / name).read_bytes())
-            except OSError:  # it ended meanwhile
+            except OSError:  # it has exited
                 return
 
 
@@ -121,7 +121,7 @@ class Canary:
             yield quote(part, safe="").encode()
             for shift in range(3):
                 whole = base64.b64encode(bytes(shift) + part)
-                # The characters at both ends mix with what stands beside.
+                # The characters at both ends depend on the adjacent bytes.
                 inner = whole[4:-4]
                 yield inner
                 yield inner.translate(bytes.maketrans(b"+/", b"-_"))
@@ -155,7 +155,7 @@ def found(canaries: Sequence[Canary], places: Iterable[Place]) -> list[tuple[str
         patterns.write(needles)
         patterns.flush()
         for place in places:
-            # One pass for all of them; whose it is, is asked of the few files that have any.
+            # One pass for all canaries; only the few matching files are checked for which one.
             look = ["grep", "--recursive", "--devices=skip", "--files-with-matches", "--text",
                     "--null", "--fixed-strings", f"--file={patterns.name}",
                     str(place.root / place.below)]  # fmt: skip

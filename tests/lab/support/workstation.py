@@ -33,7 +33,7 @@ class Workstation:
             "PATH": os.environ["PATH"],
             "PYTHONPATH": str(CHECKOUT / "client"),
             "HOME": str(self._home),
-            # The names of AWS's hosts are the lab's resolver's; this machine has another one.
+            # Only the lab's resolver knows its AWS host names; the host uses another one.
             "AWS_ENDPOINT_URL": "https://10.0.0.2",
             "AWS_CA_BUNDLE": str(CA_CERTIFICATE),
             "AWS_SHARED_CREDENTIALS_FILE": str(credentials),
@@ -84,7 +84,7 @@ class Workstation:
             deadline = time.monotonic() + self._patience
             while self._count(call) == before and process.poll() is None:
                 assert time.monotonic() < deadline
-                time.sleep(0.05)  # the log of calls can only be asked
+                time.sleep(0.05)  # the call log must be polled
             process.send_signal(signal.SIGKILL)
 
     def _count(self, call: str) -> int:

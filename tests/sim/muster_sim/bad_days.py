@@ -329,7 +329,7 @@ CARELESS = replace(AUTO, accept_data_loss=True)
 EXOTIC = {"is_plain": False}
 _REPLACED = WAIT + 120
 
-# A day, and the message of the repair that root makes on it.
+# A day, and the message of the repair that root performs in it.
 REPAIRED = {
     "the last of a pair crashes": (Day(then_serves(last_crashes), 2), messages.RESUMED_ALONE),
     "it crashes twice": (Day(then_serves(last_crashes_twice), 2), messages.RESUMED_ALONE),

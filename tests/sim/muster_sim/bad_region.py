@@ -66,7 +66,7 @@ class BadRegion(SimRegion):
     def node(self, instance_id):
         return next(node for node in self.nodes if node.instance_id == instance_id)
 
-    # --- what happens to instances ------------------------------------------------------------
+    # --- instance events ----------------------------------------------------------------------
 
     def add(self):
         """Launch and boot one more instance."""
@@ -344,7 +344,7 @@ class BadRegion(SimRegion):
         await self.must(300, self.is_whole, "the cluster forms")
         await self.within(5)
 
-    # --- what people do -----------------------------------------------------------------------
+    # --- administrator actions ----------------------------------------------------------------
 
     def force_quorum(self, node):
         """Run the commands that status suggests for continuing without the absent members."""

@@ -28,7 +28,7 @@ class Variant:
 
     name: str
     scenario: Scenario
-    breaks: str  # words of the broken rule
+    breaks: str  # text of the violated invariant
     patches: tuple[tuple[ModuleType, str, Callable[..., Any]], ...] = ()
     recall: Recall = persisted
 

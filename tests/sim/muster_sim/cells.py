@@ -32,7 +32,7 @@ from musterd.election.messages import (
 
 GONE = -1  # in place of a node's cell: EC2 has terminated it
 
-Recall = Callable[[Durable], Durable]  # what of the durable part a crash leaves
+Recall = Callable[[Durable], Durable]  # the durable state that survives a crash
 
 
 Sent = tuple[tuple[int, int], ...]  # (place, messages for it as bits)
@@ -47,7 +47,7 @@ def persisted(durable: Durable) -> Durable:
 class Move:
     """A transition of a node: its next cell, and its messages to other nodes."""
 
-    what: int | str  # the message that is heard, or words
+    what: int | str  # the delivered message, or a description
     cell: int
     sent: Sent
 
@@ -67,7 +67,7 @@ class Cells:
         self._state_numbers: dict[State, int] = {}
         self.messages: list[tuple[str, str, Message]] = []  # sender, receiver, what
         self._bits: dict[tuple[str, str, Message], int] = {}
-        self._cells: list[tuple[int, int]] = []  # state number, messages on their way as bits
+        self._cells: list[tuple[int, int]] = []  # state number, pending messages as bits
         self._cell_numbers: dict[tuple[int, int], int] = {}
         self._heard: dict[tuple[int, int], tuple[int, Sent]] = {}
         self._moves: dict[int, tuple[Move, ...]] = {}

@@ -19,7 +19,7 @@ class Cost:
     hellos: int  # of all nodes; each is one request and its answer
     most_hellos: int  # of the node that sent most
     leader: int  # election messages of the node that led
-    others: int  # of the one that sent most beside it
+    others: int  # of the non-leader that sent most
 
     @property
     def rounds(self) -> float:

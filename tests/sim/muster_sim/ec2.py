@@ -34,7 +34,7 @@ class Ec2:
         self.stale: dict[str, float] = {}  # the moment whose state every answer shows
         self.errors: dict[str, CloudError] = {}
         self.hidden: dict[str, frozenset[str]] = {}
-        self.lag: dict[str, float] = {}  # seconds by which an answer may be old, at most
+        self.lag: dict[str, float] = {}  # maximum staleness of a response, in seconds
 
     def note(self, what: Instance, *, tagged: bool = True) -> None:
         """Record the instance's listing from now on; without its tag it is unlisted."""

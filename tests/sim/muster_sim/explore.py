@@ -36,11 +36,11 @@ class Scenario:
     terms: int
     crashes: int = 0
     mortal: tuple[str, ...] = ()
-    standing: tuple[str, ...] | None = None  # who may stand; None: everybody
+    standing: tuple[str, ...] | None = None  # the possible candidates; None: all
     flapping: bool = False
     lies: bool = False
     thrifty: bool = False
-    most: int = 3_000_000  # states; to have more is an error, never a silent end
+    most: int = 3_000_000  # states; exceeding it is an error, never a silent stop
 
 
 @dataclass(frozen=True)
@@ -48,7 +48,7 @@ class Found:
     """The result of an exploration: the violated invariant ("" for none), and the path to it."""
 
     states: int
-    decided: int  # states in which somebody has known a decision
+    decided: int  # states in which some node has known a decision
     broken: str = ""
     transcript: tuple[str, ...] = ()
 

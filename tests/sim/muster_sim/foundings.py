@@ -16,7 +16,7 @@ class Foundings:
         self._remembered = remembered
         self._knowers: dict[str, set[str]] = {}  # cluster uuid -> instance ids
         self.decided: list[tuple[SimNode, FoundingDecision]] = []  # as it was learned
-        self.given_up: set[str] = set()  # foundings that nobody with the tag knows any more
+        self.given_up: set[str] = set()  # foundings that no tagged node knows any more
 
     def learned(self, node: "SimNode", decision: FoundingDecision) -> None:
         """Record that a node knows a decided founding, and which foundings that one replaces.

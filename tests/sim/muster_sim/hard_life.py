@@ -178,7 +178,7 @@ class _Life:
     def _is_calm(self):
         return not any(self._troubles())
 
-    # --- the calm -----------------------------------------------------------------------------
+    # --- recovery -----------------------------------------------------------------------------
 
     async def _recover(self):
         """The owner undoes their own stops, and otherwise does only what status asks for."""

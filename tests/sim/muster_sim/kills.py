@@ -57,7 +57,7 @@ class Executioner:
             return False
         status = node.engine.status()  # not the published one, which may be a second old
         if not status.cluster.uuid:
-            return False  # nobody conducts yet
+            return False  # there is no conductor yet
         return status.self.conductor == (self._cell.role == CONDUCTOR)
 
     def _strike(self, node: SimNode) -> None:

@@ -15,7 +15,7 @@ import structlog
 
 from muster_sim.run import Verdict
 
-BLOCK = 20  # seeds a process takes at a time
+BLOCK = 20  # seeds per batch of a process
 
 
 @dataclass(frozen=True)

@@ -13,9 +13,9 @@ from muster_sim.troubles import Troubles
 from muster_sim.watchers import ViolationError, Watch, stuck
 from muster_sim.world import SimNode, SimRegion
 
-PATIENCE = 240.0  # virtual seconds after the last trouble within which all must be well
+PATIENCE = 240.0  # virtual seconds after the last fault within which all must recover
 LONGER = 900.0  # where day two is mixed in: members are admitted one by one
-# Longer than any wait of the daemon's own: who has said the same for so long says it for good.
+# Longer than any of the daemon's own waits: a status unchanged for this long is final.
 STILL = 60.0
 LOOK_EVERY = 0.5
 
@@ -27,15 +27,15 @@ class Verdict:
     seed: int
     size: int
     nodes: int  # instances at the end
-    problem: str  # "" when every promise was kept
-    formed_at: float | None  # when all first were where they belong; None: they rightly wait
-    calm_at: float  # when the last trouble was over and the last instance had booted
+    problem: str  # "" if every invariant held
+    formed_at: float | None  # when all first reached their final phase; None: a correct wait
+    calm_at: float  # when the last fault had ended and the last instance had booted
     troubled: bool
     seconds: float
     hellos: int
     messages: int
     transcript: tuple[str, ...] = ()
-    repairs: tuple[str, ...] = ()  # codes of those that root has made
+    repairs: tuple[str, ...] = ()  # codes of root's repairs
 
 
 def run(
@@ -75,7 +75,7 @@ class _Run:
         self._troubles = Troubles(self.region, told.absent)
         self._watch = Watch(self.region, told.absent)
         self._tasks: list[asyncio.Task[None]] = []
-        self._lasting: list[asyncio.Task[None]] = []  # what goes on to the end
+        self._lasting: list[asyncio.Task[None]] = []  # tasks that run until the end
 
     async def whole(self) -> Verdict:
         """Boot the nodes, inject the faults, let the region settle, and check the result."""

@@ -9,17 +9,17 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from itertools import combinations
 
-CALM_AT = 45.0  # virtual seconds after which nothing goes wrong any more
-# What a node does on its way, as `SimRegion.moment` names it.
+CALM_AT = 45.0  # virtual seconds after which there are no more faults
+# The milestones of a node, as `SimRegion.moment` names them.
 MOMENTS = ("voted", "accepted", "decided", "lay", "start", "build", "configure", "trust")
 _AIMED = (
     *("cut both ways", "kill daemon", "crash node", "stop instance", "terminate and replace"),
     *("tag lost", "clock jumps"),
 )
-# Most rules need two or three founders to be broken; more of them cost with their square.
+# Most violations need only two or three founders; the cost grows with the square of their number.
 SIZES = (*(2,) * 24, *(3,) * 28, 4, 4, 4, 5, 5, 6, 7)
 BIG = 1000  # one seed in so many has sixteen founders
-# What an administrator and a growing group do meanwhile, in stories that are mixed.
+# Actions of an administrator and of a growing group, in mixed stories.
 DAY_TWO = ("launch", "launch", "leave", "lose disk", "terminate and replace", "crash node")
 DAY_TWO_UNTIL = 120.0  # virtual seconds; founding takes 20 to 90
 KINDS = (

@@ -62,7 +62,7 @@ NAME_CHANGES = Scenario(
     crashes=1,
     thrifty=True,
 )
-# What discovery must never do: take for terminated what EC2 only failed to list.
+# Discovery must never treat an instance as terminated only because EC2 failed to list it.
 ERROR_AS_EMPTY = replace(TWO_REPLACED, name="an error read as empty", lies=True, thrifty=True)
 
 QUICK = (

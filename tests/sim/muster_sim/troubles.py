@@ -11,7 +11,7 @@ from muster_sim.scenarios import CALM_AT, Trouble
 from muster_sim.world import LONGEST_LAG, SimNode, SimRegion
 
 _KINDS = {"EC2 fails": CloudErrorKind.UNREACHABLE, "EC2 throttles": CloudErrorKind.THROTTLED}
-_MISTAKEN = 0.6  # strength up to which a tag that was taken away comes back
+_MISTAKEN = 0.6  # strength up to which a removed tag is restored
 
 
 class Troubles:

@@ -240,7 +240,7 @@ class VotingCluster(FakeCluster):
         self._operations += 1
         return f"{name}:{self._operations}"
 
-    # --- what is seen, and what must never be -------------------------------------------------
+    # --- views and invariants -----------------------------------------------------------------
 
     def _check(self, rings):
         live = [r for r in rings if all(self.stack(one.host) is one for one in r)]

@@ -23,8 +23,8 @@ class Watch:
         self._first: FoundingDecision | None = None
         self._quorate: frozenset[str] = frozenset()  # members of the last quorate cluster
         self._quorate_uuid = ""
-        self.formed = False  # every living member says formed, everybody else waits to join
-        self.formed_at: float | None = None  # when that was so first
+        self.formed = False  # every live member reports formed; all others wait to join
+        self.formed_at: float | None = None  # when that was first true
 
     def look(self) -> None:
         """Raise ViolationError when there are two foundings or two clusters."""

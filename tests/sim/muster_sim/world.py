@@ -36,9 +36,9 @@ TOKEN = "mst1_AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8_Yw3NKW"
 
 
 BOOT = 10.0  # seconds from the start of an instance until its daemon runs
-LAUNCHES = 1_000_000.0  # what EC2's clock shows when a simulation begins
-LONGEST_LAG = 30.0  # seconds by which an answer of EC2 may be old
-REMEMBERED = LONGEST_LAG + STALE_AFTER  # seconds for which daemons may go by how things were
+LAUNCHES = 1_000_000.0  # EC2's clock at the start of a simulation
+LONGEST_LAG = 30.0  # maximum staleness of an EC2 response, in seconds
+REMEMBERED = LONGEST_LAG + STALE_AFTER  # seconds for which daemons may act on old data
 
 
 @dataclass
@@ -62,7 +62,7 @@ class SimNode(Permissions):
         self.launch_index = number - 1
         self.state = InstanceState.RUNNING
         self.tagged = True
-        self.tagged_since = float("-inf")  # when it was given back; launched with it: ever since
+        self.tagged_since = float("-inf")  # when it was restored; -inf if launched with it
         self.wall_ahead = 0.0  # seconds by which this node's wall clock is wrong
         self.chance = random.Random(f"{region.seed}/{number}")
         self.host = FakeHost(one.instance_id, one.name, one.address, region.cluster, self.chance)
@@ -79,7 +79,7 @@ class SimNode(Permissions):
         self.counts = Counts()
         self.read_at = -math.inf  # when this daemon last read EC2
         self.read_early = False
-        self.open_door = False  # this daemon has the token: it can call, and be called
+        self.open_door = False  # this daemon has the token, so it can make and accept calls
         self.talks: set[str] = set()  # what it sends by UDP now
         self.stays_off = False  # fenced while it was leaving: nobody starts it (ADR 27)
 
@@ -240,7 +240,7 @@ class SimNode(Permissions):
             self.region.foundings.learned(self, decided)
         self.region.saved(self)
 
-    # --- life ---------------------------------------------------------------------------------
+    # --- lifecycle ----------------------------------------------------------------------------
 
     def becomes(self, state: InstanceState | None = None, *, tagged: bool | None = None) -> None:
         """Change the instance's state in EC2."""
@@ -367,14 +367,14 @@ class SimRegion:
         self.moments: dict[str, asyncio.Future[SimNode]] = {}
         self.ended: list[asyncio.Task[None]] = []
         self.spec_changes: dict[str, object] = {}
-        self.full: set[str] = set()  # instances whose disk takes nothing more
-        self.broken: list[str] = []  # promises that were seen broken as it happened
+        self.full: set[str] = set()  # instances whose disk is full
+        self.broken: list[str] = []  # invariant violations, recorded as they happened
         self.recall: Callable[[Durable], Durable] = lambda durable: durable
         self.watch: Callable[[SimNode], Watch] = Watch
         self.ec2 = Ec2(self.now, self.chance)
         self.estate = Estate(self.chance, self.start)
         self.nodes: list[SimNode] = []
-        # When who was fenced, and whose daemons ran then.
+        # Each fence: its time, its target, and the daemons that ran then.
         self.fences: list[tuple[float, str, tuple[str, ...]]] = []
         self._at: dict[str, SimNode] = {}  # by address
         for at in created or [1000.0 + n for n in range(size)]:
@@ -436,7 +436,7 @@ class SimRegion:
         if self.ended:
             _, stuck = await asyncio.wait(self.ended, timeout=5.0)
             assert not stuck, f"{len(stuck)} daemons do not end when cancelled"
-        await asyncio.sleep(0.01)  # until what they had begun has ended too
+        await asyncio.sleep(0.01)  # until their pending work has ended too
 
     def fence(self, instance_id: str) -> None:
         """Stop an instance through EC2; it stays off until it is started."""

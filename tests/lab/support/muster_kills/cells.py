@@ -20,8 +20,8 @@ class Victim(StrEnum):
     """The target of the kill."""
 
     HELPER = "helper"  # SIGKILL
-    DAEMON = "daemon"  # SIGKILL of musterd; the helper goes on
-    NODE = "node"  # off the wire and dead, then booted with the disk it had
+    DAEMON = "daemon"  # SIGKILL of musterd; the helper continues
+    NODE = "node"  # disconnected and killed, then booted with its existing disk
 
 
 class Role(StrEnum):
@@ -29,7 +29,7 @@ class Role(StrEnum):
 
     CONDUCTOR = "conductor"
     FOLLOWER = "follower"
-    EVERYBODY = "all"  # every node, each as it comes to the point
+    EVERYBODY = "all"  # every node, each as it reaches the point
 
 
 @dataclass(frozen=True)
@@ -56,8 +56,8 @@ class Cell:
         return self.verb is Verb.SURVEY and self.role is not Role.EVERYBODY
 
 
-# The helper dies at every point. What is different when more dies with it is not the point within
-# the verb but what the node holds and who carries on, so one state of each kind is enough.
+# The helper is killed at every point. For larger kills, only the node's state and who takes over
+# matter, not the point within the verb, so one state of each kind is enough.
 _ALL = (Role.EVERYBODY,)
 _DAEMONS = {
     "prepare:middle-files": _ALL,

@@ -11,7 +11,7 @@ CONF = "/etc/corosync/corosync.conf"
 SHARED = (CONF, "/etc/corosync/authkey", "/etc/pacemaker/authkey")
 """Files that must be identical on every node."""
 
-# Whatever muster writes on a node, its own record and a built configuration included.
+# Everything that muster writes on a node, including its own record and a built configuration.
 _WRITTEN = (
     *SHARED,
     *("/etc/hosts", "/root/.aws/config", "/var/lib/musterd/record.json"),

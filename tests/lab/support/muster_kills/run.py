@@ -76,7 +76,7 @@ def run_the_gauntlet(lab: Lab, name: str) -> Run:
         AssertionError: a check failed, or a point was not reached.
     """
     orders = {point: "kill" for points in FOUNDING.values() for point in points}
-    # Killed once it has pushed, `configure` is not asked for again: the cluster shows it.
+    # If killed after its push, `configure` is not requested again: the cluster shows the result.
     del orders["configure:after"]
     begun = time.monotonic()
     with _nodes(lab, name, orders, stock=True, address=True) as nodes:
@@ -163,7 +163,7 @@ class _Execution:
                     self._signal(node, process, "CONT")
                     continue
                 known = now["cluster"]["uuid"]
-                if self._cell.verb in CONDUCTED:  # nobody else comes there, unless it conducts then
+                if self._cell.verb in CONDUCTED:  # only a conductor reaches it
                     self._disarm(reporting)
                     reporting.clear()
                 self._strike(node, process)
