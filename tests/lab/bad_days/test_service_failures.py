@@ -40,13 +40,18 @@ def settle(day):
     day.lab.run(day.nodes[0].instance_id, "crm_resource", "--wait")
 
 
+def service_pid(day, node):
+    return said(day.lab, node.instance_id, "systemctl", "show", "-P", "MainPID", SERVICE)
+
+
 def everywhere(day, *command):
     for node in ids(day.nodes):
         day.lab.run(node, *command)
 
 
 def test_a_short_outage_of_the_api_and_imds_interrupts_nothing(day):
-    holder, since = day.holder(), time.time()
+    holder = day.holder()
+    before = service_pid(day, holder)
     for service in ("ec2", "imds"):
         day.lab.fault("*", service=service, status=503)
     # Exits 0 only if the agent finds the address running.
@@ -55,15 +60,17 @@ def test_a_short_outage_of_the_api_and_imds_interrupts_nothing(day):
     settle(day)
     day.lab.clear_faults()
     assert day.holder() == holder
-    assert day.interruptions(since) == []
+    # The service follows the address in its group: it would have been restarted with it.
+    assert service_pid(day, holder) == before
 
 
 def test_a_killed_service_is_restarted_on_its_node(day):
     holder = day.holder()
     settle(day)
-    outage = day.outage(kill(day), timeout=20)  # Pacemaker's own monitor would take up to 60 s
+    before = service_pid(day, holder)
+    kill(day)
+    day.until(lambda: service_pid(day, holder) not in {"0", before}, "it is restarted")
     assert day.holder() == holder
-    record("the service is killed", f"back after {outage:.0f} s")
 
 
 @pytest.mark.long

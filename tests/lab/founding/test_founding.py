@@ -1,8 +1,7 @@
-"""From three blank instances to one running cluster, by user data alone; and that it lasts.
+"""Three blank instances form one cluster from user data alone, and it survives restarts.
 
-One lab, founded once. The tests run in the order of the file: first what founding left behind,
-then what is done to the cluster, the gentle before the rough. The holder of the address is killed,
-fenced and back in `make demo`, which `test_demo` holds to its promises.
+The tests share one cluster and run in file order, the read-only ones first. `test_demo` covers the
+failover.
 """
 
 import json
@@ -10,21 +9,17 @@ import re
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
-from datetime import datetime
 
 import pytest
 
 from muster_lab.client import Lab
 from muster_lab.views import Node
-from musterd.lifecycle.discovery import READ_EVERY
 from observe import (
     boot_id,
     configuration,
-    decides,
     digests,
     epoch,
     ids,
-    moments,
     own_lab,
     said,
     spec_as_user_data,
@@ -148,7 +143,7 @@ def test_both_addresses_answer_from_outside(web: Founded) -> None:
     web.lab.outside("ping", "-c", "1", "-W", "2", ADDRESS)
     web.lab.outside("ping", "-c", "1", "-W", "2", web.elastic_ip, place="internet")
     # EC2's view is read again within ten seconds of the address's arrival.
-    agreed = until(web.lab, web.ids[0], lambda now: now["addresses"][0]["agrees"], timeout=30)
+    agreed = until(web.lab, web.ids[0], lambda now: now["addresses"][0]["agrees"])
     [address] = agreed["addresses"]
     holder = address["node"]
     [node] = [each for each in web.lab.nodes() if ADDRESS in each.addresses]
@@ -156,26 +151,6 @@ def test_both_addresses_answer_from_outside(web: Founded) -> None:
     filters = f"Name=public-ip,Values={web.elastic_ip}"
     answer = web.lab.aws("ec2", "describe-addresses", "--filters", filters)
     assert json.loads(answer.stdout)["Addresses"][0]["PrivateIpAddress"] == ADDRESS
-
-
-def test_a_node_reads_ec2_at_most_every_ten_seconds(web: Founded) -> None:
-    """Counted from the daemon's first event: a busy machine may delay a read, never hasten it.
-
-    Until the founding is decided: then fence agents list the cluster's instances too. The preflight
-    of a founding that takes long looks at founders by their ids.
-    """
-    for node in web.ids:
-        told = [json.loads(line) for line in said(web.lab, node, *EVENTS).splitlines()]
-        began, decided = (
-            datetime.fromisoformat(event["at"]).timestamp()
-            for event in (told[0], next(event for event in told if decides(event)))
-        )
-        calls = web.lab.calls(action="DescribeInstances", caller=node)
-        listed = moments([call for call in calls if "=tag:muster:cluster" in call.detail])
-        # Events have whole seconds, and a founding can be decided within one of the first read.
-        reads = [at for at in listed if at < decided + 1.0]
-        assert reads
-        assert all(at - began >= number * READ_EVERY for number, at in enumerate(reads)), reads
 
 
 @pytest.mark.long

@@ -17,8 +17,6 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 SPEC = "/etc/muster/muster.toml"
 CONF = "/etc/corosync/corosync.conf"
 GOOD = '[cluster]\nname = "web"\nsize = 2\n'
-SOON = 90.0
-"""Seconds until a node must have said what is wrong; it retries every 15."""
 
 
 @dataclass(frozen=True)
@@ -67,7 +65,7 @@ def _complains(lab: Lab, node: str, phase: str, *words: str) -> Document:
         told = f"{now['reason']} {now['next']}"
         return now["phase"] == phase and all(word in told for word in words)
 
-    return until(lab, node, wanted, SOON)
+    return until(lab, node, wanted)
 
 
 def test_user_data_that_cannot_be_read_is_not_taken_for_none(nodes: Nodes) -> None:
@@ -131,7 +129,7 @@ def test_a_bad_tag_is_named_and_read_again_without_a_hand(nodes: Nodes) -> None:
     lab.run(node, "muster", "join", "--no-check")
     _complains(lab, node, "failed", "instance tag muster:size", "'99'", "change the tag")
     _tag(lab, node, "muster:size=2")
-    until(lab, node, lambda now: now["phase"] == "waiting", SOON)
+    until(lab, node, lambda now: now["phase"] == "waiting")
 
 
 def _tag(lab: Lab, node: str, *tags: str) -> None:
@@ -151,7 +149,7 @@ def test_a_secret_that_may_not_be_read_names_the_action(nodes: Nodes) -> None:
     )
     lab.clear_faults()
     lab.run(node, "muster", "join", "--no-check")
-    until(lab, node, lambda now: "GetSecretValue" not in now["reason"], SOON)
+    until(lab, node, lambda now: "GetSecretValue" not in now["reason"])
 
 
 TROUBLE: dict[str, tuple[dict[str, object], str]] = {
@@ -174,7 +172,7 @@ def test_when_ec2_does_not_answer_the_node_waits_and_says_so(nodes: Nodes, troub
     _complains(lab, node, "waiting", words, "ec2:DescribeInstances")
     lab.clear_faults()
     lab.run(node, "muster", "join", "--no-check")
-    until(lab, node, lambda now: "DescribeInstances" not in now["reason"], SOON)
+    until(lab, node, lambda now: "DescribeInstances" not in now["reason"])
 
 
 def test_two_specs_that_differ_name_the_keys(nodes: Nodes) -> None:

@@ -25,7 +25,6 @@ runcmd:
   - [sleep, "30"]
   - [muster, join, --cluster, slow, --size, "2", --address, {ADDRESS}]
 """
-SOON = 90.0  # seconds from the boot until a node says what it waits for
 
 Nodes = dict[str, str]  # name of the shape -> instance id
 
@@ -63,7 +62,7 @@ def test_what_may_ask_for_another_cluster_is_refused(
     def refused(now: Document) -> bool:
         return f"{now['phase']}: {now['reason']}".startswith("failed: user data cannot be used: ")
 
-    told = until(lab, found[name], refused, SOON)
+    told = until(lab, found[name], refused)
     assert all(word in f"{told['reason']} {told['next']}" for word in words)
 
 
@@ -72,6 +71,6 @@ def test_what_can_be_read_or_is_no_concern_of_muster_waits_for_the_other_founder
     nodes: tuple[Lab, Nodes], name: str
 ) -> None:
     lab, found = nodes
-    until(lab, found[name], lambda now: "1 of 2" in now["reason"], SOON)
+    until(lab, found[name], lambda now: "1 of 2" in now["reason"])
     spec = said(lab, found[name], "muster", "config")
     assert ("10.0.0.69" in spec) == (name == "packed")

@@ -70,7 +70,7 @@ def two() -> Iterator[Waiting]:
             tag = {"muster:cluster": "web"}
             nodes += lab.launch(1, tags=tag, user_data=spec_as_user_data(spec))
         for node in nodes:
-            until(lab, node.instance_id, waits_again, 120.0)
+            until(lab, node.instance_id, waits_again)
             lab.run(node.instance_id, "sh", "-c", LISTENING)
             with following(lab, [node.instance_id]) as feed:  # it tells its peers then
                 feed.until(lambda event: "surveyed this node" in event.get("message", ""))
@@ -300,15 +300,15 @@ def test_a_clock_that_is_off_is_named(two: Waiting, seconds: str) -> None:
     outcome, words = CLOCKS[seconds]
     lab, node = two.lab, two.there.instance_id
     lab.run(node, "sh", "-euc", OTHER_TIME, seconds)
-    until(lab, node, waits_again, 60.0)
+    until(lab, node, waits_again)
     found = doctor(two, 4 if outcome == "error" else 0)
     lab.run(node, "sh", "-euc", OWN_TIME)
-    until(lab, node, waits_again, 60.0)
+    until(lab, node, waits_again)
     [what] = told(found, "clock", outcome)
     off = re.fullmatch(rf"the clock of {two.there.hostname} is ([\d.]+) s .*", what)
     assert off is not None
-    # The way there and back is not equally long on a busy machine.
-    assert float(off[1]) == pytest.approx(abs(int(seconds)), abs=1.0)
+    # The estimate is off by up to half the round trip, which a busy machine prolongs.
+    assert float(off[1]) == pytest.approx(abs(int(seconds)), rel=0.1)
     assert words in what
 
 

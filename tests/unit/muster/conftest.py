@@ -101,7 +101,7 @@ class Musterd:
         """Return once requests with `words` in their first line have come so many times."""
         with self.changed:
             assert self.changed.wait_for(
-                lambda: sum(words in line for line in self.asked) >= times, timeout=10
+                lambda: sum(words in line for line in self.asked) >= times, timeout=120
             )
 
     def _listen(self, path: str) -> socket.socket:

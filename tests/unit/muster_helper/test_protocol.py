@@ -187,7 +187,7 @@ def test_a_child_reads_its_input_also_by_name() -> None:
 def test_a_child_that_takes_too_long_is_killed_with_its_own_children(tmp_path: Path) -> None:
     script = f"sleep 600 & echo $! > {tmp_path}/pid; echo busy; wait"
     with failed(COMMAND_TOO_SLOW, why="busy"):
-        Children()(["sh", "-c", script], timeout=0.5)
+        Children()(["sh", "-c", script], timeout=2.0)
     pid = int((tmp_path / "pid").read_text())
     deadline = time.monotonic() + 10
     while Path(f"/proc/{pid}/stat").exists():

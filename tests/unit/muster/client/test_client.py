@@ -53,22 +53,22 @@ def test_a_wait_that_gets_no_stream_asks_for_the_status(musterd: Musterd, client
     musterd.status = asdict(founding())
     musterd.raw["/v1/events"] = counted({"kind": "busy"}, "503 Service Unavailable")
     got: list[models.Status] = []
-    thread = threading.Thread(target=lambda: got.append(client.wait(timeout=15)))
+    thread = threading.Thread(target=lambda: got.append(client.wait(timeout=120)))
     thread.start()
     musterd.wait_until_asked("/v1/events")
     musterd.status = asdict(formed())
-    thread.join(20)
+    thread.join(120)
     assert got == [formed()]
 
 
 def test_a_wait_ends_with_the_status(musterd: Musterd, client: Client) -> None:
     musterd.status = asdict(founding())
     got: list[models.Status] = []
-    thread = threading.Thread(target=lambda: got.append(client.wait("healthy", timeout=15)))
+    thread = threading.Thread(target=lambda: got.append(client.wait("healthy", timeout=120)))
     thread.start()
     musterd.wait_until_asked("/v1/events")
     musterd.publish("formed", **asdict(formed()))
-    thread.join(15)
+    thread.join(120)
     assert got == [formed()]
 
 

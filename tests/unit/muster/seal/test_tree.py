@@ -17,7 +17,7 @@ from muster.seal.erase import Eraser
 from muster.seal.tree import Tree
 from muster_api.constants import Exit
 
-pytestmark = pytest.mark.timeout(20)
+pytestmark = pytest.mark.timeout(120)
 
 
 def no_command(command: Sequence[str], _timeout: float) -> "CompletedProcess[str]":

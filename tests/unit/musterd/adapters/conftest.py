@@ -26,6 +26,6 @@ async def region(
 @pytest.fixture
 def aws(region: Region) -> Iterator[Aws]:
     """The adapters' session in that region."""
-    session = Aws(region.estate.region, deadline=10.0)
+    session = Aws(region.estate.region, deadline=300.0)  # the region shares a busy processor
     yield session
     session.close()

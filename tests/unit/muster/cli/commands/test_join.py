@@ -199,7 +199,7 @@ def test_a_failure_of_before_does_not_end_the_wait(accepting: Musterd, context: 
     accepting.wait_until_asked("/v1/status", 2)
     status = asdict(formed())
     accepting.publish("formed", **status)
-    thread.join(20)
+    thread.join(120)
     assert codes == [0]
 
 

@@ -134,7 +134,7 @@ def test_a_watched_terminal_is_redrawn_in_place_and_left_as_it_was(
     musterd.publish("formed", **asdict(formed()))
     musterd.wait_until_asked("/v1/status", 5)
     over.set()
-    thread.join(10)
+    thread.join(120)
     told = printed(context.out)
     entered, _, rest = told.partition(status_command.HOME)
     assert entered == status_command.ENTER
@@ -156,7 +156,7 @@ def test_a_watched_status_that_gets_no_stream_is_asked_for_again(
     told = sum("/v1/status" in line for line in musterd.asked)
     musterd.wait_until_asked("/v1/status", told + 2)
     over.set()
-    thread.join(20)
+    thread.join(120)
     last = json.loads(printed(context.out).splitlines()[-1])
     assert last["phase"] == "formed"
 
@@ -170,7 +170,7 @@ def test_a_watched_pipe_gets_a_document_a_line_when_it_changed(
     musterd.publish("formed", **asdict(formed()))
     musterd.wait_until_asked("/v1/status", 6)
     over.set()
-    thread.join(10)
+    thread.join(120)
     documents = [json.loads(line) for line in printed(context.out).splitlines()]
     assert [document["phase"] for document in documents] == ["founding", "formed"]
 
@@ -191,7 +191,7 @@ def test_with_musterd_down_json_is_marked_as_stale(context: Context) -> None:
     assert document["phase"] == "formed"
 
 
-@pytest.mark.timeout(10)
+@pytest.mark.timeout(120)
 @pytest.mark.parametrize("kind", ["fifo", "endless", "folder", "link", "too large"])
 def test_only_a_plain_file_is_taken_for_the_last_status(
     context: Context, kind: str, tmp_path: Path

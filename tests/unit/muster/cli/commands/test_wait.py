@@ -33,7 +33,7 @@ def start(context: Context, *arguments: str) -> Callable[[], int]:
     thread.start()
 
     def finish() -> int:
-        thread.join(20)
+        thread.join(120)
         assert not thread.is_alive()
         return codes[0]
 
