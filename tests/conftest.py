@@ -1,13 +1,28 @@
-"""What tests in several folders share."""
+"""Settings and fixtures for all tests."""
 
+import gc
 import os
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 import structlog
+from hypothesis import HealthCheck, settings
 
 ROOT = Path(__file__).parents[1]
+
+# A commit passes or fails on every machine alike. For new examples: --hypothesis-profile=random.
+settings.register_profile("random", deadline=None, suppress_health_check=[HealthCheck.too_slow])
+settings.register_profile("repeatable", settings.get_profile("random"), derandomize=True)
+settings.load_profile("repeatable")
+
+# With thousands of tests loaded, the default collections take a quarter of the run.
+gc.set_threshold(50_000, 20, 20)
+
+
+def pytest_collection_finish() -> None:
+    """Exclude the test modules and their libraries from garbage collection."""
+    gc.freeze()
 
 
 @pytest.fixture
