@@ -207,7 +207,7 @@ def _shown_soon(address: Address) -> bool | None:
                     break
                 time.sleep(_AGAIN)
     except AgentError as failed:
-        print(f"EC2 could not be asked for {address.ip}: {failed.sentence}", file=sys.stderr)
+        print(f"cannot query EC2 for {address.ip}: {failed.sentence}", file=sys.stderr)
         return None
     return shown
 

@@ -198,7 +198,7 @@ def _parsed(text: bytes) -> ElementTree.Element:
         # The response comes from AWS over TLS, and the node trusts AWS for its address anyway.
         root = ElementTree.fromstring(text)  # noqa: S314
     except ElementTree.ParseError as wrong:
-        raise ValueError(f"no answer of EC2: {wrong}") from None
+        raise ValueError(f"no response from EC2: {wrong}") from None
     for element in root.iter():
         element.tag = element.tag.rpartition("}")[2]
     return root

@@ -52,7 +52,7 @@ PARAMETERS = (
     _Parameter("filter", "string", "", "Filter of the list action, as NAME=VALUE"),
     _Parameter("skip_os_shutdown", "boolean", "true", "Do not wait for the operating system"),
     _Parameter("power_timeout", "second", "60", "Seconds for the instance to stop or start"),
-    _Parameter("api_timeout", "second", "12", "Seconds without an answer of EC2 before failing"),
+    _Parameter("api_timeout", "second", "12", "Seconds without a response from EC2 before failing"),
     _Parameter("delay", "second", "0", "Seconds to wait before off or reboot"),
     _Parameter("separator", "string", ",", "Separator in the output of the list action", "C"),
 )

@@ -55,7 +55,7 @@ def eventbridge(event: Event, to: str) -> None:
     kind = {"content-type": "application/x-amz-json-1.1", "x-amz-target": "AWSEvents.PutEvents"}
     answer = to_aws("events", region, json.dumps({"Entries": [entry]}).encode(), kind)
     if json.loads(answer or b"{}").get("FailedEntryCount"):
-        raise OSError(f"EventBridge did not take it: {answer.decode(errors='replace')}")
+        raise OSError(f"EventBridge rejected it: {answer.decode(errors='replace')}")
 
 
 def to_aws(service: str, region: str, body: bytes, headers: Mapping[str, str] = _FORM) -> bytes:

@@ -85,7 +85,7 @@ def serve(caller: Caller, paths: Paths, *, more: bool = False) -> int:
                 result = request.perform(host)
         caller.answer({"ok": True, "result": result, "more": more})
     except CallerGone:
-        print(f"{told}: the caller left; stopped between two steps", file=sys.stderr)
+        print(f"{told}: the caller disconnected; stopped between two steps", file=sys.stderr)
         return 1
     except MusterError as failed:
         refused = isinstance(failed, HelperError) and failed.refused
@@ -127,7 +127,7 @@ def _fail(caller: Caller, told: str, problem: Problem, *, refused: bool) -> int:
     try:
         caller.answer(answer)
     except CallerGone:
-        print("the caller left before the answer", file=sys.stderr)
+        print("the caller disconnected before the response", file=sys.stderr)
     print(f"{told}: {problem.sentence}", file=sys.stderr)
     return 1
 

@@ -45,7 +45,7 @@ async def test_a_certificate_that_peers_refuse_is_made_again(
     port = await open_port()
     caller = await make_caller(port.listener.port)
     await caller._tls.renew(time.time() + days * DAY)
-    with pytest.raises(PeerError, match="it does not accept our certificate"):
+    with pytest.raises(PeerError, match="it rejects our certificate"):
         await caller.hello(SERVER, "127.0.0.1", hello_of(CALLER))
     await caller.hello(SERVER, "127.0.0.1", hello_of(CALLER))
 

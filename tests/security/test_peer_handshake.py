@@ -88,7 +88,7 @@ async def test_without_certificate_nothing_is_reached(
     with pytest.raises(aiohttp.ClientError):
         await post(port, context)
     assert port.door.asked == 0
-    assert port.refusals.logged == [handshake_failed("it showed no certificate")]
+    assert port.refusals.logged == [handshake_failed("it presented no certificate")]
     assert [record for record in caplog.records if record.levelno >= logging.WARNING] == []
 
 
@@ -140,7 +140,7 @@ async def test_a_node_that_does_not_know_the_others_authority_doubts_its_own_tok
 
     assert port.doubts == []
     await asyncio.to_thread(call_and_say_why)
-    rejected = "it does not accept our certificate: it has another token, or is of another cluster"
+    rejected = "it rejects our certificate: wrong token or cluster"
     await logged(port, handshake_failed(rejected))
     assert len(port.doubts) == 1
 
@@ -153,7 +153,7 @@ async def test_a_foreign_leaf_is_refused_though_it_trusts_us(open_port: "OpenPor
     with pytest.raises(aiohttp.ClientError):
         await post(port, client_context(certificates.authority(TOKEN, "db"), foreign))
     assert port.door.asked == 0
-    strange = "its certificate was made with another token, or for another cluster"
+    strange = "its certificate was issued from another token, or for another cluster"
     assert port.refusals.logged[0] == handshake_failed(strange)
     assert len(port.doubts) == 1
 

@@ -111,7 +111,7 @@ async def test_an_answer_that_comes_too_late_leaves_its_connection_to_the_next_c
 
     monkeypatch.setattr(port.door, "hello", slowly)
     caller, count = await make_caller(port.listener.port), handshakes(port, monkeypatch)
-    with pytest.raises(PeerError, match="no answer within 4 s"):
+    with pytest.raises(PeerError, match="no response within 4 s"):
         await greet(port, caller)
     (late,) = caller._connections._under_way
     go_on.set()
@@ -137,7 +137,7 @@ async def test_a_greeting_whose_handshake_takes_too_long_is_never_sent(
 
     monkeypatch.setattr(site, "_connect", slowly)
     caller, count = await make_caller(port.listener.port), handshakes(port, monkeypatch)
-    with pytest.raises(PeerError, match="no answer within 4 s"):
+    with pytest.raises(PeerError, match="no response within 4 s"):
         await greet(port, caller)
     (late,) = caller._connections._under_way
     go_on.set()

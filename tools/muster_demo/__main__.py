@@ -31,7 +31,7 @@ def main() -> int:
     """Run the demo; the lab stays up, whatever happens."""
     parser = argparse.ArgumentParser(
         prog="demo",
-        description="Three nodes around a fake AWS region found a fenced cluster; one is killed.",
+        description="Three nodes form a fenced cluster around a fake EC2; then one is killed.",
     )
     parser.add_argument("--name", default="demo", help="which lab (default: demo)")
     parser.add_argument("--deb", type=Path, help="package (default: newest dist/muster_*.deb)")
@@ -46,7 +46,7 @@ def main() -> int:
         return 1
     except KeyboardInterrupt:
         print()
-        screen.failed("interrupted; what was started is still there")
+        screen.failed("interrupted; the lab is still running")
         _hint(lab, screen)
         return 130
     _hint(lab, screen)
@@ -81,7 +81,9 @@ def _launch(lab: Lab, screen: Screen, package: Path) -> str:
     )
     for each in launched:
         screen.line(f"{each.instance_id}  {each.hostname}  {each.address}  {each.zone}")
-    screen.line(f"user data wants {PRIVATE}, {elastic} and a web page that names its node")
+    screen.line(
+        f"the user data asks for {PRIVATE}, {elastic} and a web page that shows the node's name"
+    )
     return elastic
 
 
@@ -102,7 +104,7 @@ def _browse(lab: Lab, screen: Screen, node: str) -> None:
 
 def _found(lab: Lab, screen: Screen) -> None:
     """Show the founding as the first node tells it, then the status."""
-    screen.heading("2  They found the cluster; nobody logs in (this only watches)")
+    screen.heading("2  They form the cluster, with nobody logged in (this command only watches)")
     _browse(lab, screen, "1")
     screen.command("muster wait --for healthy --progress")
     words = ["muster", "wait", "--for", "healthy", "--progress", "--timeout", str(FORMED)]
@@ -111,9 +113,9 @@ def _found(lab: Lab, screen: Screen) -> None:
         raise BrokenPromiseError(f"the cluster is not healthy: `muster wait` ended with {code}")
     formed = [each for each in events(lab, "1") if each["phase"] == "formed"]
     if not formed:
-        raise BrokenPromiseError("`muster events` knows of no founding")
+        raise BrokenPromiseError("`muster events` reports no founding")
     screen.line(f"formed {formed[0]['seconds']:.1f} s after musterd started on node 1")
-    screen.heading("3  What any node says of it")
+    screen.heading("3  The status, on any node")
     screen.command("muster status")
     sys.stdout.flush()
     subprocess.call(lab.node_command("2", [*screen.environment, "muster", "status"]))
@@ -138,7 +140,7 @@ def _watched(command: list[str]) -> int:
 
 def _reach(lab: Lab, screen: Screen, elastic: str) -> str:
     """Visit the address from outside; return the name of the node that answered."""
-    screen.heading("4  The address, from hosts that are no members")
+    screen.heading("4  The addresses, from hosts outside the cluster")
     found = {}
     for place, host, address in (
         ("bastion", "10.0.0.250 in the VPC", PRIVATE),
@@ -155,7 +157,7 @@ def _reach(lab: Lab, screen: Screen, elastic: str) -> str:
 
 def _crash(lab: Lab, screen: Screen, holder: str, elastic: str) -> None:
     """Kill the holder; hold everything that follows against what was promised."""
-    screen.heading(f"5  Kill {holder}, which answers at the address")
+    screen.heading(f"5  Kill {holder}, which holds the addresses")
     survivor = next(each.hostname for each in lab.nodes() if each.hostname != holder)
     _browse(lab, screen, survivor)
     screen.command(f"tests/lab/lab --name {lab.layout.name} kill {holder}")
@@ -188,11 +190,11 @@ def _hint(lab: Lab, screen: Screen) -> None:
     _browse(lab, screen, "1")
     for words, what in (
         ("run 1 bash", "a shell on node 1: muster status, muster events, pcs status, ..."),
-        ("list", "the instances and what EC2 says of them"),
-        ("outside bash", "a shell in the VPC on a host that is no member"),
+        ("list", "the instances and their EC2 states"),
+        ("outside bash", "a shell on a host in the VPC, outside the cluster"),
         ("aws ec2 describe-instances", "the region, as its administrator"),
         ("kill 1", "another crash; also: freeze, partition, terminate, fault"),
-        ("down", "remove it all; only the cached image stays (down --purge: that too)"),
+        ("down", "remove the lab; the cached image stays (down --purge removes it too)"),
     ):
         screen.line(f"{path} --name {name} {words:27} {what}")
 

@@ -73,7 +73,7 @@ def watch(lab: Lab, screen: Screen, victim: str, survivor: str, elastic: str) ->
         stack.callback(over.set)
         lab.kill(victim)
         killed = time.monotonic()
-        screen.at(0.0, f"{victim} is dead: off the wire, then without power; EC2 says running")
+        screen.at(0.0, f"{victim} is disconnected and powered off; EC2 still reports it running")
         _start(_states(lab, victim, over), news, "ec2")
         _start(_history(lab, survivor, victim, over), news, "fence")
         return _follow(screen, news, killed, victim, {PRIVATE, elastic})

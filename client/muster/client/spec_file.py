@@ -46,7 +46,7 @@ def contradictions(existing: Table, asked: Table) -> list[str]:
             if theirs.get(key) != value:
                 present = json.dumps(theirs[key]) if key in theirs else "not set"
                 found.append(
-                    f"cluster.{key} is {present} in the file; asked for {json.dumps(value)}"
+                    f"cluster.{key} is {present} in the file, but {json.dumps(value)} was requested"
                 )
     addresses, asked_for = existing.get("address"), asked.get("address")
     if isinstance(asked_for, list):

@@ -45,7 +45,7 @@ def output(
         )
     except (OSError, subprocess.TimeoutExpired) as error:
         late = isinstance(error, subprocess.TimeoutExpired)
-        why = f"no answer within {seconds:.0f} s" if late else str(error)
+        why = f"no response within {seconds:.0f} s" if late else str(error)
         raise ClientError(f"`{line}` failed", why=why, fix=f"sudo {line}") from error
     if done.returncode not in codes:
         why = done.stderr.decode("utf-8", "replace").strip()[-500:]

@@ -118,7 +118,10 @@ def _state(report: Report) -> Iterable[str]:
     else:
         yield f"<p><strong>{_safe(words)}</strong></p>"
     if report.down:
-        yield f"<p>musterd does not answer: {_safe(report.down)}. This is what it wrote last.</p>"
+        yield (
+            f"<p>musterd does not answer: {_safe(report.down)}. This is its last written"
+            " status.</p>"
+        )
     if text(status, "next") and not rows(status, "findings"):  # otherwise the findings show it
         yield f"<p>{_fix(text(status, 'next'))}</p>"
     yield "</div>"

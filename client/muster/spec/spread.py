@@ -110,7 +110,7 @@ def _unless_secret(content: bytes) -> None:
     if "token" in toml_text.section(tables, "secret"):
         raise ClientError(
             "muster.toml has the cluster's token in it",
-            why="it would stand in Pacemaker's configuration, which group haclient can read",
+            why="it would be stored in Pacemaker's configuration, which group haclient can read",
             fix='move the token into a file: [secret] source = "file"',
         )
 
@@ -143,8 +143,8 @@ def _wait(nodes: set[str], seen: str, new: str) -> None:
         others = sorted(name for name, value in held.items() if value not in {seen, new})
         if others:
             raise SpecConflictError(
-                f"{', '.join(others)} has another muster.toml than this node had",
-                why="somebody has changed it there; no member has taken the new one",
+                f"the muster.toml of {', '.join(others)} differs from this node's previous one",
+                why="it was changed there concurrently; no member has loaded the new one",
                 fix="make the files identical, then run this command again",
             )
         late = sorted(name for name in nodes if held.get(name) != new)

@@ -73,7 +73,7 @@ def withdraw(host: Host, params: WithdrawParams) -> Done:
     host.reach("withdraw:middle")
     for path in (host.paths.corosync_key, host.paths.pacemaker_key):
         atomic_files.remove(path)
-    return Done((*done, "the files of an admission that was cut off are gone"))
+    return Done((*done, "the files of an interrupted admission are removed"))
 
 
 def _stop_serving(found: Snapshot, identity: Identity) -> Iterator[str]:

@@ -41,7 +41,7 @@ def caller_of(request: web.Request) -> Caller:
     """Return the process on the other end of a unix socket."""
     transport = request.transport
     if transport is None:
-        raise ConnectionResetError("the caller has gone")
+        raise ConnectionResetError("the caller has disconnected")
     return credentials(transport.get_extra_info("socket"))
 
 
@@ -59,7 +59,7 @@ async def admit(request: web.Request, door: PeerDoor) -> str:
     """
     transport = request.transport
     if transport is None:
-        raise ConnectionResetError("the peer has gone")
+        raise ConnectionResetError("the peer has disconnected")
     certificate = transport.get_extra_info("peercert") or {}
     peer = cluster_token.peer_id(certificate.get("subjectAltName", ()), door.cluster_name())
     address = (transport.get_extra_info("peername") or ("an unknown address",))[0]

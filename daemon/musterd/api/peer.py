@@ -115,7 +115,7 @@ async def _status(request: web.Request) -> web.Response:
     door = request.app[_DOOR]
     peer, envelope = await _read(request, "status")
     if envelope.body:
-        raise ValueError("the body of a question for the status must be empty")
+        raise ValueError("the body of a status request must be empty")
     status = peer_sizes.for_peer(door.status())
     return _answer(door, peer, envelope, peer_protocol.status_body(status))
 
@@ -139,7 +139,7 @@ async def _message(request: web.Request) -> web.Response:
     peer, envelope = await _read(request, "message")
     message = peer_protocol.read_message(envelope.body)
     if message.term != envelope.term:
-        raise ValueError("envelope and message are of different terms")
+        raise ValueError("the envelope and the message have different terms")
     if door.formed():
         return problem_response(409, ALREADY_FORMED(), "formed")
     await door.receive(peer, message)
@@ -166,5 +166,5 @@ async def _read(request: web.Request, kind: Kind) -> tuple[str, Envelope]:
     envelope = peer_protocol.decode(content)
     check_envelope(envelope, peer, door)
     if envelope.type != kind:
-        raise ValueError(f"a {envelope.type} was sent where a {kind} belongs")
+        raise ValueError(f"expected a {kind}, received a {envelope.type}")
     return peer, envelope

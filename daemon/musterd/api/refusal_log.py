@@ -18,9 +18,8 @@ _SHOWN = 300  # characters
 # OpenSSL's error reason -> a sentence.
 _HANDSHAKES = {
     "HTTP_REQUEST": "it speaks plain HTTP",
-    "PEER_DID_NOT_RETURN_A_CERTIFICATE": "it showed no certificate",
-    "TLSV1_ALERT_UNKNOWN_CA": "it does not accept our certificate: it has another token, or is of"
-    " another cluster",
+    "PEER_DID_NOT_RETURN_A_CERTIFICATE": "it presented no certificate",
+    "TLSV1_ALERT_UNKNOWN_CA": "it rejects our certificate: wrong token or cluster",
     "UNSUPPORTED_PROTOCOL": "it does not speak TLS 1.3",
     "WRONG_VERSION_NUMBER": "it does not speak TLS",
 }
@@ -72,7 +71,7 @@ class Refusals:
         if isinstance(error, ssl.SSLCertVerificationError):
             why = f"its certificate is not accepted: {error.verify_message}"
             if error.verify_code in cluster_token.UNKNOWN_AUTHORITY:
-                why = "its certificate was made with another token, or for another cluster"
+                why = "its certificate was issued from another token, or for another cluster"
         self.log(messages.HANDSHAKE_FAILED(address=call.address, why=why))
 
     def unfinished(self, address: str) -> None:

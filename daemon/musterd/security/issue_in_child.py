@@ -67,7 +67,7 @@ async def mint(
         async with asyncio.timeout(_TIMEOUT):
             made, complaint = await child.communicate(json.dumps(order).encode("ascii"))
     except TimeoutError as error:
-        raise _failed(f"no answer within {_TIMEOUT:.0f} s") from error
+        raise _failed(f"no response within {_TIMEOUT:.0f} s") from error
     finally:
         if child.returncode is None:
             child.kill()

@@ -21,7 +21,7 @@ _LEAVING = {InstanceState.SHUTTING_DOWN, InstanceState.TERMINATED}
 def spec_of(state: NodeState) -> Spec:
     """Return the spec; only called once there is one."""
     if state.settings is None:
-        raise ValueError("the spec is asked for before it was read")
+        raise ValueError("the spec is needed before it was read")
     return state.settings.spec
 
 

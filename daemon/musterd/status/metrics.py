@@ -70,7 +70,7 @@ def _of_node(status: Status, term: int) -> Iterable[Family]:
         "node": status.self.name,
         "instance_id": status.self.instance_id,
     }
-    yield _gauge("muster_info", "Who answers; always 1.", [(about, 1)])
+    yield _gauge("muster_info", "Version and identity of this musterd; always 1.", [(about, 1)])
     yield _gauge(
         "muster_phase",
         "Whether this node is in the phase; exactly one is 1.",
@@ -92,13 +92,13 @@ def _of_node(status: Status, term: int) -> Iterable[Family]:
         counted[Severity(finding.severity)] += 1
     yield _gauge(
         "muster_findings",
-        "Findings that a person should look at.",
+        "Findings that need attention.",
         [({"severity": severity}, count) for severity, count in counted.items()],
     )
     present = sorted({(finding.code, finding.severity) for finding in status.findings})
     yield _gauge(
         "muster_finding",
-        "A finding by the code of its message; always 1.",
+        "A finding, by message code; always 1.",
         [({"code": code, "severity": severity}, 1) for code, severity in present],
     )
 
@@ -117,17 +117,17 @@ def _of_cluster(status: Status) -> Iterable[Family]:
     )
     yield _gauge(
         "muster_node_heard_timestamp_seconds",
-        "When the node last said something to this one.",
+        "When this node last received a message from the node.",
         [s for n in status.nodes for s in _moment({"node": n.name}, n.last_heard)],
     )
     yield _gauge(
         "muster_fencing_proved_timestamp_seconds",
-        "When it was last shown that the node can be fenced; 0 for never.",
+        "When fencing of the node was last verified; 0 for never.",
         _proofs(status),
     )
     yield _gauge(
         "muster_address_agrees",
-        "Whether Pacemaker, EC2 and the kernels name one holder of the floating address.",
+        "Whether Pacemaker, EC2 and the kernels agree on the holder of the floating address.",
         [({"private_ip": a.private_ip}, a.agrees) for a in status.addresses],
     )
 
@@ -233,7 +233,7 @@ def _of_failovers(count: int, seconds: float | None) -> Iterable[Family]:
     yield Family("muster_failovers_total", "counter", what, (({}, float(count)),))
     yield _gauge(
         "muster_last_failover_seconds",
-        "For how long Pacemaker did not run the address that failed over last.",
+        "Duration of the last address failover, as Pacemaker recorded it.",
         [({}, seconds)] if seconds is not None else [],
     )
 

@@ -40,7 +40,7 @@ def test_the_demo_founds_kills_and_recovers(suite: str, lab: Lab) -> None:
         check=False,
     )
     assert ran.returncode == 0, ran.stdout + ran.stderr
-    killed = re.search(r"Kill (\S+), which answers", ran.stdout)
+    killed = re.search(r"Kill (\S+), which holds", ran.stdout)
     assert killed is not None
     victim = killed[1]
     for line in (

@@ -64,8 +64,8 @@ class MainDevice(PrimitiveTable):
                 *("stonith", "create", name, agent, *stonith.words(settings), *stonith.OPERATIONS),
                 *(("meta", *stonith.words(meta)) if meta else ()),
             ),
-            f"{stonith.reasons((*settings, *meta))}; operations: {slow} asks the API,"
-            " which the usual 20 s do not always cover, and every check costs API quota",
+            f"{stonith.reasons((*settings, *meta))}; operations: {slow} calls the API, which can"
+            " take over the usual 20 s, and every check uses API quota",
             Owner("stonith", name),
         )
 

@@ -100,14 +100,14 @@ def cluster_options(spec: Spec, size: int) -> tuple[Setting, ...]:
         ),
     ]
     if _is_tuned(spec):
-        why = "a fence is repeated for as long as EC2 is unreachable or the instance is stopping"
+        why = "a fence is retried for as long as EC2 is unreachable or the instance is stopping"
         settings.append(Setting("stonith-max-attempts", "1000000", why))
     elif spec.fencing.agent == AWS_AGENT:
         settings.append(
             Setting(
                 "stonith-max-attempts",
                 "400",
-                "while EC2 still stops an instance, the agent fails within a second",
+                "while the instance is still stopping, the agent fails within a second",
             )
         )
     if is_pair(spec, size):
@@ -117,7 +117,7 @@ def cluster_options(spec: Spec, size: int) -> tuple[Setting, ...]:
                 "priority-fencing-delay",
                 f"{2 * longest}s",
                 "two nodes: the one that runs the resources wins a fence race; twice"
-                " pcmk_delay_max, or chance could outweigh it",
+                " pcmk_delay_max, to outweigh the random delay",
             )
         )
     if any(resource.mounts_gfs2 for resource in spec.resource):
@@ -133,8 +133,7 @@ def cluster_options(spec: Spec, size: int) -> tuple[Setting, ...]:
             Setting(
                 "cluster-recheck-interval",
                 "1min",
-                "remote nodes: Pacemaker 3.0 connects to one that was rebooted only when it looks"
-                " again",
+                "remote nodes: Pacemaker 3.0 reconnects to a rebooted one only at the next recheck",
             )
         )
     given = {k: v for k, v in spec.fencing.options.items() if k in CLUSTER_OPTIONS}
@@ -157,7 +156,9 @@ def resource_defaults(spec: Spec, size: int) -> tuple[Setting, ...]:
             Setting("priority", "1", "two nodes: priority-fencing-delay weighs resources by it")
         )
     if spec.edition != editions.FIRST:
-        why = "what failed is tried again; longer than any action, or a failure could be missed"
+        why = (
+            "failures expire and are retried; longer than any action, or a failure could be missed"
+        )
         settings.append(Setting(FAILURE_TIMEOUT, f"{expiry(spec)}s", why))
         why = "the cluster keeps the defaults that it was founded with"
         settings.append(Setting(editions.MARK, str(spec.edition), why))
@@ -189,18 +190,22 @@ def device_options(
         ]
         if _is_tuned(spec):
             settings += [
-                Setting("pcmk_action_limit", "-1", "a fence waits for no monitor or other fence"),
-                Setting("pcmk_monitor_retries", "1", "the agent repeats calls of EC2"),
+                Setting(
+                    "pcmk_action_limit",
+                    "-1",
+                    "a fence does not wait for a monitor or another fence",
+                ),
+                Setting("pcmk_monitor_retries", "1", "the agent retries EC2 calls"),
             ]
         settings += [each for each in _agent_options(spec, region) if each.name in parameters]
     elif spec.fencing.agent in BY_INSTANCE and "region" in parameters:
-        settings.append(Setting("region", region, "where the instances are"))
+        settings.append(Setting("region", region, "the region of the instances"))
     if is_pair(spec, len(members)):
         settings.append(
             Setting(
                 "pcmk_delay_max",
                 str(_TWO_NODE_DELAY),
-                "two nodes: a random delay, so that both never fence each other at once",
+                "two nodes: a random delay, so that they never fence each other simultaneously",
             )
         )
     given = {k: v for k, v in spec.fencing.options.items() if k not in CLUSTER_OPTIONS}
@@ -215,13 +220,16 @@ def _is_tuned(spec: Spec) -> bool:
 
 def _agent_options(spec: Spec, region: str) -> tuple[Setting, ...]:
     """Return the options of an agent of EC2; an installed version may lack some."""
-    where = (Setting("region", region, "the agent does not ask IMDS for it"), *members_filter(spec))
+    where = (
+        Setting("region", region, "the agent does not read it from IMDS"),
+        *members_filter(spec),
+    )
     if spec.fencing.agent == OWN_AGENT:
         return where
     # fence_aws counts polls, not seconds: 80 allow 0.8 s per EC2 call within Pacemaker's 150.
     polls = "80" if _is_tuned(spec) else "120"
     return (
-        Setting("power_timeout", polls, "then the call is repeated: EC2 may have refused it"),
+        Setting("power_timeout", polls, "then the call is retried: EC2 may have rejected it"),
         Setting("disable_timeout", "false", "under Pacemaker it would ignore power_timeout"),
         *where,
         Setting(SKIP_SHUTDOWN, "true", "a hung system is not waited for before it is stopped"),
@@ -320,7 +328,7 @@ def wrong_map(found: Mapping[str, str] | None, members: Iterable[Member]) -> Ite
         if name not in found:
             yield f"it leaves out {name}"
         elif found[name] != instance_id:
-            yield f"it says {name} is {found[name]}, which is {instance_id}"
+            yield f"it maps {name} to {found[name]}, but that node is {instance_id}"
     for name in found.keys() - wanted.keys():
         yield f"it names {name}, which is no member"
 

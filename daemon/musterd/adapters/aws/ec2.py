@@ -233,7 +233,7 @@ class Ec2(Cloud):
         role: str = "",
     ) -> None:
         if action not in REHEARSED:
-            raise ValueError(f"{action} cannot be rehearsed")
+            raise ValueError(f"{action} has no dry run")
 
         def rehearse() -> None:
             try:

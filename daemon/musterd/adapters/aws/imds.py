@@ -111,7 +111,7 @@ class _Visit:
             except _TryAgainError as error:
                 failure = str(error)
             except TimeoutError:
-                failure = "no answer within 2 s"
+                failure = "no response within 2 s"
             except aiohttp.ClientError as error:
                 failure = str(error) or type(error).__name__
             wait = pause * (0.5 + self._random.fraction())
@@ -129,7 +129,7 @@ class _Visit:
         async with self._session.get(url, headers=headers, allow_redirects=False) as answer:
             if answer.status == HTTPStatus.UNAUTHORIZED:
                 self._token = ""
-                raise _TryAgainError("it refuses its own token (401)")
+                raise _TryAgainError("it rejects its own token (401)")
             if answer.status == HTTPStatus.NOT_FOUND:
                 raise _AbsentError(METADATA_INCOMPLETE(keys=path))
             _judge(answer.status)
@@ -150,5 +150,5 @@ def _judge(status: int) -> None:
     if status == HTTPStatus.FORBIDDEN:
         raise MetadataError(messages.METADATA_OFF())
     if status >= HTTPStatus.INTERNAL_SERVER_ERROR or status == HTTPStatus.TOO_MANY_REQUESTS:
-        raise _TryAgainError(f"it answered {status}")
+        raise _TryAgainError(f"HTTP status {status}")
     raise MetadataError(messages.METADATA_STRANGE(status=status))

@@ -192,11 +192,11 @@ class Aws:
             async with asyncio.timeout(self._deadline):
                 return await loop.run_in_executor(self._executor, work)
         except TimeoutError:
-            raise _unreachable(doing, f"silent for {self._deadline:.0f} s") from None
+            raise _unreachable(doing, f"no response within {self._deadline:.0f} s") from None
         except (ClientError, BotoCoreError, ResponseParserError) as error:
             raise cloud_error(error, doing) from error
         except _INCOMPLETE as error:
-            why = f"the answer is not complete ({type(error).__name__}: {error})"
+            why = f"incomplete response ({type(error).__name__}: {error})"
             raise CloudError(
                 CloudErrorKind.WRONG, messages.NOT_AWS(action=doing, why=why)
             ) from error

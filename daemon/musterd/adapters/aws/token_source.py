@@ -41,7 +41,7 @@ _OF_KMS = re.compile(r"Access to KMS|KMS key|customer master key|perform: kms:|:
 # The secret has no value, although the error code is that of a missing secret.
 _WITHOUT_VALUE = "secret value"
 _RESOURCE = "on resource: "  # precedes the resource of a denied call
-_KINDS = {stat.S_IFDIR: "a folder", stat.S_IFIFO: "a named pipe"}
+_KINDS = {stat.S_IFDIR: "a directory", stat.S_IFIFO: "a named pipe"}
 
 
 class TokenSource(Secrets):
@@ -139,7 +139,7 @@ def _ask(aws: Aws, name: str, *, may_create: bool, last: bool) -> str | None:
     )
     try:
         client.create_secret(
-            Name=name, SecretString=value, Description="Cluster token, made by the first node"
+            Name=name, SecretString=value, Description="Cluster token, created by the first node"
         )
     except ClientError as error:
         exists = error_code(error) == "ResourceExistsException"

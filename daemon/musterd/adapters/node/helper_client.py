@@ -178,7 +178,7 @@ class SocketHelper(Helper):
         try:
             return adapter(shape).validate_python(result)
         except ValidationError as error:
-            raise _strange(verb, f"a result with {error.error_count()} mistakes") from None
+            raise _strange(verb, f"a result with {error.error_count()} validation errors") from None
 
     async def _persist(
         self, verb: Verb, params: Params, progress: Callable[[str], None], *, keeps: bool
@@ -262,7 +262,7 @@ async def _line(reader: asyncio.StreamReader, verb: Verb) -> dict[str, object]:
     except ValueError:
         answer = None
     if not isinstance(answer, dict):
-        raise _strange(verb, "a line that is no JSON object")
+        raise _strange(verb, "a line that is not a JSON object")
     return answer
 
 
@@ -270,7 +270,7 @@ def _failed(verb: Verb, answer: dict[str, object]) -> HelperError:
     try:
         failure = adapter(_Failure).validate_python(answer)
     except ValidationError:
-        return _strange(verb, "a failure without its parts")
+        return _strange(verb, "an incomplete failure report")
     problem = Problem(failure.code, failure.what, failure.why, failure.cure, params=failure.params)
     return HelperError(problem, refused=failure.refused)
 

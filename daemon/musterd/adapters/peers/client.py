@@ -102,7 +102,7 @@ class HttpPeers(Peers):
         except ValueError as error:
             raise _strange(instance_id, str(error)) from error
         if theirs.instance_id != instance_id:
-            raise _strange(instance_id, "its answer names other nodes")
+            raise _strange(instance_id, "its response names other nodes")
         return theirs
 
     @override
@@ -150,7 +150,7 @@ class HttpPeers(Peers):
         envelope = self._envelope(credentials, instance_id, kind, body, term=0)
         answer = peer_protocol.decode(await self._post(credentials, instance_id, address, envelope))
         if answer.sender != instance_id or answer.to != credentials.own_id:
-            raise _strange(instance_id, "its answer names other nodes")
+            raise _strange(instance_id, "its response names other nodes")
         return answer.body
 
     @override
@@ -226,7 +226,7 @@ class HttpPeers(Peers):
         try:
             return await self._connections.run(instance_id, address, exchange)
         except TimeoutError as error:
-            raise _unreachable(instance_id, address, "no answer within 4 s") from error
+            raise _unreachable(instance_id, address, "no response within 4 s") from error
         except aiohttp.ClientConnectorCertificateError as error:
             self._refused |= (
                 getattr(error.certificate_error, "verify_code", 0) in cluster_token.OUT_OF_DATE
@@ -270,7 +270,7 @@ class HttpPeers(Peers):
     def _closed(self, instance_id: str, address: str) -> PeerError:
         """Remember that the peer may have refused our certificate: TLS 1.3 shows it this way."""
         self._refused = True
-        why = "it closed the connection: it does not accept our certificate, or it died"
+        why = "it closed the connection: it rejects our certificate, or it crashed"
         return _unreachable(instance_id, address, why)
 
 

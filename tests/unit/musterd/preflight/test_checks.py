@@ -208,12 +208,12 @@ SPOILT: dict[str, tuple[Spoil, str, Problem]] = {
         peers.UDP_PORT_HELD(port=5405, peer=NAMES[1], **OUT),
     ),
     "silent peer": (
-        lambda seen: way(seen, trouble="no answer within 4 s", udp_back=False),
+        lambda seen: way(seen, trouble="no response within 4 s", udp_back=False),
         "ports",
-        peers.PORTS_NOT_TRIED(why="no answer within 4 s", **IN),
+        peers.PORTS_NOT_TRIED(why="no response within 4 s", **IN),
     ),
     "silent peer and UDP": (
-        lambda seen: way(seen, trouble="no answer within 4 s", udp_back=False),
+        lambda seen: way(seen, trouble="no response within 4 s", udp_back=False),
         "ports",
         peers.UDP_NOT_TRIED(port=5405, peer=NAMES[1], **IN),
     ),

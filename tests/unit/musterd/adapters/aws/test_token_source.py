@@ -314,7 +314,7 @@ def make_binary(path: Path) -> None:
         ),
         (make_link, messages.TOKEN_FILE_UNREADABLE, {"why": "it is a symbolic link"}),
         (make_pipe, messages.TOKEN_FILE_NOT_REGULAR, {"kind": "a named pipe"}),
-        (make_folder, messages.TOKEN_FILE_NOT_REGULAR, {"kind": "a folder"}),
+        (make_folder, messages.TOKEN_FILE_NOT_REGULAR, {"kind": "a directory"}),
         (make_binary, messages.TOKEN_FILE_NOT_ASCII, {}),
     ],
 )
