@@ -1,4 +1,4 @@
-"""Writes `/etc/muster/muster.toml` from options. An existing file is never changed."""
+"""Writes `/etc/muster/muster.toml`. The options of `muster join` never change an existing file."""
 
 import grp
 import json
@@ -84,7 +84,7 @@ def ensure(path: Path, asked: Table) -> bool:
     try:
         existing = toml_text.loads(path.read_bytes())
     except FileNotFoundError:
-        _write(path, content(asked))
+        _write(path, content(asked).encode())
         return True
     except toml_text.TomlError as broken:
         raise SpecConflictError(
@@ -121,6 +121,16 @@ def replace(path: Path, content: bytes) -> None:
         raise _unwritten(path, error) from error
 
 
+def put(path: Path, content: bytes | None) -> None:
+    """Create or replace the spec, or remove it if `content` is None. Raises ClientError."""
+    if content is None:
+        path.unlink(missing_ok=True)
+    elif path.exists():
+        replace(path, content)
+    else:
+        _write(path, content)
+
+
 def keep(path: Path, content: bytes) -> None:
     """Write a copy of a spec that only its owner can read: it may hold an inline token."""
     path.unlink(missing_ok=True)
@@ -132,11 +142,11 @@ def create(path: Path, words: Trusted) -> bool:
     """Write a whole file unless it exists; return True if it was written. Raises ClientError."""
     if path.exists():
         return False
-    _write(path, words)
+    _write(path, words.encode())
     return True
 
 
-def _write(path: Path, words: str) -> None:
+def _write(path: Path, content: bytes) -> None:
     """Write the file atomically and durably.
 
     An existing file is never replaced, not even one created a moment ago (link, not rename).
@@ -146,8 +156,8 @@ def _write(path: Path, words: str) -> None:
     try:
         path.parent.mkdir(mode=0o755, parents=True, exist_ok=True)
         descriptor, temporary = tempfile.mkstemp(dir=path.parent, prefix=".muster.toml.")
-        with os.fdopen(descriptor, "w", encoding="utf-8") as file:
-            file.write(words)
+        with os.fdopen(descriptor, "wb") as file:
+            file.write(content)
             file.flush()
             os.fchown(descriptor, 0, group)
             os.fchmod(descriptor, MODE)

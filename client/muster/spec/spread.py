@@ -28,9 +28,9 @@ _POLL = 0.5  # seconds; crm_mon takes 20 ms
 _LARGEST = 90_000  # characters: the kernel takes 128 KiB for one argument
 
 
-def digest(content: bytes) -> str:
-    """Return the digest that identifies a file's content."""
-    return hashlib.sha256(content).hexdigest()
+def digest(content: bytes | None) -> str:
+    """Return the digest that identifies a file's content; None stands for a missing file."""
+    return "-" if content is None else hashlib.sha256(content).hexdigest()
 
 
 def push(content: bytes, show: cluster_change.Show, seen: str = "") -> list[str]:

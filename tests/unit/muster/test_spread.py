@@ -90,12 +90,47 @@ def held(member: Path) -> tuple[bytes, str]:
 def test_the_marks_are_those_that_root_reads_on_the_other_side() -> None:
     assert (spread.OFFER, spread.HELD) == (spec_offer.OFFER, spec_offer.HELD)
     assert spread.MISSED == spec_offer.MISSED
+    assert spread.digest(None) == spec_offer.digest(None)
 
 
 def test_an_edit_reaches_every_member(member: Path, context: Context) -> None:
     assert cli.main(["spec", "edit"], context) == 0
     assert held(member) == (NEW, spread.digest(NEW))
     assert not (member / "offer").exists()
+
+
+@pytest.fixture
+def without_file(member, monkeypatch):
+    """A cluster whose spec is only in tags or user data."""
+    (member / "muster.toml").unlink()
+    (member / "two").write_text(spec_offer.ABSENT)
+    monkeypatch.setattr(spec_file, "_group_id", os.getgid)
+    return member
+
+
+def test_the_first_edit_creates_the_file_on_every_member(without_file, context):
+    assert cli.main(["spec", "edit"], context) == 0
+    assert held(without_file) == (NEW, spread.digest(NEW))
+    assert (without_file / "muster.toml").stat().st_mode & 0o777 == 0o640
+
+
+def test_a_rejected_first_edit_leaves_no_file(without_file, context):
+    (without_file / "two").write_text(spread.digest(b"other"))
+    assert cli.main(["spec", "edit"], context) == 1
+    assert not (without_file / "muster.toml").exists()
+    assert (without_file / "muster.toml.edited").read_bytes() == NEW
+
+
+def test_an_unchanged_first_draft_creates_no_file(without_file, context, monkeypatch):
+    monkeypatch.setenv("EDITOR", "true")
+    assert cli.main(["spec", "edit"], context) == 0
+    assert not (without_file / "muster.toml").exists()
+
+
+@pytest.mark.usefixtures("without_file")
+def test_a_push_without_a_file_suggests_an_edit(context):
+    assert cli.main(["spec", "push"], context) == 1
+    assert "muster spec edit" in printed(context.err)
 
 
 def test_a_file_that_was_written_otherwise_is_pushed(member: Path, context: Context) -> None:

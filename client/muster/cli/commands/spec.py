@@ -13,12 +13,17 @@ from muster_api.json_fields import rows
 
 EXAMPLE = """example, on any member of a formed cluster:
   sudo muster spec edit      # opens $EDITOR; then every member gets the file
-  sudo muster spec push      # every member gets the file of this one
+  sudo muster spec push      # every member gets this member's file
 
 The file is validated first. Then either every online member installs it or
 none does: a local change on one member blocks the push. Remote nodes follow
 the members. Nodes that are offline, or join later, fetch the file
 automatically. The cluster changes only with `muster apply`."""
+
+FIRST_DRAFT = b"""\
+# Keys in this file override the instance's tags and user data; `muster config` shows those.
+# A list such as [[resource]] replaces the whole list of the user data.
+"""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
@@ -34,10 +39,20 @@ def run(options: argparse.Namespace, context: Context) -> int:
     require_root("change the spec")
     path = Path(context.spec_file)
     before = _read(path)
-    after = editor.edited(path, before) if options.verb == "edit" else before
-    if options.verb == "edit" and after == before:
-        context.say("nothing has changed")
-        return Exit.OK
+    if options.verb == "edit":
+        draft = FIRST_DRAFT if before is None else before
+        after = editor.edited(path, draft)
+        if after == draft:
+            context.say("nothing has changed")
+            return Exit.OK
+    elif before is None:
+        raise ClientError(
+            f"{path} does not exist",
+            why="this node's spec is only in its tags or user data",
+            fix="sudo muster spec edit",
+        )
+    else:
+        after = before
     try:
         fix = f"sudo muster spec edit, or correct {path}"
         checking.require_valid_on_node(after, path, context, fix=fix)
@@ -46,13 +61,13 @@ def run(options: argparse.Namespace, context: Context) -> int:
             _keep(path, after, context)
         raise
     if after != before:
-        spec_file.replace(path, after)
+        spec_file.put(path, after)
     try:
         plan = context.client.plan()  # it checks the file as `muster apply` will
         missed = spread.push(after, context.say, spread.digest(before) if after != before else "")
     except ClientError as error:
         if after != before and not isinstance(error, TimedOutError):  # members may have the new one
-            spec_file.replace(path, before)
+            spec_file.put(path, before)
             _keep(path, after, context)
         raise
     if missed:
@@ -72,9 +87,11 @@ def _keep(path: Path, edited: bytes, context: Context) -> None:
     context.complain(f"{path} is as it was; your edit is in {kept}")
 
 
-def _read(path: Path) -> bytes:
+def _read(path: Path) -> bytes | None:
     try:
         return path.read_bytes()
+    except FileNotFoundError:
+        return None
     except OSError as error:
         raise ClientError(
             f"cannot read {path}",
