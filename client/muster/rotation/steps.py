@@ -42,6 +42,11 @@ def awaited(status: Document, tokens: Tokens) -> list[str]:
     return [text(one, "name") for one in _members(status) if not there(_names(one))]
 
 
+def remotes(status: Document) -> set[str]:
+    """Return the names of the remote nodes."""
+    return {text(one, "name") for one in _members(status) if text(one, "role") == "remote"}
+
+
 def away(status: Document) -> list[str]:
     """Return the members that cannot take part: offline, unresponsive, or on an older version."""
     return [

@@ -60,7 +60,7 @@ def of_node(spec: Path) -> Store:
         return Store(
             lambda: tokens.parse(_read(path)),
             lambda value: spec_file.replace(path, value.text.encode()),
-            lambda old: tokens.successor(old, COROSYNC_KEY.read_bytes()),
+            lambda old: tokens.successor(old, _corosync_key()),
             is_shared=False,
         )
     if source == "inline":
@@ -82,6 +82,17 @@ def of_node(spec: Path) -> Store:
         lambda _old: tokens.written(token_bytes(32)),
         is_shared=True,
     )
+
+
+def _corosync_key() -> bytes:
+    try:
+        return COROSYNC_KEY.read_bytes()
+    except OSError as error:
+        raise ClientError(
+            f"cannot read {COROSYNC_KEY}: {error.strerror}",
+            why="the new token is derived from this key, which remote nodes do not have",
+            fix="run `sudo muster token rotate` on the members first",
+        ) from None
 
 
 def _tables(path: Path, content: str | None = None) -> Document:

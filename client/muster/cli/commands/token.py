@@ -49,12 +49,14 @@ def _rotate(context: Context) -> int:
     require_root("rotate the token")
     store = stores.of_node(Path(context.spec_file))
     tokens = store.read()
+    if len(tokens.trust) > 1:  # interrupted: some nodes may not have read this step yet
+        _unless_complete(context)
+        _until_read(context, tokens, shared=store.is_shared)
     outcome = ""
     while outcome != steps.DROP:
         _unless_complete(context)
         tokens, outcome = steps.following(tokens, store.make)
         store.write(tokens)
-        context.client.join()  # reload here at once; the other nodes follow
         _until_read(context, tokens, shared=store.is_shared)
         context.say(outcome)
     return Exit.OK
@@ -73,12 +75,15 @@ def _unless_complete(context: Context) -> None:
 
 
 def _until_read(context: Context, tokens: Tokens, *, shared: bool) -> None:
-    """Wait until every member has read the secret. Raises TimedOutError."""
+    """Wait until every node has read the secret. Raises TimedOutError."""
+    context.client.join()  # reload here at once; the other nodes follow
     deadline, said = time.monotonic() + PATIENCE, ""
-    while left := steps.awaited(context.client.status(), tokens):
+    while left := steps.awaited(status := context.client.status(), tokens):
         waiting = f"waiting for {', '.join(left)}"
         if not shared:
-            waiting += ": run `sudo muster token rotate` there too"
+            only_remotes = steps.remotes(status).issuperset(left)
+            waiting += ": copy this node's token file there, then " if only_remotes else ": "
+            waiting += "run `sudo muster token rotate` there too"
         if waiting != said:
             context.say(waiting)
             said = waiting

@@ -129,9 +129,35 @@ def test_a_rotation_that_was_cut_off_continues(
 ) -> None:
     file, _ = cluster
     new = tokens.successor(OLD, KEY)
-    file.write_text(Tokens(OLD, (OLD, new)).text)
+    spec_file.replace(file, Tokens(OLD, (OLD, new)).text.encode())
     assert cli.main(["token", "rotate"], context) == 0
     assert printed(context.out).splitlines() == [steps.ISSUE, steps.DROP]
+
+
+@pytest.mark.parametrize(
+    ("role", "advice"), [("member", "run `sudo muster token rotate`"), ("remote", "copy")]
+)
+def test_a_resumed_rotation_first_waits_for_the_interrupted_step(
+    cluster, context, monkeypatch, role, advice
+):
+    """db3 would reject every node that began to use the new token."""
+    file, musterd = cluster
+    begun = Tokens(OLD, (OLD, tokens.successor(OLD, KEY)))
+    file.write_text(begun.text)
+    musterd.status = dict(status({"db1": begun, "db2": begun, "db3": Tokens(OLD, (OLD,))}))
+    musterd.status["nodes"][-1]["role"] = role
+    monkeypatch.setattr(command, "PATIENCE", 0.0)
+    assert cli.main(["token", "rotate"], context) == 3
+    assert file.read_text() == begun.text
+    assert f"waiting for db3: {advice}" in printed(context.out)
+
+
+def test_a_remote_node_cannot_begin_a_rotation(cluster, context):
+    file, _ = cluster
+    stores.COROSYNC_KEY.unlink()
+    assert cli.main(["token", "rotate"], context) == 1
+    assert "on the members" in printed(context.err)
+    assert file.read_text() == OLD + "\n"
 
 
 def test_nothing_is_written_while_a_member_is_away(
