@@ -9,6 +9,8 @@ BIN := $(VENV)/bin
 PACKAGES := PYTHONPATH=packaging $(BIN)/python -m muster_packages
 SUITE ?= $(or $(MUSTER_SUITE),bookworm)
 export MUSTER_SUITE := $(SUITE)
+# The tests start hundreds of Python processes; without bytecode each would compile muster again.
+unexport PYTHONDONTWRITEBYTECODE
 # What runs on the lab's nodes without being a test.
 ON_LAB := PYTHONPATH=tests/bench:tests/lab/support:tools $(BIN)/python
 
@@ -54,23 +56,37 @@ FAKE_EC2_PASSED := build/fake-ec2-passed-$(shell find tools/fake_ec2 -name '*.py
     | LC_ALL=C sort | xargs sha256sum | sha256sum | cut -c1-16)
 FAKE_EC2_TESTS ?= $(FAKE_EC2_PASSED)
 
-# Two files of tests at a time. Those without the lab need one processor each; meanwhile the images for
-# the lab's nodes are built, if they are missing. Two labs share the machine well: their nodes mostly
-# wait.
-PAIRED := $(BIN)/pytest --numprocesses 2 --dist loadfile --no-loadscope-reorder --durations 20
+# Three stages, each with two jobs that keep both processors busy. The lab's nodes often wait, but
+# their bursts can starve a test that uses real time; only the simulation, in virtual time, runs
+# beside them.
+IN_PARALLEL := $(MAKE) --no-print-directory --jobs=2
+WORKERS := $(BIN)/pytest --dist loadfile --no-loadscope-reorder --durations 10 --numprocesses
 .PHONY: test
-test: venv test-deps deb cockpit-deb check $(FAKE_EC2_TESTS)
-	@$(PACKAGES) deb trixie
-	@$(MAKE) --no-print-directory --jobs=2 test-quick lab-images
-	$(PAIRED) -m 'lab and not long'
+test: venv test-deps
+	+@$(IN_PARALLEL) --output-sync=target test-debs check $(FAKE_EC2_TESTS)
+	+@$(IN_PARALLEL) test-quick lab-images
+	+@$(IN_PARALLEL) test-lab test-sim
 
-.PHONY: test-unit test-quick lab-images
+.PHONY: test-unit test-debs test-quick test-lab test-sim lab-images
 test-unit: lint
-	$(PAIRED) --quiet tests/unit/muster_common \
+	$(WORKERS) 2 --quiet tests/unit/muster_common \
 	    $(addprefix tests/unit/musterd/,election events lifecycle operations preflight state status)
 
+test-debs: lab-venv lab-deps
+	@$(PACKAGES) deb bookworm
+	@$(PACKAGES) deb trixie
+	@$(MAKE) --no-print-directory cockpit-deb
+
 test-quick:
-	$(PAIRED) -m 'not lab and not long'
+	$(WORKERS) 3 -m 'not lab and not long' --ignore tests/sim
+
+test-lab:
+	$(WORKERS) 2 -m 'lab and not long'
+
+# Printed at its end, so that it does not mix with the lab's progress.
+test-sim:
+	@mkdir -p build
+	$(BIN)/pytest --durations 10 tests/sim > build/sim.log; code=$$?; cat build/sim.log; exit $$code
 
 lab-images:
 	@for suite in bookworm trixie; do \

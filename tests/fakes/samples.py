@@ -1,6 +1,7 @@
 """Sample model values, for tests of the pure stages."""
 
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -39,6 +40,7 @@ NOWHERE = Path("/nonexistent")
 NOW = 100.0
 
 
+@cache
 def settings() -> Settings:
     """Return the spec that results from two tags."""
     return load(Tags(cluster="web", size=3), NOWHERE, NOWHERE)
