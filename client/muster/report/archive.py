@@ -40,5 +40,5 @@ def write(path: Path, folder: str, files: Mapping[str, str], moment: float) -> N
         raise ClientError(
             f"cannot write {path}",
             why=error.strerror or str(error),
-            fix="muster report --output ANOTHER-FILE",
+            fix="run this command again with --output ANOTHER-FILE",
         ) from error

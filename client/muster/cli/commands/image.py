@@ -36,10 +36,10 @@ install .` in a checkout of muster, Python 3.11), and qemu-img for qcow2."""
 
 ROLL = """One instance after another: a new one joins, the old one leaves the cluster and
 is terminated. It stops at the first problem, and the same command continues.
-New instances are like the old ones; volumes have the sizes of the image.
+New instances get the type, network, volume sizes and tags of the old ones.
 
-The nodes need the agent of AWS Systems Manager, and the policy
-AmazonSSMManagedInstanceCore. You need packaging/aws/roll-policy.json."""
+The nodes need the agent of AWS Systems Manager, and ssm-agent-policy.json or
+AmazonSSMManagedInstanceCore. You need roll-policy.json (see packaging/aws)."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:

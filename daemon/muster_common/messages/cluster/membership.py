@@ -294,7 +294,8 @@ LAST_PAIR = Message(
     "leave-last-pair",
     "{member} cannot leave",
     "only one member would remain, with no peer to fence it",
-    "add another node first; or run `pcs cluster destroy --all` to destroy the cluster",
+    "add another node first, or terminate the instance of {member} if it is permanently lost."
+    " To destroy the cluster, run `pcs cluster destroy --all`",
 )
 LEAVE_ENDS_QUORUM = Message(
     "leave-ends-quorum",

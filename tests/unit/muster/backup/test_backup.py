@@ -137,6 +137,13 @@ def test_a_backup_is_restored_on_another_cluster(node: Path, context: Context) -
     assert 'id="extra"' in patched
 
 
+def test_an_existing_backup_is_not_overwritten(node, context):
+    (node / "b.tar.gz").write_text("yesterday")
+    assert cli.main(["backup", "--output", "b.tar.gz"], context) == 1
+    assert (node / "b.tar.gz").read_text() == "yesterday"
+    assert "muster report" not in context.err.getvalue()
+
+
 def test_a_cluster_that_does_not_run_is_backed_up_from_its_disk(
     node: Path, context: Context, monkeypatch: pytest.MonkeyPatch
 ) -> None:
