@@ -105,7 +105,7 @@ def test_fence_test_is_pressed_and_followed(formed: Lab, visit: Open) -> None:
     seen.become_administrator(PASSWORD)
     seen.choose("Test fencing", formed.node("2").hostname)
     seen.confirm("Test fencing")
-    seen.view.get_by_role("button", name="At work").wait_for()
+    seen.view.get_by_role("button", name="Working").wait_for()
     seen.finish(SLOW, picture="lab-fence-test")
     assert seen.complaints == []
 

@@ -87,7 +87,7 @@ export function ActionDialog({ action, close }: { action: Action; close: () => v
             isDisabled={state === "runs"}
             onClick={begin}
           >
-            {state === "runs" ? _("At work") : action.label}
+            {state === "runs" ? _("Working") : action.label}
           </Button>
         )}
         <Button variant={state === "asks" ? "link" : "secondary"} onClick={close}>

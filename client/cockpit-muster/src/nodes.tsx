@@ -25,8 +25,8 @@ export function Nodes({ status, follower }: { status: Status; follower: Follower
           <Tr>
             <Th>{_("Name")}</Th>
             <Th>{_("State")}</Th>
-            <Th>{_("Heard")}</Th>
-            {doing && <Th>{_("Says")}</Th>}
+            <Th>{_("Last seen")}</Th>
+            {doing && <Th>{_("Reason")}</Th>}
             <Th>{_("Address")}</Th>
             <Th>{_("Zone")}</Th>
             <Th>{_("Instance")}</Th>
@@ -48,11 +48,11 @@ export function Nodes({ status, follower }: { status: Status; follower: Follower
               <Td dataLabel={_("State")}>
                 <State {...stateOf(node, status.phase)} />
               </Td>
-              <Td dataLabel={_("Heard")} className="muster-whole">
+              <Td dataLabel={_("Last seen")} className="muster-whole">
                 {node.instance_id === own ? _("this node") : <Ago stamp={node.last_heard} />}
               </Td>
               {doing && (
-                <Td dataLabel={_("Says")}>
+                <Td dataLabel={_("Reason")}>
                   <Sentence text={says(node)} />
                 </Td>
               )}

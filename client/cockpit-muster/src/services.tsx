@@ -53,10 +53,10 @@ function Views(props: { title: string; kind: string; views: string[]; placed: Pl
   }
   const names: Record<string, string> = {
     pacemaker: _("Pacemaker reports"),
-    ec2: _("EC2 says"),
-    kernel: _("Kernel says"),
-    route53: _("Route 53 says"),
-    resolver: _("Resolver says"),
+    ec2: _("EC2 reports"),
+    kernel: _("Kernel reports"),
+    route53: _("Route 53 reports"),
+    resolver: _("Resolver reports"),
   };
   return (
     <Section title={title}>
@@ -161,7 +161,7 @@ export function Fencing({ fencing }: { fencing: FencingStatus }) {
   }
   const device = fencing.device
     ? `${fencing.device} (${fencing.agent})`
-    : _("no fencing device runs");
+    : _("no fence device is running");
   return (
     <Section title={_("Fencing")} hint={device}>
       <DescriptionList

@@ -198,7 +198,7 @@ def _nodes(document: Document, screen: Screen, folded: bool) -> None:
     columns = [
         Column("NAME", names, brief=host),
         Column("STATE", [("unknown", ODD)] * len(shown) if _is_blind(document) else states),
-        Column("HEARD", [_heard(node, own, screen) for node in shown]),
+        Column("LAST SEEN", [_heard(node, own, screen) for node in shown]),
     ]
     doing: list[Cell] = [
         # This node's own reason is already shown above.
@@ -206,7 +206,7 @@ def _nodes(document: Document, screen: Screen, folded: bool) -> None:
         for node in shown
     ]
     if any(words for words, _ in doing):
-        columns.append(Column("DOING", doing, least=DOING))
+        columns.append(Column("REASON", doing, least=DOING))
     zones = [(text(node, "zone").removeprefix(region) or "-", "") for node in shown]
     columns += [
         Column("ADDRESS", [(text(node, "address") or "-", "") for node in shown], drop=2),
@@ -219,7 +219,7 @@ def _nodes(document: Document, screen: Screen, folded: bool) -> None:
         ),
     ]
     if shown:
-        room = screen.table(columns).get("DOING", 0)
+        room = screen.table(columns).get("REASON", 0)
         for node, (words, _) in zip(shown, doing, strict=True):
             # Show in full why a node is missing.
             if len(words) > room and text(node, "phase") in {"", "failed"}:

@@ -146,7 +146,7 @@ def well(lab: Lab) -> None:
         keep("journal.txt", shown.shows("action=trust"))
     lab.run("1", "systemctl", "restart", "musterd.service")
     with terminal(lab, "muster", "timeline", size=(110, 50)) as shown:
-        keep("timeline-after-restart.txt", shown.shows("trust"))
+        keep("timeline-after-restart.txt", shown.shows("authenticate pcs"))
     script = "from muster.client import Client; print(Client().wait('healthy', timeout=60).phase)"
     assert lab.run("1", "python3", "-c", script).stdout == "formed\n"
 
