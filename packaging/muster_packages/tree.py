@@ -127,7 +127,7 @@ def stage(checkout: Checkout, target: Path, wanted: Target) -> None:
     for folder in distribution.scripts:
         scripts = _at(target, folder)
         scripts.mkdir(parents=True)
-        for package in ("muster", "muster_api"):
+        for package in ("muster", "muster_api", "muster_common"):
             (scripts / package).symlink_to(f"{APPLICATION}/{package}")
     (_at(target, DOCUMENTS) / "copyright").write_text(
         notices.text(_at(target, LIBRARIES)), encoding="utf-8"

@@ -239,6 +239,15 @@ def test_every_module_imports_with_what_the_package_brings(unpacked: Unpacked) -
     )
 
 
+def test_a_script_imports_the_client_with_the_systems_python(unpacked, tmp_path) -> None:
+    """A script sees only the linked packages: none of the others, and no bundled library."""
+    for link in unpacked.at("/usr/lib/python3/dist-packages").glob("muster*"):
+        (tmp_path / link.name).symlink_to(unpacked.at(str(link.readlink())))
+    script = f"import sys; sys.path.append('{tmp_path}'); from muster.client import Client"
+    done = subprocess.run([sys.executable, "-ISB", "-c", script], capture_output=True, text=True)
+    assert (done.returncode, done.stderr) == (0, "")
+
+
 def test_the_same_sources_give_the_same_package(sources: Checkout, tmp_path: Path) -> None:
     """Whatever the folder they lie in, whenever it is built."""
     snapshot = tmp_path  # nobody edits it while the test runs

@@ -153,6 +153,11 @@ def test_both_addresses_answer_from_outside(web: Founded) -> None:
     assert json.loads(answer.stdout)["Addresses"][0]["PrivateIpAddress"] == ADDRESS
 
 
+def test_a_script_reads_the_status_with_the_systems_python(web: Founded) -> None:
+    script = "from muster.client import Client; print(Client().wait('healthy').phase)"
+    assert said(web.lab, web.ids[0], "python3", "-c", script) == "formed"
+
+
 @pytest.mark.long
 def test_pcs_stonith_fence_really_kills_and_the_node_comes_back(web: Founded) -> None:
     """A stop on EC2 takes longer than Corosync's token; ADR 7 tells what a quicker one can do."""

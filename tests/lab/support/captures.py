@@ -147,8 +147,7 @@ def well(lab: Lab) -> None:
     lab.run("1", "systemctl", "restart", "musterd.service")
     with terminal(lab, "muster", "timeline", size=(110, 50)) as shown:
         keep("timeline-after-restart.txt", shown.shows("authenticate pcs"))
-    script = "from muster.client import Client; print(Client().wait('healthy', timeout=60).phase)"
-    assert lab.run("1", "python3", "-c", script).stdout == "formed\n"
+    lab.run("1", "muster", "wait", "--for", "healthy", "--timeout", "120", timeout=130)
 
 
 def hurt(lab: Lab) -> None:
