@@ -31,6 +31,13 @@ def addresses(state: NodeState) -> tuple[AddressStatus, ...]:
     return tuple(found)
 
 
+def is_unconfirmed(state: NodeState, address: AddressStatus) -> bool:
+    """Return True if all sources agree, except that the holder has never reported its kernel."""
+    reporting = {state.own_name, *(received.hello.name for received in state.hellos.values())}
+    others = {holder for view, holder in address.views.items() if view != "kernel"}
+    return address.node not in reporting and not address.views["kernel"] and len(others) == 1
+
+
 def names(state: NodeState) -> tuple[NameStatus, ...]:
     """Return each DNS name with the node that it points to, according to each source."""
     found = []

@@ -9,6 +9,7 @@ from muster_common.messages.cluster.quorum import QUORUM_DEVICE_SILENT
 from muster_common.messages.cluster.remote_nodes import REMOTE_UNCONNECTED
 from muster_common.messages.cluster.running import (
     ADDRESS_SETTLES,
+    ADDRESS_UNCONFIRMED,
     MOVE_BANS,
     MOVE_PREFERS,
     NODE_FENCED_UNSEEN,
@@ -32,7 +33,7 @@ from musterd.preflight.observations import TCP_PORTS
 from musterd.state import cluster_peers, fences, fencing_proofs, queries, repairs
 from musterd.state.node_state import Moving, NodeState, Topic
 from musterd.status import service, stack, wholeness
-from musterd.status.addresses import addresses, names
+from musterd.status.addresses import addresses, is_unconfirmed, names
 
 # Troubles of these actions are the phase's reason, not findings beside it.
 _SHOWN_AS_REASON = frozenset({"identity", "spec", "token", "store"})
@@ -259,6 +260,8 @@ def _misplaced(state: NodeState, running: Set[str]) -> Iterator[Problem]:
             views = ", ".join(f"{view}: {who or 'nobody'}" for view, who in address.views.items())
             if _has_moved(state, state.floating_ips.get(text)):
                 yield ADDRESS_SETTLES(address=text, node=address.node, views=views)
+            elif is_unconfirmed(state, address):
+                yield ADDRESS_UNCONFIRMED(address=text, node=address.node)
             else:
                 yield phases.ADDRESS_VIEWS_DIFFER(address=text, views=views, resource=own)
     zones = {each.name: each.hosted_zone for each in queries.spec_of(state).dns_names}

@@ -35,6 +35,13 @@ ADDRESS_SETTLES = Message(
     "nothing to do: the nodes and EC2 are checked again within a minute",
     severity=Severity.WARNING,
 )
+ADDRESS_UNCONFIRMED = Message(
+    "address-unconfirmed",
+    "cannot confirm that {node} has {address} in its kernel",
+    "its musterd has not responded to this node",
+    "run `muster status` on {node}",
+    severity=Severity.WARNING,
+)
 ADDRESS_FAILED_OVER = Message(
     "address-failed-over",
     "{address} now runs on {target}, because {source} was lost",

@@ -148,6 +148,17 @@ def test_views_of_an_address_that_differ_are_one_finding_that_names_each(known: 
     assert ADDRESS_VIEWS_DIFFER.code not in findings(same)
 
 
+def test_a_holder_that_has_never_responded_is_no_disagreement(known: NodeState) -> None:
+    """After a restart of this daemon, while the holder's is stopped or the token is unreadable."""
+    state = replace(known, cluster=cluster("ip-10-0-0-12"), formed=True, hellos={})
+    codes = findings(held(state, holder=PEER))
+    assert "address-unconfirmed" in codes
+    assert ADDRESS_VIEWS_DIFFER.code not in codes
+    assert ADDRESS_VIEWS_DIFFER.code in findings(held(state, holder=OWN))
+    assert ADDRESS_VIEWS_DIFFER.code in findings(held(state, holder=PEER, here=True))
+    assert ADDRESS_VIEWS_DIFFER.code in findings(held(heard(state), holder=PEER))
+
+
 def test_an_address_that_has_just_moved_is_no_error(known: NodeState) -> None:
     state = replace(known, cluster=cluster("ip-10-0-0-12"), formed=True)
     moved = held(heard(state), holder=OWN, runs_on="ip-10-0-0-12", runs_since=NOW - 5.0)
