@@ -53,7 +53,7 @@ def main() -> int:
     waited = f"waited {max(waits)} ms for a token" if waits else "never waited long for a token"
     text = (
         f"{SIZE} nodes, all processors busy for {asked.minutes:.1f} minutes (load average"
-        f" {busy:.1f}): Corosync gave up {alarms} members, and {waited}. Then one node paused for"
+        f" {busy:.1f}): Corosync lost {alarms} members, and {waited}. Then one node paused for"
         f" longer and longer: after {survived:.0f} s it was still a member."
     )
     print(text)

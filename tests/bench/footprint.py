@@ -95,7 +95,7 @@ def _rest(lab: Lab, seconds: float) -> dict[str, list[Usage]]:
 
 def _table(usage: dict[str, list[Usage]], reads: list[float], seconds: float) -> str:
     lines = [
-        f"{SIZE} nodes at rest for {seconds:.0f} s; the median, and the least and the most.",
+        f"{SIZE} nodes at rest for {seconds:.0f} s; median (range).",
         "",
         "| | resident, MiB | proportional, MiB | private, MiB | % of one core |",
         "|---|---|---|---|---|",
@@ -120,7 +120,7 @@ def _over(nodes: list[Usage], reads: list[float]) -> list[str]:
     limits = Limits()
     rss, cpu = max(each.rss for each in nodes), max(each.cpu for each in nodes)
     return [
-        f"{what} is {value:.2f}, promised is at most {limit}"
+        f"{what} is {value:.2f}, the limit is {limit}"
         for what, value, limit in (
             ("musterd's resident memory in MiB", rss, limits.rss),
             ("musterd's share of a core in per cent", cpu, limits.cpu),

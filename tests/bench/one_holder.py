@@ -85,8 +85,8 @@ def table(found: list[Failure]) -> str:
     counted = Counter((one.case, one.holder) for one in found)
     wrong = [fault for one in found for fault in one.faults]
     lines = [
-        f"{len(found)} failures, {sum(one.looks for one in found)} looks at all kernels,"
-        f" {sum(one.writes for one in found)} answered writes: {len(wrong) or 'no'} faults.",
+        f"{len(found)} failures, {sum(one.looks for one in found)} samples of all kernels,"
+        f" {sum(one.writes for one in found)} acknowledged writes: {len(wrong) or 'no'} faults.",
         "",
         "| the node | held the address | did not |",
         "|---|---|---|",

@@ -23,9 +23,9 @@ def table(taken: dict[str, list[float]], load: float) -> str:
     rounds = len(next(iter(taken.values())))
     lines = [
         f"A node of {SIZE} at rest, {rounds} rounds of all commands in turn; milliseconds from"
-        f" start to exit, median (least to most); load average {load:.1f} on two processors.",
+        f" start to exit, median (range); load average {load:.1f} on two processors.",
         "",
-        "| command | ms | beside `pcs status` |",
+        "| command | ms | ratio to `pcs status` |",
         "|---|---|---|",
     ]
     slowest = tables.middle(taken["pcs status"])

@@ -117,7 +117,7 @@ def table(found: Outcome, size: int, clusters: int) -> str:
         f"{clusters} clusters of {size} nodes begin within {SPREAD:.0f} s: the last call is"
         f" answered after {found.seconds:.0f} s, without limits after {found.alone:.0f} s.",
         "",
-        "| action | calls | refused first |",
+        "| action | calls | throttled |",
         "|---|---|---|",
     ]
     for action, count in sorted(

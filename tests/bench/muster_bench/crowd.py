@@ -161,9 +161,9 @@ def wrongs(rounds: Mapping[str, Sequence[Crowded]]) -> list[str]:
     failed = [error for one in asked for error in one.errors]
     found = []
     if slower > SLOWER:
-        found.append(f"the founding took {slower:.2f} times as long, promised is {SLOWER}")
+        found.append(f"the founding took {slower:.2f} times as long, the limit is {SLOWER}")
     if grown > GROWTH:
-        found.append(f"musterd's memory was {grown:.1f} MiB larger, promised is {GROWTH}")
+        found.append(f"musterd's memory was {grown:.1f} MiB larger, the limit is {GROWTH}")
     if failed:
         found.append(f"{len(failed)} calls failed, among them: {failed[0]}")
     return found

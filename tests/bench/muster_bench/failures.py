@@ -115,7 +115,7 @@ def await_whole(lab: Lab, nodes: Sequence[Node]) -> None:
     deadline = time.monotonic() + LIMIT
     while not all(_is_whole(lab, node, len(nodes)) for node in nodes):
         if time.monotonic() > deadline:
-            raise MachineError(f"the cluster is not whole after {LIMIT} s")
+            raise MachineError(f"the cluster is not healthy after {LIMIT} s")
         time.sleep(1.0)
 
 

@@ -100,8 +100,8 @@ def table(found: Sequence[Founding]) -> str:
         f"Load average before the foundings {min(loads):.1f} to {max(loads):.1f}, on two"
         " processors.",
         "",
-        "| nodes | formed after | processor seconds a node | calls of EC2 a node | musterd at rest"
-        " | its memory | private | calls of EC2 a node and minute at rest |",
+        "| nodes | formed after | CPU seconds per node | EC2 calls per node | musterd at rest"
+        " | its memory | private | EC2 calls per node and minute at rest |",
         "|---|---|---|---|---|---|---|---|",
     ]
     for size in sorted({each.size for each in found}):
@@ -123,7 +123,7 @@ def work_table(found: Sequence[Founding]) -> str:
     """Return a breakdown of a node's CPU seconds, with one column for each size."""
     sizes = sorted({each.size for each in found})
     lines = [
-        f"| processor seconds a node | {' | '.join(f'{size} nodes' for size in sizes)} |",
+        f"| CPU seconds per node | {' | '.join(f'{size} nodes' for size in sizes)} |",
         f"|---|{'---|' * len(sizes)}",
     ]
     for part in (*WORK, ALL):

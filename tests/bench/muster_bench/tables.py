@@ -41,7 +41,7 @@ def founding(mustered: Sequence["Round"], bare: Sequence["Round"], size: int) ->
         "| | muster | bare pcs script | ratio of medians |",
         "|---|---|---|---|",
         f"| seconds | {spread(seconds[0])} | {spread(seconds[1])} | **{ratio(*seconds):.2f}** |",
-        f"| processor seconds of all nodes | {spread(used[0])} | {spread(used[1])}"
+        f"| CPU seconds of all nodes | {spread(used[0])} | {spread(used[1])}"
         f" | {ratio(*used):.2f} |",
         "",
         "| muster: part | seconds |",

@@ -19,7 +19,7 @@ TWO_MONITORS = 130  # seconds; the distribution's agents are monitored once a mi
 OUTAGES = {
     "EC2's API answers 503": (420, lambda lab, _: lab.fault("*", status=503)),
     "IMDS answers 503": (TWO_MONITORS, lambda lab, _: lab.fault("*", service="imds", status=503)),
-    "EC2's API and IMDS are silent": (
+    "EC2's API and IMDS time out": (
         TWO_MONITORS,
         lambda lab, nodes: [lab.partition(*nodes, cut=cut) for cut in ("api", "imds")],
     ),
@@ -64,7 +64,7 @@ def test_an_address_that_was_moved_in_ec2_is_taken_back(day, setup):
                 "--network-interface-id", interface["NetworkInterfaceId"],
                 "--private-ip-addresses", ADDRESS)  # fmt: skip
     outage = day.outage(since, timeout=150)
-    record("somebody moves the address in EC2", f"back after {outage:.0f} s", SETUPS[setup])
+    record("The address is reassigned manually in EC2", f"back after {outage:.0f} s", SETUPS[setup])
 
 
 def test_a_refresh_restarts_nothing_even_without_the_api(cluster):

@@ -67,7 +67,7 @@ def test_a_replacement_from_the_first_template_takes_the_pushed_spec(day: Day) -
     day.lab.run(new.instance_id, "crm_resource", "--resource", GROUP, "--clear")
     record(
         "The spec is pushed and applied; a node is replaced from the original launch template",
-        f"it takes the members' spec, and the cluster is whole {seconds:.0f} s after the launch;"
+        f"it takes the members' spec, and the cluster is healthy {seconds:.0f} s after the launch;"
         " no outage",
     )
 
@@ -82,7 +82,7 @@ def test_a_replacement_takes_a_spec_that_was_edited_on_each_member(day: Day) -> 
     assert has(day, new, text)
     record(
         "The spec is edited on each member and applied; later a node is replaced",
-        f"it takes the members' spec, and the cluster is whole {seconds:.0f} s after the launch",
+        f"it takes the members' spec, and the cluster is healthy {seconds:.0f} s after the launch",
     )
 
 

@@ -91,7 +91,7 @@ def test_a_fenced_node_is_started_while_the_record_cannot_be_written(day: Day, f
         assert kept["record"]["fences"][holder.instance_id] >= since - 1
     assert daemons(day, others) == before
     record(
-        f"The holder crashes while muster's state folders are {fault} on both survivors",
+        f"The holder crashes while muster's state directories are {fault} on both survivors",
         f"service back in {outage:.0f} s, the fenced node started after {started:.0f} s; the record"
         " is written as soon as possible, without a restart",
     )
@@ -129,6 +129,6 @@ def test_a_terminated_holder_is_confirmed_from_read_only_folders(day: Day) -> No
     day.launch()
     day.healthy()
     record(
-        "The holder is terminated while muster's state folders are read-only on both survivors",
+        "The holder is terminated while muster's state directories are read-only on both survivors",
         f"service back in {outage:.0f} s; a replacement joins",
     )

@@ -124,7 +124,10 @@ def test_failed_units_are_started_again(day):
     day.healthy()
     assert "repair-stack-started" in repairs(day, node, began)
     assert day.interruptions(began) == []
-    record("Pacemaker has failed for good on a spare node", f"started again after {back:.0f} s")
+    record(
+        "pacemaker.service has failed permanently on a spare node",
+        f"started again after {back:.0f} s",
+    )
 
 
 def test_a_stop_is_never_undone(day):

@@ -86,7 +86,7 @@ def test_a_node_that_boots_after_its_peer_was_terminated_goes_on(day):
     assert messages.QUORUM_RESTORED.code in repairs(day.lab, survivor)
     record(
         "One node is terminated and replaced while the other reboots",
-        f"service after {seconds:.0f} s, whole after {time.time() - began:.0f} s",
+        f"service after {seconds:.0f} s, healthy after {time.time() - began:.0f} s",
         SETUP,
     )
 
@@ -112,6 +112,6 @@ def test_a_spare_replaces_one_of_two_and_the_old_one_gets_no_quorum(day):
     assert day.interruptions(began) == []
     record(
         "A fenced node cannot be started, and a spare is launched",
-        f"whole after {seconds:.0f} s; the old node gets no quorum when it boots",
+        f"healthy after {seconds:.0f} s; the old node gets no quorum when it boots",
         "two nodes, `start_timeout_s = 120`",
     )

@@ -43,7 +43,7 @@ def lose_all_but(day, survivor):
     assert repairs(day.lab, survivor) == [messages.QUORUM_RESTORED.code]
     members = status(day.lab, survivor.instance_id)["nodes"]
     assert {one["instance_id"] for one in members} == set(ids(day.nodes))
-    return f"service after {serves:.0f} s, whole after {whole:.0f} s"
+    return f"service after {serves:.0f} s, healthy after {whole:.0f} s"
 
 
 def test_the_survivor_of_two_terminated_members_goes_on(day):
@@ -63,7 +63,7 @@ def test_a_majority_that_is_only_stopped_is_waited_for(day):
         day.lab.start_node(node.instance_id)
     day.healthy()
     record(
-        "Two of three nodes are stopped by their owner",
+        "Two of three nodes are stopped by an administrator",
         "muster starts and removes nothing; service resumes when they start",
     )
 
@@ -86,7 +86,7 @@ def test_survivors_that_cannot_see_each_other_both_wait(day):
     day.launch()
     day.healthy()
     record(
-        "All three nodes are cut off from each other, then one is terminated",
+        "All three nodes are partitioned from each other, then one is terminated",
         f"no node takes quorum; service {seconds:.0f} s after the network is back",
     )
 
@@ -102,7 +102,7 @@ def test_a_member_that_ec2_stopped_for_a_scheduled_event_is_started(day):
     assert told.count(messages.RETIRED_STARTED.code) == 1
     record(
         "EC2 stops a node for a scheduled event",
-        f"muster starts it; whole after {time.time() - began:.0f} s",
+        f"muster starts it; healthy after {time.time() - began:.0f} s",
     )
 
 

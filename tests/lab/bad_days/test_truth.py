@@ -45,7 +45,7 @@ def test_history_and_metric_give_the_outage_that_the_client_saw(day, round_):
         told.append(f"{started['outage']:.1f}")
     record(
         "the holder crashes",
-        f"the client saw an outage of {seen:.1f} s; history and metric say {' and '.join(told)} s",
+        f"the client saw an outage of {seen:.1f} s; history and metric: {' and '.join(told)} s",
     )
 
 
@@ -63,6 +63,6 @@ def test_an_address_that_does_not_answer_is_an_error_on_every_node(day):
     day.lab.run(holder.instance_id, "ip", "rule", "del", *rule)
     day.healthy()
     record(
-        "the holder drops the address's packets, while Pacemaker calls it started",
+        "the holder drops the address's packets, while Pacemaker reports it as started",
         f"an error on every node after {took:.0f} s",
     )

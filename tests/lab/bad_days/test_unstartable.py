@@ -63,5 +63,5 @@ def test_a_spare_replaces_a_member_that_cannot_be_started():
         assert day.holder() == spare
         record(
             "A removed node boots with its old member list, and those members are terminated",
-            "it never gets quorum; its successor goes on",
+            "it never gets quorum; its successor is unaffected",
         )
