@@ -65,7 +65,8 @@ def push(content: bytes, show: cluster_change.Show, seen: str = "") -> list[str]
         if not seen:
             cluster_change.run(Command([*mark, "--update", f"{_ANY} {new} {packed}"]))
             seen = _common(nodes, new)
-        cluster_change.run(Command([*mark, "--update", f"{seen} {new} {packed}"]))
+        # One argument: crm_attribute would parse the "-" of a missing file as options.
+        cluster_change.run(Command([*mark, f"--update={seen} {new} {packed}"]))
         _wait(nodes, seen, new)
     except SpecConflictError:  # no node installed it; after other errors, a late one may
         cluster_change.run(Command([*mark, "--delete"]))

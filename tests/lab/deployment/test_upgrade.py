@@ -124,7 +124,7 @@ def test_an_upgrade_restarts_musterd_and_nothing_else(pair: Pair) -> None:
 def test_the_package_stays_until_another_agent_fences(pair: Pair) -> None:
     lab, node = pair.lab, pair.nodes[0]
     refused = lab.run(node, "dpkg", "--remove", "muster", check=False)
-    assert (refused.returncode, "other agents" in refused.stderr) == (1, True)
+    assert (refused.returncode, "upgrading.md" in refused.stderr) == (1, True)
     now = status(lab, node)
     [dc] = [each["instance_id"] for each in now["nodes"] if each["name"] == now["cluster"]["dc"]]
     spec = '[fencing]\nagent = "fence_aws"\n'

@@ -220,3 +220,12 @@ def test_a_captured_musterd_names_no_token_for_pcsd(formed: Formed) -> None:
 def test_a_captured_musterd_names_no_region_for_fencing(formed: Formed) -> None:
     params = ProbeParams(formed.identity, TAGS)
     assert _refused(formed, Verb.PROBE_FENCING, params, region="us-east-1") == REQUEST_INVALID.code
+
+
+def test_the_first_edit_gives_every_member_a_spec_file(formed: Formed) -> None:
+    """Last, because it changes the spec."""
+    lab, spec = formed.lab, '[replace]\nmode = "manual"'
+    lab.run(formed.dc, "sh", "-c", "cat > /root/draft", stdin=spec)
+    lab.run(formed.dc, "env", "EDITOR=cp /root/draft", "muster", "spec", "edit")
+    files = [said(lab, node, "cat", "/etc/muster/muster.toml") for node in formed.nodes]
+    assert files == [spec] * SIZE

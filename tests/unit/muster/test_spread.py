@@ -20,6 +20,9 @@ import hashlib, sys
 from pathlib import Path
 here, name = Path("{folder}"), Path(sys.argv[0]).name
 offer, two = here / "offer", here / "two"
+if any(word.startswith("- ") for word in sys.argv):
+    sys.exit("Unknown option")  # Pacemaker splits such an argument into short options
+sys.argv[-1] = sys.argv[-1].removeprefix("--update=")
 if name == "crm_node":
     print("one")
 elif name == "crm_attribute" and sys.argv[4] == "muster-spec-missed":
@@ -112,6 +115,12 @@ def test_the_first_edit_creates_the_file_on_every_member(without_file, context):
     assert cli.main(["spec", "edit"], context) == 0
     assert held(without_file) == (NEW, spread.digest(NEW))
     assert (without_file / "muster.toml").stat().st_mode & 0o777 == 0o640
+
+
+def test_a_first_file_is_pushed_to_members_without_one(without_file, context):
+    (without_file / "muster.toml").write_bytes(NEW)
+    assert cli.main(["spec", "push"], context) == 0
+    assert held(without_file) == (NEW, spread.digest(NEW))
 
 
 def test_a_rejected_first_edit_leaves_no_file(without_file, context):
