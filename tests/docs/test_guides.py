@@ -33,6 +33,14 @@ def shell_blocks() -> list[str]:
     return [block for guide in GUIDES for block in blocks(guide, "sh")]
 
 
+def test_the_quick_start_shows_the_real_output_of_check(tmp_path: Path) -> None:
+    page = "docs/quickstart.md"
+    (tmp_path / "web.yaml").write_text(blocks(page, "yaml")[0], encoding="utf-8")
+    command = [sys.executable, "-m", "muster", "check", "web.yaml"]
+    done = subprocess.run(command, cwd=tmp_path, env={"PATH": ""}, capture_output=True, text=True)
+    assert done.stdout in blocks(page, "text"), done.stderr
+
+
 def test_shell_examples_are_shell() -> None:
     for block in shell_blocks():
         done = subprocess.run(["bash", "-n"], input=block, capture_output=True, text=True)

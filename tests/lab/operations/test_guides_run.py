@@ -1,11 +1,15 @@
-"""Every command that the guides show is run as it stands, on a node or in the bastion.
+"""Runs every command of the guides verbatim, on a node or in the bastion.
 
-The cluster is the one of the quick start, launched by its command and its user data.
+The cluster is that of the quick start, with its user data, its policy and its launch command.
 """
 
 import re
+import subprocess
+import sys
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import pytest
 import yaml  # type: ignore[import-untyped]  # it ships no types
@@ -46,8 +50,10 @@ sudo() { "$@"; }
 ssh() { shift; "$@"; }
 run-the-nightly-job() { :; }
 systemctl() { case "$*" in "start my-deployment") ;; *) command systemctl "$@" ;; esac; }
+export EDITOR=/root/editor
 cd /root
 """
+EDITOR = '#!/bin/sh\nprintf "[cluster]\\nedition = 2\\n" >> "$1"\n'  # as upgrading.md asks
 # Files go to its own /tmp: it begins in this checkout.
 BASTION = "cd /tmp\nIMAGE=ami-00000000000000001\n" + "".join(
     f"{name}=$(aws ec2 describe-{kind} --query '{path}' --output text)\n"
@@ -108,6 +114,16 @@ class Cluster:
             self.wrong.append(f"{script}: ended with {done.returncode}: {done.stderr[-500:]}")
 
 
+def _policy(user_data: str) -> str:
+    """Run step 2 of the quick start and return the policy."""
+    [step] = [each for each in blocks("quickstart", "sh") if "muster policy" in each]
+    with TemporaryDirectory() as folder:
+        Path(folder, "web.yaml").write_text(user_data, encoding="utf-8")
+        script = f'muster() {{ {sys.executable} -m muster "$@"; }}\n{step}'
+        subprocess.run(["sh", "-ec", script], cwd=folder, check=True)
+        return Path(folder, "node-policy.json").read_text(encoding="utf-8")
+
+
 @pytest.fixture(scope="module")
 def cluster() -> Iterator[Cluster]:
     with own_lab("guides") as lab:
@@ -117,7 +133,10 @@ def cluster() -> Iterator[Cluster]:
         trust = '{"Version": "2012-10-17", "Statement": []}'
         named = ("--role-name", "muster-node", "--assume-role-policy-document", trust)
         lab.aws("iam", "create-role", *named)
-        lab.outside("sh", "-euc", f"cat > /tmp/web.yaml\n{BASTION}{launch}", stdin=given)
+        policy = ("--policy-name", "muster", "--policy-document", _policy(given))
+        lab.aws("iam", "put-role-policy", "--role-name", "muster-node", *policy)
+        [tagging] = [each for each in blocks("quickstart", "sh") if "create-tags" in each]
+        lab.outside("sh", "-euc", f"cat > /tmp/web.yaml\n{BASTION}{tagging}{launch}", stdin=given)
         nodes = ids(lab.nodes())
         assert len(nodes) == 3
         wait_for(lab, "healthy", nodes)
@@ -131,6 +150,7 @@ def test_the_user_data_of_the_quick_start_is_what_runs(cluster: Cluster) -> None
     assert "web" in {each["id"] for each in found["resources"]}
     [address] = found["addresses"]
     assert (address["private_ip"], address["agrees"]) == ("10.0.0.68", True)
+    print(cluster.lab.run(cluster.nodes[0], "muster", "status").stdout)  # for the page
 
 
 def test_the_planned_work_of_the_guide_is_done_with_its_commands(cluster: Cluster) -> None:
@@ -157,6 +177,7 @@ def test_what_the_guides_have_people_type_runs(cluster: Cluster) -> None:
     package = newest_package(CHECKOUT)
     bring(lab, first, package, f"/root/{package.name}")
     lab.run(first, "sh", "-c", "cat > /root/web.yaml", stdin=blocks("quickstart", "yaml")[0])
+    lab.run(first, "install", "-m", "755", "/dev/stdin", "/root/editor", stdin=EDITOR)
     typed = [
         (name, command)
         for name in PAGES
