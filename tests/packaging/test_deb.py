@@ -115,7 +115,8 @@ def test_the_only_links_lead_to_the_certificates_and_to_the_client(unpacked: Unp
     assert links == {
         "cacert.pem": "/etc/ssl/certs/ca-certificates.crt",
         "muster": "/usr/lib/muster/app/muster",  # what scripts import
-        "muster_api": "/usr/lib/muster/app/muster_api",  # what that needs
+        "muster_api": "/usr/lib/muster/app/muster_api",  # its dependencies
+        "muster_common": "/usr/lib/muster/app/muster_common",
     }
 
 

@@ -210,7 +210,10 @@ MAPS = {
     "in order": ("a:i-1;b:i-2", []),
     "by white space": ("b:i-2 a:i-1", []),
     "across a line break": ("a:i-1\nb:i-2", []),
-    "swapped": ("a:i-2;b:i-1", ["a is i-2, which is i-1", "b is i-1, which is i-2"]),
+    "swapped": (
+        "a:i-2;b:i-1",
+        ["a to i-2, but that node is i-1", "b to i-1, but that node is i-2"],
+    ),
     "short": ("a:i-1", ["leaves out b"]),
     "long": ("a:i-1;b:i-2;c:i-3", ["names c"]),
     "broken by a line break": ("a:i-1;b:\ni-2", ["not a list"]),
