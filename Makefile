@@ -81,16 +81,16 @@ test-quick:
 	$(WORKERS) 3 -m 'not lab and not long' --ignore tests/sim
 
 test-lab:
-	$(WORKERS) 2 -m 'lab and not long'
+	$(WORKERS) 2 -m 'lab and not long' --ignore tests/sim --ignore tests/unit
 
 # Printed at its end, so that it does not mix with the lab's progress.
 test-sim:
 	@mkdir -p build
-	$(BIN)/pytest --durations 10 tests/sim > build/sim.log; code=$$?; cat build/sim.log; exit $$code
+	$(WORKERS) 2 tests/sim > build/sim.log; code=$$?; cat build/sim.log; exit $$code
 
 lab-images:
 	@for suite in bookworm trixie; do \
-	    nice tests/lab/lab --suite $$suite image --cockpit > /dev/null || exit; \
+	    tests/lab/lab --suite $$suite image --cockpit > /dev/null || exit; \
 	done
 
 .PHONY: test-fake-ec2

@@ -68,9 +68,16 @@ def form(folder: Path, *, tags_alone: bool = False) -> FakeMember:
 TAGS = Tags("web", 2)
 
 
+_DIGESTS: dict[object, str] = {}
+
+
 def digest(node: FakeMember, tags: Tags = TAGS) -> str:
     """Return the digest of the spec that the node has with these tags."""
-    return load(tags, node.paths.user_data, node.paths.spec).digest
+    files = (node.paths.user_data, *sorted(node.paths.spec.parent.glob("*")))
+    key = (tags, *((file, file.read_bytes()) for file in files if file.is_file()))
+    if key not in _DIGESTS:  # the searches build thousands of requests
+        _DIGESTS[key] = load(tags, node.paths.user_data, node.paths.spec).digest
+    return _DIGESTS[key]
 
 
 def host(node: FakeMember) -> Host:

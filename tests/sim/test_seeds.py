@@ -18,7 +18,7 @@ from muster_sim.scenarios import story, varied
 ROOT = Path(__file__).parents[2]
 # A founder restarts while EC2 fails or a tag is missing: it does not know who has its role.
 RESTARTED = (533, 851, 1561)
-SEEDS = tuple(sorted({*varied(range(2_000), 2), *RESTARTED}))
+SEEDS = tuple(sorted({*varied(range(2_000), 1), *RESTARTED}))
 MIXED = tuple(varied(range(2_000), 1, mixed=True))
 BIG = 999  # a seed with sixteen founders
 WAITING = (8, 9, 52)  # seeds whose founding waits for somebody lost

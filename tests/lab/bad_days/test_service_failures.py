@@ -1,18 +1,14 @@
-"""A service that is killed or cannot start, and a short outage of EC2, with musterd stopped too.
-
-The first two stories are part of `make test`.
-"""
+"""A service that keeps crashing or cannot start, with musterd stopped too."""
 
 import time
 
 import pytest
 
-from bad_day import ADDRESS, SERVICE, bad_day, record
+from bad_day import SERVICE, bad_day, record
 from observe import ids, said
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
 
-VIP = f"vip-{ADDRESS.replace('.', '-')}"
 DOWN = "/run/dependency-down"
 FILES = {
     f"/etc/systemd/system/{SERVICE}.service.d/dependency.conf": (
@@ -40,40 +36,11 @@ def settle(day):
     day.lab.run(day.nodes[0].instance_id, "crm_resource", "--wait")
 
 
-def service_pid(day, node):
-    return said(day.lab, node.instance_id, "systemctl", "show", "-P", "MainPID", SERVICE)
-
-
 def everywhere(day, *command):
     for node in ids(day.nodes):
         day.lab.run(node, *command)
 
 
-def test_a_short_outage_of_the_api_and_imds_interrupts_nothing(day):
-    holder = day.holder()
-    before = service_pid(day, holder)
-    for service in ("ec2", "imds"):
-        day.lab.fault("*", service=service, status=503)
-    # Exits 0 only if the agent finds the address running.
-    day.lab.run(holder.instance_id, "crm_resource", "--force-check", "--resource", VIP)
-    day.lab.run(holder.instance_id, "crm_resource", "--refresh", "--resource", VIP)
-    settle(day)
-    day.lab.clear_faults()
-    assert day.holder() == holder
-    # The service follows the address in its group: it would have been restarted with it.
-    assert service_pid(day, holder) == before
-
-
-def test_a_killed_service_is_restarted_on_its_node(day):
-    holder = day.holder()
-    settle(day)
-    before = service_pid(day, holder)
-    kill(day)
-    day.until(lambda: service_pid(day, holder) not in {"0", before}, "it is restarted")
-    assert day.holder() == holder
-
-
-@pytest.mark.long
 def test_a_service_that_keeps_crashing_leaves_its_node(day):
     holder = day.holder()
     day.lab.run(holder.instance_id, "crm_resource", "--cleanup")
@@ -88,7 +55,6 @@ def test_a_service_that_keeps_crashing_leaves_its_node(day):
     record("the service crashes three times", "moves to another node, and stays there")
 
 
-@pytest.mark.long
 def test_a_service_returns_when_it_can_start_again(day):
     everywhere(day, "systemctl", "stop", "musterd")
     everywhere(day, "touch", DOWN)
@@ -105,7 +71,6 @@ def test_a_service_returns_when_it_can_start_again(day):
     )
 
 
-@pytest.mark.long
 def test_a_failure_that_expires_during_a_slow_action_is_recovered(day):
     """The slow resource is made by hand, so `failure-timeout` does not cover its start."""
     node, slow = day.holder().instance_id, "/etc/systemd/system/slow.service"

@@ -68,6 +68,11 @@ size = 3
 [[address]]
 private_ip = "{ADDRESS}"
 elastic_ip = "{elastic["PublicIp"]}"
+
+[[resource]]
+id = "site"
+agent = "systemd:nginx"
+group = "networking-group"
 """
         tag = {"muster:cluster": "web"}
         nodes = lab.launch(3, tags=tag, user_data=spec_as_user_data(spec))
@@ -207,6 +212,41 @@ def test_all_nodes_rebooted_at_once_are_the_same_cluster_again(web: Founded) -> 
     wait_for(lab, "healthy", web.ids)
     assert [_remembered(lab, node) for node in web.ids] == before
     assert [_steps(lab, node) for node in web.ids] == [[], [], []]
+
+
+def test_an_outage_of_the_api_and_imds_interrupts_nothing(web: Founded) -> None:
+    lab, holder = web.lab, _holder(web)
+    before, address = _service_pid(lab, holder), f"vip-{ADDRESS.replace('.', '-')}"
+    for service in ("ec2", "imds"):
+        lab.fault("*", service=service, status=503)
+    # Exits 0 only if the agent finds the address running.
+    lab.run(holder, "crm_resource", "--force-check", "--resource", address)
+    lab.run(holder, "crm_resource", "--refresh", "--resource", address)
+    lab.run(holder, "crm_resource", "--wait")
+    lab.clear_faults()
+    # The service follows the address in its group, and would have been restarted with it.
+    assert (_holder(web), _service_pid(lab, holder)) == (holder, before)
+
+
+def test_a_killed_service_is_restarted_on_its_node(web: Founded) -> None:
+    lab, holder = web.lab, _holder(web)
+    before = _service_pid(lab, holder)
+    lab.run(holder, "systemctl", "kill", "--signal=KILL", "nginx")
+    until(lab, holder, lambda _: _service_pid(lab, holder) not in {"0", before})
+    lab.run(holder, "crm_resource", "--wait")
+    lab.outside("curl", "--fail", "--silent", f"http://{ADDRESS}/")
+    assert _holder(web) == holder
+
+
+def _holder(web: Founded) -> str:
+    """The instance with the address, once Pacemaker is idle."""
+    web.lab.run(web.ids[0], "crm_resource", "--wait")
+    [node] = [each for each in web.lab.nodes() if ADDRESS in each.addresses]
+    return node.instance_id
+
+
+def _service_pid(lab: Lab, node: str) -> str:
+    return said(lab, node, "systemctl", "show", "--value", "--property=MainPID", "nginx")
 
 
 def _remembered(lab: Lab, node: str) -> tuple[str, str, str]:

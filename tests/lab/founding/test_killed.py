@@ -9,7 +9,7 @@ from muster_lab.client import Lab
 from observe import RECHECK, decides, following, ids, leads, status, steps, tags, wait_for
 from observe import lab as lab
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
 
 SIZE = 3
 
@@ -22,7 +22,6 @@ def _conductors(lab: Lab, nodes: list[str]) -> list[str]:
     return [node for node in nodes if status(lab, node)["self"]["conductor"]]
 
 
-@pytest.mark.long
 def test_daemons_killed_as_they_lead_and_as_they_follow(lab: Lab) -> None:
     nodes = ids(lab.launch(SIZE, tags=tags("daemons", SIZE)))
     with following(lab, nodes) as feed:
@@ -56,7 +55,6 @@ def test_the_conductor_dies_between_decision_and_configuration(lab: Lab) -> None
     assert one_cluster(lab, nodes) in decided["message"]
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
     "cell",
     [

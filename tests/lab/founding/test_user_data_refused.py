@@ -32,8 +32,7 @@ Nodes = dict[str, str]  # name of the shape -> instance id
 @pytest.fixture(scope="module")
 def nodes() -> Iterator[tuple[Lab, Nodes]]:
     with own_lab("shapes") as lab:
-        slow = lab.launch(2, tags=tags("slow", 2), user_data=SLOW.encode())
-        found = dict(zip(("slow", "slower"), ids(slow), strict=True))
+        found = {}
         for name, user_data in SHAPES.items():
             [node] = lab.launch(1, tags=tags(name, 2), user_data=user_data)
             found[name] = node.instance_id
@@ -43,8 +42,8 @@ def nodes() -> Iterator[tuple[Lab, Nodes]]:
 @pytest.mark.long
 def test_a_node_waits_for_the_spec_that_cloud_init_writes_late(nodes: tuple[Lab, Nodes]) -> None:
     """The tags name a cluster without the address, and both founders are there."""
-    lab, found = nodes
-    pair = [found["slow"], found["slower"]]
+    lab, _ = nodes
+    pair = ids(lab.launch(2, tags=tags("slow", 2), user_data=SLOW.encode()))
     wait_for(lab, "formed", pair)
     told = status(lab, pair[0])
     assert [each["private_ip"] for each in told["addresses"]] == [ADDRESS]
