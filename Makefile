@@ -73,8 +73,7 @@ test-unit: lint
 	    $(addprefix tests/unit/musterd/,election events lifecycle operations preflight state status)
 
 test-debs: lab-venv lab-deps
-	@$(PACKAGES) deb bookworm
-	@$(PACKAGES) deb trixie
+	@$(PACKAGES) deb $(SUITE)
 	@$(MAKE) --no-print-directory cockpit-deb
 
 test-quick:
@@ -89,9 +88,7 @@ test-sim:
 	$(WORKERS) 2 tests/sim > build/sim.log; code=$$?; cat build/sim.log; exit $$code
 
 lab-images:
-	@for suite in bookworm trixie; do \
-	    tests/lab/lab --suite $$suite image --cockpit > /dev/null || exit; \
-	done
+	@tests/lab/lab image --cockpit > /dev/null
 
 .PHONY: test-fake-ec2
 test-fake-ec2: venv
@@ -116,6 +113,7 @@ tofu:
 
 .PHONY: lab-long
 lab-long: venv test-deps cockpit-deps deb cockpit
+	@$(PACKAGES) deb trixie
 	$(BIN)/pytest -m long tests/lab tests/bench tests/cockpit
 
 .PHONY: check

@@ -11,8 +11,8 @@ from urllib.request import Request, urlopen
 
 import pytest
 
+from muster_lab import recipe
 from muster_lab.client import Lab
-from muster_lab.recipe import SUITES
 
 BROWSER = re.compile(
     r"in a browser: (http://localhost:\d+)/muster  \(user (\w+), password (\w+)\)$", re.M
@@ -29,7 +29,14 @@ def lab() -> Iterator[Lab]:
     made.down()
 
 
-@pytest.mark.parametrize("suite", SUITES)
+# Each release needs its own image, so `make test` runs only the one that SUITE= selects.
+RELEASES = [
+    pytest.param(name, marks=() if name == recipe.suite().name else pytest.mark.long)
+    for name in recipe.SUITES
+]
+
+
+@pytest.mark.parametrize("suite", RELEASES)
 def test_the_demo_founds_kills_and_recovers(suite: str, lab: Lab) -> None:
     ran = subprocess.run(
         [DEMO, "--name", lab.layout.name],
