@@ -27,7 +27,7 @@ def configure(root: Element, words: Sequence[str]) -> None:
             _create(root, kind, name, agent, rest)
         case ["resource", "utilization", name, *pairs]:
             set_pairs(_only(_found(root, name), "utilization"), pairs)
-        case ["resource", "meta", name, *pairs]:
+        case ["resource", "meta", name, *pairs] | ["resource", "update", name, "meta", *pairs]:
             set_pairs(_only(_found(root, name), "meta_attributes"), pairs)
         case ["resource", "clone", name, *own]:
             _clone(root, name, *own)

@@ -8,12 +8,19 @@ EDITION_NEWEST = Message(
 EDITION_OUTDATED = Message(
     "edition-outdated",
     "the cluster has the defaults of edition {edition}",
-    "edition {newest} fails over faster, retries failed resources and tolerates outages of EC2's"
-    " API",
+    "{risks}",
     "upgrade muster on all nodes, set `edition = {newest}` in [cluster] with `muster spec edit`,"
     " then run `muster plan` and `muster apply`",
     Severity.WARNING,
 )
+# The `risks` of each older edition.
+EDITION_RISKS = {
+    1: "a failed resource stays stopped until it is cleaned up, an outage of EC2's API can stop the"
+    " service, and failover is slower than in later editions",
+    2: "failures expire there: a failed stop can expire before the fence succeeds, so that the"
+    " resource runs twice, and a resource that can start nowhere moves its group again and again."
+    " The monitor of a systemd unit can also fail during `systemctl daemon-reexec`",
+}
 FOUNDER_EDITION_DIFFERS = Message(
     "peer-edition-differs",
     "{node} would found the cluster with different defaults or agents than this node",

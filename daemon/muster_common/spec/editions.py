@@ -19,7 +19,8 @@ from muster_common.spec.schema import (
     Spec,
 )
 
-FIRST, NEWEST = 1, 2
+FIRST, NEWEST = 1, 3
+EXPIRING = 2  # the only edition whose failures expire by default (ADR 51)
 KEY = "cluster.edition"  # in the spec, and among the keys by which nodes compare specs
 MARK = "muster-edition"  # the resource default in which the cluster stores it; absent in FIRST
 FENCING_AGENT = "fencing.agent"

@@ -52,7 +52,7 @@ _RESOURCES = rf"{CIB_ID}|^{PATTERN}[^\x00-\x1f]+$"
 
 Seconds = Annotated[int, Field(ge=1, le=86_400)]
 Name = Annotated[str, text(CLUSTER_NAME, "1 to 32 letters, digits, _ and -, and begin with no -")]
-Edition = Annotated[int, Field(ge=1, le=2)]
+Edition = Annotated[int, Field(ge=1, le=3)]
 Utilization = dict[str, Annotated[int, Field(ge=0)]]
 
 

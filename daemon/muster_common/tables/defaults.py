@@ -80,7 +80,7 @@ class ResourceDefaults(_Defaults):
                 yield from at(f"{self.keys[0]}.{name}", DEFAULT_NOT_SETTABLE(name=name))
 
     def sources(self, place: Place, sides: Sides) -> Iterable[str]:
-        if place == _EXPIRY and sides.spec.edition != editions.FIRST:
+        if place == _EXPIRY and sides.spec.edition == editions.EXPIRING:
             values = (side.get(place, "") for side in sides.of(Owner(DEFAULT)))
             if all(re.fullmatch(r"[0-9]+s", each) for each in values):  # as muster calculates it
                 return failure_handling.INPUTS

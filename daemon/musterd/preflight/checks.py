@@ -12,7 +12,7 @@ from dataclasses import replace
 from muster_common import corosync_timeouts
 from muster_common.messages import aws, peers, phases
 from muster_common.messages.dns_names import NAME_CHANGES_UNPROVEN
-from muster_common.messages.editions import EDITION_NEWEST, EDITION_OUTDATED
+from muster_common.messages.editions import EDITION_NEWEST, EDITION_OUTDATED, EDITION_RISKS
 from muster_common.messages.message import Problem, Severity
 from muster_common.messages.tables.addresses import ADDRESS_IN_SEVERAL_SUBNETS, SOURCE_DEST_CHECK_ON
 from muster_common.model.node_facts import CorosyncConfig
@@ -86,8 +86,10 @@ def _detection(seen: Observations) -> Iterator[Problem]:
 def _edition(seen: Observations) -> Iterator[Problem]:
     if seen.spec is not None:
         edition = seen.spec.edition
-        outdated = EDITION_OUTDATED(edition=edition, newest=NEWEST)
-        yield outdated if edition < NEWEST else EDITION_NEWEST(edition=edition)
+        if edition < NEWEST:
+            yield EDITION_OUTDATED(edition=edition, newest=NEWEST, risks=EDITION_RISKS[edition])
+        else:
+            yield EDITION_NEWEST(edition=edition)
 
 
 def _versions(seen: Observations) -> Iterator[Problem]:

@@ -155,11 +155,12 @@ def resource_defaults(spec: Spec, size: int) -> tuple[Setting, ...]:
         settings.append(
             Setting("priority", "1", "two nodes: priority-fencing-delay weighs resources by it")
         )
-    if spec.edition != editions.FIRST:
+    if spec.edition == editions.EXPIRING:
         why = (
             "failures expire and are retried; longer than any action, or a failure could be missed"
         )
         settings.append(Setting(FAILURE_TIMEOUT, f"{expiry(spec)}s", why))
+    if spec.edition != editions.FIRST:
         why = "the cluster keeps the defaults that it was founded with"
         settings.append(Setting(editions.MARK, str(spec.edition), why))
     return _override(settings, spec.resource_defaults, "[resource-defaults]")

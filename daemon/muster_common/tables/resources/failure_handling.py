@@ -1,10 +1,11 @@
-"""Monitor intervals and failure timeouts that edition 2 sets where the spec does not."""
+"""Monitor intervals and failure timeouts that an edition sets where the spec does not."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
 from muster_common.cib.pcs import interval
 from muster_common.model.config_diff import Part, Place
+from muster_common.spec.editions import EXPIRING
 from muster_common.spec.schema import Resource, Scalar, Spec
 
 FAILURE_TIMEOUT = "failure-timeout"
@@ -29,7 +30,7 @@ def is_unit(agent: str) -> bool:
 
 def is_derived(place: Place, spec: Spec) -> bool:
     """Return True for a resource's failure timeout, which depends on all of `INPUTS`."""
-    return (place.part, place.name) == (Part.META, FAILURE_TIMEOUT) and spec.edition >= 2
+    return (place.part, place.name) == (Part.META, FAILURE_TIMEOUT) and spec.edition == EXPIRING
 
 
 def with_defaults(spec: Spec) -> tuple[Resource, ...]:
@@ -90,6 +91,8 @@ def _own_timeouts(spec: Spec) -> Callable[[Resource], str]:
     With a slow monitor each failure would expire before the next one is counted, and the resource
     would never reach its migration threshold.
     """
+    if spec.edition != EXPIRING:
+        return lambda _: ""
     usual = expiry(spec)
     defaults = (spec.resource_defaults, *(each.meta for each in spec.resource_defaults_set))
     everywhere = any(map(_sets_timeout, defaults))

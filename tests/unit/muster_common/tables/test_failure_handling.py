@@ -4,7 +4,9 @@ import re
 
 import pytest
 from hypothesis import assume, given, settings
+from hypothesis import strategies as st
 
+from fake_member import DEVICE
 from generated_specs import SUBNET, commands, compared, exported_from, made, problems, specs
 from muster_common.model.config_diff import Part, Place
 from muster_common.plan import read
@@ -37,6 +39,23 @@ def test_edition_1_gets_none_of_it():
     wanted = spec({"operations": SLOW}, {"address": ADDRESSES}, edition=1)
     words = " ".join(word for each in commands(wanted) for word in each.argv)
     assert not re.search("failure-timeout|on-fail|critical|fail-count|interval=2s|-aws ", words)
+
+
+@pytest.mark.parametrize(
+    "resource", [{}, {"operations": SLOW}, {"operations": {"monitor": {"on-fail": "stop"}}}]
+)
+def test_in_edition_3_only_failures_of_the_fence_device_expire(resource):
+    wanted = spec(resource, {"address": ADDRESSES}, edition=3)
+    root = made(wanted)
+    expiring = {place.owner for place in read.values(root) if place.name == "failure-timeout"}
+    assert expiring == {DEVICE}
+    assert exported_from(root, wanted).resource[0].meta == {}
+
+
+def test_edition_3_keeps_the_specs_own_failure_timeouts():
+    wanted = spec({"meta": HOUR}, {"resource-defaults": {"failure-timeout": "150s"}}, edition=3)
+    found = exported_from(made(wanted), wanted)
+    assert (found.resource[0].meta, found.resource_defaults) == (HOUR, wanted.resource_defaults)
 
 
 @pytest.mark.parametrize(
@@ -138,10 +157,10 @@ def test_a_name_that_fails_does_not_move_its_group():
 
 
 @settings(max_examples=60, deadline=None)
-@given(specs())
-def test_the_export_of_a_cluster_has_none_of_these_defaults(first):
+@given(specs(), st.sampled_from((2, 3)))
+def test_the_export_of_a_cluster_has_none_of_these_defaults(first, edition):
     tables = tables_of(first)
-    wanted = of_tables(tables | {"cluster": tables["cluster"] | {"edition": 2}})
+    wanted = of_tables(tables | {"cluster": tables["cluster"] | {"edition": edition}})
     assume(not problems(wanted, SUBNET))
     root = made(wanted)
     found = exported_from(root, wanted)

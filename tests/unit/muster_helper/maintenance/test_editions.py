@@ -79,6 +79,24 @@ def test_the_move_leaves_changes_by_hand_alone(old):
     assert not any(word.startswith(tuple(drift)) for word in words)
 
 
+def test_the_move_to_edition_3_removes_the_derived_failure_timeouts(tmp_path):
+    node = FakeMember(tmp_path / "node")
+    slow = 'operations = { monitor = { interval = "10min" } }\n'
+    node.paths.spec.write_text(node.paths.spec.read_text() + SERVICE + slow)
+    set_edition(node, 2)
+    run_cluster(node)
+    node.paths.cib.write_text(node.live)
+    set_edition(node, 3)
+    found = compare(node.host(), params(node, editions.KEY))
+    changes = {(each.place.owner, each.place.name): each.wanted for each in found.differences}
+    assert changes == {
+        ("", editions.MARK): "3",
+        ("", "failure-timeout"): "",
+        ("web", "failure-timeout"): "",
+    }
+    assert not any(each.drift for each in found.differences)
+
+
 def test_a_resource_that_a_constraint_names_is_not_replaced(old):
     by_hand(old, f"constraint location add here {PRIVIP} ip-10-0-0-11 50")
     found = moving(old)

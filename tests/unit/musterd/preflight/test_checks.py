@@ -7,12 +7,14 @@ from ipaddress import IPv4Address
 import pytest
 
 from muster_common.messages import aws, peers, phases
+from muster_common.messages.editions import EDITION_RISKS
 from muster_common.messages.host import CLOUD_SETUP_ON, PROGRAM_NOT_INSTALLED
 from muster_common.messages.message import Problem, Severity
 from muster_common.messages.spec import NO_CLUSTER_NAME
 from muster_common.messages.tables.addresses import ADDRESS_IN_SEVERAL_SUBNETS, SOURCE_DEST_CHECK_ON
 from muster_common.model.cloud import Contact, GroupRule
 from muster_common.model.node_facts import CorosyncConfig
+from muster_common.spec.editions import FIRST, NEWEST
 from muster_common.spec.schema import Address, AddressKind, Corosync, Fencing, Quorum, QuorumDevice
 from musterd.preflight.checks import checks
 from musterd.preflight.observations import Check, Connectivity, Observations
@@ -34,7 +36,7 @@ def well() -> Observations:
     """A node of three where nothing is wrong, with an awsvip and an overlay address."""
     spec = replace(
         settings().spec,
-        cluster=replace(settings().spec.cluster, edition=2),
+        cluster=replace(settings().spec.cluster, edition=NEWEST),
         address=(
             Address(IPv4Address("10.0.0.68")),
             Address(IPv4Address("192.168.1.1"), kind=AddressKind.OVERLAY, route_tables=("rtb-1",)),
@@ -97,8 +99,11 @@ def test_a_rule_for_a_prefix_list_leaves_the_port_unproven() -> None:
     assert problem.severity is Severity.UNPROVEN
 
 
-def test_a_cluster_of_an_older_edition_is_told_of_the_newest():
-    [found] = named(checks(replace(well(), spec=settings().spec)), "edition")
+@pytest.mark.parametrize("edition", range(FIRST, NEWEST))
+def test_a_cluster_of_an_older_edition_is_told_its_risks(edition):
+    spec = settings().resolved(edition).spec
+    [found] = named(checks(replace(well(), spec=spec)), "edition")
+    assert found.why == EDITION_RISKS[edition]
     assert (found.code, found.severity) == ("edition-outdated", Severity.WARNING)
 
 
