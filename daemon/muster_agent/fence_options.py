@@ -103,6 +103,9 @@ def validated(given: Mapping[str, str]) -> Options:
     # Not for validate-all, to which Pacemaker passes a made-up node name.
     if action in _ON_ONE_INSTANCE and not re.fullmatch(r"i-[0-9a-f]+", plug):
         raise _wrong("plug", f"{plug or 'an empty value'} is not an instance id")
+    # Pacemaker passes its target as one of them; the other would stop another instance in its name.
+    if action in _ON_ONE_INSTANCE and values["port"] not in {"", plug}:
+        raise _wrong("plug", f"{plug} differs from port, which is {values['port']}")
     if not re.fullmatch(r"[a-z0-9-]*", values["region"]):
         raise _wrong("region", f"{values['region']} is not the name of a region")
     if not re.fullmatch(r"([^=]+=.+)?", values["filter"]):

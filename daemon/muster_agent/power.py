@@ -2,7 +2,8 @@
 
 DescribeInstances is eventually consistent: its `stopped` may be left over from the instance's
 previous stop. So it counts if EC2 dates the stop after the beginning of this fence; otherwise the
-response to StopInstances has to confirm it. `terminated` is final, however old the read is.
+response to StopInstances has to confirm it. No number of reads replaces that: all may be stale.
+`terminated` is final, however old the read is.
 """
 
 import math
@@ -32,7 +33,6 @@ _REPEAT, _REPEAT_STOPPING = 1.0, 15.0  # between stop requests for one instance
 _STOP_ANSWER = 4.0  # timeout of one stop request
 # Pacemaker repeats a failed fence at once: failing sooner would make that a busy loop.
 _REFUSED_FOR = 3.0
-_STOPPED_FOR = 10.0  # for which reads must report `stopped` if no stop confirms it
 
 
 class Instances:
@@ -53,6 +53,7 @@ class Instances:
         self.stopped_now: set[str] = set()
         self._skip = options.skip_os_shutdown
         self._began: tuple[int, ...] | None = None  # time of the first response, by EC2's clock
+        self._seen_on: set[str] = set()
 
     def states(self, *instance_ids: str) -> dict[str, str]:
         """Return instance id -> state, without those that EC2 does not know. Raises Ec2Error."""
@@ -69,7 +70,9 @@ class Instances:
             for each in answer.iterfind("reservationSet/item/instancesSet/item"):
                 instance_id = each.findtext("instanceId", "")
                 found[instance_id] = each.findtext("instanceState/name", "")
-                if found[instance_id] == "stopped" and self._is_recent(each):
+                if found[instance_id] != "stopped":
+                    self._seen_on.add(instance_id)
+                elif self._is_recent(each):
                     self.stopped_now.add(instance_id)
             if not (token := answer.findtext("nextToken")):
                 return found
@@ -97,7 +100,9 @@ class Instances:
         requested = _REQUESTED.search(instance.findtext("reason", ""))
         if requested is None or self._began is None:
             return False
-        return tuple(map(int, requested.groups())) >= self._began[:6]
+        at, began = tuple(map(int, requested.groups())), self._began[:6]
+        # Dates are whole seconds: a stop in the first one may have preceded the fence.
+        return at > began or (at == began and instance.findtext("instanceId") in self._seen_on)
 
     def _stop(self, instance_id: str, flags: Mapping[str, str]) -> str:
         query = {"InstanceId.1": instance_id, "Force": "true", **flags}
@@ -166,8 +171,6 @@ class _Stop:
         self._sent = -math.inf
         self._answer = ""  # the state in the response to the last accepted stop
         self._failing_since = math.inf
-        self._stopped_since = math.inf
-        self._stale = False  # a stop has contradicted the reads that report `stopped`
 
     def proven(self, states: Mapping[str, str]) -> bool:
         """Act on one read; return True if the target is off.
@@ -178,10 +181,6 @@ class _Stop:
         now, state = time.monotonic(), states.get(self._target, "")
         if state in _GONE or self._target in self._instances.stopped_now:
             return state in OFF
-        if state == "stopped":
-            self._stopped_since = min(self._stopped_since, now)
-        else:
-            self._stopped_since, self._stale = math.inf, False
         under_way = state == "stopping" and bool(self._answer)
         if now - self._sent < (_REPEAT_STOPPING if under_way else _REPEAT):
             return False
@@ -189,13 +188,10 @@ class _Stop:
         try:
             self._answer = self._send(states)
         except AgentError as failed:
-            if state == "stopped" and not self._stale:
-                # It was stopped externally, or EC2 throttles the confirmation.
-                return now - self._stopped_since >= _STOPPED_FOR
             if not under_way:
                 self._tolerate(failed, now)
             return False
-        self._failing_since, self._stale = math.inf, state == "stopped"
+        self._failing_since = math.inf
         return self._answer in OFF
 
     def _send(self, states: Mapping[str, str]) -> str:

@@ -61,6 +61,21 @@ class Pair:
         await self.region.settled(self.peer.instance_id)
         self.peer.transition_reason = "User initiated (2026-01-01 00:00:00 GMT)"
 
+    async def restart_unseen(self, *instances):
+        """Stop and start instances; reads keep showing them as stopped."""
+        for each in instances:
+            await self.region.stop_instance(each.instance_id, force=True)
+            await self.region.settled(each.instance_id)
+        before = copy.copy(self.region.estate)
+        before.instances = copy.deepcopy(before.instances)
+        for each in instances:
+            await self.region.start_instance(each.instance_id)
+            await self.region.settled(each.instance_id)
+        describe = views.instance
+        self.patch.setattr(
+            views, "instance", lambda _, one: describe(before, before.instances[one.instance_id])
+        )
+
 
 @pytest.fixture
 async def pair(region, monkeypatch):
@@ -69,7 +84,7 @@ async def pair(region, monkeypatch):
         await region.settled(each.instance_id)
     ask = partial(socket.create_connection, source_address=(str(own.interface.primary), 0))
     monkeypatch.setattr(imds, "create_connection", ask)
-    quick = {"_REPEAT": 0.05, "_REFUSED_FOR": 0.2, "_STOPPED_FOR": 0.3}
+    quick = {"_REPEAT": 0.05, "_REFUSED_FOR": 0.2}
     for name, seconds in quick.items():
         monkeypatch.setattr(power, name, seconds)
     monkeypatch.setattr(power, "_POLLS", ((1e9, 0.02),))
@@ -160,16 +175,7 @@ async def test_a_state_in_between_is_no_proof_and_is_waited_out(pair, capsys, st
 
 
 async def test_a_read_from_the_previous_stop_is_no_proof(pair, monkeypatch):
-    await pair.stop_peer()
-    estate = pair.region.estate
-    before = copy.copy(estate)
-    before.instances = copy.deepcopy(estate.instances)
-    await pair.region.start_instance(pair.peer.instance_id)
-    await pair.region.settled(pair.peer.instance_id)
-    describe = views.instance
-    monkeypatch.setattr(
-        views, "instance", lambda _, one: describe(before, before.instances[one.instance_id])
-    )
+    await pair.restart_unseen(pair.peer)
     assert await pair.run("status") == 2
     monkeypatch.setattr(
         type(pair.region.lifecycle), "_power_off", lambda *_, **__: asyncio.sleep(0)
@@ -197,11 +203,44 @@ async def test_old_reads_that_say_running_do_not_delay_the_proof(pair, monkeypat
     assert pair.peer.state is State.STOPPED
 
 
-async def test_an_instance_that_somebody_else_stopped_is_off_without_the_right_to_stop(pair):
-    await pair.stop_peer()
-    pair.fault(action="StopInstances", code="UnauthorizedOperation", status=403)
-    assert await pair.run("off") == 0
-    assert len(pair.region.calls.list(action="DescribeInstances")) > 1
+FAILED_STOPS = {
+    "throttled": {"code": "RequestLimitExceeded", "status": 503},
+    "timed out": {"hang": True},
+    "server error": {"status": 500},
+    "wrong state": {"code": "IncorrectInstanceState", "status": 400},
+    "denied": {"code": "UnauthorizedOperation", "status": 403},
+    "protected": {"code": "OperationNotPermitted", "status": 400},
+}
+
+
+@pytest.mark.parametrize("fault", FAILED_STOPS.values(), ids=FAILED_STOPS)
+async def test_a_stale_stopped_is_no_proof_while_stops_fail(pair, fault):
+    await pair.restart_unseen(pair.peer)
+    pair.fault(action="StopInstances", **fault)
+    assert await pair.run("off", power_timeout=1) == 1
+    assert pair.peer.state is State.RUNNING
+
+
+async def test_a_read_that_shows_both_instances_stopped_is_no_proof(pair, capsys):
+    await pair.restart_unseen(pair.peer, pair.own)
+    assert await pair.run("off") == 1
+    assert messages.FENCE_OWN_INSTANCE_DOWN.code in capsys.readouterr().err
+    assert pair.stops() == []
+
+
+async def test_a_stop_that_was_requested_during_the_fence_needs_no_right_to_stop(pair, monkeypatch):
+    monkeypatch.setattr(power, "_REFUSED_FOR", 10.0)
+    pair.fault(action="StopInstances", **FAILED_STOPS["denied"])
+    fencing = asyncio.create_task(pair.run("off"))
+    await pair.reads(2)
+    await pair.region.stop_instance(pair.peer.instance_id, force=True)
+    assert await fencing == 0
+
+
+async def test_a_plug_that_contradicts_pacemakers_target_stops_nobody(pair, capsys):
+    assert await pair.run("off", plug=pair.own.instance_id) == 1
+    assert messages.FENCE_OPTION_WRONG.code in capsys.readouterr().err
+    assert pair.stops() == []
 
 
 @pytest.mark.parametrize("action", ["off", "reboot", "status", "on"])
