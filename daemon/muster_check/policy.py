@@ -1,7 +1,8 @@
 """The least IAM policy for the nodes of a spec, and the generic policies in packaging/aws."""
 
 import json
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass
 
 from muster_check import statements
 from muster_check.statements import Scope, Statement
@@ -15,6 +16,21 @@ from muster_common.spec.schema import (
 from muster_common.tables.fencing.fence_agents import EC2_AGENTS
 
 PLACEHOLDERS = Scope("REGION", "ACCOUNT", "NAME")
+
+
+@dataclass(frozen=True)
+class Keys:
+    """The ARNs of customer managed KMS keys, which a spec does not name."""
+
+    volumes: Sequence[str] = ()
+    secret: str | None = None
+    topics: Sequence[str] = ()
+
+
+def _static_peers(spec: Spec) -> list[str]:
+    """Return the ids of peers that are listed in the spec; these need no tag."""
+    static = spec.discovery.source is DiscoverySource.STATIC
+    return [each.instance_id for each in spec.discovery.peers if static]
 
 
 def _fences(spec: Spec) -> bool:
@@ -38,7 +54,6 @@ _DESCRIBED: dict[str, Callable[[Spec], bool]] = {
     "SecurityGroups": lambda _: True,
     "Volumes": lambda spec: _fences(spec) or bool(spec.shared_disk),
     "InstanceTypes": lambda spec: _fences(spec) or bool(spec.floating_ips or spec.shared_disk),
-    "InstanceAttribute": lambda _: True,
     "SpotInstanceRequests": _fences,
     "AccountAttributes": _allocates,
 }
@@ -46,13 +61,12 @@ _DESCRIBED: dict[str, Callable[[Spec], bool]] = {
 
 def _discovery(spec: Spec, scope: Scope) -> Iterator[Statement]:
     yield statements.describe(scope, (name for name, used in _DESCRIBED.items() if used(spec)))
+    yield statements.inspect_peers(scope, _static_peers(spec))
 
 
 def _fencing(spec: Spec, scope: Scope) -> Iterator[Statement]:
     if _fences(spec):
-        static = spec.discovery.source is DiscoverySource.STATIC  # such peers need no tag
-        peers = spec.discovery.peers if static else ()
-        yield statements.fence(scope, (each.instance_id for each in peers))
+        yield from statements.fence(scope, _static_peers(spec))
 
 
 def _addresses(spec: Spec, scope: Scope) -> Iterator[Statement]:
@@ -110,13 +124,17 @@ def _monitoring(spec: Spec, _scope: Scope) -> Iterator[Statement]:
 _FEATURES = (_discovery, _fencing, _addresses, _provisioning, _token, _alerts, _monitoring)
 
 
+def _keys(keys: Keys, scope: Scope) -> Iterator[Statement]:
+    if keys.volumes:
+        yield from statements.volume_keys(scope, keys.volumes)
+    if keys.secret:
+        yield statements.secret_key(scope, keys.secret)
+    if keys.topics:
+        yield statements.topic_keys(keys.topics)
+
+
 def for_spec(
-    spec: Spec,
-    region: str,
-    account: str,
-    *,
-    volume_keys: Iterable[str] = (),
-    scaling_group: bool = False,
+    spec: Spec, region: str, account: str, *, keys: Keys | None = None, scaling_group: bool = False
 ) -> list[Statement]:
     """Return the statements that the nodes of a spec need, in any edition.
 
@@ -124,14 +142,14 @@ def for_spec(
         spec: the cluster.
         region: of its instances.
         account: the id of their account.
-        volume_keys: ARNs of the customer managed KMS keys of their volumes.
+        keys: the customer managed keys that they use.
         scaling_group: whether they run the recipe for Auto Scaling groups.
     """
-    scope, keys = Scope(region, account, spec.cluster.name, spec.discovery.tag), [*volume_keys]
+    scope = Scope(region, account, spec.cluster.name, spec.discovery.tag)
     overlay = _addresses_of(spec, AddressKind.OVERLAY)
     return [
         *(statement for feature in _FEATURES for statement in feature(spec, scope)),
-        *(statements.volume_keys(scope, keys) if keys else ()),
+        *_keys(keys or Keys(), scope),
         *(statements.scaling_group(scope) if scaling_group else ()),
         *([statements.source_check(scope)] if scaling_group and overlay else ()),
         statements.only_imds_v2(),
@@ -151,7 +169,8 @@ def generic() -> dict[str, list[Statement]]:
     return {
         "node-policy.json": [
             statements.describe(scope, _DESCRIBED),
-            statements.fence(scope),
+            statements.inspect_peers(scope),
+            *statements.fence(scope),
             statements.secondary_address(scope),
             statements.elastic_address(scope),
             statements.overlay_address(scope),
@@ -168,7 +187,7 @@ def generic() -> dict[str, list[Statement]]:
             *statements.scaling_group(scope),
             statements.source_check(scope),
         ],
-        "ssm-agent-policy.json": [statements.ssm_agent()],
+        "ssm-agent-policy.json": statements.ssm_agent(scope),
     }
 
 

@@ -70,15 +70,36 @@ def _one(values: Iterable[str]) -> str | list[str]:
 
 
 def describe(scope: Scope, subjects: Iterable[str]) -> Statement:
-    """Allow `ec2:Describe...` calls, which IAM cannot limit to resources."""
+    """Allow those `ec2:Describe...` calls that IAM cannot limit to resources."""
     return allow("Discover", (f"ec2:Describe{each}" for each in subjects), ["*"], scope.in_region)
 
 
-def fence(scope: Scope, instances: Iterable[str] = ()) -> Statement:
-    """Allow stopping and starting these instances; without any, those with the cluster's tag."""
-    actions, named = ["ec2:StopInstances", "ec2:StartInstances"], [*instances]
+def _on_peers(sid: str, actions: list[str], scope: Scope, instances: Iterable[str]) -> Statement:
+    """Allow actions on these instances; without any, on those with the cluster's tag."""
+    named = [*instances]
     resources = scope.ec2(*(f"instance/{each}" for each in named or ["*"]))
-    return allow("FencePeers", actions, resources, None if named else scope.tagged)
+    return allow(sid, actions, resources, None if named else scope.tagged)
+
+
+def inspect_peers(scope: Scope, instances: Iterable[str] = ()) -> Statement:
+    """Allow reading the peers' attributes. One of these is the user data, so never others'."""
+    return _on_peers("InspectPeers", ["ec2:DescribeInstanceAttribute"], scope, instances)
+
+
+def fence(scope: Scope, instances: Iterable[str] = ()) -> list[Statement]:
+    """Allow stopping and starting the peers.
+
+    For a start IAM also checks the instance's license configurations and resource group. These
+    lack the cluster's tag, and may be shared by another account. Alone they start no instance.
+    """
+    shared = (
+        f"arn:{scope.partition}:license-manager:{scope.region}:*:license-configuration:*",
+        f"arn:{scope.partition}:resource-groups:{scope.region}:*:group/*",
+    )
+    return [
+        _on_peers("FencePeers", ["ec2:StopInstances", "ec2:StartInstances"], scope, instances),
+        allow("StartLicensedPeers", ["ec2:StartInstances"], shared),
+    ]
 
 
 def secondary_address(scope: Scope) -> Statement:
@@ -157,6 +178,18 @@ def token(scope: Scope, secret: str = "") -> Statement:
     return allow("ClusterToken", [read, "secretsmanager:CreateSecret"], [resource])
 
 
+def secret_key(scope: Scope, key: str) -> Statement:
+    """Allow Secrets Manager to decrypt the token with a customer managed KMS key."""
+    return allow(
+        "DecryptClusterToken", ["kms:Decrypt"], [key], _via("secretsmanager", scope.region)
+    )
+
+
+def _via(service: str, region: str) -> Conditions:
+    """Return the condition that a service uses a key on the role's behalf."""
+    return {"StringLike": {"kms:ViaService": f"{service}.{region}.*"}}
+
+
 def dns_names(scope: Scope, zones: dict[str, list[str]]) -> list[Statement]:
     """Allow changing the A records of names, given by hosted zone."""
     prefix = f"arn:{scope.partition}:route53:::"
@@ -189,6 +222,11 @@ def publish_alerts(topics: Iterable[str]) -> Statement:
     return allow("PublishAlerts", ["sns:Publish"], topics)
 
 
+def topic_keys(keys: Iterable[str]) -> Statement:
+    """Allow SNS to encrypt alerts with customer managed KMS keys, in the region of each topic."""
+    return allow("EncryptAlerts", ["kms:Decrypt", "kms:GenerateDataKey"], keys, _via("sns", "*"))
+
+
 def put_events(scope: Scope, buses: Iterable[str]) -> Statement:
     """Allow `muster:eventbridge` to put events on these buses, given by name or ARN."""
     arns = (bus if ":" in bus else scope.arn("events", f"event-bus/{bus}") for bus in buses)
@@ -203,7 +241,7 @@ def put_metrics() -> Statement:
 
 def volume_keys(scope: Scope, keys: Iterable[str]) -> list[Statement]:
     """Allow starting instances and attaching volumes that use customer managed KMS keys."""
-    through_ec2: Conditions = {"StringLike": {"kms:ViaService": f"ec2.{scope.region}.*"}}
+    through_ec2 = _via("ec2", scope.region)
     uses = ("Decrypt", "DescribeKey", "GenerateDataKeyWithoutPlaintext", "ReEncrypt*")
     for_aws: Conditions = {**through_ec2, "Bool": {"kms:GrantIsForAWSResource": "true"}}
     arns = [*keys]
@@ -233,10 +271,10 @@ def source_check(scope: Scope) -> Statement:
     return allow("AcceptOverlayAddress", [action], interfaces, scope.tagged)
 
 
-def ssm_agent() -> Statement:
+def ssm_agent(scope: Scope) -> list[Statement]:
     """Allow Run Command. AmazonSSMManagedInstanceCore would also allow reading all parameters."""
+    register = ("ssm:ListInstanceAssociations", "ssm:UpdateInstanceInformation")
     actions = {
-        "ssm": ("ListInstanceAssociations", "UpdateInstanceInformation"),
         "ssmmessages": (
             *("CreateControlChannel", "CreateDataChannel"),
             *("OpenControlChannel", "OpenDataChannel"),
@@ -247,7 +285,10 @@ def ssm_agent() -> Statement:
         ),
     }
     named = (f"{service}:{name}" for service, names in actions.items() for name in names)
-    return allow("ReceiveCommands", named, ["*"])
+    return [
+        allow("RegisterInstance", register, scope.ec2("instance/*")),
+        allow("ReceiveCommands", named, ["*"]),
+    ]
 
 
 def only_imds_v2() -> Statement:

@@ -12,7 +12,7 @@ Metadata:
       - Label: {default: Address across zones}
         Parameters: [OverlayAddress, RouteTableId, SecondRouteTableId, ThirdRouteTableId, LoadBalancer]
       - Label: {default: Access}
-        Parameters: [ServicePort, ServiceCidr, SshCidr, KeyName, Workload]
+        Parameters: [ServicePort, ServiceCidr, SshCidr, KeyName, Workload, Secret, SecretKey]
       - Label: {default: Monitoring}
         Parameters: [Monitoring, AlarmEmail, SystemsManager]
 
@@ -138,6 +138,16 @@ Parameters:
     Default: none
     AllowedValues: [none, drbd, gfs2, postgresql, sap-ascs-ers, sap-hana, sql-server]
     Description: Opens the ports that this example workload needs between the nodes
+  Secret:
+    Type: String
+    Default: ""
+    AllowedPattern: "(arn:aws[a-z-]*:secretsmanager:[a-z0-9-]+:[0-9]{12}:secret:[A-Za-z0-9/_+=.@-]+)?"
+    Description: ARN of an existing secret with the token; also write it into secret.name of UserData
+  SecretKey:
+    Type: String
+    Default: ""
+    AllowedPattern: "(arn:aws[a-z-]*:kms:[a-z0-9-]+:[0-9]{12}:key/[a-z0-9-]+)?"
+    Description: ARN of the customer managed KMS key of the token's secret; another account's secret has one
   Monitoring:
     Type: String
     Default: "yes"
@@ -202,6 +212,11 @@ Rules:
     Assertions:
       - Assert: !Equals [!Ref Monitoring, "yes"]
         AssertDescription: AlarmEmail needs Monitoring
+  UserDataNamesTheSecret:
+    RuleCondition: !Not [!Equals [!Ref Secret, ""]]
+    Assertions:
+      - Assert: !Not [!Equals [!Ref UserData, ""]]
+        AssertDescription: A Secret needs UserData that names it in secret.name
   NameIsInAZone:
     RuleCondition: !Not [!Equals [!Ref DnsName, ""]]
     Assertions:
@@ -238,6 +253,8 @@ Conditions:
   HasSsh: !Not [!Equals [!Ref SshCidr, ""]]
   HasName: !Not [!Equals [!Ref DnsName, ""]]
   HasVolumeKey: !Not [!Equals [!Ref VolumeKey, ""]]
+  HasSecret: !Not [!Equals [!Ref Secret, ""]]
+  HasSecretKey: !Not [!Equals [!Ref SecretKey, ""]]
   HasUserData: !Not [!Equals [!Ref UserData, ""]]
   HasKey: !Not [!Equals [!Ref KeyName, ""]]
   HasOverlay: !Not [!Equals [!Ref OverlayAddress, ""]]
@@ -278,13 +295,19 @@ Resources:
                   - "ec2:DescribeSecurityGroups"
                   - "ec2:DescribeVolumes"
                   - "ec2:DescribeInstanceTypes"
-                  - "ec2:DescribeInstanceAttribute"
                   - "ec2:DescribeSpotInstanceRequests"
                   - "ec2:DescribeAccountAttributes"
                 Resource: "*"
                 Condition:
                   StringEquals:
                     "aws:RequestedRegion": !Sub "${AWS::Region}"
+              - Sid: "InspectPeers"
+                Effect: "Allow"
+                Action: "ec2:DescribeInstanceAttribute"
+                Resource: !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*"
+                Condition:
+                  StringEquals:
+                    "aws:ResourceTag/muster:cluster": !Sub "${ClusterName}"
               - Sid: "FencePeers"
                 Effect: "Allow"
                 Action:
@@ -294,6 +317,12 @@ Resources:
                 Condition:
                   StringEquals:
                     "aws:ResourceTag/muster:cluster": !Sub "${ClusterName}"
+              - Sid: "StartLicensedPeers"
+                Effect: "Allow"
+                Action: "ec2:StartInstances"
+                Resource:
+                  - !Sub "arn:${AWS::Partition}:license-manager:${AWS::Region}:*:license-configuration:*"
+                  - !Sub "arn:${AWS::Partition}:resource-groups:${AWS::Region}:*:group/*"
               - Sid: "MoveFloatingAddress"
                 Effect: "Allow"
                 Action:
@@ -410,6 +439,35 @@ Resources:
                 "kms:GrantIsForAWSResource": "true"
         # volume-key-policy.json ends
 
+  SecretPolicy:
+    Type: AWS::IAM::Policy
+    Condition: HasSecret
+    Properties:
+      PolicyName: muster-secret
+      Roles: [!Ref NodeRole]
+      PolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Sid: ClusterToken
+            Effect: Allow
+            Action: secretsmanager:GetSecretValue
+            Resource: [!Ref Secret, !Sub "${Secret}-??????"]
+
+  SecretKeyPolicy:
+    Type: AWS::IAM::Policy
+    Condition: HasSecretKey
+    Properties:
+      PolicyName: muster-secret-key
+      Roles: [!Ref NodeRole]
+      PolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Sid: DecryptClusterToken
+            Effect: Allow
+            Action: kms:Decrypt
+            Resource: !Ref SecretKey
+            Condition: {StringLike: {"kms:ViaService": !Sub "secretsmanager.${AWS::Region}.*"}}
+
   NamePolicy:
     Type: AWS::IAM::Policy
     Condition: HasName
@@ -492,11 +550,15 @@ Resources:
         # ssm-agent-policy.json begins (make stack)
         Version: "2012-10-17"
         Statement:
-          - Sid: "ReceiveCommands"
+          - Sid: "RegisterInstance"
             Effect: "Allow"
             Action:
               - "ssm:ListInstanceAssociations"
               - "ssm:UpdateInstanceInformation"
+            Resource: !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*"
+          - Sid: "ReceiveCommands"
+            Effect: "Allow"
+            Action:
               - "ssmmessages:CreateControlChannel"
               - "ssmmessages:CreateDataChannel"
               - "ssmmessages:OpenControlChannel"
@@ -832,7 +894,7 @@ Resources:
     Condition: HasMonitoring
     DependsOn: [FirstNode, SecondNode, ThirdNode]
     Properties:
-      AlarmDescription: !Sub "A node reports a problem, or no node reports. Run: muster status --cluster ${ClusterName}"
+      AlarmDescription: !Sub "A node reports a problem, or no node reports. If all nodes are stopped, start them: nothing else does. Run: muster status --cluster ${ClusterName}"
       Namespace: Muster
       MetricName: Healthy
       Dimensions: [{Name: Cluster, Value: !Ref ClusterName}]

@@ -1,4 +1,5 @@
-# The nodes' role. Its policy equals the output of `muster policy` for the spec; a test compares them.
+# The nodes' role. Its policy is the output of `muster policy` for the spec, less the right to create a
+# secret that the module creates; a test compares them.
 
 data "aws_partition" "this" {}
 
@@ -42,7 +43,6 @@ locals {
     "ec2:DescribeSecurityGroups"       = true
     "ec2:DescribeVolumes"              = local.fences || length(local.disks) > 0
     "ec2:DescribeInstanceTypes"        = local.fences || length(local.floating_ips) + length(local.disks) > 0
-    "ec2:DescribeInstanceAttribute"    = true
     "ec2:DescribeSpotInstanceRequests" = local.fences
     "ec2:DescribeAccountAttributes"    = local.allocates
   }
@@ -68,10 +68,24 @@ locals {
       Condition = { StringEquals = { "aws:RequestedRegion" = data.aws_region.this.region } }
     },
     {
+      Sid       = "InspectPeers"
+      Action    = ["ec2:DescribeInstanceAttribute"]
+      Resource  = ["${local.arn.ec2}:instance/*"]
+      Condition = local.tagged
+    },
+    {
       Sid       = "FencePeers"
       Action    = ["ec2:StopInstances", "ec2:StartInstances"]
       Resource  = local.fences ? ["${local.arn.ec2}:instance/*"] : []
       Condition = local.tagged
+    },
+    {
+      Sid    = "StartLicensedPeers"
+      Action = ["ec2:StartInstances"]
+      Resource = [
+        for service, kind in { license-manager = "license-configuration:*", resource-groups = "group/*" } :
+        "arn:${data.aws_partition.this.partition}:${service}:${data.aws_region.this.region}:*:${kind}" if local.fences
+      ]
     },
     {
       Sid       = "MoveFloatingAddress"
@@ -140,8 +154,20 @@ locals {
     },
     {
       Sid      = "ClusterToken"
-      Action   = concat(["secretsmanager:GetSecretValue"], local.secret_is_arn ? [] : ["secretsmanager:CreateSecret"])
+      Action   = concat(["secretsmanager:GetSecretValue"], local.secret_is_arn || local.creates_token ? [] : ["secretsmanager:CreateSecret"])
       Resource = local.secret.source == "secretsmanager" ? local.secret_arns : []
+    },
+    {
+      Sid       = "DecryptClusterToken"
+      Action    = ["kms:Decrypt"]
+      Resource  = compact([var.secret_key_arn])
+      Condition = { StringLike = { "kms:ViaService" = "secretsmanager.${data.aws_region.this.region}.*" } }
+    },
+    {
+      Sid       = "EncryptAlerts"
+      Action    = ["kms:Decrypt", "kms:GenerateDataKey"]
+      Resource  = var.topic_key_arns
+      Condition = { StringLike = { "kms:ViaService" = "sns.*.*" } }
     },
     {
       Sid      = "PublishAlerts"
@@ -219,6 +245,13 @@ resource "aws_iam_role_policy" "node" {
     Version   = "2012-10-17"
     Statement = [for each in local.statements : merge({ Effect = "Allow" }, each) if length(each.Resource) > 0]
   })
+
+  lifecycle {
+    precondition {
+      condition     = var.secret_key_arn == null || local.secret.source == "secretsmanager"
+      error_message = "The spec does not read the token from Secrets Manager. Remove secret_key_arn."
+    }
+  }
 }
 
 resource "aws_iam_role_policy" "systems_manager" {
@@ -226,11 +259,21 @@ resource "aws_iam_role_policy" "systems_manager" {
 
   name   = "muster-ssm-agent"
   role   = aws_iam_role.node.name
-  policy = file("${path.module}/files/ssm-agent-policy.json")
+  policy = replace(file("${path.module}/files/ssm-agent-policy.json"), "arn:aws:ec2:REGION:ACCOUNT", local.arn.ec2)
 }
 
 resource "aws_iam_instance_profile" "node" {
   name = aws_iam_role.node.name
   role = aws_iam_role.node.name
   tags = local.tags
+}
+
+check "secret_key" {
+  assert {
+    condition = (
+      var.secret_key_arn != null || local.secret.source != "secretsmanager" || !local.secret_is_arn
+      || strcontains(local.secret.name, ":${data.aws_caller_identity.this.account_id}:")
+    )
+    error_message = "The secret belongs to another account, so nodes can read it only with its customer managed key. Set secret_key_arn, and allow the nodes' role in the policies of the secret and the key."
+  }
 }

@@ -9,6 +9,7 @@ resource "aws_secretsmanager_secret" "token" {
 
   name        = "musterd/${var.name}"
   description = "The token of muster cluster ${var.name}"
+  kms_key_id  = var.secret_key_arn
   tags        = local.tags
 
   # A secret that awaits deletion blocks its name for the next cluster.

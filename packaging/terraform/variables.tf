@@ -96,6 +96,29 @@ variable "volume_key_arn" {
   }
 }
 
+variable "secret_key_arn" {
+  description = "The customer managed KMS key of the token's secret; another account's secret always has one. It also encrypts a secret that the module creates."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.secret_key_arn == null || can(regex("^arn:aws[a-z-]*:kms:[a-z0-9-]+:[0-9]{12}:key/[a-z0-9-]+$", var.secret_key_arn))
+    error_message = "Expected the ARN of a key, not an alias: IAM policies cannot name an alias."
+  }
+}
+
+variable "topic_key_arns" {
+  description = "The customer managed KMS keys of the SNS topics that the spec's alerts publish to."
+  type        = list(string)
+  default     = []
+  nullable    = false
+
+  validation {
+    condition     = alltrue([for arn in var.topic_key_arns : can(regex("^arn:aws[a-z-]*:kms:[a-z0-9-]+:[0-9]{12}:key/[a-z0-9-]+$", arn))])
+    error_message = "Expected the ARNs of keys, not aliases: IAM policies cannot name an alias."
+  }
+}
+
 variable "placement" {
   description = "`spread` puts each node on separate hardware, `cluster` puts them close together, `none` uses no placement group. It cannot be changed later."
   type        = string
@@ -173,7 +196,7 @@ variable "security_group_ids" {
 }
 
 variable "load_balancer" {
-  description = "Creates a Network Load Balancer that forwards `service_ports` to the spec's first IP address, or to `address`. `subnet_ids` defaults to the nodes' subnets."
+  description = "Creates a Network Load Balancer that forwards `service_ports` to the spec's first IP address, or to `address`. `subnet_ids` defaults to the nodes' subnets; an overlay address needs the tables of these subnets in its `route_tables`."
   type = object({
     internal   = optional(bool, true)
     subnet_ids = optional(list(string))

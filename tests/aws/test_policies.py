@@ -9,7 +9,7 @@ import pytest
 from cfnlint.decode import cfn_yaml
 
 from aws_contract import Call
-from iam_contract import Statement, allowed, faults, needed
+from iam_contract import Statement, allowed, faults, needed, unscoped
 from muster.image.account import rights
 
 AWS = Path(__file__).resolve().parents[2] / "packaging" / "aws"
@@ -118,9 +118,31 @@ def test_the_import_role_may_do_what_the_guide_lists() -> None:
     assert {action for action in given if not action.startswith("ec2:Describe")} == IMPORT_ROLE
 
 
-@pytest.mark.parametrize("name", ["dns", "node", "image", "roll", "scaling-group", "volume-key"])
+OF_NODES = ["dns", "node", "scaling-group", "ssm-agent", "volume-key"]
+
+
+@pytest.mark.parametrize("name", [*OF_NODES, "image", "roll"])
 def test_iam_can_fulfil_every_statement(name: str) -> None:
     assert [fault for one in shipped(f"{name}-policy.json") for fault in faults(one)] == []
+
+
+@pytest.mark.parametrize("name", [*OF_NODES, "inspect"])
+def test_shipped_policy_names_a_resource_wherever_iam_supports_one(name: str) -> None:
+    assert unscoped(shipped(f"{name}-policy.json")) == set()
+
+
+def test_template_names_a_resource_wherever_iam_supports_one() -> None:
+    assert {name: unscoped(each) for name, each in stacked().items() if unscoped(each)} == {}
+
+
+def test_roll_policy_is_unscoped_only_for_the_launch() -> None:
+    """A successor takes its predecessor's subnets, groups and keys, whatever they are."""
+    assert unscoped(shipped("roll-policy.json")) == {"ec2:RunInstances"}
+
+
+def test_wildcard_resource_is_found() -> None:
+    wide = DISK | {"Action": ["ec2:AttachVolume", "ec2:DescribeVolumes"], "Resource": ["*"]}
+    assert unscoped([wide, DISK]) == {"ec2:AttachVolume"}
 
 
 DISK: dict[str, Any] = {

@@ -3,11 +3,13 @@
 import json
 import tomllib
 from pathlib import Path
+from string import Template
 
 import botocore.session
 import pytest
 
-from iam_contract import allowed, faults, listed
+from fake_ec2.policy import Policy, Resource
+from iam_contract import allowed, faults, listed, resource_types, unscoped
 from muster_check import policy
 from muster_check.statements import Scope
 from muster_common.spec.loader import of_tables
@@ -15,6 +17,7 @@ from muster_common.spec.loader import of_tables
 PACKAGING = Path(__file__).resolve().parents[2] / "packaging"
 EXAMPLES = sorted((PACKAGING / "examples").glob("*.toml"))
 ACCOUNT = "123456789012"
+KEY = f"arn:aws:kms:eu-west-1:{ACCOUNT}:key/1234abcd"
 CLUSTER = '[cluster]\nname = "web"\nsize = 2\n'
 EVERYTHING = """
 [monitoring]
@@ -80,13 +83,14 @@ def test_an_example_gets_a_valid_part_of_the_generic_policy(example):
 
 
 def test_a_spec_with_every_feature_gets_every_action_of_the_generic_policies():
-    key = f"arn:aws:kms:eu-west-1:{ACCOUNT}:key/1234abcd"
-    found = printed(CLUSTER + EVERYTHING, volume_keys=[key], scaling_group=True).values()
+    keys = policy.Keys(volumes=[KEY], secret=KEY, topics=[KEY])
+    found = printed(CLUSTER + EVERYTHING, keys=keys, scaling_group=True).values()
+    assert unscoped(found) == set()
     assert [fault for each in found for fault in faults(each)] == []
     files = {name: some for name, some in policy.generic().items() if "ssm-agent" not in name}
     generic = allowed(each for some in files.values() for each in some)
     optional = {"sts:AssumeRole", "sns:Publish", "events:PutEvents", "cloudwatch:PutMetricData"}
-    assert allowed(found) == generic | optional
+    assert allowed(found) == generic | optional | {"kms:GenerateDataKey"}
 
 
 def test_a_plain_cluster_can_only_fence_and_read_its_token():
@@ -117,6 +121,49 @@ def test_static_peers_are_fenced_by_id():
     fence = printed(CLUSTER + STATIC)["FencePeers"]
     assert [arn.rpartition("/")[2] for arn in fence["Resource"]] == ["i-00000001", "i-00000002"]
     assert "Condition" not in fence
+
+
+def permits(found, action, *resources, **context):
+    document = Policy({"Statement": [*found.values()]})
+    return document.allows(action, resources, {"aws:RequestedRegion": "eu-west-1", **context})
+
+
+def instance(name, cluster):
+    arn = f"arn:aws:ec2:eu-west-1:{ACCOUNT}:instance/{name}"
+    return Resource(arn, {"muster:cluster": cluster})
+
+
+@pytest.mark.parametrize("more", ["", STATIC, '[fencing]\nagent = "fence_kdump"\n'])
+def test_user_data_of_other_instances_is_unreadable(more):
+    found, action = printed(CLUSTER + more), "ec2:DescribeInstanceAttribute"
+    assert permits(found, action, instance("i-00000001", "web"))
+    assert not permits(found, action, instance("i-00000009", "payroll"))
+
+
+@pytest.mark.parametrize("owner", [ACCOUNT, "444455556666"])
+@pytest.mark.parametrize("more", ["", STATIC])
+def test_peer_can_be_started_with_every_resource_that_iam_checks(more, owner):
+    formats = resource_types("ec2:StartInstances")
+    assert formats.keys() == {"instance", "license-configuration", "group"}
+    values = {"Partition": "aws", "Region": "eu-west-1", "Account": owner}
+    arns = [
+        Template(formats[kind]).safe_substitute(values) for kind in formats.keys() - {"instance"}
+    ]
+    found, others = printed(CLUSTER + more), [Resource(arn, {}) for arn in arns]
+    assert permits(found, "ec2:StartInstances", instance("i-00000001", "web"), *others)
+    assert not permits(found, "ec2:StartInstances", instance("i-00000009", "payroll"), *others)
+
+
+@pytest.mark.parametrize(
+    ("keys", "service"),
+    [(policy.Keys(secret=KEY), "secretsmanager"), (policy.Keys(topics=[KEY]), "sns")],
+)
+def test_key_is_usable_only_through_its_service(keys, service):
+    found, key = printed(CLUSTER + EVERYTHING, keys=keys), Resource(KEY, {})
+    through = {"kms:ViaService": f"{service}.eu-west-1.amazonaws.com"}
+    assert permits(found, "kms:Decrypt", key, **through)
+    assert not permits(found, "kms:Decrypt", key)
+    assert not permits(found, "kms:Decrypt", Resource(f"{KEY}0", {}), **through)
 
 
 def test_a_secret_is_allowed_only_where_it_is_used():

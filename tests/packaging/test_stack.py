@@ -263,6 +263,15 @@ def role_policy(name):
     return literal_eval(str(found))["Statement"]
 
 
+def test_nodes_may_read_an_existing_secret_with_its_key(region):
+    secret = "arn:aws:secretsmanager:eu-west-1:444455556666:secret:shared/token-AbCdEf"
+    key = "arn:aws:kms:eu-west-1:444455556666:key/1234abcd"
+    deployed({**region, "Secret": secret, "SecretKey": key, "UserData": "IyEK"})
+    scope = statements.Scope("eu-west-1", "123456789012", "web")
+    assert role_policy("muster-secret") == [statements.token(scope, secret)]
+    assert role_policy("muster-secret-key") == [statements.secret_key(scope, key)]
+
+
 @pytest.mark.parametrize("tables", [["rtb-1"], ["rtb-1", "rtb-2", "rtb-3"]])
 def test_three_zones_get_an_overlay_address_and_the_right_to_move_it(region, tmp_path, tables):
     names = ("RouteTableId", "SecondRouteTableId", "ThirdRouteTableId")

@@ -12,8 +12,8 @@ from fake_ec2.testing import ca_directory as ca_directory
 from fake_ec2.testing import machines as machines
 from fake_ec2.testing import region as region
 from fake_ec2.testing import timing as timing
-from iam_contract import listed
-from muster_check import policy
+from iam_contract import listed, unscoped
+from muster_check import policy, statements
 from muster_common import workloads
 from muster_user_data.inspection import inspect
 from opentofu import MODULE, Tofu
@@ -21,6 +21,7 @@ from opentofu import MODULE, Tofu
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1500)]
 
 KEY = f"arn:aws:kms:eu-west-1:{ACCOUNT}:key/1234abcd"
+KEYS = {"features": policy.Keys(volumes=[KEY], topics=[KEY]), "own": policy.Keys(secret=KEY)}
 FEATURES = """
 [[address]]
 private_ip = "127.10.0.68"
@@ -86,6 +87,8 @@ module "each" {
   subnet_ids     = [var.common.subnet]
   image_id       = var.common.image
   volume_key_arn = each.key == "features" ? var.common.key : null
+  secret_key_arn = each.key == "own" ? var.common.key : null
+  topic_key_arns = each.key == "features" ? [var.common.key] : []
 }
 
 module "computed" {
@@ -149,10 +152,17 @@ async def test_role_and_rules_follow_the_spec_as_muster_reads_it(region, tmp_pat
     assert user_data.keys() == specs().keys()
     for name, text in user_data.items():
         spec, module = inspect(text.encode(), name).settings.spec, f'module.each["{name}"].'
-        keys = [KEY] if name == "features" else []
-        role = json.loads(planned[f"{module}aws_iam_role_policy.node"]["policy"])["Statement"]
-        wanted = policy.for_spec(spec, "eu-west-1", ACCOUNT, volume_keys=keys)
+        role, agent = (
+            json.loads(planned[f"{module}aws_iam_role_policy.{each}"]["policy"])["Statement"]
+            for each in ("node", "systems_manager[0]")
+        )
+        wanted = policy.for_spec(spec, "eu-west-1", ACCOUNT, keys=KEYS.get(name))
+        if f"{module}aws_secretsmanager_secret.token[0]" in planned:
+            [token] = [each for each in wanted if each["Sid"] == "ClusterToken"]
+            token["Action"].remove("secretsmanager:CreateSecret")
         assert normalized(role) == normalized(wanted), name
+        assert agent == statements.ssm_agent(statements.Scope("eu-west-1", ACCOUNT, name))
+        assert unscoped([*role, *agent]) == set(), name
         opened = {
             port
             for address, rule in planned.items()

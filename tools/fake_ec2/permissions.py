@@ -197,8 +197,8 @@ class Permissions:
         return f"arn:aws:{service}:{self._estate.region}:{ACCOUNT}:{kind}"
 
     def _ec2_resources(self, action: str, params: Params) -> Iterator[Resource]:
-        """The resources that a call changes; reads name none, whatever ids they carry."""
-        if action.startswith("Describe"):
+        """The resources of a call. Reads name none, except that of an instance's attribute."""
+        if action.startswith("Describe") and action != "DescribeInstanceAttribute":
             return
         if action in _MADE:
             yield Resource(f"{self._arn(_MADE[action])}/*", {})

@@ -3,7 +3,7 @@
 import argparse
 import re
 
-from muster.cli import checking
+from muster.cli import checking, policy_notes
 from muster.cli.commands.check import add_tags
 from muster.cli.commands.image import kms_key
 from muster.cli.context import Context
@@ -32,6 +32,20 @@ def configure(parser: argparse.ArgumentParser) -> None:
         default=[],
         metavar="ARN",
         help="a customer managed KMS key of their volumes; repeatable",
+    )
+    parser.add_argument(
+        "--secret-key",
+        type=kms_key,
+        metavar="ARN",
+        help="the customer managed KMS key of the token's secret",
+    )
+    parser.add_argument(
+        "--topic-key",
+        type=kms_key,
+        action="append",
+        default=[],
+        metavar="ARN",
+        help="a customer managed KMS key of an alert's SNS topic; repeatable",
     )
     parser.add_argument(
         "--scaling-group", action="store_true", help="the nodes run in an Auto Scaling group"
@@ -73,13 +87,19 @@ def run(options: argparse.Namespace, context: Context) -> int:
         raise ClientError(f"no policy for {report.file}", why=why, fix="pass a valid muster.toml")
     if report.summary.cluster is None:
         raise ClientError("the policy needs the cluster's name", fix="add --cluster NAME")
+    keys = policy.Keys(options.volume_key, options.secret_key, options.topic_key)
+    where = (options.region, options.account)
     statements = policy.for_spec(
-        report.spec,
-        options.region,
-        options.account,
-        volume_keys=options.volume_key,
-        scaling_group=options.scaling_group,
+        report.spec, *where, keys=keys, scaling_group=options.scaling_group
     )
+    if unused := " and ".join(policy_notes.unused_options(statements)):
+        raise ClientError(
+            f"{unused} would allow a key that the nodes do not use",
+            why="the spec has no such secret or topic",
+            fix=f"omit {unused}",
+        )
+    for note in policy_notes.notes(statements, *where):
+        context.complain(f"muster policy: {note}")
     for agent in policy.uncovered(report.spec):
         context.complain(f"muster policy: add the permissions that {agent} needs yourself")
     context.say(*policy.document(statements).splitlines())
