@@ -5,7 +5,7 @@ the socket, whose unit starts the helper without arguments.
 """
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import asdict, replace
 from ipaddress import IPv4Address
 from typing import Any
@@ -18,7 +18,9 @@ from muster_common.model.helper_protocol import (
 )
 from muster_common.spec.schema import INSTANCE_ID, Tags
 from muster_helper.checks.guards import malformed, unless_running
+from muster_helper.checks.node_state import NodeState, state_of
 from muster_helper.checks.snapshot import Snapshot
+from muster_helper.cluster import cib, stonith_device
 from muster_helper.maintenance import export_cluster
 from muster_helper.maintenance.diff_config import compare
 from muster_helper.system.ec2_instance import Described
@@ -42,9 +44,11 @@ def answer(host: Host, question: Sequence[str]) -> dict[str, Any]:
             }
         case ["surplus"]:
             return {"surplus": _surplus(host)}
+        case ["addresses"]:
+            return {"nodes": _addresses(host)}
         case ["nodes", instance_id] if re.fullmatch(INSTANCE_ID, instance_id):
             return {"nodes": [{"name": name} for name in _nodes_of(host, instance_id)]}
-    raise malformed("the questions are export, adoption, surplus and nodes INSTANCE-ID")
+    raise malformed("the questions are export, adoption, surplus, addresses and nodes INSTANCE-ID")
 
 
 def _surplus(host: Host) -> list[dict[str, str]]:
@@ -67,6 +71,36 @@ def _surplus(host: Host) -> list[dict[str, str]]:
     offline = replace(host, instances=lambda ids, _region: dict.fromkeys(ids, Described()))
     differences = compare(offline, CompareParams(inputs, ())).differences
     return [{"kind": each.kind, "id": each.id} for each in differences if each.kind]
+
+
+def _addresses(host: Host) -> list[dict[str, str | bool]]:
+    """Return every member and remote node with its address."""
+    found = Snapshot(host)
+    if state_of(found) is NodeState.REMOTE:
+        members = _members_by_cib(found)
+    else:
+        unless_running(found)
+        members = found.nodes
+    remotes = cib.remote_nodes(found.cib)
+    return [
+        {"name": name, "address": address, "remote": name in remotes}
+        for name, address in {**members, **remotes}.items()
+    ]
+
+
+def _members_by_cib(found: Snapshot) -> Mapping[str, str]:
+    """Return name -> address on a remote node, which has no corosync.conf.
+
+    The address is EC2's; the name stands in for it where no fence device maps the instance.
+    """
+    listed = found.cib.iterfind("configuration/nodes/node")
+    names = [each.get("uname", "") for each in listed if each.get("type", "member") == "member"]
+    mapped: dict[str, str] = {}
+    for device in found.cib.iterfind("configuration/resources//primitive[@class='stonith']"):
+        mapped |= stonith_device.host_map(found.cib, device.get("id", ""))
+    ids = {name: mapped[name] for name in names if re.fullmatch(INSTANCE_ID, mapped.get(name, ""))}
+    known = found.host.instances(ids.values(), found.host.region()) if ids else {}
+    return {name: known.get(ids.get(name, ""), Described()).address or name for name in names}
 
 
 def _nodes_of(host: Host, instance_id: str) -> list[str]:

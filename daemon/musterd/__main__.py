@@ -17,11 +17,21 @@ def main() -> int:
     )
     parser.add_argument("--debug", action="store_true", help="log details too")
     parser.add_argument("--version", action="store_true", help="print the version and exit")
+    parser.add_argument("--probe-tokens", action="store_true", help="used by muster token rotate")
     options = parser.parse_args()
     if options.version:
         from importlib.metadata import version  # lazy import: only for the version
 
         print(f"musterd {version('muster')}")
+        return 0
+    if options.probe_tokens:
+        from musterd.interfaces.peer_protocol import PORT
+        from musterd.security import token_probe
+
+        try:
+            token_probe.main(PORT)
+        except MusterError as error:
+            sys.exit(f"musterd: {error.sentence}")
         return 0
     mimetypes.knownfiles.clear()  # aiohttp would read them all to guess MIME types
     from musterd import logging_setup  # only now: it loads the libraries

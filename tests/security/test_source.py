@@ -51,6 +51,8 @@ ARGUED = {
     '_UNREACHABLE = ("--skip-offline", "--force")',
     'pcs_cluster.run(host, "stop", name, "--force", timeout=_STOPS)',
     'pcs_cluster.run(host, "node", "remove", *names, "--skip-offline", "--force")',
+    # The cluster's authority is verified; root knows the node by its address.
+    "credentials.client.check_hostname = False",
     # pcsd's certificate is self-signed, and pcs sends the same token there without verifying it.
     "context.check_hostname, context.verify_mode = False, ssl.CERT_NONE",
     'host.run(["crm_node", "--force", "--remove", name], timeout=_TIMEOUT),',

@@ -4,6 +4,7 @@ The queries are defined in `muster_helper.for_root`.
 """
 
 import os
+from collections.abc import Sequence
 
 from muster.cluster.programs import output
 from muster.cluster.trusted import Trusted
@@ -41,6 +42,15 @@ def surplus() -> list[tuple[Trusted, Trusted]]:
 def nodes_of(instance_id: Trusted) -> list[Trusted]:
     """Return the members that have an address of this instance. Raises ClientError."""
     return [Trusted(text(each, "name")) for each in rows(_ask("nodes", instance_id), "nodes")]
+
+
+def addresses() -> Sequence[Document]:
+    """Return `name`, `address` and `remote` of every node of the cluster.
+
+    Raises:
+        ClientError: the cluster is not running on this node.
+    """
+    return rows(_ask("addresses"), "nodes")
 
 
 def _ask(*question: str) -> Document:

@@ -1,13 +1,22 @@
-"""The three steps of a rotation, and the conditions for completing each on all members. Pure."""
+"""The three steps of a rotation, and the proof that a node has completed one. Pure."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
+from dataclasses import dataclass
 
-from muster.rotation.tokens import Tokens, name
-from muster_api.json_fields import Document, flag, rows, text
+from muster.rotation.tokens import Tokens
 
 TRUST = "every member accepts both the new token and the old one"
 ISSUE = "every member uses the new token"
 DROP = "the old token is no longer accepted"
+ACCEPTED, REFUSED = "accepted", "refused"  # results of `musterd --probe-tokens`
+
+
+@dataclass(frozen=True)
+class Handshake:
+    """A call to a node by a caller that has these tokens, and its expected result."""
+
+    caller: Tokens
+    result: str
 
 
 def following(tokens: Tokens, make: Callable[[str], str]) -> tuple[Tokens, str]:
@@ -27,40 +36,19 @@ def following(tokens: Tokens, make: Callable[[str], str]) -> tuple[Tokens, str]:
     return Tokens(new, (new,)), DROP
 
 
-def awaited(status: Document, tokens: Tokens) -> list[str]:
-    """Return the names of the members that have not reached this value yet.
+def proof(tokens: Tokens, previous: Tokens) -> tuple[Handshake, ...]:
+    """Return the handshakes, in order, that show that a node has reached this value.
 
-    Some may be ahead: with files, each member performs the steps independently.
+    They also succeed with a node that is ahead: with files, each takes the steps by itself.
+
+    Args:
+        tokens: the value.
+        previous: the value before it; `tokens` itself where that is not known.
     """
-    new = name(tokens.trust[-1])
-
-    def there(names: tuple[str, ...]) -> bool:
-        if len(tokens.trust) == 1:
-            return names == (new,)
-        return new in (names[:1] if tokens.issue == tokens.trust[-1] else names)
-
-    return [text(one, "name") for one in _members(status) if not there(_names(one))]
-
-
-def remotes(status: Document) -> set[str]:
-    """Return the names of the remote nodes."""
-    return {text(one, "name") for one in _members(status) if text(one, "role") == "remote"}
-
-
-def away(status: Document) -> list[str]:
-    """Return the members that cannot take part: offline, unresponsive, or on an older version."""
-    return [
-        text(one, "name") or text(one, "instance_id")
-        for one in _members(status)
-        if not (flag(one, "online") and text(one, "phase") == "formed" and _names(one))
-    ]
-
-
-def _members(status: Document) -> Sequence[Document]:
-    """Return the nodes that Pacemaker knows; others with the tag read the secret when they join."""
-    return [one for one in rows(status, "nodes") if text(one, "state")]
-
-
-def _names(node: Document) -> tuple[str, ...]:
-    found = node.get("tokens")
-    return tuple(map(str, found)) if isinstance(found, list | tuple) else ()
+    new = tokens.trust[-1]
+    if tokens.issue != new:
+        return (Handshake(Tokens(new, tokens.trust), ACCEPTED),)
+    dropped = (old for old in previous.trust if old not in tokens.trust)
+    refusals = (Handshake(Tokens(old, (old, new)), REFUSED) for old in dropped)
+    # This one is last: a daemon that is stopping also closes a connection without an answer.
+    return (*refusals, Handshake(Tokens(new, (new,)), ACCEPTED))

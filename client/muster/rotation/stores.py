@@ -34,12 +34,14 @@ class Store:
         write: replaces it.
         make: returns a new token, given the one in use.
         is_shared: whether all members read the same copy.
+        cluster: the name of the cluster whose token it holds.
     """
 
     read: Callable[[], Tokens]
     write: Callable[[Tokens], None]
     make: Callable[[str], str]
     is_shared: bool
+    cluster: str
 
 
 def of_node(spec: Path) -> Store:
@@ -62,6 +64,7 @@ def of_node(spec: Path) -> Store:
             lambda value: spec_file.replace(path, value.text.encode()),
             lambda old: tokens.successor(old, _corosync_key()),
             is_shared=False,
+            cluster=_cluster(sources),
         )
     if source == "inline":
         raise ClientError(
@@ -81,6 +84,7 @@ def of_node(spec: Path) -> Store:
         write,
         lambda _old: tokens.written(token_bytes(32)),
         is_shared=True,
+        cluster=_cluster(sources),
     )
 
 

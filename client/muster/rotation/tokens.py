@@ -14,9 +14,6 @@ from muster.errors import ClientError
 from muster_api.json_fields import decode
 from muster_common import saved_text
 
-_SALT = b"musterd/v1"
-_NAME_BYTES = 6
-
 
 @dataclass(frozen=True)
 class Tokens:
@@ -49,7 +46,7 @@ def parse(text: str) -> Tokens:
     document = decode(text) if text.startswith("{") else {"issue": text, "trust": [text]}
     issue, trust = (document or {}).get("issue"), (document or {}).get("trust")
     if isinstance(issue, str) and isinstance(trust, list) and issue in trust:
-        found = Tokens(issue, tuple(map(str, trust)))
+        found = Tokens(issue, tuple(dict.fromkeys(map(str, trust))))
         if all(written(_value(token)) == token for token in found.trust):
             return found
     raise ClientError(
@@ -57,12 +54,6 @@ def parse(text: str) -> Tokens:
         why="it is neither a token nor the JSON that muster writes",
         fix="sudo muster doctor",
     )
-
-
-def name(token: str) -> str:
-    """Return a token's public name: HKDF (RFC 5869) with SHA-256, for the purpose `name`."""
-    secret = hmac.digest(_SALT, _value(token), "sha256")
-    return hmac.digest(secret, b"name\x01", "sha256")[:_NAME_BYTES].hex()
 
 
 def successor(token: str, key: bytes) -> str:

@@ -101,10 +101,17 @@ def test_the_token_is_exchanged_while_the_cluster_runs(vault: Vault) -> None:
     profile = configparser.ConfigParser()
     profile.read(enter.credentials(lab.layout))
     variables = [f"{key.upper()}={value}" for key, value in profile["default"].items()]
-    print(lab.run(node, "env", *variables, "muster", "token", "rotate", timeout=600).stdout)
+    rotate = ("env", *variables, "muster", "token", "rotate")
+    other = vault.nodes[1]
+    said(lab, other, "pcs", "cluster", "stop", "--force")
+    for each in vault.nodes:  # one has no Pacemaker, the other misses a member
+        assert (lab.run(each, *rotate, check=False).returncode, secret()) == (1, before)
+    said(lab, other, "pcs", "cluster", "start")
+    wait_for(lab, "healthy", vault.nodes)
+    print(lab.run(node, *rotate, timeout=600).stdout)
     [new] = parse_secret(secret()).trust
     assert new.text() not in before
+    wanted = [[token_name(new)]] * 2
     for each in vault.nodes:
-        found_there = status(lab, each)["nodes"]
-        assert [one["tokens"] for one in found_there] == [[token_name(new)]] * 2
+        until(lab, each, lambda now: [one["tokens"] for one in now["nodes"]] == wanted)
     wait_for(lab, "healthy", vault.nodes)

@@ -17,6 +17,7 @@ from muster.cli import main as cli
 from muster.client import spec_file
 from muster.cluster import root_helper
 from muster.spec.exported import Adoption
+from muster_common.errors import HelperError
 from muster_common.messages.host import REQUEST_INVALID
 from muster_common.model.helper_protocol import ExportParams
 from muster_common.model.spec_offer import ANY, OFFER, SpecOffer, digest
@@ -141,3 +142,35 @@ def test_a_report_has_neither_values_nor_a_pushed_spec(node):
     shown = "".join(map(redact_output, texts))
     assert "CANARY" not in shown
     assert packed.split()[2] not in shown
+
+
+def addresses(node, **more):
+    found = for_root.answer(replace(host(node), **more), ["addresses"])["nodes"]
+    return {each["name"]: (each["address"], each["remote"]) for each in found}
+
+
+def test_addresses_are_those_of_corosync_conf_and_the_remote_resources(node):
+    node._add_remote("far", "10.0.0.99")
+    members = {each.name: (str(each.address), False) for each in MEMBERS}
+    assert addresses(node) == members | {"far": ("10.0.0.99", True)}
+
+
+def test_addresses_are_refused_while_pacemaker_is_stopped(node):
+    node.units["pacemaker.service"] = ["loaded", "inactive", "enabled"]
+    with pytest.raises(HelperError):
+        addresses(node)
+
+
+def test_remote_node_takes_the_members_addresses_from_ec2(node):
+    node.paths.corosync_conf.unlink()
+    node.units["pacemaker_remote.service"] = ["loaded", "active", "enabled"]
+    root = ElementTree.fromstring(node.live)
+    for each in MEMBERS:
+        ElementTree.SubElement(root.find("configuration/nodes"), "node", uname=each.name)
+    node.live = ElementTree.tostring(root, encoding="unicode")
+    first, *others = MEMBERS
+    known = {first.instance_id: Described(address="10.0.0.77")}
+    unknown = {each.name: (each.name, False) for each in others}
+    assert (
+        addresses(node, instances=lambda *_: known) == {first.name: ("10.0.0.77", False)} | unknown
+    )

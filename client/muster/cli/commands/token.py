@@ -3,26 +3,30 @@
 import argparse
 import secrets
 import time
+from collections.abc import Sequence
 from pathlib import Path
 
 from muster.cli.context import Context, require_root
 from muster.display.humanize import span
-from muster.errors import ClientError, TimedOutError
-from muster.rotation import steps, stores
-from muster.rotation.tokens import Tokens, written
+from muster.errors import TimedOutError
+from muster.rotation import nodes, steps, stores
+from muster.rotation.nodes import Node
+from muster.rotation.steps import Handshake
+from muster.rotation.stores import Store
+from muster.rotation.tokens import written
 from muster_api.constants import Exit
 from muster_api.json_fields import text
 
 BYTES = 32
 PATIENCE = 600.0  # seconds for one step; a member reads the secret at most once a minute
-POLL = 2.0  # seconds
+POLL = 3.0  # seconds
 
 EXAMPLE = """examples:
   muster token | sudo install -m 0640 -g musterd /dev/stdin /etc/muster/token
   sudo muster token rotate
 
 Without `rotate` it prints a new token, for [secret] source = "file"; copy the
-file to every node. Anyone who has the token can join the cluster.
+file to every node, and keep it secret.
 
 `rotate` replaces the token while the cluster runs. With Secrets Manager it
 needs an administrator's AWS credentials; with files, run it on every member.
@@ -49,48 +53,58 @@ def _rotate(context: Context) -> int:
     require_root("rotate the token")
     store = stores.of_node(Path(context.spec_file))
     tokens = store.read()
+    # Until then the cluster's keys are derived from the token. musterd can only refuse here.
+    if text(context.client.status(), "phase") != "formed":
+        raise nodes.not_now("this node is not in a formed cluster")
+    every = nodes.online()
     if len(tokens.trust) > 1:  # interrupted: some nodes may not have read this step yet
-        _unless_complete(context)
-        _until_read(context, tokens, shared=store.is_shared)
+        every = _await_proof(context, store, every, steps.proof(tokens, tokens))
+    elif silent := nodes.unconfirmed(every, store.cluster, steps.proof(tokens, tokens)):
+        raise nodes.not_now(f"musterd on {_listed(silent)} does not answer with the current token")
     outcome = ""
     while outcome != steps.DROP:
-        _unless_complete(context)
-        tokens, outcome = steps.following(tokens, store.make)
+        previous = tokens
+        tokens, outcome = steps.following(previous, store.make)
         store.write(tokens)
-        _until_read(context, tokens, shared=store.is_shared)
+        every = _await_proof(context, store, every, steps.proof(tokens, previous))
         context.say(outcome)
     return Exit.OK
 
 
-def _unless_complete(context: Context) -> None:
-    """Raise ClientError while a member is away: it would come back with an old token."""
-    status = context.client.status()
-    missing = steps.away(status)
-    if missing or text(status, "phase") != "formed":
-        raise ClientError(
-            "cannot rotate the token now",
-            why=f"{', '.join(missing) or 'this node'} would miss the change",
-            fix="muster status; then muster token rotate again, which resumes",
-        )
+def _await_proof(
+    context: Context, store: Store, every: list[Node], proof: Sequence[Handshake]
+) -> list[Node]:
+    """Wait until every node has taken a step, also one that joins meanwhile; return them all.
 
-
-def _until_read(context: Context, tokens: Tokens, *, shared: bool) -> None:
-    """Wait until every node has read the secret. Raises TimedOutError."""
+    Raises:
+        ClientError: a node is offline, or has not taken it in time.
+    """
     context.client.join()  # reload here at once; the other nodes follow
     deadline, said = time.monotonic() + PATIENCE, ""
-    while left := steps.awaited(status := context.client.status(), tokens):
-        waiting = f"waiting for {', '.join(left)}"
-        if not shared:
-            only_remotes = steps.remotes(status).issuperset(left)
-            waiting += ": copy this node's token file there, then " if only_remotes else ": "
-            waiting += "run `sudo muster token rotate` there too"
-        if waiting != said:
-            context.say(waiting)
-            said = waiting
+    while True:
+        left = nodes.unconfirmed(every, store.cluster, proof)
+        if not left:
+            confirmed, every = every, nodes.online()
+            if set(every) <= set(confirmed):
+                return every
+            continue
+        if (waiting := _waiting(left, shared=store.is_shared)) != said:
+            context.say(said := waiting)
         if time.monotonic() > deadline:
             raise TimedOutError(
-                f"not every member has read the token after {span(PATIENCE)}",
-                why=f"{', '.join(left)} still has the previous token; both are accepted",
-                fix="muster token rotate, which resumes",
+                f"the rotation is incomplete after {span(PATIENCE)}",
+                why=f"{_listed(left)} has not confirmed this step; the old token may be accepted",
+                fix="muster status; then muster token rotate again, which resumes",
             )
         time.sleep(POLL)
+
+
+def _waiting(left: list[Node], *, shared: bool) -> str:
+    if shared:
+        return f"waiting for {_listed(left)}"
+    copy = "copy this node's token file there, then " if all(n.is_remote for n in left) else ""
+    return f"waiting for {_listed(left)}: {copy}run `sudo muster token rotate` there too"
+
+
+def _listed(some: list[Node]) -> str:
+    return ", ".join(each.name for each in some)

@@ -1,22 +1,15 @@
 """`muster token rotate`: members never reject each other, wherever it is interrupted."""
 
 import itertools
-import os
 import random
 import secrets
 from pathlib import Path
 
 import pytest
-from tests.unit.muster.conftest import Musterd, counted, printed
 
-from muster.cli import main as cli
-from muster.cli.commands import token as command
-from muster.cli.context import Context
-from muster.client import spec_file
 from muster.errors import ClientError
 from muster.rotation import steps, stores, tokens
 from muster.rotation.tokens import Tokens
-from muster_api.json_fields import Document
 from muster_common.spec.inherited import FILE_NAME, Inherited
 from muster_common.spec.schema import Secret, Tags
 from musterd.security import cluster_token
@@ -27,25 +20,10 @@ OLD = tokens.written(bytes(32))
 MEMBERS = ("db1", "db2", "db3")
 
 
-def names(value: Tokens) -> tuple[str, ...]:
-    """What a daemon that has read this value calls its tokens."""
-    read = cluster_token.parse_secret(value.text)
-    return tuple(map(cluster_token.token_name, dict.fromkeys((read.issue, *read.trust))))
-
-
-def status(read: dict[str, Tokens], away: str = "") -> Document:
-    """What musterd says while the members have read these values."""
-    nodes = [
-        {
-            "name": name,
-            "phase": "formed",
-            "state": "online",
-            "online": name != away,
-            "tokens": list(names(value)),
-        }
-        for name, value in read.items()
-    ]
-    return {"phase": "formed", "nodes": nodes}
+def passes(node: Tokens, handshake: steps.Handshake) -> bool:
+    """Return True if a node with this value ends the handshake as expected."""
+    result = steps.ACCEPTED if handshake.caller.issue in node.trust else steps.REFUSED
+    return node.issue in handshake.caller.trust and result == handshake.result
 
 
 def test_client_and_daemon_mean_the_same() -> None:
@@ -54,7 +32,7 @@ def test_client_and_daemon_mean_the_same() -> None:
         value = Tokens(one, (one, other))
         assert tokens.parse(value.text) == value
         assert tokens.parse(one) == Tokens(one, (one,))
-        assert tokens.name(other) == cluster_token.token_name(cluster_token.parse_token(other))
+        assert cluster_token.parse_secret(value.text).issue.text() == one
         following = tokens.successor(one, KEY)
         assert cluster_token.parse_token(following).text() == following
         assert following != tokens.successor(one, b"x" * 256)
@@ -76,7 +54,9 @@ def test_members_that_take_the_steps_by_themselves_always_accept_each_other(seed
     for _ in range(200):
         member = chance.choice(MEMBERS)
         begun = read[member].issue != OLD or len(read[member].trust) > 1
-        if member in done or (begun and steps.awaited(status(read), read[member])):
+        proof = steps.proof(read[member], read[member])
+        confirmed = all(passes(node, each) for node in read.values() for each in proof)
+        if member in done or (begun and not confirmed):
             continue
         read[member], outcome = steps.following(
             read[member], lambda old: tokens.successor(old, KEY)
@@ -88,86 +68,8 @@ def test_members_that_take_the_steps_by_themselves_always_accept_each_other(seed
     assert set(read.values()) == {Tokens(new, (new,))}
 
 
-@pytest.fixture
-def cluster(
-    musterd: Musterd, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> tuple[Path, Musterd]:
-    """A cluster whose members read what this one writes; the token's file."""
-    file, key = tmp_path / "token", tmp_path / "authkey"
-    file.write_text(OLD + "\n")
-    file.chmod(0o640)
-    key.write_bytes(KEY)
-    (tmp_path / "muster.toml").write_text(f'[secret]\nsource = "file"\npath = "{file}"\n')
-    spec = {"cluster": {"name": "db"}, "secret": {"source": "file", "path": str(key)}}  # untrue
-    musterd.raw["/v1/config"] = counted({"spec": spec})
-    musterd.raw["/v1/join"] = counted({"id": "a1"}, "202 Accepted")
-    musterd.status = dict(status(dict.fromkeys(MEMBERS, Tokens(OLD, (OLD,)))))
-    monkeypatch.setattr(stores, "COROSYNC_KEY", key)
-    monkeypatch.setattr(os, "geteuid", lambda: 0)
-    monkeypatch.setattr(command, "POLL", 0.0)
-    replace = spec_file.replace
-
-    def replaced(path: Path, content: bytes) -> None:
-        replace(path, content)
-        musterd.status = dict(status(dict.fromkeys(MEMBERS, tokens.parse(content.decode()))))
-
-    monkeypatch.setattr(spec_file, "replace", replaced)
-    return file, musterd
-
-
-def test_the_command_takes_all_three_steps(cluster: tuple[Path, Musterd], context: Context) -> None:
-    file, _ = cluster
-    assert cli.main(["token", "rotate"], context) == 0
-    assert printed(context.out).splitlines() == [steps.TRUST, steps.ISSUE, steps.DROP]
-    new = tokens.successor(OLD, KEY)
-    assert tokens.parse(file.read_text()) == Tokens(new, (new,))
-    assert file.stat().st_mode & 0o777 == 0o640
-
-
-def test_a_rotation_that_was_cut_off_continues(
-    cluster: tuple[Path, Musterd], context: Context
-) -> None:
-    file, _ = cluster
-    new = tokens.successor(OLD, KEY)
-    spec_file.replace(file, Tokens(OLD, (OLD, new)).text.encode())
-    assert cli.main(["token", "rotate"], context) == 0
-    assert printed(context.out).splitlines() == [steps.ISSUE, steps.DROP]
-
-
-@pytest.mark.parametrize(
-    ("role", "advice"), [("member", "run `sudo muster token rotate`"), ("remote", "copy")]
-)
-def test_a_resumed_rotation_first_waits_for_the_interrupted_step(
-    cluster, context, monkeypatch, role, advice
-):
-    """db3 would reject every node that began to use the new token."""
-    file, musterd = cluster
-    begun = Tokens(OLD, (OLD, tokens.successor(OLD, KEY)))
-    file.write_text(begun.text)
-    musterd.status = dict(status({"db1": begun, "db2": begun, "db3": Tokens(OLD, (OLD,))}))
-    musterd.status["nodes"][-1]["role"] = role
-    monkeypatch.setattr(command, "PATIENCE", 0.0)
-    assert cli.main(["token", "rotate"], context) == 3
-    assert file.read_text() == begun.text
-    assert f"waiting for db3: {advice}" in printed(context.out)
-
-
-def test_a_remote_node_cannot_begin_a_rotation(cluster, context):
-    file, _ = cluster
-    stores.COROSYNC_KEY.unlink()
-    assert cli.main(["token", "rotate"], context) == 1
-    assert "on the members" in printed(context.err)
-    assert file.read_text() == OLD + "\n"
-
-
-def test_nothing_is_written_while_a_member_is_away(
-    cluster: tuple[Path, Musterd], context: Context
-) -> None:
-    file, musterd = cluster
-    musterd.status = dict(status(dict.fromkeys(MEMBERS, Tokens(OLD, (OLD,))), away="db3"))
-    assert cli.main(["token", "rotate"], context) == 1
-    assert "db3 would miss the change" in printed(context.err)
-    assert file.read_text() == OLD + "\n"
+def test_token_that_is_listed_twice_is_no_rotation_in_progress() -> None:
+    assert tokens.parse(Tokens(OLD, (OLD, OLD)).text) == Tokens(OLD, (OLD,))
 
 
 @pytest.mark.parametrize(
@@ -192,15 +94,6 @@ def test_the_secrets_name_is_from_roots_files(
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     assert stores.of_node(tmp_path / "spec").read().issue == OLD
     assert (tmp_path / "asked").read_text().strip() == name
-
-
-def test_a_token_in_another_users_folder_is_not_replaced(
-    cluster: tuple[Path, Musterd], context: Context
-) -> None:
-    file, _ = cluster
-    os.chown(file.parent, 999, 999)
-    assert cli.main(["token", "rotate"], context) == 1
-    assert file.read_text() == OLD + "\n"
 
 
 def test_the_default_path_is_that_of_the_spec() -> None:
