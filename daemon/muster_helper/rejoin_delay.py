@@ -4,6 +4,8 @@ A fenced instance can boot faster than Corosync declares it lost, which takes to
 Pacemaker's fencing notification waits in Corosync's queue until then. A node that returns earlier
 receives it too, and its Pacemaker stops permanently ("We were allegedly just fenced"). A node that
 did not leave cleanly therefore waits that long after boot before Corosync starts.
+
+A node that the supervisor reboots again and again waits longer each time.
 """
 
 import os
@@ -24,10 +26,21 @@ def main() -> None:
     if sys.argv[1:] == ["--leave"]:
         left_in_order(paths).touch(mode=0o600)
         return
+    if (pause := read_pause(paths) - awake()) > 0:
+        print(f"waiting {pause:.0f} s, because this node was fenced repeatedly", flush=True)
+        time.sleep(pause)
     left = to_wait(paths, awake())
     if left > 0:
         print(f"waiting {left:.0f} s, until the other nodes have given this one up", flush=True)
         time.sleep(left)
+
+
+def read_pause(paths: Paths) -> int:
+    """Return the seconds after the boot for which the supervisor keeps this node out."""
+    try:
+        return int(paths.rejoin_delay.read_text(encoding="ascii"))
+    except (OSError, ValueError):
+        return 0
 
 
 def left_in_order(paths: Paths) -> Path:

@@ -77,6 +77,8 @@ systemd-tmpfiles --create muster.conf || :
 if [ "$1" -eq 1 ]; then
     # First installation: what 80-muster.preset says. An upgrade keeps what the administrator chose.
     systemctl --no-reload preset %{muster_units} >/dev/null 2>&1 || :
+else
+    /usr/libexec/muster/muster-supervisor --migrate || :
 fi
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload >/dev/null 2>&1 || :

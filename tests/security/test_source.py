@@ -46,6 +46,9 @@ BANNED = {
 
 # ADR 11 tells why: a node that is terminated, offline or gone cannot answer what pcs asks it.
 ARGUED = {
+    # ADR 40: a node that was fenced must write nothing more.
+    'REBOOT = ("systemd-run", "--collect", "--no-block", "--quiet", "reboot", "--force",'
+    ' "--no-sync")',
     'FORCE = "--force"',  # in the comments of an export; muster never runs these commands
     '_BESIDE_ONE_ALIKE = "--force"',
     '_UNREACHABLE = ("--skip-offline", "--force")',

@@ -12,6 +12,7 @@ class Fault(StrEnum):
     PACEMAKER_HUNG = "pacemaker-hung"
     COROSYNC_HUNG = "corosync-hung"
     UNIT_FAILED = "unit-failed"
+    FENCED = "fenced"  # while it kept running; also if that cannot be ruled out
     VIEW_STALE = "view-stale"  # muster-watch no longer follows the cluster
     FAILURE_EXPIRED = "failure-expired"  # before Pacemaker had acted on it
 
@@ -28,6 +29,7 @@ class Remedy(StrEnum):
     KILL_FENCER = "kill-fencer"  # SIGKILL for pacemaker-fenced alone
     KILL = "kill"  # SIGKILL; systemd or a later START starts the unit again
     START = "start"
+    REBOOT = "reboot"
     REFRESH = "refresh"  # Pacemaker probes a resource again
 
 
@@ -39,6 +41,8 @@ class Hold(StrEnum):
     FENCING_OFF = "fencing-off"
     OTHER_NODE = "other-node"
     QUORUM = "quorum"
+    NO_SUCCESSOR = "no-successor"
+    PEER_WITHOUT_SUCCESSOR = "peer-without-successor"
 
 
 @dataclass(frozen=True)
@@ -78,8 +82,9 @@ class Supervision:
         parts: the daemons that do not respond, or the units that have failed.
         hold: why the fault is not repaired now.
         hung_peers: other nodes whose supervisor announces a hung Pacemaker.
+        held_peers: those of them whose services no other node could take over.
         departures: of the nodes that are offline, by name.
-        repairs: the latest ones since Pacemaker was started, oldest first.
+        repairs: the latest ones since the boot, oldest first.
         links: to the other members; none while Corosync does not respond.
         votes: of this node's partition: present, and needed for quorum.
     """
@@ -89,6 +94,7 @@ class Supervision:
     parts: tuple[str, ...] = ()
     hold: Hold | None = None
     hung_peers: tuple[str, ...] = ()
+    held_peers: tuple[str, ...] = ()
     departures: dict[str, Departure] = field(default_factory=dict)
     repairs: tuple[Repair, ...] = ()
     links: tuple[Link, ...] = ()

@@ -11,7 +11,8 @@ from muster_helper.checks.guards import own_spec, refuse, unless_ours
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import cib, pcs_cluster
 from muster_helper.cluster.stonith_device import map_faults
-from muster_helper.system import systemd
+from muster_helper.membership.join_token import offered
+from muster_helper.system import cluster_mark, systemd
 from muster_helper.system.node import Host
 
 _TIMEOUT = 120.0  # seconds; corosync's own start timeout is 90, both typically take 2
@@ -30,6 +31,9 @@ def start(host: Host, params: StartParams) -> Done:
         if found.units[name].masked:
             refuse(SERVICE_MASKED(unit=name))
     joins = found.on_disk is cib.OnDisk.NONE and not found.running
+    # Only `lay` leaves the seed, and only a node without a cluster makes an offer.
+    if found.on_disk is cib.OnDisk.SEED or offered(found, params.identity):
+        cluster_mark.write(host.paths, params.identity.uuid)
     device = corosync_conf.device(found.conf) != ("", "")
     units = (*systemd.CLUSTER, systemd.QDEVICE) if device else systemd.CLUSTER
     done = tuple(_steps(host, units, enabled=found.enabled, running=found.running))

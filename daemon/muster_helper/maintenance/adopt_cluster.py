@@ -30,6 +30,7 @@ from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import cib
 from muster_helper.host_setup.prepare_node import prepare
 from muster_helper.maintenance.export_cluster import obstacles, read
+from muster_helper.system import cluster_mark
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
@@ -52,6 +53,7 @@ def adopt(host: Host, params: ConfigureParams) -> Done:
     if against or {*live.members} != {*members_of(params.identity)}:
         refuse(messages.refusal(against))
     changed = [*prepare(host, PrepareParams()).changed, *_fencing(found, params, spec)]
+    cluster_mark.write(host.paths, params.identity.uuid)
     have = nodes.live_values(found.cib)
     values = node_attributes.wanted(host, spec, members_of(params.identity))
     lacking = {place: value for place, value in values.items() if have.get(place) != value}

@@ -15,8 +15,9 @@ PATIENCE = {
     Remedy.KILL: 60.0,
     Remedy.START: 20.0,  # systemd's own restarts come first
 }
+VERDICTS_DUE = 35.0  # the peers have had time to judge a hung node; earlier than any kill
 NEXT_REMEDY = 20.0  # time for a milder remedy to work
-FIRST_PAUSE, LONGEST_PAUSE = 20.0, 900.0  # after a kill or a start; it doubles each time
+FIRST_PAUSE, LONGEST_PAUSE = 20.0, 900.0  # after any restart; it doubles each time
 FORGET_AFTER = 600.0  # time without a fault that resets the pauses
 SETTLING = 60.0  # after a restart; the DC has decided by then whether to fence this node
 PEER_RETURN = 120.0  # for a peer that may have been fenced for its restart
@@ -24,6 +25,7 @@ PEER_RETURN = 120.0  # for a peer that may have been fenced for its restart
 # A fence can wait for the reply of every member's fencer, for longer than stonith-timeout
 # (fenced_remote.c). No node is fenced for the loss of this daemon alone.
 FENCER = "pacemaker-fenced"
+WATCH, REBOOT = "muster-watch", "reboot"  # with FENCER, the keys of `Memory.pauses`
 
 
 class Signal(StrEnum):
@@ -62,6 +64,25 @@ class Options:
     maintenance: bool = False  # of the cluster, or of any node
     fencing: bool = True
     recent: bool = False  # the peers may not have announced the last change yet
+    fabric_fencing: bool = False  # a fence device cuts a node off, and leaves it running
+
+
+@dataclass(frozen=True)
+class Standing:
+    """This node's part in the cluster, when Pacemaker and Corosync last answered."""
+
+    joined: bool = False
+    has_resources: bool = False
+    serving: bool = False
+    has_peers: bool = False
+
+
+@dataclass(frozen=True)
+class Pause:
+    """The pause after the latest of a series of restarts."""
+
+    attempts: int = 0
+    until: float = 0.0
 
 
 @dataclass(frozen=True)
@@ -78,6 +99,10 @@ class Observation:
     ring: Ring | None = None
     signals: Mapping[int, Signal] = field(default_factory=dict)  # by node id, this node's too
     placement: Placement | None = None
+    fatal: bool = False  # pacemakerd has exited with "do not respawn"
+    verdicts: frozenset[bool] = frozenset()  # of the peers: could others take over from this node?
+    held_peers: frozenset[int] = frozenset()  # hung, and waiting for a successor
+    relieves_peers: bool = False  # restarted, this node would give all of them a successor
 
 
 @dataclass(frozen=True)
@@ -91,6 +116,8 @@ class Memory:
     not_before: float = 0.0
     restarted: float | None = None
     ahead: Mapping[int, float] = field(default_factory=dict)  # peer -> when it last had the turn
+    pauses: Mapping[str, Pause] = field(default_factory=dict)  # of the other kinds of restart
+    standing: Standing = Standing()
 
 
 @dataclass(frozen=True)
@@ -102,33 +129,104 @@ class Decision:
     fault: Fault | None = None
     hold: Hold | None = None
     remedy: Remedy | None = None
+    lacks_successor: bool = False
 
 
 def decide(memory: Memory, seen: Observation) -> Decision:
     """Return the decision for a new observation."""
+    if _may_have_been_fenced(memory.standing, seen):
+        seen = replace(seen, fault=Fault.FENCED)
     memory = _updated(memory, seen)
+    if seen.fault is Fault.FENCED:
+        return _reboot(memory, seen)
     lasted = seen.now - memory.since
     if seen.fault is None or lasted < REPORT_AFTER:
         return Decision(memory, _signal(memory, seen))
     remedy = _remedy(memory, seen)
     hold = _hold(memory, seen, remedy)
-    decision = Decision(memory, Signal.HUNG, seen.fault, hold)
-    if seen.fault is Fault.UNIT_FAILED:  # peers see this in Pacemaker; no turn is needed
-        decision = replace(decision, signal=None)
+    if hold is Hold.NO_SUCCESSOR:
+        if lasted < VERDICTS_DUE:
+            hold = None
+        else:  # others may have taken the turn, and must first see that this node wants it back
+            memory = replace(memory, not_before=max(memory.not_before, seen.now + NEXT_REMEDY))
+    # Peers see a failed unit in Pacemaker; no turn is needed.
+    signal = None if seen.fault is Fault.UNIT_FAILED else Signal.HUNG
+    lacks_successor = signal is not None and _lacks_successor(memory, seen)
+    decision = Decision(memory, signal, seen.fault, hold, lacks_successor=lacks_successor)
     if hold is not None or lasted < PATIENCE[remedy] or seen.now < memory.not_before:
         return decision
     return replace(decision, memory=_after(memory, remedy, seen.now), remedy=remedy)
 
 
+def may_refresh(seen: Observation) -> bool:
+    """Return True if the DC may have a resource probed again.
+
+    An action that a hung node leaves unanswered gets that node fenced.
+    """
+    return seen.managed and not _in_maintenance(seen) and Signal.HUNG not in seen.signals.values()
+
+
+def is_paused(memory: Memory, kind: str, now: float) -> bool:
+    """Return True if it is too early for another restart of this kind."""
+    return now < memory.pauses.get(kind, Pause()).until
+
+
+def paused(memory: Memory, kind: str, now: float) -> Memory:
+    """Return the memory after a restart of this kind."""
+    attempts = memory.pauses.get(kind, Pause()).attempts + 1
+    return replace(memory, pauses={**memory.pauses, kind: Pause(attempts, now + _pause(attempts))})
+
+
+def after_boot(attempts: int, reboots: int, now: float) -> Memory:
+    """Return the first memory of a boot, from the numbers of restarts and reboots before it."""
+    pauses = {REBOOT: Pause(reboots, now + _pause(reboots))} if reboots else {}
+    return Memory(since=now, attempts=attempts, not_before=now + _pause(attempts), pauses=pauses)
+
+
+def rejoin_delay(memory: Memory) -> float:
+    """Return how long the next boot keeps out of the cluster.
+
+    A fenced node cannot put off its reboot, so the growing pause comes after it.
+    """
+    return _pause(memory.pauses.get(REBOOT, Pause()).attempts - 1)
+
+
+def _pause(attempts: int) -> float:
+    return min(FIRST_PAUSE * (1 << min(attempts - 1, 16)), LONGEST_PAUSE) if attempts > 0 else 0.0
+
+
+def _may_have_been_fenced(standing: Standing, seen: Observation) -> bool:
+    """Return True if the stack has ended in a way that hides whether the peers have fenced it."""
+    if seen.fault is not Fault.UNIT_FAILED or not (standing.joined and standing.has_peers):
+        return False
+    if seen.options.maintenance or not seen.options.fencing:
+        return False
+    return seen.fatal or (seen.options.fabric_fencing and standing.has_resources)
+
+
+def _reboot(memory: Memory, seen: Observation) -> Decision:
+    """Complete the fence at once: the cluster already counts this node as off."""
+    if not seen.managed:
+        return Decision(memory, None, Fault.FENCED, Hold.UNMANAGED)
+    if Remedy.REBOOT in memory.tried and is_paused(memory, REBOOT, seen.now):
+        return Decision(memory, None, Fault.FENCED)
+    memory = replace(paused(memory, REBOOT, seen.now), tried=frozenset({Remedy.REBOOT}))
+    return Decision(memory, None, Fault.FENCED, remedy=Remedy.REBOOT)
+
+
 def _updated(memory: Memory, seen: Observation) -> Memory:
     if seen.fault is not memory.fault:
         memory = replace(memory, fault=seen.fault, since=seen.at, tried=frozenset())
+    if seen.fault is None:
+        recent = {k: one for k, one in memory.pauses.items() if seen.now < one.until + FORGET_AFTER}
+        memory = replace(memory, pauses=recent)
     if seen.fault is None and seen.now - memory.since >= FORGET_AFTER:
         memory = replace(memory, attempts=0, not_before=0.0)
     ahead = {peer: at for peer, at in memory.ahead.items() if seen.now - at < PEER_RETURN}
     own_id = seen.ring.own_id if seen.ring is not None else 0
     for peer, signal in _of_peers(seen).items():
-        if signal is Signal.RESTARTED or (signal is Signal.HUNG and peer < own_id):
+        goes_first = signal is Signal.HUNG and peer < own_id and peer not in seen.held_peers
+        if signal is Signal.RESTARTED or goes_first:
             ahead[peer] = seen.now
         else:
             ahead.pop(peer, None)
@@ -154,7 +252,8 @@ def _remedy(memory: Memory, seen: Observation) -> Remedy:
         return Remedy.START
     if seen.suspended and Remedy.RESUME not in memory.tried:
         return Remedy.RESUME
-    if FENCER in seen.parts and Remedy.KILL_FENCER not in memory.tried:
+    is_due = Remedy.KILL_FENCER not in memory.tried and not is_paused(memory, FENCER, seen.now)
+    if FENCER in seen.parts and is_due:
         return Remedy.KILL_FENCER
     return Remedy.KILL
 
@@ -164,6 +263,10 @@ def _hold(memory: Memory, seen: Observation, remedy: Remedy) -> Hold | None:
         return Hold.UNMANAGED
     if _in_maintenance(seen):
         return Hold.MAINTENANCE
+    if remedy in {Remedy.KILL, Remedy.KILL_FENCER} and _lacks_successor(memory, seen):
+        return Hold.NO_SUCCESSOR
+    if remedy in {Remedy.KILL, Remedy.START} and seen.held_peers and not seen.relieves_peers:
+        return Hold.PEER_WITHOUT_SUCCESSOR  # the next DC may fence a node that does not join it
     if remedy is not Remedy.KILL:  # no other remedy can lose a vote
         return None
     if not seen.options.fencing:  # the DC would start this node's resources a second time
@@ -174,6 +277,11 @@ def _hold(memory: Memory, seen: Observation, remedy: Remedy) -> Hold | None:
     if ring is None or seen.signals.get(ring.own_id) is not Signal.HUNG or memory.ahead:
         return Hold.OTHER_NODE
     return None if _may_be_fenced(ring, seen.placement) else Hold.QUORUM
+
+
+def _lacks_successor(memory: Memory, seen: Observation) -> bool:
+    """A serving node needs a peer's verdict; one peer's objection holds any node."""
+    return False in seen.verdicts or (memory.standing.serving and not seen.verdicts)
 
 
 def _in_maintenance(seen: Observation) -> bool:
@@ -199,7 +307,9 @@ def _may_be_fenced(ring: Ring, placement: Placement | None) -> bool:
 
 
 def _after(memory: Memory, remedy: Remedy, now: float) -> Memory:
+    if remedy is Remedy.KILL_FENCER:
+        memory = paused(memory, FENCER, now)
     if remedy in {Remedy.RESUME, Remedy.KILL_FENCER}:
         return replace(memory, tried=memory.tried | {remedy}, not_before=now + NEXT_REMEDY)
-    pause = min(FIRST_PAUSE * 2 ** min(memory.attempts, 16), LONGEST_PAUSE)
-    return replace(memory, attempts=memory.attempts + 1, not_before=now + pause, restarted=now)
+    attempts = memory.attempts + 1
+    return replace(memory, attempts=attempts, not_before=now + _pause(attempts), restarted=now)

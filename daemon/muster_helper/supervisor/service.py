@@ -8,10 +8,10 @@ import json
 import os
 import signal
 import socket
+import sys
 import time
 from contextlib import suppress
 from dataclasses import asdict, replace
-from pathlib import Path
 from xml.etree.ElementTree import Element
 
 from muster_common import atomic_files
@@ -27,23 +27,26 @@ from muster_common.model.supervision import (
     Supervision,
 )
 from muster_helper.rejoin_delay import given_up_after
-from muster_helper.supervisor import expiry, liveness, readers, rules
+from muster_helper.supervisor import expiry, liveness, own_fence, readers, rules, successor
 from muster_helper.supervisor.announcer import Announcer
-from muster_helper.supervisor.rules import Memory, Observation, Options, Placement, Ring, Signal
+from muster_helper.supervisor.rules import Decision, Observation, Options, Placement, Ring, Signal
+from muster_helper.supervisor.store import Store
+from muster_helper.supervisor.takeover import Takeover
+from muster_helper.system import cluster_mark
 from muster_helper.system.paths import Paths
-from muster_helper.system.subprocesses import Children
+from muster_helper.system.subprocesses import Children, Runner
 from muster_helper.system.systemd import CLUSTER, COROSYNC, PACEMAKER
 
 EVERY = 10.0  # seconds from one observation to the next
+ALERT = 3.0  # the same while a peer hangs, whose kill depends on this node's verdict
 ANSWER = 5.0  # seconds for a daemon or a tool to respond
 RECENT = 30.0  # seconds until every peer has announced a change of the CIB
 LAG = 15.0  # seconds; crm_mon itself delays a change by two
 NOTICE = 1.5  # seconds for musterd to log a kill; this node may be fenced for it
+LAST_PROBE = 0.5  # seconds for the daemons to avert a kill
 KEPT = 16  # repairs in the report
 WATCH = ("muster-watch.service", ("crm_mon",))
 VIEW_FILE = "/run/muster-watch/crm_mon.xml"
-MEMORY_FILE = "/run/muster-supervisor/memory.json"
-RECORD_FILE = "/var/lib/musterd/record.json"  # only a node of one of muster's clusters has it
 TARGETS = {
     Fault.PACEMAKER_HUNG: (PACEMAKER, tuple(liveness.PACEMAKER)),
     Fault.COROSYNC_HUNG: (COROSYNC, tuple(liveness.COROSYNC)),
@@ -54,9 +57,12 @@ TARGETS = {
 class Supervisor:
     """Supervises the cluster stack of this node."""
 
-    def __init__(self, paths: Paths, announcer: Announcer) -> None:
-        self._paths, self._announcer, self._run = paths, announcer, Children()
-        self._memory, self._repairs = recall(paths.below(MEMORY_FILE))
+    def __init__(self, paths: Paths, run: Runner, announcer: Announcer, second: Announcer) -> None:
+        """`announcer` carries this node's state, `second` what concerns successors."""
+        self._paths, self._run, self._announcer, self._second = paths, run, announcer, second
+        self._store, self._takeover = Store(paths), Takeover(run)
+        self._memory, self._repairs = self._store.load()
+        self.interval = EVERY
         self._names: dict[int, str] = {}
         self._ring: Ring | None = None
         self._departures: dict[str, Departure] = {}
@@ -72,14 +78,18 @@ class Supervisor:
         """Observe the node once and perform any action that is due."""
         seen = self._observe()
         decision = rules.decide(self._memory, seen)
+        if decision.remedy in {Remedy.KILL, Remedy.KILL_FENCER}:  # never on an old observation
+            seen = self._observe()
+            decision = rules.decide(self._memory, seen)
         self._memory, self._announcer.group = decision.memory, decision.signal or ""
         own_id = seen.ring.own_id if seen.ring is not None else None
-        hung = (node for node, said in seen.signals.items() if said is Signal.HUNG)
+        hung = {node for node, said in seen.signals.items() if said is Signal.HUNG} - {own_id}
         report = Supervision(
             fault=decision.fault,
             parts=seen.parts if decision.fault else (),
             hold=decision.hold,
-            hung_peers=tuple(sorted(self._name(node) for node in hung if node != own_id)),
+            hung_peers=tuple(sorted(map(self._name, hung))),
+            held_peers=tuple(sorted(map(self._name, seen.held_peers))),
             departures=dict(self._departures),
             repairs=self._repairs,
             links=self._reported.links if self._reported is not None else (),
@@ -88,38 +98,102 @@ class Supervisor:
         self._report(report)  # before the links are read: musterd waits for departures
         report = replace(report, links=self._read_links() if seen.ring is not None else ())
         self._report(report)
+        self._announce_successors(decision, seen, hung)
         if decision.fault is not None and decision.remedy is not None:
             self._repair(report, Repair(time.time(), decision.fault, decision.remedy, seen.parts))
         elif seen.fault is None:
             status = readers.xml(self._output("crm_mon", "--output-as=xml"))
-            if self._is_view_stale(status):
+            self._note_standing(status)
+            is_paused = rules.is_paused(self._memory, rules.WATCH, seen.now)
+            if self._is_view_stale(status) and not is_paused:
+                self._memory = rules.paused(self._memory, rules.WATCH, seen.now)
                 self._repair(report, Repair(time.time(), Fault.VIEW_STALE, Remedy.KILL, WATCH[1]))
             if status is not None and status.find("nodes") is not None:
                 self._refresh_expired(report, seen, status)
+        self._store.save(self._memory, self._repairs)
+
+    def _announce_successors(self, decision: Decision, seen: Observation, hung: set[int]) -> None:
+        """Announce that this node has no successor, or whether its hung peers have one."""
+        verdicts = {}
+        if hung and seen.fault is None and seen.ring is not None:
+            cib = self._output("cibadmin", "--query", "--local").encode()
+            down = [*map(self._name, hung | (self._names.keys() - seen.ring.votes.keys()))]
+            for node in hung:
+                _feed_watchdog()
+                up = [self._name(seen.ring.own_id)]
+                found = self._takeover.is_possible(cib, self._name(node), down=down, up=up)
+                if found is not None:
+                    verdicts[node] = found
+        held = readers.HELD if decision.lacks_successor else ""
+        self._second.group = held or readers.verdicts_group(verdicts)
+        self.interval = ALERT if hung else EVERY
+
+    def _relieves(self, held: frozenset[int], ring: Ring) -> bool:
+        """Return True if the configuration lets the other members take over from these peers."""
+        try:
+            cib = self._paths.cib.read_bytes()
+        except OSError:
+            return False
+        up = [*map(self._name, ring.votes.keys() - held)]
+        return all(self._takeover.is_possible(cib, self._name(one), down=(), up=up) for one in held)
+
+    def _note_standing(self, status: Element | None, *, outdated: bool = False) -> None:
+        """Remember what runs here. A status that may be outdated can only add to that."""
+        name = self._name(self._ring.own_id) if self._ring is not None else os.uname().nodename
+        if status is None or not readers.has_joined(status, name):
+            return
+        known = self._memory.standing
+        standing = replace(
+            known,
+            joined=True,
+            has_resources=successor.runs_resources(status, name)
+            or (outdated and known.has_resources),
+            serving=name in successor.serving_nodes(status) or (outdated and known.serving),
+        )
+        self._memory = replace(self._memory, standing=standing)
+
+    def _is_fenced(self, units: str) -> bool:
+        """Return True if this node has learned of its own fence, in this boot."""
+        if self._paths.below(own_fence.MARK_FILE).exists():
+            return True
+        since = readers.pacemaker_started(units)
+        if since is None:
+            return False
+        return own_fence.is_logged(self._output(*own_fence.journal_command(self._paths)), since)
 
     def _refresh_expired(self, report: Supervision, seen: Observation, status: Element) -> None:
         """Have the DC probe a resource again whose failure has expired without a recovery."""
-        self._unhandled, lost = expiry.follow(self._unhandled, status)
+        before = self._unhandled
+        self._unhandled, lost = expiry.follow(before, status)
         dc = self._placement.dc if self._placement is not None else None
         is_dc = seen.ring is not None and seen.ring.own_id == dc
-        for node, resource in lost if is_dc and seen.managed else ():
+        for node, resource in lost if is_dc else ():
+            if not rules.may_refresh(seen) or resource in readers.unmanaged(status):
+                self._unhandled = {**self._unhandled, (node, resource): before[node, resource]}
+                continue
             repair = Repair(time.time(), Fault.FAILURE_EXPIRED, Remedy.REFRESH, (resource, node))
             self._repair(report, repair)
 
     def _observe(self) -> Observation:
         began = time.monotonic()
         silent = liveness.unresponsive(liveness.PACEMAKER | liveness.COROSYNC, ANSWER)
-        fault, parts = None, tuple[str, ...]()
+        fault, parts, units = None, tuple[str, ...](), ""
         if silent:
             units = self._output("systemctl", "show", readers.UNIT_PROPERTIES, *CLUSTER)
             fault, parts = readers.fault(silent, units)
-        signals = {}
+            if self._is_fenced(units):
+                fault, parts = Fault.FENCED, ()
+            # muster-watch may have seen a start that followed the previous turn.
+            self._note_standing(readers.xml(self._read_view()), outdated=True)
+        groups = ""
         if "corosync" in silent:
             self._ring = None
         else:
             if silent or self._ring is None or self._announcer.changed.is_set():
                 self._read_ring()
-            signals = readers.signals(self._output("corosync-cpgtool", "-e"))
+            groups = self._output("corosync-cpgtool", "-e")
+        ring = self._ring
+        held = readers.held_nodes(groups) - {ring.own_id} if ring is not None else frozenset()
         found = liveness.processes(*TARGETS[fault]) if fault in TARGETS else ()
         return Observation(
             at=began,
@@ -127,17 +201,24 @@ class Supervisor:
             fault=fault,
             parts=parts,
             suspended=any(process.suspended for process in found),
-            managed=self._paths.below(RECORD_FILE).exists() and self._paths.corosync_conf.exists(),
+            managed=cluster_mark.is_valid(self._paths),
             options=self._read_options(),
-            ring=self._ring,
-            signals=signals,
+            ring=ring,
+            signals=readers.signals(groups),
             placement=self._placement,
+            fatal=readers.is_fatal(units),
+            verdicts=readers.verdicts(groups, ring.own_id) if ring is not None else frozenset(),
+            held_peers=held,
+            relieves_peers=bool(fault and held) and ring is not None and self._relieves(held, ring),
         )
 
     def _read_ring(self) -> None:
         self._announcer.changed.clear()
         ring = readers.ring(self._output("corosync-quorumtool", "-s"))
         before, self._ring = self._ring, ring
+        if ring is not None:
+            standing = replace(self._memory.standing, has_peers=len(ring.votes) > 1)
+            self._memory = replace(self._memory, standing=standing)
         try:
             text = self._paths.corosync_conf.read_text(encoding="utf-8")
             silence = given_up_after(text)
@@ -186,9 +267,7 @@ class Supervisor:
         ids = {name: node for node, name in self._names.items()}
         self._placement = readers.placement(status, ids, self._name(self._ring.own_id))
         watchers = list(liveness.processes(*WATCH))
-        view = b""
-        with suppress(OSError):
-            view = self._paths.below(VIEW_FILE).read_bytes()
+        view = self._read_view()
         current = readers.outline(readers.xml(view)) == readers.outline(status)
         if not watchers or (current and not any(one.suspended for one in watchers)):
             return False
@@ -198,14 +277,24 @@ class Supervisor:
         self._doubted = view, since
         return False
 
+    def _read_view(self) -> bytes:
+        try:
+            return self._paths.below(VIEW_FILE).read_bytes()
+        except OSError:
+            return b""
+
     def _repair(self, report: Supervision, repair: Repair) -> None:
         print(f"{repair.fault} ({', '.join(repair.parts)}): {repair.remedy}", flush=True)
         self._repairs = (*self._repairs, repair)[-KEPT:]
-        # A restart of Pacemaker restarts this unit too.
-        with suppress(OSError):
-            remember(self._paths.below(MEMORY_FILE), self._memory, self._repairs)
+        if repair.remedy is Remedy.REBOOT:
+            with suppress(OSError):
+                self._paths.below(own_fence.MARK_FILE).touch()
+        self._store.save(self._memory, self._repairs)  # a remedy may restart this unit too
         self._report(replace(report, repairs=self._repairs))
-        if repair.remedy is Remedy.START:
+        if repair.remedy is Remedy.REBOOT:
+            self._output("journalctl", "--sync")
+            self._output(*own_fence.REBOOT)
+        elif repair.remedy is Remedy.START:
             self._output("systemctl", "reset-failed", *CLUSTER)
             # A stop that was just requested takes precedence.
             self._output("systemctl", "start", "--no-block", "--job-mode=fail", *CLUSTER)
@@ -214,11 +303,25 @@ class Supervisor:
             self._output("crm_resource", "--refresh", f"--resource={resource}", f"--node={node}")
         elif repair.remedy is Remedy.RESUME:
             liveness.send(*TARGETS[repair.fault], signal.SIGCONT)
-        elif repair.remedy is Remedy.KILL_FENCER:
-            liveness.send(PACEMAKER, (rules.FENCER,), signal.SIGKILL)
+        elif repair.fault is Fault.VIEW_STALE:
+            liveness.send(*WATCH, signal.SIGKILL)
+        elif not self._kill(repair):
+            print("the daemons respond again: nothing was killed", flush=True)
+            self._repairs = self._repairs[:-1]
+
+    def _kill(self, repair: Repair) -> bool:
+        """Kill the hung daemons unless they respond after all, as they may if this turn stalled."""
+        unit, programs = TARGETS[repair.fault]
+        suspects = repair.parts
+        if repair.remedy is Remedy.KILL_FENCER:
+            programs = suspects = (rules.FENCER,)
         else:
             time.sleep(NOTICE)
-            liveness.send(*TARGETS[repair.fault], signal.SIGKILL)
+        servers = liveness.PACEMAKER | liveness.COROSYNC
+        if not liveness.unresponsive({name: servers[name] for name in suspects}, LAST_PROBE):
+            return False
+        liveness.send(unit, programs, signal.SIGKILL)
+        return True
 
     def _report(self, report: Supervision) -> None:
         if report != self._reported:
@@ -235,28 +338,6 @@ class Supervisor:
             return ""
 
 
-def remember(path: Path, memory: Memory, repairs: tuple[Repair, ...]) -> None:
-    """Persist the pauses and repairs across supervisor restarts. Raises OSError."""
-    pauses = memory.attempts, memory.not_before, memory.restarted
-    kept = {"pauses": pauses, "repairs": [asdict(repair) for repair in repairs]}
-    atomic_files.replace(path, json.dumps(kept).encode(), 0o600)
-
-
-def recall(path: Path) -> tuple[Memory, tuple[Repair, ...]]:
-    """Return the state saved by `remember`, or the initial state."""
-    now = time.monotonic()
-    try:
-        kept = json.loads(path.read_bytes())
-        attempts, not_before, restarted = kept["pauses"]
-        repairs = tuple(
-            Repair(one["at"], Fault(one["fault"]), Remedy(one["remedy"]), tuple(one["parts"]))
-            for one in kept["repairs"]
-        )
-    except (OSError, ValueError, KeyError, TypeError):
-        return Memory(since=now), ()
-    return Memory(since=now, attempts=attempts, not_before=not_before, restarted=restarted), repairs
-
-
 def _feed_watchdog() -> None:
     """Send a watchdog keep-alive to systemd (sd_notify(3))."""
     address = os.environ.get("NOTIFY_SOCKET", "")
@@ -265,13 +346,17 @@ def _feed_watchdog() -> None:
 
 
 def main() -> None:
-    """Supervise until systemd ends this process."""
-    announcer = Announcer()
+    """Supervise until systemd ends this process; `--migrate` is for the package's upgrade."""
+    if sys.argv[1:] == ["--migrate"]:
+        cluster_mark.migrate(Paths(), os.uname().nodename)
+        return
+    announcer, second = Announcer(), Announcer()
     announcer.start()
-    supervisor = Supervisor(Paths(), announcer)
+    second.start()
+    supervisor = Supervisor(Paths(), Children(), announcer, second)
     while True:
         began = time.monotonic()
         _feed_watchdog()
         supervisor.turn()
         time.sleep(0.2)  # bounds the rate while the membership flaps
-        announcer.changed.wait(max(0.0, began + EVERY - time.monotonic()))
+        announcer.changed.wait(max(0.0, began + supervisor.interval - time.monotonic()))

@@ -81,6 +81,16 @@ class Paths:
         return self.below("/var/lib/muster-helper")
 
     @property
+    def cluster_mark(self) -> Path:
+        """The uuid of the cluster that muster has formed or adopted here."""
+        return self.state / "managed-cluster"
+
+    @property
+    def rejoin_delay(self) -> Path:
+        """The seconds that Corosync waits after a boot, once the supervisor reboots repeatedly."""
+        return self.below("/var/lib/muster-supervisor/rejoin-delay")
+
+    @property
     def user_data(self) -> Path:
         """The spec supplied in user data."""
         return self.below("/run/muster/user-data.toml")

@@ -52,6 +52,7 @@ _REMEDIES = {
     Remedy.KILL_FENCER: health.FENCER_KILLED,
     Remedy.KILL: health.STACK_RESTARTED,
     Remedy.START: health.STACK_STARTED,
+    Remedy.REBOOT: health.NODE_REBOOTED,
     Remedy.REFRESH: health.RESOURCE_REFRESHED,
 }
 

@@ -15,14 +15,18 @@ _HOLDS = {
     Hold.FENCING_OFF: health.HELD_FENCING_OFF,
     Hold.OTHER_NODE: health.HELD_OTHER_NODE,
     Hold.QUORUM: health.HELD_QUORUM,
+    Hold.NO_SUCCESSOR: health.HELD_NO_SUCCESSOR,
+    Hold.PEER_WITHOUT_SUCCESSOR: health.HELD_FOR_PEER,
 }
 
 
 def no_view(state: NodeState) -> Problem:
     """Return why a member has no current view of the cluster."""
+    report = state.supervision
+    if report is not None and report.fault is Fault.FENCED:
+        return health.SELF_FENCED()
     if state.facts is not None and state.facts.blocked:
         return state.facts.blocked[0]
-    report = state.supervision
     if report is None or not report.running:
         return phases.PACEMAKER_SILENT()
     if report.fault is None:
@@ -45,8 +49,10 @@ def findings(state: NodeState) -> Iterator[Problem]:
     elif report is not None and not report.running:
         yield health.SUPERVISOR_MISSING()
     if report is not None and report.hold is not None:
-        yield _HOLDS[report.hold]()
+        yield _HOLDS[report.hold](members=", ".join(report.held_peers))
     yield from hung_peers(state)
+    for name in report.held_peers if report is not None else ():
+        yield health.PEER_HELD(member=name)
     links = report.links if report is not None else ()
     reached = {one.node for one in links if one.up}  # a node without any link is offline
     down = [one for one in links if not one.up and one.node in reached]

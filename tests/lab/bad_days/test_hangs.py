@@ -1,28 +1,13 @@
 """Pacemaker or Corosync hangs or fails on a node that keeps running."""
 
-import json
 import time
 
 import pytest
 
 from bad_day import bad_day, record
-from observe import said, status
+from hangs import NOTICED, RECOVERED, WOULD_HAVE_ACTED, codes, hang, repairs, run, suspend
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
-
-NOTICED, RECOVERED = 60.0, 300.0  # seconds
-WOULD_HAVE_ACTED = 90.0  # seconds
-# A hang that SIGCONT does not end: a debugger holds every daemon until it is killed.
-HOLD = """
-import ctypes, os, sys
-for pid in map(int, sys.argv[1:]):
-    assert ctypes.CDLL(None).ptrace(16, pid, 0, 0) == 0  # PTRACE_ATTACH
-try:
-    while True:
-        os.wait()
-except ChildProcessError:
-    pass
-"""
 
 
 @pytest.fixture(scope="module")
@@ -35,33 +20,6 @@ def founded():
 def day(founded):
     founded.healthy()
     return founded
-
-
-def run(day, node, script):
-    return said(day.lab, node.instance_id, "sh", "-c", script)
-
-
-def suspend(day, node):
-    run(day, node, "kill -STOP $(pgrep '^pacemaker')")
-
-
-def hang(day, node):
-    pids = run(day, node, "pgrep '^pacemaker'").split()
-    day.lab.run(node.instance_id, "systemd-run", "--collect", "python3", "-c", HOLD, *pids)
-
-
-def codes(day, node, severity="error"):
-    found = status(day.lab, node.instance_id)["findings"]
-    return {one["code"] for one in found if one["severity"] == severity}
-
-
-def repairs(day, node, since):
-    history = json.loads(run(day, node, f"muster history --json --since {_stamp(since)}"))
-    return [one["cause"] for one in history["happenings"] if one["kind"] == "repair"]
-
-
-def _stamp(moment):
-    return time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(moment))
 
 
 def reported(day, hung, *others):

@@ -3,6 +3,10 @@
 from muster_common.messages.message import Message, Severity
 
 _LOG = "`journalctl -u muster-supervisor -u pacemaker -u corosync -n 50`"
+_NEEDS_SUCCESSOR = (
+    "run `muster status` on a healthy member, and remove what keeps the resources away: start that"
+    " member, or end its standby, a ban, a failure or an unmanaged state. Recovery then continues"
+)
 
 # --- faults of the cluster stack ---
 
@@ -23,6 +27,18 @@ PEER_HUNG = Message(
     "it is still listed as online, but takes no part in a failover and may block one",
     "run `muster status` on {member}; muster-supervisor recovers it after a minute",
 )
+PEER_HELD = Message(
+    "member-hung-without-successor",
+    "{member} keeps serving with a hung Pacemaker, and muster does not restart it",
+    "a restart may get it fenced, and no other node could take over",
+    _NEEDS_SUCCESSOR,
+)
+SELF_FENCED = Message(
+    "node-fenced-while-running",
+    "this node is still running, although the cluster has or may have fenced it",
+    "its resources may be active beside their successors, so it rejoins only after a reboot",
+    f"muster-supervisor reboots it at once; if the node stays up, run {_LOG}",
+)
 VIEW_MISSING = Message(
     "cluster-view-missing",
     "the state of the cluster is unknown on this node",
@@ -40,12 +56,12 @@ SUPERVISOR_MISSING = Message(
 # --- why the supervisor waits ---
 
 _HELD = "muster cannot recover this node automatically now"
-_BY_HAND = "run `systemctl reboot --force` here"
+_BY_HAND = "run `systemctl reboot --force` here, which interrupts every service on this node"
 HELD_UNMANAGED = Message(
     "recovery-unmanaged",
     _HELD,
-    "the node has no record of a cluster that muster has formed or adopted",
-    f"to recover it yourself, {_BY_HAND}",
+    "muster has neither formed nor adopted the cluster on this node",
+    f"run `sudo muster adopt` here once Pacemaker runs; to recover it yourself, {_BY_HAND}",
     Severity.WARNING,
 )
 HELD_MAINTENANCE = Message(
@@ -76,6 +92,19 @@ HELD_QUORUM = Message(
     f"start the members that are offline; to accept an outage instead, {_BY_HAND}",
     Severity.WARNING,
 )
+HELD_NO_SUCCESSOR = Message(
+    "recovery-without-successor",
+    "this node keeps serving, and muster does not restart its hung cluster stack",
+    "a restart may get it fenced, and no other node is known to be able to take over",
+    f"{_NEEDS_SUCCESSOR}. To accept an outage instead, {_BY_HAND}",
+)
+HELD_FOR_PEER = Message(
+    "recovery-endangers-peer",
+    _HELD,
+    "a restart may get {members} fenced, which hangs too and serves without a successor",
+    "run `muster status` on {members}",
+    Severity.WARNING,
+)
 
 # --- repairs ---
 
@@ -101,6 +130,12 @@ STACK_STARTED = Message(
     "repair-stack-started",
     "the cluster services on {node} were restarted",
     "{parts} had failed",
+    severity=Severity.OK,
+)
+NODE_REBOOTED = Message(
+    "repair-node-rebooted",
+    "{node} was rebooted",
+    "the cluster had or may have fenced it, and it was still running",
     severity=Severity.OK,
 )
 VIEW_RESTARTED = Message(

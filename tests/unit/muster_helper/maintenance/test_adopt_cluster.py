@@ -18,6 +18,7 @@ from muster_common.spec.loader import load
 from muster_common.spec.schema import Tags
 from muster_helper.maintenance.adopt_cluster import adopt
 from muster_helper.maintenance.export_cluster import export
+from muster_helper.system import cluster_mark
 from muster_helper.system.ec2_instance import Described
 from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import Ran
@@ -123,6 +124,13 @@ def test_what_was_made_by_hand_is_exported_without_its_secret(node: Guided) -> N
     assert (found.uuid, found.obstacles, found.unsupported) == ("0f" * 16, (), ())
     assert [each["id"] for each in found.spec["resource"]] == ["vip"]
     assert "hush" not in str(found)
+
+
+def test_adopted_node_is_marked_for_the_supervisor(node: Guided) -> None:
+    export(host(node), ExportParams(adoption=True))
+    assert not cluster_mark.is_valid(node.paths)
+    adopt(host(node), params(node))
+    assert cluster_mark.is_valid(node.paths)
 
 
 def test_only_the_fencing_device_is_exchanged(node: Guided) -> None:

@@ -6,9 +6,9 @@ import uuid
 
 import pytest
 
-from muster_common.model.supervision import Fault, Remedy, Repair
-from muster_helper.supervisor import liveness, readers, service
-from muster_helper.supervisor.rules import Memory, Options, Placement, Ring, Signal
+from muster_common.model.supervision import Fault
+from muster_helper.supervisor import liveness, own_fence, readers
+from muster_helper.supervisor.rules import Options, Placement, Ring, Signal
 
 QUORUM = """Quorum information
 ------------------
@@ -91,7 +91,8 @@ def test_only_the_daemons_of_the_unit_are_found(tmp_path):
         ("active", "inactive", 0, "pacemakerd", None),
         ("active", "activating", 0, "pacemakerd", None),
         ("active", "deactivating", 0, "pacemakerd", None),
-        ("inactive", "inactive", 100, "corosync", None),
+        ("inactive", "inactive", 100, "corosync", Fault.UNIT_FAILED),
+        ("inactive", "inactive", 0, "corosync", None),
         ("activating", "inactive", 0, "corosync", None),
     ],
 )
@@ -143,9 +144,37 @@ def test_a_view_that_missed_a_move_differs():
     assert readers.outline(readers.xml(moved)) != readers.outline(readers.xml(STATUS))
 
 
-def test_pauses_and_repairs_survive_a_restart(tmp_path):
-    repairs = (Repair(5.0, Fault.UNIT_FAILED, Remedy.START, ("corosync.service",)),)
-    assert service.recall(tmp_path / "memory")[1] == ()
-    service.remember(tmp_path / "memory", Memory(attempts=3, not_before=99.0), repairs)
-    memory, recalled = service.recall(tmp_path / "memory")
-    assert (memory.attempts, memory.not_before, recalled) == (3, 99.0, repairs)
+def test_verdicts_travel_in_a_group_name():
+    group = readers.verdicts_group({1: True, 12: False})
+    shown = f"{GROUPS}{group}\n\t\t 7\t 3 (10.0.0.11)\n{readers.HELD}\n\t\t 8\t 12 (10.0.0.9)\n"
+    assert [readers.verdicts(shown, node) for node in (1, 12, 2)] == [{True}, {False}, set()]
+    assert readers.held_nodes(shown) == {12}
+    assert readers.signals(shown) == readers.signals(GROUPS)
+
+
+def test_objections_fit_into_the_group_name_first():
+    group = readers.verdicts_group({10**9 + node: node != 15 for node in range(16)})
+    assert len(group) < 128
+    assert f"-{10**9 + 15}" in group
+
+
+@pytest.mark.parametrize(
+    ("device", "expected"),
+    [
+        ('type="fence_muster">', False),
+        ('type="fence_scsi">', True),
+        ('type="fence_x"><meta><nvpair name="provides" value="unfencing"/></meta>', True),
+    ],
+)
+def test_fabric_fencing_is_read_from_the_cib(device, expected):
+    resources = f'<resources><primitive class="stonith" {device}</primitive></resources>'
+    cib = readers.xml(f"<cib><configuration>{resources}</configuration></cib>")
+    assert readers.options(cib, recent=False).fabric_fencing is expected
+
+
+def test_only_a_fence_of_the_latest_pacemaker_counts():
+    """An earlier release may have started Pacemaker again, long before the upgrade."""
+    journal = "[  512.250000] a pacemaker-controld[7]:  crit: We were allegedly just fenced by b"
+    assert own_fence.is_logged(journal, 500.0)
+    assert not own_fence.is_logged(journal, 540.0)
+    assert not own_fence.is_logged("[  512.25] a pacemaker-controld[7]:  crit: other", 500.0)

@@ -14,7 +14,9 @@ from muster_helper.supervisor.rules import (
     Placement,
     Ring,
     Signal,
+    Standing,
     decide,
+    may_refresh,
 )
 
 OWN = 2
@@ -23,11 +25,15 @@ WITHOUT_3 = Ring(OWN, {1: 1, 2: 1}, total=2, quorum=2, quorate=True)
 HEALTHY = Observation(0, 0, ring=WHOLE, signals=dict.fromkeys((1, 2, 3), Signal.OK))
 HUNG = replace(HEALTHY, fault=Fault.PACEMAKER_HUNG, signals={**HEALTHY.signals, OWN: Signal.HUNG})
 FAILED = Observation(0, 0, fault=Fault.UNIT_FAILED)
+FENCED = Observation(0, 0, fault=Fault.FENCED)
+RELIEVED = replace(HUNG, verdicts=frozenset({True}))
+IDLE = Standing(joined=True, has_peers=True)
+SERVING = replace(IDLE, has_resources=True, serving=True)
 
 
-def played(*periods):
+def played(*periods, standing=IDLE):
     """Observe each state every ten seconds for so many seconds; return the decisions by time."""
-    memory, now, decisions = Memory(), 0, {}
+    memory, now, decisions = Memory(standing=standing), 0, {}
     for seen, seconds in periods:
         for _ in range(seconds // 10):
             decisions[now] = decide(memory, replace(seen, at=now, now=now + 5))
@@ -35,12 +41,12 @@ def played(*periods):
     return decisions
 
 
-def remedies(*periods):
-    return {at: one.remedy for at, one in played(*periods).items() if one.remedy}
+def remedies(*periods, **given):
+    return {at: one.remedy for at, one in played(*periods, **given).items() if one.remedy}
 
 
-def hold_of(seen):
-    decisions = played((seen, 3600))
+def hold_of(seen, **given):
+    decisions = played((seen, 3600), **given)
     assert not any(one.remedy for one in decisions.values())
     return decisions[3590].hold
 
@@ -165,3 +171,96 @@ def test_a_kill_that_costs_no_quorum_is_allowed(ring):
 
 def test_a_hung_corosync_that_nobody_has_fenced_is_killed():
     assert remedies((Observation(0, 0, Fault.COROSYNC_HUNG), 70)) == {60: Remedy.KILL}
+
+
+@pytest.mark.parametrize(
+    "seen",
+    [
+        HUNG,  # no peer gives a verdict: it is offline, hangs, or has an older release
+        replace(HUNG, verdicts=frozenset({False})),
+        replace(HUNG, verdicts=frozenset({True, False})),
+        replace(HUNG, ring=Ring(OWN, {2: 1}, total=1, quorum=1, quorate=True)),
+        replace(HUNG, parts=("pacemakerd", "pacemaker-fenced")),
+        Observation(0, 0, Fault.COROSYNC_HUNG),
+    ],
+)
+def test_serving_node_without_successor_is_not_killed(seen):
+    assert hold_of(seen, standing=SERVING) is Hold.NO_SUCCESSOR
+
+
+def test_objection_holds_a_node_that_does_not_know_that_it_serves():
+    assert hold_of(replace(HUNG, verdicts=frozenset({False}))) is Hold.NO_SUCCESSOR
+
+
+def test_serving_node_without_successor_is_resumed():
+    assert remedies((replace(HUNG, suspended=True), 600), standing=SERVING) == {60: Remedy.RESUME}
+
+
+def test_verdict_in_time_costs_no_delay_and_no_error():
+    decisions = played((HUNG, 30), (RELIEVED, 40), standing=SERVING)
+    assert {one.hold for one in decisions.values()} == {None}
+    assert decisions[60].remedy is Remedy.KILL
+
+
+def test_late_successor_releases_the_kill_once_the_peers_have_seen_that():
+    decisions = played((HUNG, 600), (RELIEVED, 20), standing=SERVING)
+    assert [decisions[at].lacks_successor for at in (590, 600)] == [True, False]
+    assert [at for at, one in decisions.items() if one.remedy] == [610]
+
+
+def test_peer_of_a_held_node_restarts_only_if_it_can_take_over():
+    beside = replace(with_peers(HUNG, {1: Signal.HUNG}), held_peers=frozenset({1}))
+    assert hold_of(beside) is Hold.PEER_WITHOUT_SUCCESSOR
+    assert hold_of(replace(beside, fault=Fault.UNIT_FAILED)) is Hold.PEER_WITHOUT_SUCCESSOR
+    assert remedies((replace(beside, relieves_peers=True), 70)) == {60: Remedy.KILL}
+
+
+@pytest.mark.parametrize("options", [Options(), Options(maintenance=True, recent=True)])
+def test_fenced_node_is_rebooted_at_once(options):
+    seen = replace(FENCED, options=options)
+    assert remedies((seen, 150), standing=SERVING) == dict.fromkeys((0, 20, 60, 140), Remedy.REBOOT)
+
+
+def test_fenced_node_of_a_foreign_cluster_is_not_rebooted():
+    assert hold_of(replace(FENCED, managed=False)) is Hold.UNMANAGED
+
+
+FATAL, FABRIC = replace(FAILED, fatal=True), replace(FAILED, options=Options(fabric_fencing=True))
+
+
+@pytest.mark.parametrize(
+    ("seen", "standing", "expected"),
+    [
+        (FATAL, IDLE, {Remedy.REBOOT}),
+        (FABRIC, SERVING, {Remedy.REBOOT}),
+        (FAILED, SERVING, {Remedy.START}),
+        (FABRIC, IDLE, {Remedy.START}),
+        (FATAL, Standing(has_peers=True), {Remedy.START}),  # it fails at its start
+        (FATAL, replace(SERVING, has_peers=False), {Remedy.START}),
+        (replace(FATAL, options=Options(fencing=False)), SERVING, {Remedy.START}),
+        (replace(FATAL, options=Options(maintenance=True)), SERVING, set()),
+    ],
+)
+def test_ended_stack_is_rebooted_only_if_a_fence_may_have_left_it_running(seen, standing, expected):
+    assert set(remedies((seen, 100), standing=standing).values()) == expected
+
+
+def test_fencer_that_hangs_again_and_again_is_killed_with_growing_pauses():
+    seen = replace(HUNG, parts=("pacemaker-fenced",))
+    kills = remedies(*[(seen, 50), (HEALTHY, 10)] * 80)
+    assert set(kills.values()) == {Remedy.KILL_FENCER}
+    assert [later - at for at, later in pairwise(kills)][2:7] == [120, 180, 360, 660, 900]
+
+
+@pytest.mark.parametrize(
+    "seen",
+    [
+        replace(HEALTHY, managed=False),
+        replace(HEALTHY, options=Options(maintenance=True, recent=True)),
+        with_peers(HEALTHY, {1: Signal.MAINTENANCE}),
+        with_peers(HEALTHY, {1: Signal.HUNG}),
+    ],
+)
+def test_refresh_is_held_back(seen):
+    assert may_refresh(HEALTHY)
+    assert not may_refresh(seen)

@@ -35,6 +35,7 @@ def seeing(state, **changes):
     [
         (Supervision(fault=Fault.PACEMAKER_HUNG), {"stack-hung": "error"}),
         (Supervision(fault=Fault.UNIT_FAILED), {"stack-failed": "error"}),
+        (Supervision(fault=Fault.FENCED), {"node-fenced-while-running": "error"}),
         (Supervision(), {"cluster-view-missing": "error"}),
         (Supervision(running=False), {"pacemaker-not-answering": "error"}),
     ],
@@ -53,6 +54,12 @@ def test_a_recovery_that_waits_says_why(healthy, hold):
 def test_a_hung_peer_is_an_error_although_it_is_online(healthy):
     report = Supervision(hung_peers=(PEER_NAME,))
     assert findings(replace(healthy, supervision=report)) == {"member-hung": "error"}
+
+
+def test_hung_peer_without_successor_is_explained_where_that_can_be_changed(healthy):
+    report = Supervision(hung_peers=(PEER_NAME,), held_peers=(PEER_NAME,))
+    found = findings(replace(healthy, supervision=report))
+    assert found["member-hung-without-successor"] == "error"
 
 
 def test_a_missing_supervisor_is_a_warning(healthy):

@@ -1,0 +1,100 @@
+"""Whether other nodes could take over a node's services. Pacemaker's own scheduler answers.
+
+`crm_simulate` accounts for standby, constraints, fail counts, promotion scores and unmanaged
+resources alike. A hung node's CIB is outdated, so its peers simulate, and announce the verdict.
+"""
+
+from collections.abc import Collection, Iterator
+from xml.etree.ElementTree import Element
+
+_PROMOTED, _UNPROMOTED = {"Promoted", "Master"}, {"Unpromoted", "Slave"}
+
+
+def command(*, down: Collection[str], up: Collection[str]) -> tuple[str, ...]:
+    """Return the command that simulates the loss of nodes; it reads a CIB.
+
+    Quorum is assumed, because the rules count the votes separately.
+    """
+    return (
+        *("crm_simulate", "--xml-pipe", "--simulate", "--output-as=xml", "--quorum=true"),
+        *(f"--node-up={name}" for name in sorted(up)),
+        *(f"--node-fail={name}" for name in sorted(down)),
+    )
+
+
+def verdict(cib: Element, simulation: Element | None, node: str) -> bool | None:
+    """Return whether every service of a node would run elsewhere; None if that is unknown.
+
+    Args:
+        cib: the input of `command`.
+        simulation: its output, with `node` down.
+        node: the hung node.
+    """
+    if simulation is None:
+        return None
+    before, after = (simulation.find(f"{each}cluster_status") for each in ("", "revised_"))
+    if before is None or after is None:
+        return None
+    surviving = {name for name, nodes in services(after).items() if nodes - {node}}
+    states = (one for one in cib.iterfind("status/node_state") if one.get("uname") == node)
+    if all(state.find("lrm//lrm_resource") is None for state in states):
+        # The node has hung since before this CIB was loaded, and may run anything.
+        return True if services(before).keys() <= surviving and not _unmanaged(before) else None
+    own = {name for name, nodes in services(before).items() if node in nodes}
+    return own <= surviving and all(node not in _nodes(one) for one in _unmanaged(before))
+
+
+def serving_nodes(status: Element) -> set[str]:
+    """Return the nodes that run a service or an unmanaged resource, from crm_mon's XML."""
+    unmanaged = (_nodes(one) for one in _unmanaged(status))
+    return set().union(*services(status).values(), *unmanaged)
+
+
+def runs_resources(status: Element, node: str) -> bool:
+    """Return True if a node runs anything but fence devices."""
+    return any(node in _nodes(one) for one in _resources(status))
+
+
+def services(status: Element) -> dict[str, set[str]]:
+    """Return each enabled service, with the nodes on which it works.
+
+    A promotable clone works where it is promoted. Other clones usually support a service, and count
+    only in a cluster that has nothing else.
+    """
+    main: dict[str, set[str]] = {}
+    clones: dict[str, set[str]] = {}
+    parents = {
+        one: parent
+        for parent in status.iterfind("resources/*")
+        if parent.tag in {"clone", "bundle"}
+        for one in parent.iter("resource")
+    }
+    for one in _resources(status):
+        nodes, role, parent = _nodes(one), one.get("role"), parents.get(one)
+        if not nodes and one.get("target_role", "").lower() == "stopped":
+            continue
+        name = one.get("id", "").partition(":")[0]
+        working = nodes if one.get("failed") != "true" else set()
+        if parent is None:
+            main.setdefault(name, set()).update(working)
+        elif parent.tag == "bundle":  # each replica has ids of its own
+            if one.get("resource_agent", "").endswith((":podman", ":docker")):
+                main.setdefault(parent.get("id", ""), set()).update(working)
+        elif parent.get("multi_state") == "true" or role in _PROMOTED | _UNPROMOTED:
+            main.setdefault(name, set()).update(working if role in _PROMOTED else ())
+        else:
+            clones.setdefault(name, set()).update(working)
+    return main or clones
+
+
+def _unmanaged(status: Element) -> list[Element]:
+    return [one for one in _resources(status) if one.get("managed") == "false"]
+
+
+def _resources(status: Element) -> Iterator[Element]:
+    found = status.iterfind("resources//resource")
+    return (one for one in found if not one.get("resource_agent", "").startswith("stonith:"))
+
+
+def _nodes(resource: Element) -> set[str]:
+    return {node.get("name", "") for node in resource.iterfind("node")}
