@@ -3,6 +3,7 @@
 from base64 import b64encode
 from collections.abc import Callable
 from dataclasses import replace
+from datetime import datetime
 from functools import partial
 from itertools import groupby
 from typing import Any
@@ -47,7 +48,7 @@ async def describe_instances(request: Request) -> Answer:
 
 
 async def describe_instance_status(request: Request) -> Answer:
-    """DescribeInstanceStatus of running instances; only a hung guest fails a check."""
+    """DescribeInstanceStatus of running instances; the host never fails its check."""
     running = (
         one
         for one in _named(request.seen, request.params.get("InstanceIds", []))
@@ -59,12 +60,18 @@ async def describe_instance_status(request: Request) -> Answer:
                 "InstanceId": one.instance_id,
                 "AvailabilityZone": one.zone,
                 "InstanceState": views.state(one.state),
-                "SystemStatus": {"Status": "ok"},
-                "InstanceStatus": {"Status": "impaired" if request.lifecycle.hangs(one) else "ok"},
+                "SystemStatus": _status("ok", None),
+                "InstanceStatus": _status(*request.lifecycle.status_check(one)),
             }
             for one in running
         ]
     }
+
+
+def _status(status: str, since: datetime | None) -> views.Shape:
+    result = {"ok": "passed", "impaired": "failed"}.get(status, status)
+    detail = {"Name": "reachability", "Status": result}
+    return {"Status": status, "Details": [{**detail, "ImpairedSince": since} if since else detail]}
 
 
 async def stop_instances(request: Request) -> Answer:

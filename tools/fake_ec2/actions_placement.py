@@ -80,6 +80,7 @@ def _type(name: str) -> views.Shape:
         "InstanceType": name,
         **({"Hypervisor": hypervisor} if hypervisor else {"BareMetal": True}),
         "NetworkInfo": {"Ipv4AddressesPerInterface": instance_types.addresses(name)},
+        "InstanceStorageSupported": instance_types.has_instance_store(name),
         "BurstablePerformanceSupported": name.startswith("t"),
         "VCpuInfo": {
             "DefaultCores": instance_types.CPUS["CoreCount"],

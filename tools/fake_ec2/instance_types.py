@@ -4,6 +4,8 @@ Source: the EC2 instance types guide, "Nitro-based instances" and the networking
 each family. The lab needs few types, so unlisted sizes count as `large`.
 """
 
+import re
+
 # Families from before Nitro.
 _XEN = ("c1", "c3", "c4", "d2", "g3", "h1", "i2", "i3", "m1", "m2", "m3", "m4", "p2", "p3", "r3",
         "r4", "t1", "t2", "x1", "x1e")  # fmt: skip
@@ -30,3 +32,8 @@ def addresses(instance_type: str) -> int:
 def volumes(instance_type: str) -> int:
     """Return the maximum number of EBS volumes (EC2 user guide, "Amazon EBS volume limits")."""
     return 39 if hypervisor(instance_type) == "xen" else 27
+
+
+def has_instance_store(instance_type: str) -> bool:
+    """Return True for the storage optimized families, and those with the option `d`."""
+    return re.match(r"[di]|[a-z]+\d+[a-z]*d", instance_type.partition(".")[0]) is not None

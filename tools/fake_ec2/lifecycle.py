@@ -11,6 +11,7 @@ The transitions of one instance are serialized.
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Iterable
+from datetime import UTC, datetime, timedelta
 from functools import partial
 
 from .errors import AwsError
@@ -120,9 +121,19 @@ class Lifecycle:
         for instance in instances:
             self._follow(instance, partial(self._boot, instance, failed=State.TERMINATED))
 
-    def hangs(self, instance: Instance) -> bool:
-        """Return True if the instance's guest is hung."""
-        return self._machines.frozen(instance.instance_id)
+    def status_check(self, instance: Instance) -> tuple[str, datetime | None]:
+        """Return a running instance's status, and since when it is `impaired`.
+
+        A hung or crashed guest fails the check. EC2 runs it once a minute, so the result is late.
+        """
+        now, delay = self._estate.clock(), timedelta(seconds=self._timing.status_check)
+        if now < instance.launch_time + delay:
+            return "initializing", None
+        silent = self._machines.silent_since(instance.instance_id)
+        if silent is None:
+            return "ok", None
+        failed = max(datetime.fromtimestamp(silent, UTC), instance.launch_time) + delay
+        return ("impaired", failed.replace(microsecond=0)) if now >= failed else ("ok", None)
 
     async def console(self, instance: Instance) -> bytes:
         """Return the tail of an instance's serial console output."""

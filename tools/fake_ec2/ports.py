@@ -70,6 +70,9 @@ class Machines(Protocol):
     def frozen(self, instance_id: str) -> bool:
         """Return True if the guest hangs: it exists, but does not react to a shutdown request."""
 
+    def silent_since(self, instance_id: str) -> float | None:
+        """Return since when the guest hangs or is gone (seconds since 1970), None if it works."""
+
     async def discard(self, instance_id: str) -> None:
         """Delete the disk of a terminated instance."""
 

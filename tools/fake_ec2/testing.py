@@ -50,6 +50,7 @@ class RecordingMachines:
     answers: Callable[[str, str], tuple[int, str, str]] = lambda _instance, _script: (0, "", "")
     refuse: bool = False
     hung: set[str] = field(default_factory=set)
+    hung_at: float = 0.0
     gate: asyncio.Event = field(default_factory=asyncio.Event)
     booting: asyncio.Event = field(default_factory=asyncio.Event)
     callbacks: list[Callable[[str, ExitKind], None]] = field(default_factory=list)
@@ -77,6 +78,9 @@ class RecordingMachines:
 
     def frozen(self, instance_id: str) -> bool:
         return instance_id in self.hung
+
+    def silent_since(self, instance_id: str) -> float | None:
+        return self.hung_at if instance_id in self.hung else None
 
     async def discard(self, instance_id: str) -> None:
         self.asked.append(("discard", instance_id))

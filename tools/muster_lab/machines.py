@@ -2,6 +2,7 @@
 
 import asyncio
 import shutil
+import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv4Network
@@ -31,6 +32,7 @@ class _Host:
     container: Container | None = None
     ending: bool = False
     frozen: bool = False
+    silent_since: float | None = None
     watch: asyncio.Task[None] | None = None
     volumes: dict[str, int] = field(default_factory=dict)
 
@@ -74,6 +76,11 @@ class Hypervisor:
         host = self._hosts.get(instance_id)
         return host is not None and host.container is not None and host.frozen
 
+    def silent_since(self, instance_id: str) -> float | None:
+        """See `ports.Machines`."""
+        host = self._hosts.get(instance_id)
+        return host.silent_since if host is not None else None
+
     async def boot(self, machine: Machine) -> None:
         """See `ports.Machines`."""
         host = self._hosts.setdefault(machine.instance_id, _Host(machine, self.image))
@@ -81,6 +88,7 @@ class Hypervisor:
             if host.container is not None:
                 raise MachineError(f"cannot boot {machine.instance_id}: it is running already")
             host.machine, host.ending, host.frozen = machine, False, False
+            host.silent_since = None
             if machine.instance_id not in self._allowed:
                 await self.set_addresses(machine.instance_id, frozenset({machine.address}))
             await self._network.attach(machine)
@@ -183,7 +191,7 @@ class Hypervisor:
         """
         host = self._running(instance_id)
         cgroups.freeze(self._layout.namespace(instance_id))
-        host.frozen = True
+        host.frozen, host.silent_since = True, host.silent_since or time.time()
 
     def thaw(self, instance_id: str) -> None:
         """Resume a frozen guest, which is unaware of the time it lost.
@@ -193,7 +201,7 @@ class Hypervisor:
         """
         host = self._running(instance_id)
         cgroups.thaw(self._layout.namespace(instance_id))
-        host.frozen = False
+        host.frozen, host.silent_since = False, None
 
     async def close(self) -> None:
         """Crash all running machines."""
@@ -205,7 +213,7 @@ class Hypervisor:
         async with host.lock:
             if host.container is not container:
                 return
-            host.container = None
+            host.container, host.silent_since = None, host.silent_since or time.time()
             await self._network.detach(instance_id)
         _log.info("ended", instance=instance_id, kind=kind.value, asked=host.ending)
         if not host.ending:

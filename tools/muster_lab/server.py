@@ -103,7 +103,8 @@ def main() -> int:
     layout.pid_file.write_text(f"{os.getpid()}\n", encoding="ascii")
     image = Image(tuple(options.layer))
     try:
-        timing = Timing(start=options.start, stop=options.stop)
+        # A minute at the pace of EC2, which stops an instance in 20 s.
+        timing = Timing(start=options.start, stop=options.stop, status_check=3 * options.stop)
         asyncio.run(serve(layout, image, options.region, timing, options.ready))
     finally:
         cleanup.sweep(layout)

@@ -1,9 +1,13 @@
 """CloudWatch metrics, status checks, and the account's documents in Systems Manager."""
 
 import json
+import time
+from datetime import timedelta
 
 import pytest
 from botocore.exceptions import ClientError
+
+from fake_ec2.model import Timing
 
 PUT = {
     "Action": "PutMetricData",
@@ -61,3 +65,21 @@ async def test_a_hung_guest_fails_its_status_check(aws, running, machines):
     found = (await aws.ec2("describe_instance_status"))["InstanceStatuses"]
     checks = {one["InstanceId"]: one["InstanceStatus"]["Status"] for one in found}
     assert checks == {hung: "impaired", well: "ok"}
+
+
+@pytest.mark.parametrize("timing", [Timing(start=0.0, status_check=60.0)])
+async def test_status_checks_notice_a_start_and_a_hang_late(aws, running, machines, region, timing):
+    async def check():
+        [found] = (await aws.ec2("describe_instance_status"))["InstanceStatuses"]
+        return found["InstanceStatus"]["Status"], found["InstanceStatus"]["Details"][0]
+
+    [one] = await running()
+    assert (await check())[0] == "initializing"
+    region.estate.instance(one).launch_time -= timedelta(hours=1)
+    machines.hung.add(one)
+    machines.hung_at = time.time()
+    assert await check() == ("ok", {"Name": "reachability", "Status": "passed"})
+    machines.hung_at -= timing.status_check
+    status, detail = await check()
+    assert (status, detail["Status"]) == ("impaired", "failed")
+    assert detail["ImpairedSince"].timestamp() == int(machines.hung_at + timing.status_check)
