@@ -54,6 +54,7 @@ _DESCRIBED: dict[str, Callable[[Spec], bool]] = {
     "SecurityGroups": lambda _: True,
     "Volumes": lambda spec: _fences(spec) or bool(spec.shared_disk),
     "InstanceTypes": lambda spec: _fences(spec) or bool(spec.floating_ips or spec.shared_disk),
+    "InstanceStatus": _fences,
     "SpotInstanceRequests": _fences,
     "AccountAttributes": _allocates,
 }

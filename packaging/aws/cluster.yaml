@@ -295,6 +295,7 @@ Resources:
                   - "ec2:DescribeSecurityGroups"
                   - "ec2:DescribeVolumes"
                   - "ec2:DescribeInstanceTypes"
+                  - "ec2:DescribeInstanceStatus"
                   - "ec2:DescribeSpotInstanceRequests"
                   - "ec2:DescribeAccountAttributes"
                 Resource: "*"

@@ -256,7 +256,8 @@ SECTIONS = (
         | {
             "cluster-not-quorate": "do not force quorum while the other nodes may be running: both"
             " partitions could write to the same disk",
-            "member-fenced": "if it stays stopped with the `StateReason` `Client.InternalError`,"
+            "member-fenced": "if it stays stopped with the `StateReason`"
+            " `Client.InvalidKMSKey.InvalidState` or `Client.InternalError`,"
             " the nodes' role lacks access to the KMS key of its volumes ([aws.md](aws.md))",
             "address-views-differ": "this is normal just after a move. Otherwise check that every"
             " network interface and the Elastic IP have the tag `muster:cluster`",

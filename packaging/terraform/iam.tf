@@ -43,6 +43,7 @@ locals {
     "ec2:DescribeSecurityGroups"       = true
     "ec2:DescribeVolumes"              = local.fences || length(local.disks) > 0
     "ec2:DescribeInstanceTypes"        = local.fences || length(local.floating_ips) + length(local.disks) > 0
+    "ec2:DescribeInstanceStatus"       = local.fences
     "ec2:DescribeSpotInstanceRequests" = local.fences
     "ec2:DescribeAccountAttributes"    = local.allocates
   }

@@ -2,12 +2,13 @@
 
 import pytest
 
-from muster_common.repair import memory, rules
+from muster_common.repair import hung, memory, rules
 from muster_sim.bad_days import NEEDS, REPAIRED
 from muster_sim.hard_life import live
 from muster_sim.watchers import ViolationError
 
-RULES = ("LAST_OF_PAIR", "LOST_MAJORITY", "UNSTARTABLE", "RETIRED", "BRAKES")
+RULES = dict.fromkeys(("LAST_OF_PAIR", "LOST_MAJORITY", "UNSTARTABLE", "RETIRED", "BRAKES"), rules)
+RULES["HUNG_MAJORITY"] = hung
 
 
 @pytest.mark.parametrize("name", REPAIRED)
@@ -17,7 +18,7 @@ def test_the_cluster_repairs_itself(name):
 
 
 def test_every_condition_has_its_day():
-    conditions = {(rule, each.__name__) for rule in RULES for each in getattr(rules, rule)}
+    conditions = {(rule, each.__name__) for rule in RULES for each in getattr(RULES[rule], rule)}
     assert conditions <= NEEDS.keys()
 
 
@@ -27,8 +28,8 @@ def test_a_rule_without_a_condition_breaks_a_promise(monkeypatch, where, conditi
     day.run()
 
     if where in RULES:
-        rest = tuple(each for each in getattr(rules, where) if each.__name__ != condition)
-        monkeypatch.setattr(rules, where, rest)
+        rest = tuple(each for each in getattr(RULES[where], where) if each.__name__ != condition)
+        monkeypatch.setattr(RULES[where], where, rest)
     else:
         monkeypatch.setattr({"memory": memory, "rules": rules}[where], condition, lambda *_: True)
     with pytest.raises(ViolationError, match=r"^(?!not within)"):

@@ -41,7 +41,7 @@ from muster_common.model.cluster import (
 from muster_common.model.reboot_mark import REBOOTS, RebootMark, Stage
 from muster_common.model.spec_offer import HELD, MISSED, OFFER
 
-_CLUSTER = "pacemaker-controld"  # requests the fences that the cluster itself initiates
+CONTROLLER = "pacemaker-controld"  # requests the fences that the cluster itself initiates
 _INFINITY = 1_000_000  # Pacemaker's
 
 
@@ -172,7 +172,7 @@ def _unseen(root: Element, fences: tuple[PastFence, ...]) -> tuple[PastFence, ..
     seen = (value for _, value in attributes(root, ACKNOWLEDGED) if value.isdecimal())
     acknowledged = max(map(float, seen), default=0.0)
     return tuple(
-        fence for fence in fences if fence.by == _CLUSTER and _moment(fence.at) > acknowledged
+        fence for fence in fences if fence.by == CONTROLLER and _moment(fence.at) > acknowledged
     )
 
 

@@ -41,6 +41,10 @@ class InstanceState(StrEnum):
         return cls.UNKNOWN
 
 
+HIBERNATED = "Client.UserInitiatedHibernate"
+"""The StateReason of an instance that resumes with its memory, mounts included, when started."""
+
+
 @dataclass(frozen=True)
 class Instance:
     """One instance, from DescribeInstances.
@@ -74,6 +78,7 @@ class Instance:
     hibernates: bool = False  # it may be hibernated
     host_bound: bool = False  # it starts again only on its own dedicated host
     auto_recovery: bool = False  # EC2 restarts it on another host after a host failure
+    hibernated: bool = False  # it is off, and keeps its memory
 
 
 @dataclass(frozen=True)

@@ -1,6 +1,6 @@
 """The input of the repair rules: facts that root reads from Corosync, Pacemaker, EC2 and pcsd."""
 
-from collections.abc import Mapping, Set
+from collections.abc import Iterable, Mapping, Set
 from dataclasses import dataclass, field
 from functools import cached_property
 
@@ -31,6 +31,28 @@ class Votes:
     is_plain: bool = True
 
 
+def named(members: Iterable[Member]) -> str:
+    """Return the names and instance ids of members, for a message."""
+    return ", ".join(f"{member.name} ({member.instance_id})" for member in members)
+
+
+@dataclass(frozen=True)
+class StatusCheck:
+    """EC2's instance status check, which tests whether the guest's kernel answers ARP.
+
+    Attributes:
+        status: such as `ok`, `impaired` or `initializing`; "" if EC2 reports none.
+        failed_at: since when it is `impaired` (EC2's clock, seconds since 1970), otherwise None.
+        failed_for: the seconds from then until EC2's response, by the same clock.
+        error: why it could not be read.
+    """
+
+    status: str = ""
+    failed_at: float | None = None
+    failed_for: float = 0.0
+    error: str = ""
+
+
 @dataclass(frozen=True)
 class Machine:
     """An instance as EC2 describes it. The description may be minutes old."""
@@ -38,6 +60,10 @@ class Machine:
     state: InstanceState = InstanceState.UNKNOWN
     launched: float = 0.0  # LaunchTime, updated at every start (seconds since 1970)
     reason_code: str = ""  # StateReason.Code
+    # The rest is read only by the DC of a partition without quorum.
+    check: StatusCheck = StatusCheck()
+    answers: bool = False  # its pcsd completes a TLS handshake although the check has failed
+    may_have_instance_store: bool = True
 
 
 @dataclass(frozen=True)
@@ -62,6 +88,9 @@ class Facts:
         others: instance id -> whether its pcsd reports no cluster files, for each instance with the
             cluster's tag that is neither terminated nor a node. None if EC2 returned no usable
                 list.
+        wall: this node's clock (seconds since 1970).
+        runs_without_quorum: the configuration lets a node start resources without quorum, or
+            without fencing the others first.
     """
 
     now: float
@@ -78,6 +107,8 @@ class Facts:
     histories: Mapping[str, str] = field(default_factory=dict)
     machines: Mapping[str, Machine] = field(default_factory=dict)
     others: Mapping[str, bool] | None = None
+    wall: float = 0.0
+    runs_without_quorum: bool = False
 
     @cached_property
     def absent(self) -> tuple[Member, ...]:
@@ -88,6 +119,11 @@ class Facts:
     def is_dc(self) -> bool:
         """Whether this node is Pacemaker's DC, with or without quorum."""
         return self.cluster.dc == self.own
+
+    @property
+    def is_in_maintenance(self) -> bool:
+        """Whether the cluster or one of its nodes is in maintenance mode."""
+        return self.cluster.maintained or any(node.maintenance for node in self.cluster.nodes)
 
     @property
     def is_half_of_pair(self) -> bool:

@@ -8,7 +8,7 @@ services, Pacemaker's operation history, or EC2's LaunchTime.
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
-from muster_common.model.cloud import InstanceState
+from muster_common.model.cloud import HIBERNATED, InstanceState
 from muster_common.model.cluster import Member, NodeCondition
 from muster_common.repair.facts import Facts
 
@@ -17,14 +17,11 @@ RING_STEP = 4
 LONGEST_GAP = 180.0  # maximum seconds between evaluations; a longer gap restarts the timers
 UNRIVALLED = "unrivalled"  # timer: the absent members are terminated, and no successor appears
 RETIRED_BY_EC2 = "Server.ScheduledStop"
-# EC2 stopped the instance, or accepted a start and then failed it (API reference, StateReason).
-_NOT_BY_OWNER = {
-    RETIRED_BY_EC2,
-    "Server.InsufficientInstanceCapacity",
-    "Server.InternalError",
-    "Client.InternalError",
-}
-_BY_OWNER = {"Client.UserInitiatedShutdown", "Client.InstanceInitiatedShutdown"}
+# Every other StateReason is EC2's: it stopped the instance, or accepted a start and then failed it.
+_BY_OWNER = {"Client.UserInitiatedShutdown", "Client.InstanceInitiatedShutdown", HIBERNATED}
+# Seconds by which a failed status check may precede the last sight of a member: EC2 gives whole
+# minutes, and Corosync keeps a hung node in the ring until its token times out.
+_CHECK_MARGIN = 120.0
 _OFF = {InstanceState.STOPPING, InstanceState.STOPPED}
 
 
@@ -64,6 +61,9 @@ class Memory:
             restart of the whole cluster Pacemaker fences those too.
         started: instance id -> LaunchTime before root started it.
         removing: names of the members that root is removing, until Corosync has dropped them.
+        seen: instance id -> when root last saw the member in the ring (`Facts.wall`).
+        restarted: instance id -> LaunchTime of each hung boot that root has ended, until the member
+            is back in the ring.
         blank: instances that have reported no cluster files since the timer `UNRIVALLED` began.
         boot: the boot that the timers belong to.
         looked: when the timers were last updated (seconds since boot).
@@ -75,6 +75,8 @@ class Memory:
     resting: dict[str, float] = field(default_factory=dict)
     started: dict[str, float] = field(default_factory=dict)
     removing: tuple[str, ...] = ()
+    seen: dict[str, float] = field(default_factory=dict)
+    restarted: dict[str, tuple[float, ...]] = field(default_factory=dict)
     blank: tuple[str, ...] = ()
     boot: str = ""
     looked: float = 0.0
@@ -95,14 +97,23 @@ def retiring_timer(member: Member) -> str:
     return f"retiring {member.instance_id}"
 
 
+def impaired_timer(facts: Facts, member: Member) -> str:
+    """Return the timer that runs while EC2 reports this boot of a member as hung."""
+    return f"impaired {member.instance_id} {facts.machine(member).launched:.0f}"
+
+
 def updated(before: Memory, facts: Facts) -> Memory:
     """Return the memory after an observation."""
     ids = {member.instance_id for member in facts.members}
+    absent = {member.instance_id for member in facts.absent}
     missing = facts.votes.loaded - facts.votes.present
     resting = dict(_unchanged(before.resting, facts))
     fenced = dict(_unchanged(before.fenced, facts))
     for member in facts.absent:
         own, machine = member.instance_id, facts.machine(member)
+        if machine.state in _OFF and machine.reason_code == HIBERNATED:
+            fenced.pop(own, None)  # it would resume with its mounts and addresses
+            resting[own] = machine.launched
         if machine.state not in _OFF or own in resting or own in fenced:
             continue
         if facts.cluster.fenced.get(member.name, 0.0) > machine.launched:
@@ -115,6 +126,8 @@ def updated(before: Memory, facts: Facts) -> Memory:
         resting=resting,
         started={one: at for one, at in before.started.items() if one in ids},
         removing=tuple(name for name in before.removing if name in missing),
+        seen={one: before.seen.get(one, 0.0) if one in absent else facts.wall for one in ids},
+        restarted={one: boots for one, boots in before.restarted.items() if one in absent},
     )
     is_recent = before.boot == facts.boot and facts.now - before.looked <= LONGEST_GAP
     running = before.since if is_recent else {}
@@ -155,8 +168,47 @@ def never_left(memory: Memory, facts: Facts) -> bool:
 def should_run(memory: Memory, facts: Facts, member: Member) -> bool:
     """Return True if a member is off because of a fence or of EC2, not because of its owner."""
     machine = facts.machine(member)
-    by_ec2 = machine.state is InstanceState.STOPPED and machine.reason_code in _NOT_BY_OWNER
+    by_ec2 = machine.state is InstanceState.STOPPED and machine.reason_code not in {"", *_BY_OWNER}
     return by_ec2 or (machine.state in _OFF and member.instance_id in memory.fenced)
+
+
+def is_hung(memory: Memory, facts: Facts, member: Member) -> bool:
+    """Return True if EC2 reports a running member as impaired, and nothing contradicts that."""
+    machine = facts.machine(member)
+    return (
+        machine.state is InstanceState.RUNNING
+        and machine.check.failed_at is not None
+        and failed_in_this_boot(facts, member)
+        and failed_since_last_seen(memory, facts, member)
+        and is_silent(facts, member)
+        and is_another_boot(memory, facts, member)
+    )
+
+
+def failed_in_this_boot(facts: Facts, member: Member) -> bool:
+    """Return True if a member's status check has failed since its instance was last started."""
+    machine = facts.machine(member)
+    return (machine.check.failed_at or 0.0) >= machine.launched
+
+
+def failed_since_last_seen(memory: Memory, facts: Facts, member: Member) -> bool:
+    """Return False if a member has been in the ring although its status check had failed.
+
+    The verdict is then out of date, or this guest works without passing the check.
+    """
+    unseen_for = facts.wall - memory.seen.get(member.instance_id, 0.0)
+    return facts.machine(member).check.failed_for <= unseen_for + _CHECK_MARGIN
+
+
+def is_silent(facts: Facts, member: Member) -> bool:
+    """Return True unless a program on the member has just answered this node."""
+    return not facts.machine(member).answers
+
+
+def is_another_boot(memory: Memory, facts: Facts, member: Member) -> bool:
+    """Return False if EC2 still describes a boot that root has ended."""
+    boots = memory.restarted.get(member.instance_id, ())
+    return all(facts.machine(member).launched > ended for ended in boots)
 
 
 def possibly_behind(memory: Memory, facts: Facts) -> tuple[str, ...]:
@@ -218,6 +270,8 @@ def _unchanged(known: dict[str, float], facts: Facts) -> Iterator[tuple[str, flo
 
 def _timers(memory: Memory, facts: Facts) -> Iterator[str]:
     for member in facts.absent:
+        if is_hung(memory, facts, member):
+            yield impaired_timer(facts, member)
         # A start that EC2 accepts and then fails passes through `pending`.
         is_tried = facts.machine(member).state is InstanceState.PENDING
         if is_tried or should_run(memory, facts, member):

@@ -12,8 +12,9 @@ from muster_common.messages.cluster import repairs as messages
 from muster_common.messages.message import Problem
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import Member, NodeCondition
+from muster_common.repair import hung
 from muster_common.repair import memory as proof
-from muster_common.repair.facts import Facts
+from muster_common.repair.facts import Facts, named
 from muster_common.repair.memory import Memory
 from muster_common.spec.schema import ReplaceMode
 
@@ -32,6 +33,7 @@ class Action(StrEnum):
     REMOVE = "remove"  # confirm that they are off, and remove them in one change
     RELOAD = "reload"  # complete a removal that was interrupted
     START = "start"  # start their instances
+    RESTART = "restart"  # have Pacemaker fence them; musterd starts what is fenced
     RETIRE = "retire"  # try one more start, and mark them for replacement
     REINSTATE = "reinstate"  # remove that mark
 
@@ -86,6 +88,10 @@ def before_acting(memory: Memory, facts: Facts, decision: Decision) -> Memory:
 
 def after_acting(memory: Memory, facts: Facts, decision: Decision) -> Memory:
     """Return the memory once an action has succeeded."""
+    if decision.action is Action.RESTART:
+        [member] = decision.targets
+        boots = (*memory.restarted.get(member.instance_id, ()), facts.machine(member).launched)
+        return replace(memory, restarted={**memory.restarted, member.instance_id: boots})
     if decision.action is not Action.START:
         return memory
     started = {one.instance_id: facts.machine(one).launched for one in decision.targets}
@@ -97,25 +103,32 @@ def _for_absent(facts: Facts, memory: Memory) -> Decision:
         return Decision()
     if facts.votes.quorate:
         return _remove_together(facts, memory) or _replace_unstartable(facts, memory)
+    if candidates := hung.candidates(facts, memory):
+        return _restart_hung(facts, memory, candidates)
     if facts.is_half_of_pair and not facts.is_terminated(facts.absent[0]):
-        done = messages.RESUMED_ALONE(node=facts.own, member=_named(facts.absent))
+        done = messages.RESUMED_ALONE(node=facts.own, member=named(facts.absent))
         return _unless(LAST_OF_PAIR, facts, memory) or Decision(Action.UNBLOCK, facts.absent, done)
-    done = messages.QUORUM_RESTORED(members=_named(facts.absent))
+    done = messages.QUORUM_RESTORED(members=named(facts.absent))
     if behind := proof.possibly_behind(memory, facts):
         done = messages.QUORUM_RESTORED_WITH_LOSS(
-            members=_named(facts.absent), resources=", ".join(behind)
+            members=named(facts.absent), resources=", ".join(behind)
         )
     return _unless(LOST_MAJORITY, facts, memory) or Decision(Action.REMOVE, facts.absent, done)
+
+
+def _restart_hung(facts: Facts, memory: Memory, candidates: list[Member]) -> Decision:
+    """Restart one member. Once there is quorum, Pacemaker fences the rest."""
+    for member in candidates:
+        if hung.obstacle(facts, memory, member) is None:
+            done = messages.HUNG_RESTARTED(member=member.name, instance=member.instance_id)
+            return Decision(Action.RESTART, (member,), done)
+    return Decision(waiting=hung.obstacle(facts, memory, candidates[0]))
 
 
 def _unless(rule: Iterable[Condition], facts: Facts, memory: Memory) -> Decision | None:
     """Return the wait for the first condition that does not hold, None if all do."""
     unmet = next(filter(None, (condition(facts, memory) for condition in rule)), None)
     return Decision(waiting=unmet) if unmet is not None else None
-
-
-def _named(members: Iterable[Member]) -> str:
-    return ", ".join(f"{member.name} ({member.instance_id})" for member in members)
 
 
 def _by_hand(facts: Facts) -> str:
@@ -139,15 +152,14 @@ def is_automatic(facts: Facts, _: Memory) -> Problem | None:
 
 def is_managed(facts: Facts, _: Memory) -> Problem | None:
     """Neither the cluster nor a node is in maintenance mode."""
-    held = facts.cluster.maintained or any(node.maintenance for node in facts.cluster.nodes)
-    return messages.REPAIR_IN_MAINTENANCE() if held else None
+    return messages.REPAIR_IN_MAINTENANCE() if facts.is_in_maintenance else None
 
 
 def has_plain_quorum(facts: Facts, _: Memory) -> Problem | None:
     """An absent member cannot get quorum alone, and Pacemaker fences."""
     if facts.votes.is_plain and not facts.cluster.unfenced:
         return None
-    return messages.REPAIR_UNSUPPORTED(members=_named(facts.absent))
+    return messages.REPAIR_UNSUPPORTED(members=named(facts.absent))
 
 
 def has_current_data(facts: Facts, memory: Memory) -> Problem | None:
@@ -156,7 +168,7 @@ def has_current_data(facts: Facts, memory: Memory) -> Problem | None:
     if not behind or facts.policy.accept_data_loss:
         return None
     return messages.REPLICA_MAY_BE_BEHIND(
-        resources=", ".join(behind), members=_named(facts.absent), commands=_by_hand(facts)
+        resources=", ".join(behind), members=named(facts.absent), commands=_by_hand(facts)
     )
 
 
@@ -216,14 +228,11 @@ LAST_OF_PAIR: tuple[Condition, ...] = (
 # --- the survivors of a terminated majority continue ---------------------------------------------
 
 
-def all_are_terminated(facts: Facts, _: Memory) -> Problem | None:
+def all_are_terminated(facts: Facts, memory: Memory) -> Problem | None:
     """Every member outside this partition is terminated, so at most one partition acts."""
-    alive = [member for member in facts.absent if not facts.is_terminated(member)]
-    if not alive:
+    if all(map(facts.is_terminated, facts.absent)):
         return None
-    states = (f"{_named([one])} is {facts.machine(one).state}" for one in alive)
-    ids = " ".join(member.instance_id for member in alive)
-    return messages.MAJORITY_AWAITED(states=", ".join(states), instances=ids)
+    return hung.majority_awaited(facts, memory)
 
 
 def has_no_successor(facts: Facts, memory: Memory) -> Problem | None:
@@ -244,7 +253,7 @@ def list_has_settled(facts: Facts, memory: Memory) -> Problem | None:
         return None
     if memory.age(proof.UNRIVALLED, facts) >= LISTED_WITHIN:
         return None
-    return messages.LIST_AWAITED(members=_named(facts.absent), seconds=f"{LISTED_WITHIN:.0f}")
+    return messages.LIST_AWAITED(members=named(facts.absent), seconds=f"{LISTED_WITHIN:.0f}")
 
 
 LOST_MAJORITY: tuple[Condition, ...] = (
@@ -267,7 +276,7 @@ def _remove_together(facts: Facts, memory: Memory) -> Decision | None:
         return None
     if _unless((all_are_terminated, has_plain_quorum, is_managed, is_automatic), facts, memory):
         return None
-    done = messages.REMOVED_TOGETHER(members=_named(facts.absent))
+    done = messages.REMOVED_TOGETHER(members=named(facts.absent))
     return Decision(Action.REMOVE, facts.absent, done)
 
 
@@ -280,14 +289,21 @@ def is_only_absentee(facts: Facts, _: Memory) -> Problem | None:
     is_online = states.count(NodeCondition.ONLINE) == len(states) - 1
     if is_online and len(facts.absent) == 1 and proof.is_settled(facts):
         return None
-    return messages.REPLACEMENT_NEEDS_MEMBERS(members=_named(facts.absent))
+    return messages.REPLACEMENT_NEEDS_MEMBERS(members=named(facts.absent))
+
+
+def needs_quorum(facts: Facts, _: Memory) -> Problem | None:
+    """A removed member that boots again starts nothing, although it keeps its shared disks."""
+    if not facts.runs_without_quorum:
+        return None
+    return messages.REPLACEMENT_NEEDS_QUORUM(members=named(facts.absent))
 
 
 def has_spare(facts: Facts, _: Memory) -> Problem | None:
     """An instance without cluster files waits to join."""
     if any((facts.others or {}).values()):
         return None
-    return messages.SPARE_AWAITED(members=_named(facts.absent))
+    return messages.SPARE_AWAITED(members=named(facts.absent))
 
 
 def has_no_former_member(facts: Facts, _: Memory) -> Problem | None:
@@ -295,7 +311,7 @@ def has_no_former_member(facts: Facts, _: Memory) -> Problem | None:
     if not facts.unexplained:
         return None
     instances = ", ".join(facts.unexplained)
-    return messages.FORMER_MEMBER_EXISTS(members=_named(facts.absent), instances=instances)
+    return messages.FORMER_MEMBER_EXISTS(members=named(facts.absent), instances=instances)
 
 
 def has_waited(facts: Facts, memory: Memory) -> Problem | None:
@@ -303,7 +319,7 @@ def has_waited(facts: Facts, memory: Memory) -> Problem | None:
     wait = facts.policy.start_timeout_s
     if memory.age(proof.down_timer(facts.absent[0]), facts) >= wait - RETIRED_AFTER:
         return None
-    return messages.START_AWAITED(members=_named(facts.absent), seconds=wait)
+    return messages.START_AWAITED(members=named(facts.absent), seconds=wait)
 
 
 def mark_has_aged(facts: Facts, memory: Memory) -> Problem | None:
@@ -312,13 +328,14 @@ def mark_has_aged(facts: Facts, memory: Memory) -> Problem | None:
     is_stopped = facts.machine(member).state is InstanceState.STOPPED
     if is_stopped and memory.age(proof.retiring_timer(member), facts) >= RETIRED_AFTER:
         return None
-    return messages.RETIRING(members=_named(facts.absent))
+    return messages.RETIRING(members=named(facts.absent))
 
 
 BRAKES: tuple[Condition, ...] = (is_managed, is_automatic)
 UNSTARTABLE: tuple[Condition, ...] = (
     is_only_absentee,
     has_plain_quorum,
+    needs_quorum,
     has_spare,
     has_no_former_member,
     has_waited,

@@ -19,7 +19,7 @@ from muster_common.shapes import adapter
 from muster_common.tables.fencing import fence_agents
 from muster_helper.checks.guards import own_spec, unless_of_cluster
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import pcs_cluster, pcs_tokens, votequorum
+from muster_helper.cluster import pcs_cluster, pcs_tokens, stonith_device, votequorum
 from muster_helper.membership import lost_node, purge_stale_nodes, repair_facts
 from muster_helper.system.node import Host
 
@@ -63,6 +63,10 @@ def _perform(found: Snapshot, facts: Facts, decision: Decision) -> bool:
             _purge(found)
         case Action.START:
             return host.start_instance(targets[0].instance_id, host.region())
+        case Action.RESTART:
+            # Pacemaker's fencer needs no quorum, and its history makes musterd start the instance.
+            host.say(f"Pacemaker is fencing {targets[0].name}, which hangs")
+            stonith_device.fence(host, targets[0].name)
         case Action.RETIRE:
             # Root tries the start itself: it does not trust musterd's report that starts have
             # failed.

@@ -3,6 +3,7 @@
 import re
 import time
 from collections.abc import Mapping
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from xml.etree.ElementTree import Element
 
@@ -13,13 +14,14 @@ from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import Member
 from muster_common.model.helper_protocol import RepairParams
 from muster_common.model.repair import RETIRING
-from muster_common.repair.facts import Facts, Machine
+from muster_common.repair.facts import Facts, Machine, StatusCheck
 from muster_common.spec.schema import INSTANCE_ID, DiscoverySource, Spec
 from muster_common.tables.resource_ids import fence_device
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import cib, stonith_device, votequorum
 from muster_helper.membership import join_token
 from muster_helper.system import systemd, terminated
+from muster_helper.system.ec2_instance import Described
 from muster_helper.system.node import Host
 
 _TRUE = {"true", "yes", "on", "y", "1"}  # Pacemaker's booleans
@@ -56,6 +58,8 @@ def gather(found: Snapshot, spec: Spec, params: RepairParams) -> Facts:
         retiring=cib.marked(live, RETIRING),
         promotable=promotable,
         histories=_histories(live, promotable),
+        wall=time.time(),
+        runs_without_quorum=_runs_without_quorum(live),
     )
     if not facts.absent:
         return facts
@@ -96,6 +100,15 @@ def _promotable(live: Element) -> frozenset[str]:
     return frozenset(found)
 
 
+def _runs_without_quorum(live: Element) -> bool:
+    """Return True if any resource but a fence device may start without quorum or fencing."""
+    policies = live.iterfind("configuration/crm_config//nvpair[@name='no-quorum-policy']")
+    of_devices = set(live.iterfind("configuration/resources//primitive[@class='stonith']//nvpair"))
+    requires = set(live.iterfind("configuration//meta_attributes/nvpair[@name='requires']"))
+    values = {each.get("value", "").lower() for each in (*policies, *requires - of_devices)}
+    return not values.isdisjoint({"ignore", "nothing", "quorum"})
+
+
 def _histories(live: Element, promotable: frozenset[str]) -> dict[str, str]:
     """Return node name -> the last operation there on each of these resources.
 
@@ -124,7 +137,43 @@ def _machines(host: Host, facts: Facts) -> dict[str, Machine]:
         for one, each in told.items()
     }
     terminated.remember(host, [one for one in told if told[one].state == terminated.TERMINATED])
+    running = {one: each for one, each in told.items() if each.state == InstanceState.RUNNING}
+    if running and facts.is_dc and not facts.votes.quorate:
+        machines |= _with_status_checks(host, running, machines)
     return machines | dict.fromkeys(ended, Machine(InstanceState.TERMINATED))
+
+
+def _with_status_checks(
+    host: Host, running: Mapping[str, Described], machines: Mapping[str, Machine]
+) -> dict[str, Machine]:
+    """Return the running machines with the evidence on whether they hang."""
+    try:
+        checks = host.status_checks(running, host.region())
+        failed = {one for one in running if checks.get(one, StatusCheck()).failed_at is not None}
+        kinds = {running[one].kind for one in failed}
+        ebs_only = host.ebs_only(kinds, host.region()) if kinds else frozenset()
+    except HelperError as error:  # the other rules need no status check
+        unread = StatusCheck(error=error.why)
+        return {one: replace(machines[one], check=unread) for one in running}
+    with ThreadPoolExecutor() as pool:  # each waits for its timeout
+        answers = {one: pool.submit(_answers, host, running[one].address) for one in failed}
+    return {
+        one: replace(
+            machines[one],
+            check=checks.get(one, StatusCheck()),
+            answers=one in answers and answers[one].result(),
+            may_have_instance_store=each.kind not in ebs_only,
+        )
+        for one, each in running.items()
+    }
+
+
+def _answers(host: Host, address: str) -> bool:
+    try:
+        host.certificate(address)
+    except HelperError:
+        return False
+    return True
 
 
 def _others(

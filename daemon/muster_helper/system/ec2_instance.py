@@ -3,10 +3,12 @@
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager
 from dataclasses import dataclass, field
+from email.utils import parsedate_to_datetime
 from typing import TYPE_CHECKING, cast
 
 from muster_common.errors import HelperError
 from muster_common.messages.host import EC2_NOT_ANSWERING
+from muster_common.repair.facts import StatusCheck
 from muster_common.tables import shared_disks
 
 if TYPE_CHECKING:
@@ -28,6 +30,7 @@ class Described:
     address: str = ""  # the primary private one
     launched: float = 0.0  # LaunchTime (seconds since 1970)
     reason: str = ""  # StateReason.Code
+    kind: str = ""  # the instance type
 
 
 @dataclass(frozen=True)
@@ -84,6 +87,47 @@ def tagged(key: str, value: str, region: str) -> dict[str, Described]:
         pages = client.get_paginator("describe_instances").paginate(Filters=[named])
         groups = (group for page in pages for group in page["Reservations"])
         return {one["InstanceId"]: _described(one) for each in groups for one in each["Instances"]}
+
+
+def status_checks(instance_ids: Iterable[str], region: str) -> dict[str, StatusCheck]:
+    """Return the instance status checks of those instances that are running.
+
+    The system status check is left out: a guest on an impaired host may still work.
+
+    Raises:
+        HelperError: EC2 did not respond, or denied the call.
+    """
+    with _asked(region, "the status checks") as client:
+        answer = client.describe_instance_status(InstanceIds=sorted(instance_ids))
+        now = parsedate_to_datetime(answer["ResponseMetadata"]["HTTPHeaders"]["date"]).timestamp()
+        checks = {}
+        for one in answer["InstanceStatuses"]:
+            summary = one.get("InstanceStatus", {})
+            status = summary.get("Status", "")
+            failures = [
+                detail["ImpairedSince"].timestamp()
+                for detail in summary.get("Details", ())
+                if (status, detail.get("Status")) == ("impaired", "failed")
+                and "ImpairedSince" in detail
+            ]
+            since = min(failures, default=None)
+            checks[one["InstanceId"]] = StatusCheck(status, since, now - (since or now))
+    return checks
+
+
+def ebs_only(kinds: Iterable[str], region: str) -> frozenset[str]:
+    """Return those of these instance types that have no instance store.
+
+    Raises:
+        HelperError: EC2 did not respond.
+    """
+    named: FilterTypeDef = {"Name": "instance-type", "Values": sorted(kinds)}
+    with _asked(region, "the instance types") as client:
+        pages = client.get_paginator("describe_instance_types").paginate(Filters=[named])
+        found = (one for page in pages for one in page["InstanceTypes"])
+        return frozenset(
+            one["InstanceType"] for one in found if one.get("InstanceStorageSupported") is False
+        )
 
 
 def start(instance_id: str, region: str) -> bool:
@@ -171,6 +215,7 @@ def _described(instance: "InstanceTypeDef") -> Described:
         instance.get("PrivateIpAddress", ""),
         instance["LaunchTime"].timestamp() if "LaunchTime" in instance else 0.0,
         instance.get("StateReason", {}).get("Code", ""),
+        instance.get("InstanceType", ""),
     )
 
 

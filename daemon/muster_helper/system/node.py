@@ -18,6 +18,7 @@ from tempfile import mkdtemp
 
 from muster_common.errors import HelperError
 from muster_common.messages.host import CLUSTER_USER_MISSING, SUBNET_UNKNOWN
+from muster_common.repair.facts import StatusCheck
 from muster_common.spec import editions
 from muster_common.spec.loader import Settings, load
 from muster_common.spec.schema import Tags
@@ -57,6 +58,12 @@ class Host:
     """Return EC2's descriptions of several instance ids in a region."""
     tagged: Callable[[str, str, str], Mapping[str, Described]] = field(default=ec2_instance.tagged)
     """Return the instances that have a tag with a value in a region, by id."""
+    status_checks: Callable[[Iterable[str], str], Mapping[str, StatusCheck]] = field(
+        default=ec2_instance.status_checks
+    )
+    """Return EC2's status checks of several instance ids in a region."""
+    ebs_only: Callable[[Iterable[str], str], frozenset[str]] = field(default=ec2_instance.ebs_only)
+    """Return those of several instance types in a region that have no instance store."""
     start_instance: Callable[[str, str], bool] = field(default=ec2_instance.start)
     """Start an instance id in a region; return False if EC2 declines."""
     is_blank: Callable[[str, bytes], bool] = field(default=pcsd.is_blank)

@@ -141,13 +141,15 @@ async def _start(tools: Tools, state: NodeState, member: str, progress: Progress
     """Start a fenced instance again if EC2 shows it as stopped.
 
     The next poll checks the result: StartInstances also succeeds for an instance that EC2 stops
-    again immediately, as happens without access to a volume's KMS key.
+    again immediately, as happens without access to a volume's KMS key. A hibernated instance
+    stays off: it would resume with its mounts and addresses.
     """
     node, fence = required.node(state), state.fences[member]
     listed = await tools.cloud(node).described((member,))
     found = next(iter(listed), None)
     started = fences.was_started(fence, found, tools.ports.clock.monotonic())
-    if not started and found is not None and found.state is InstanceState.STOPPED:
+    is_stopped = found is not None and found.state is InstanceState.STOPPED and not found.hibernated
+    if is_stopped and not started:
         await tools.ports.provision(node).start(member)
         names = {one.instance_id: one.name for one in cluster_peers.everybody(state)}
         progress(FENCED_STARTED(member=names.get(member, member), instance=member).sentence)

@@ -19,7 +19,7 @@ from muster_common.model.cluster import (
     ResourceState,
 )
 from muster_common.tables.fencing.fence_agents import stops_instances
-from musterd.state import cluster_peers
+from musterd.state import cluster_peers, restart_pause
 from musterd.state.evolve import evolve
 from musterd.state.node_state import Fence, NodeState
 
@@ -78,14 +78,32 @@ def to_start(state: NodeState) -> Iterator[str]:
     fencing = shown.being_fenced.difference(shown.abandoned) if shown is not None else frozenset()
     everybody = cluster_peers.everybody(state)
     spared |= {node.instance_id for node in everybody if node.name in fencing}
-    wait = SETTLED if cluster_peers.conducts(state) else DC_LATE
-    if shown is not None and any(map(_is_awaited, shown.resources)):
-        wait = max(wait, RECOVERED)
-    for instance_id, fence in state.fences.items():
-        if fence.started or instance_id in spared:
+    for node in everybody:
+        fence = state.fences.get(node.instance_id)
+        if fence is None or fence.started or node.instance_id in spared:
             continue
+        wait = _wait(state, node) + restart_pause.seconds(shown, node.name)
         if state.moment.passed(fence.noticed, wait):
-            yield instance_id
+            yield node.instance_id
+
+
+def _wait(state: NodeState, node: Member) -> float:
+    """Return the seconds from a node's fence until this member starts it, without a pause."""
+    shown = state.cluster
+    if shown is None or shown.dc != state.own_name:
+        return DC_LATE
+    if not shown.quorate:  # nothing recovers until the node is back; its fence may be unfinished
+        return DC_LATE if node.name in {*shown.unclean, *shown.abandoned} else SETTLED
+    return RECOVERED if any(map(_is_awaited, shown.resources)) else SETTLED
+
+
+def is_paused(state: NodeState, node: Member) -> bool:
+    """Return True while a fenced node stays off because it was fenced too often."""
+    fence = awaited(state, node)
+    if fence is None or fence.started:
+        return False
+    pause = restart_pause.seconds(state.cluster, node.name)
+    return pause > 0 and not state.moment.passed(fence.noticed, pause)
 
 
 def with_confirmation(state: NodeState, instance_id: str) -> NodeState:
@@ -141,6 +159,7 @@ def awaited(state: NodeState, member: Member) -> Fence | None:
     fence = state.fences.get(member.instance_id)
     if member.instance_id in state.repair.spared:
         return None
-    if fence is None or (fence.started and state.moment.passed(fence.noticed, RETURN)):
-        return None
-    return fence
+    if fence is None or not fence.started:
+        return fence
+    back_within = RETURN + restart_pause.seconds(state.cluster, member.name)
+    return None if state.moment.passed(fence.noticed, back_within) else fence

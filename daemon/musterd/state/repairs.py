@@ -4,6 +4,7 @@ The helper decides. musterd only requests a check after each relevant change, an
 failover.
 """
 
+from muster_common.messages.cluster.repairs import SPARE_AWAITED
 from muster_common.messages.message import Problems
 from muster_common.model.cluster import Phase
 from muster_common.tables.fencing import fence_agents
@@ -83,4 +84,7 @@ def is_unasked(state: NodeState) -> bool:
 def waiting(state: NodeState) -> Problems:
     """Return what root waits for, unless quorum or the members have changed since its report."""
     wait, asked = state.repair.waiting, state.repair_asked
-    return (wait,) if wait is not None and asked[:4] == situation(state)[:4] else ()
+    if wait is None or asked[:4] != situation(state)[:4]:
+        return ()
+    is_paused = any(fences.is_paused(state, member) for member in state.members)
+    return () if is_paused and wait.code == SPARE_AWAITED.code else (wait,)

@@ -7,6 +7,7 @@ from muster_api.models import FindingStatus
 from muster_common.messages import phases
 from muster_common.messages.cluster.quorum import QUORUM_DEVICE_SILENT
 from muster_common.messages.cluster.remote_nodes import REMOTE_UNCONNECTED
+from muster_common.messages.cluster.repairs import MEMBER_HIBERNATED, RESTART_PAUSED
 from muster_common.messages.cluster.running import (
     ADDRESS_SETTLES,
     ADDRESS_UNCONFIRMED,
@@ -30,7 +31,7 @@ from muster_common.tables import resource_ids
 from muster_common.tables.constraints import relations
 from musterd.lifecycle import bootstrap
 from musterd.preflight.observations import TCP_PORTS
-from musterd.state import cluster_peers, fences, fencing_proofs, queries, repairs
+from musterd.state import cluster_peers, fences, fencing_proofs, queries, repairs, restart_pause
 from musterd.state.node_state import Moving, NodeState, Topic
 from musterd.status import service, stack, wholeness
 from musterd.status.addresses import addresses, is_unconfirmed, names
@@ -211,9 +212,15 @@ def absence(state: NodeState, member: Member) -> Problem:
     condition = state.cluster.node(member.name).state if state.cluster is not None else None
     fence = fences.awaited(state, member)
     states = {one.instance_id: one.state for one in state.candidates.known}
-    message = phases.MEMBER_OFFLINE
+    message, instance = phases.MEMBER_OFFLINE, member.instance_id
     if condition in _CONDITIONS:
         message = _CONDITIONS[condition]
+    elif any(one.hibernated for one in state.candidates.known if one.instance_id == instance):
+        message = MEMBER_HIBERNATED
+    elif state.cluster is not None and fences.is_paused(state, member):
+        count = restart_pause.fences_in_a_row(state.cluster, member.name)
+        seconds = f"{restart_pause.seconds(state.cluster, member.name):.0f}"
+        return RESTART_PAUSED(member=member.name, instance=instance, count=count, seconds=seconds)
     elif fence is not None and not fence.started:
         message = phases.MEMBER_FENCED
     elif states.get(member.instance_id) is InstanceState.STOPPED:

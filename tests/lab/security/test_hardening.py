@@ -353,6 +353,7 @@ ELSEWHERE = {
     "CreateTags": "something that is made",
     "CreateVolume": "a shared disk to make",
     "DescribeAccountAttributes": "an elastic address to allocate",
+    "DescribeInstanceStatus": "a partition without quorum",
     "DescribeSpotInstanceRequests": "a Spot Instance",
     "DescribeVolumes": "a shared disk",
 }

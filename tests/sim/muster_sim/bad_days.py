@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from muster_common.messages.cluster import repairs as messages
 from muster_common.model.cloud import InstanceState
 from muster_common.spec.schema import Replace, ReplaceMode
-from muster_sim.bad_region import WAIT, BadRegion
+from muster_sim.bad_region import NOTICED, WAIT, BadRegion
 from muster_sim.stage import play
 
 AUTO = Replace(start_timeout_s=WAIT)
@@ -53,10 +53,10 @@ async def _waits(region, message):
     await region.must(30, lambda: region.says(message), f"status says {message.code}")
 
 
-def then_serves(fault):
+def then_serves(fault, seconds=180):
     async def story(region):
         await fault(region)
-        await region.must(180, region.holder, "the service is back")
+        await region.must(seconds, region.holder, "the service is back")
 
     return story
 
@@ -236,6 +236,135 @@ async def successor_is_listed_late(region):
     await removed_member_returns(region, unlisted_for=100.0)
 
 
+# --- a hung majority -----------------------------------------------------------------------------
+
+
+def _majority(region):
+    """Return the holder with as many others as make a majority, and one of the rest."""
+    holder, others = _holder_and_others(region)
+    return [holder, *others][: region.size // 2 + 1], others[-1]
+
+
+async def majority_hangs(region):
+    for node in _majority(region)[0]:
+        region.hang(node)
+
+
+async def all_but_one_hang(region):
+    for node in region.nodes[1:]:
+        region.hang(node)
+
+
+async def majority_is_lost_in_three_ways(region):
+    hung, stopped, terminated = _majority(region)[0]
+    region.hang(hung)
+    region.stop(stopped)
+    region.terminate(terminated)
+
+
+async def peer_hangs_during_a_reboot(region):
+    hung, [survivor] = _holder_and_others(region)
+    region.crash(survivor)
+    region.hang(hung)
+
+
+async def survivor_crashes_before_the_start(region):
+    (hung, lost), survivor = _majority(region)
+    region.hang(hung)
+    region.terminate(lost)
+    region.estate.denied.add("StartInstances")
+    await region.must(300, lambda: region.restarts, "root fences the hung member")
+    await region.within(2)
+    region.crash(survivor)
+    region.estate.denied.clear()
+
+
+async def majority_hangs_in_maintenance(region):
+    region.cluster.maintained = True
+    await majority_hangs(region)
+
+
+async def majority_hangs_with_instance_store(region):
+    region.instance_store.update(node.instance_id for node in region.nodes)
+    await majority_hangs(region)
+
+
+async def majority_hangs_at_every_boot(region):
+    region.hangs_at_boot.update(node.instance_id for node in _majority(region)[0])
+    await majority_hangs(region)
+    await region.within(1400)
+
+
+def _is_spared(region, survivor):
+    """Keep the majority from fencing the node that is cut off."""
+    fence = region.fence
+    region.fence = lambda one: one != survivor.instance_id and fence(one)
+
+
+def isolated(fault):
+    """One node is cut off from a working majority, which cannot fence it."""
+
+    async def story(region):
+        majority, survivor = _majority(region)
+        _is_spared(region, survivor)
+        await fault(region, majority, survivor)
+
+    return then_waits(story, messages.MAJORITY_AWAITED)
+
+
+async def checks_pass(region, _majority, survivor):
+    region.cut(survivor)
+
+
+async def one_check_fails(region, majority, survivor):
+    region.cut(survivor)
+    region.fail_check(majority[0])
+
+
+async def checks_fail_briefly(region, majority, survivor):
+    region.cut(survivor)
+    for node in majority:
+        region.fail_check(node)
+    await region.within(100)
+    for node in majority:
+        region.pass_check(node)
+
+
+async def checks_have_always_failed(region, majority, survivor):
+    for node in majority:
+        region.fail_check(node)
+    await region.within(1100)  # root looks at a whole cluster every 15 minutes
+    region.cut(survivor)
+
+
+async def checks_fail_while_pcsd_answers(region, majority, survivor):
+    region.ring_cut.add(survivor.instance_id)
+    for node in majority:
+        region.fail_check(node)
+
+
+async def checks_are_of_the_previous_boot(region, majority, survivor):
+    """The owner has restarted the hung nodes, and EC2 keeps reporting the old failures."""
+    region.cut(survivor)
+    for node in majority:
+        region.hang(node)
+    await region.within(NOTICED + 5)
+    region.pass_check = lambda _node: None
+    for node in majority:
+        region.fence(node.instance_id)
+        region.start(node.instance_id)
+
+
+async def ec2_hides_the_restart(region):
+    """EC2 keeps describing the hung boot, and the start is slow."""
+    (hung, lost), survivor = _majority(region)
+    region.hang(hung)
+    region.terminate(lost)
+    region.no_capacity.add(hung.instance_id)
+    await region.within(NOTICED + 5)
+    region.ec2.stale[survivor.instance_id] = region.now()
+
+
 # --- a member that cannot start ------------------------------------------------------------------
 
 
@@ -328,6 +457,7 @@ MANUAL = replace(AUTO, mode=ReplaceMode.MANUAL)
 CARELESS = replace(AUTO, accept_data_loss=True)
 EXOTIC = {"is_plain": False}
 _REPLACED = WAIT + 120
+_RESTARTED, _HELD = messages.HUNG_RESTARTED, messages.HUNG_NOT_RESTARTED
 
 # A day, and the message of the repair that root performs in it.
 REPAIRED = {
@@ -372,6 +502,30 @@ REPAIRED = {
         Day(then_waits(majority_stops, messages.MAJORITY_AWAITED)),
         None,
     ),
+    "two of three hang": (Day(then_whole(majority_hangs, 360)), _RESTARTED),
+    "the primary is among them": (
+        Day(then_whole(majority_hangs, 360), promotable=True),
+        _RESTARTED,
+    ),
+    "their instance store may be erased": (
+        Day(then_whole(majority_hangs_with_instance_store, 360), policy=CARELESS),
+        _RESTARTED,
+    ),
+    "three of five hang": (Day(then_whole(majority_hangs, 360), 5), _RESTARTED),
+    "four of five hang": (Day(then_whole(all_but_one_hang, 360), 5), _RESTARTED),
+    "of five, one hangs, one is stopped and one ends": (
+        Day(then_serves(majority_is_lost_in_three_ways, 360), 5),
+        _RESTARTED,
+    ),
+    "one of two hangs while the other reboots": (
+        Day(then_whole(peer_hangs_during_a_reboot, 360), 2),
+        _RESTARTED,
+    ),
+    "the survivor crashes between stop and start": (
+        Day(then_serves(survivor_crashes_before_the_start)),
+        _RESTARTED,
+    ),
+    "a partition stops nobody": (Day(isolated(checks_pass)), None),
     "the others crash while one rests": (Day(others_crash_while_one_rests), None),
     "all members end": (Day(then_whole(everybody_ends, 600)), None),
 }
@@ -415,6 +569,27 @@ NEEDS = {
     ),
     ("LOST_MAJORITY", "is_automatic"): Day(
         then_waits(majority_ends, messages.REPAIR_MANUAL), policy=MANUAL
+    ),
+    ("HUNG_MAJORITY", "all_are_down"): Day(isolated(one_check_fails)),
+    ("HUNG_MAJORITY", "keeps_its_data"): Day(
+        then_waits(majority_hangs_with_instance_store, messages.HUNG_WITH_INSTANCE_STORE)
+    ),
+    ("HUNG_MAJORITY", "fencing_is_enabled"): Day(
+        then_waits(majority_hangs, _HELD), settings={"unfenced": True}
+    ),
+    ("HUNG_MAJORITY", "is_managed"): Day(then_waits(majority_hangs_in_maintenance, _HELD)),
+    ("HUNG_MAJORITY", "is_automatic"): Day(then_waits(majority_hangs, _HELD), policy=MANUAL),
+    ("HUNG_MAJORITY", "has_restarts_left"): Day(
+        then_waits(majority_hangs_at_every_boot, messages.HUNG_AT_EVERY_BOOT)
+    ),
+    ("HUNG_MAJORITY", "verdicts_have_lasted"): Day(isolated(checks_fail_briefly)),
+    ("memory", "failed_in_this_boot"): Day(isolated(checks_are_of_the_previous_boot)),
+    ("memory", "failed_since_last_seen"): Day(isolated(checks_have_always_failed)),
+    ("memory", "is_silent"): Day(isolated(checks_fail_while_pcsd_answers)),
+    ("memory", "is_another_boot"): Day(then_nothing(ec2_hides_the_restart)),
+    ("UNSTARTABLE", "needs_quorum"): Day(
+        then_waits(cannot_start, messages.REPLACEMENT_NEEDS_QUORUM),
+        settings={"ignores_quorum": True},
     ),
     ("UNSTARTABLE", "is_only_absentee"): Day(
         then_waits(two_cannot_start, messages.REPLACEMENT_NEEDS_MEMBERS), 5

@@ -2,6 +2,7 @@
 
 import asyncio
 from dataclasses import replace
+from math import inf
 
 from identities import member
 from muster_common.errors import CloudError, CloudErrorKind, HelperError
@@ -9,7 +10,7 @@ from muster_common.messages.message import Problem
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import Member
 from muster_common.model.repair import RepairResult
-from muster_common.repair.facts import Facts, Machine, Votes
+from muster_common.repair.facts import Facts, Machine, StatusCheck, Votes
 from muster_common.repair.look import look
 from muster_common.repair.memory import RETIRED_BY_EC2, Memory
 from muster_common.repair.rules import Action
@@ -17,12 +18,13 @@ from muster_common.spec.schema import Replace, ReplaceMode
 from muster_sim.members import lists
 from muster_sim.voting import VotingCluster, VotingWatch
 from muster_sim.watchers import ViolationError
-from muster_sim.world import BOOT, SimRegion
+from muster_sim.world import BOOT, LAUNCHES, SimRegion
 
 WAIT = 180  # `[replace] start_timeout_s`
 STOPPING, ENDING = 8.0, 15.0  # seconds until EC2 says `stopped`, `terminated`
 BY_USER = "Client.UserInitiatedShutdown"
 UNDER_WAY = 30.0  # seconds from the start of an instance until it has joined
+NOTICED = 60.0  # seconds until EC2's status check reports a hung guest
 ONE_REMOVAL = 4.0  # seconds that pcs takes
 
 
@@ -44,6 +46,14 @@ class BadRegion(SimRegion):
         self.memories, self.ended_seen = {}, {}  # root's files, by instance id
         self.stuck = set()  # instance ids that stay `stopping`
         self.started_at = {}  # instance id -> when muster last started it
+        self.hung = set()  # instance ids
+        self.hangs_at_boot = set()  # instance ids
+        self.instance_store = set()  # instance ids
+        self.failed_checks = {}  # instance id -> [[from, until]] of `impaired`, true or not
+        self.restarts = []  # instance ids that root has fenced
+        self.ring_cut = set()  # instance ids whose Corosync alone is cut off
+        reaches = self.cluster.connected
+        self.cluster.connected = lambda a, b: reaches(a, b) and not {a, b} & self.ring_cut
         self.repairs = []  # codes
         self._reasons = {}  # instance id -> [(since, StateReason)]
         for node in self.nodes:
@@ -83,13 +93,33 @@ class BadRegion(SimRegion):
         if down is not None:
             asyncio.get_running_loop().call_later(down, self.revive, node)
 
+    def hang(self, node):
+        """Hang a node's kernel until its instance is stopped; EC2 notices that late."""
+        self.crash(node, down=None)
+        self.hung.add(node.instance_id)
+        self.fail_check(node, after=NOTICED)
+
+    def thaw(self, node):
+        """End a hang with a reboot, which leaves the LaunchTime as it is."""
+        self.hung.discard(node.instance_id)
+        self.pass_check(node)
+        self.revive(node)
+
+    def fail_check(self, node, after=0.0):
+        self.failed_checks.setdefault(node.instance_id, []).append([self.now() + after, inf])
+
+    def pass_check(self, node):
+        for period in self.failed_checks.get(node.instance_id, ()):
+            period[1] = min(period[1], self.now())
+
     def boot_later(self, node):
         asyncio.get_running_loop().call_later(BOOT, self.revive, node)
 
     def revive(self, node):
         is_over = self._ticks.cancelling()
-        if node.engine is None and node.state is InstanceState.RUNNING and not is_over:
-            node.boot()
+        is_off = node.engine is None and node.instance_id not in self.hung
+        if is_off and node.state is InstanceState.RUNNING and not is_over:
+            self.hang(node) if node.instance_id in self.hangs_at_boot else node.boot()
 
     def stop(self, node, *, by_ec2=False):
         """Shut a node down cleanly, as its owner or a scheduled event does."""
@@ -135,6 +165,8 @@ class BadRegion(SimRegion):
 
     def _power_off(self, node, reason):
         node.crash()
+        self.hung.discard(node.instance_id)
+        self.pass_check(node)
         self._reasons.setdefault(node.instance_id, {})[node.launched] = reason
         node.becomes(InstanceState.STOPPING)
 
@@ -194,6 +226,8 @@ class BadRegion(SimRegion):
             retiring=set(cluster.retiring),
             promotable={"db"} if cluster.promotable else set(),
             histories=dict(stack.histories) if cluster.promotable else {},
+            wall=LAUNCHES + self.now(),
+            runs_without_quorum=cluster.ignores_quorum,
         )
         if not facts.absent:
             return facts
@@ -210,6 +244,8 @@ class BadRegion(SimRegion):
             )
             for one in self.ec2.described(own, absent)
         }
+        if facts.is_dc and not facts.votes.quorate:
+            machines = {one: self._checked(node, one, machines[one]) for one in machines}
         ended = self.ended_seen.setdefault(own, set())
         ended |= {one for one in machines if machines[one].state is InstanceState.TERMINATED}
         machines |= dict.fromkeys(ended.intersection(absent), Machine(InstanceState.TERMINATED))
@@ -222,6 +258,22 @@ class BadRegion(SimRegion):
         }
         return replace(
             facts, machines=machines, others=others if own in listed and facts.is_dc else None
+        )
+
+    def _checked(self, asker, instance_id, machine):
+        """Add the status check, which may be out of date independently of the description."""
+        moment = self.ec2.moment(asker.instance_id)
+        periods = self.failed_checks.get(instance_id, ())
+        since = next((begin for begin, end in periods if begin <= moment < end), None)
+        check = StatusCheck("ok")
+        if since is not None:
+            check = StatusCheck("impaired", LAUNCHES + since, self.now() - since)
+        is_reached = (asker.instance_id, instance_id) not in self.faults.cut
+        return replace(
+            machine,
+            check=check,
+            answers=is_reached and self.node(instance_id).host.is_on,
+            may_have_instance_store=instance_id in self.instance_store,
         )
 
     def _is_blank(self, asker, node):
@@ -243,6 +295,10 @@ class BadRegion(SimRegion):
             case Action.REMOVE:
                 self.removed.update(ids)
                 cluster.remove(node.host, ids)
+            case Action.RESTART:
+                self.restarts += ids
+                if not cluster.fence(node.host, ids[0]):
+                    raise HelperError(Problem("made-up", "the fence failed"), refused=False)
             case Action.REINSTATE:
                 cluster.retiring.clear()
             case Action.START | Action.RETIRE:
@@ -260,6 +316,9 @@ class BadRegion(SimRegion):
             return
         if cluster.maintained or self.policy.mode is ReplaceMode.MANUAL:
             yield "a repair in maintenance or manual mode"
+        if action is Action.RESTART:
+            yield from self._forbidden_restart(targets[0])
+            return
         if action is not Action.UNBLOCK and self.owner_stopped.intersection(ids):
             yield "started or removed an instance that its owner stopped"
         if action in {Action.START, Action.RETIRE}:
@@ -280,8 +339,22 @@ class BadRegion(SimRegion):
         if is_careful and cluster.last_holder not in ring:
             yield "a replica that may be behind is promoted"
 
+    def _forbidden_restart(self, target):
+        if target.host.is_on:
+            yield "restarted a node that works"
+        if target.instance_id in self.instance_store and not self.policy.accept_data_loss:
+            yield "erased the instance store of a node"
+        if self.cluster.unfenced:
+            yield "fenced a node although fencing is disabled"
+        if self.restarts.count(target.instance_id) >= 3 and self.hangs_at_boot:
+            yield "restarts without end"
+        if target.state is not InstanceState.RUNNING and target.instance_id in self.restarts:
+            yield "restarted one boot twice"
+
     def _forbidden_replacement(self, node, ring, targets):
         for one in (target for target in targets if not target.terminated):
+            if self.cluster.ignores_quorum:
+                yield "removed a member that would run resources without quorum"
             down_since = self.fenced_at.get(one.instance_id)
             if down_since is not None and self.now() - down_since < self.policy.start_timeout_s:
                 yield "replaced a member before the wait was over"

@@ -50,11 +50,11 @@ class Ec2:
         if error is not None:
             raise error
         if self.lags_by_id:
-            found = (self._shown[one].at(self._moment(reader)) for one in instance_ids)
+            found = (self._shown[one].at(self.moment(reader)) for one in instance_ids)
             return tuple(one for one in found if one is not None)
         return tuple(self._known[one] for one in instance_ids if one in self._known)
 
-    def _moment(self, reader: str) -> float:
+    def moment(self, reader: str) -> float:
         """Return the moment whose state this reader is shown of one instance."""
         lag, now = self.lag.get(reader, 0.0), self.stale.get(reader, self._now())
         return now - self._chance.uniform(0.0, lag) if lag else now
@@ -69,7 +69,7 @@ class Ec2:
             raise error
         hidden = self.hidden.get(reader, frozenset())
         listed = (
-            shown.at(self._moment(reader))
+            shown.at(self.moment(reader))
             for instance_id, shown in self._shown.items()
             if instance_id not in hidden
         )

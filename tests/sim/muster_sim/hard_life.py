@@ -1,4 +1,4 @@
-"""Seeded hard lives: any number of members stop, terminate or fail to start, at any moment.
+"""Seeded hard lives: any number of members stop, hang, terminate or fail to start, at any time.
 
 Meanwhile EC2's responses are slow, stale or missing, disks fill up, and the network splits. Then
 the faults end, and the cluster must recover with no more help than its status asks for.
@@ -24,8 +24,8 @@ WAIT = 120  # `[replace] start_timeout_s`
 LONGEST_LAG = 100.0  # seconds; below `rules.LISTED_WITHIN`
 CALM = 900.0  # seconds until the cluster must be whole
 PAUSES = (0.0, 3.0, 30.0, 60.0)  # seconds after an event, at most
-LOSSES = ("terminate", "majority", "stop", "stop_then_crash", "crash", "capacity", "retire")
-NOISE = ("start", "launch", "kill", "cut", "lag", "stale", "unreachable", "full")
+LOSSES = ("terminate", "majority", "stop", "stop_then_crash", "crash", "capacity", "retire", "hang")
+NOISE = ("start", "launch", "kill", "cut", "lag", "stale", "unreachable", "full", "blip")
 
 
 def live(seed, *, transcript=False):
@@ -130,6 +130,15 @@ class _Life:
     async def _retire(self, node):
         self.region.stop(node, by_ec2=True)
 
+    async def _hang(self, node):
+        """Any number of kernels hang at once, but not all: nobody would be left to act."""
+        others = [one for one in self._members() if one is not node]
+        for one in self._chance.sample(
+            others, self._chance.randint(min(1, len(others)), len(others))
+        ):
+            if one.instance_id not in self.region.hung:
+                self.region.hang(one)
+
     # --- noise --------------------------------------------------------------------------------
 
     async def _start(self, _node):
@@ -164,6 +173,14 @@ class _Life:
         self.region.ec2.errors[node.instance_id] = CloudError(CloudErrorKind.UNREACHABLE, problem)
         self._after(120, self.region.ec2.errors.clear)
 
+    async def _blip(self, _node):
+        """All status checks fail for less time than the rule waits, although the guests work."""
+        for node in self.region.running():
+            if node.instance_id not in self.region.hung:
+                self.region.failed_checks.setdefault(node.instance_id, []).append(
+                    [self.region.now(), self.region.now() + 15]
+                )
+
     async def _full(self, node):
         self.region.full.add(node.instance_id)
         self._after(180, self.region.full.clear)
@@ -194,6 +211,8 @@ class _Life:
         region = self.region
         listed = {one for node in region.nodes for one in node.host.disk.members}
         for node in region.nodes:
+            if node.instance_id in region.hung and not self._will_restart():
+                region.thaw(node)
             region.revive(node)
             is_idle = node.state is InstanceState.STOPPED and node.instance_id not in listed
             is_former = is_idle or node.instance_id in region.removed
@@ -202,7 +221,7 @@ class _Life:
             elif node.instance_id in region.owner_stopped or self._rests(node):
                 region.start(node.instance_id)
         for message in (messages.MAJORITY_AWAITED, messages.PEER_AWAITED, AWAITED_STOPPED):
-            if region.says(message):  # it names instances to start
+            if region.says(message) and not self._will_restart():  # it names instances to start
                 region.no_capacity.clear()
                 for node in region.nodes:
                     region.start(node.instance_id)
@@ -217,6 +236,12 @@ class _Life:
         needs_spare = region.says(messages.SPARE_AWAITED) and not has_spare
         if len(region.running()) < region.size or needs_spare:
             region.add()
+
+    def _will_restart(self):
+        """Return True if a member works while others hang: the owner leaves that to muster."""
+        region = self.region
+        is_hung = [node.instance_id in region.hung for node in self._members()]
+        return any(is_hung) and not all(is_hung)
 
     def _rests(self, node):
         """Status then says that the member is stopped, and how to start it."""

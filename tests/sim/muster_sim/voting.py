@@ -53,6 +53,8 @@ class VotingCluster(FakeCluster):
         self.agent_knows_terminated = agent_knows_terminated
         self.maintained = False
         self.is_plain = True  # False: there is a quorum device or a tie breaker
+        self.unfenced = False  # stonith-enabled is false
+        self.ignores_quorum = False  # by the configuration; the model still requires it
         self.promotes = True  # False: the agent promotes no other node than the last one
         self.retiring = set()  # names
         self.stacks = {}  # by instance id
@@ -208,11 +210,8 @@ class VotingCluster(FakeCluster):
         for one, since in list(dc.unclean.items()):
             if one not in dc.host.disk.members:
                 del dc.unclean[one]
-            elif now - max(since, dc.ring_since) >= wait and self._fence(ring, one):
-                name = self.host(one).name
-                del dc.unclean[one]
-                dc.fenced[name] = LAUNCHES + now
-                dc.histories.pop(name, None)
+            elif now - max(since, dc.ring_since) >= wait:
+                self.fence(dc.host, one)
         if dc.unclean or dc.host.disk.uuid not in self.configured_at:
             return
         self.last_quorate = {stack.host.instance_id for stack in ring}
@@ -220,6 +219,16 @@ class VotingCluster(FakeCluster):
             was = (stack for stack in ring if stack.host.instance_id == self.last_holder)
             if chosen := next(was, ring[-1] if self.promotes else None):
                 self.promote(chosen)
+
+    def fence(self, host, instance_id):
+        """Fence a node from a host's ring, which needs no quorum; return True on success."""
+        stack, name = self.stack(host), self.host(instance_id).name
+        if stack is None or not self._fence(stack.ring, instance_id):
+            return False
+        stack.unclean.pop(instance_id, None)
+        stack.fenced[name] = LAUNCHES + self.now()
+        stack.histories.pop(name, None)
+        return True
 
     def promote(self, stack):
         """Move the service to a node of the ring."""
@@ -281,6 +290,7 @@ class VotingCluster(FakeCluster):
             resources=self._service(stack) if host.disk.uuid in self.configured_at else (),
             failures=(),
             maintained=self.maintained,
+            unfenced=self.unfenced,
             leaving=tuple(o.host.name for o in stack.ring if o.host.instance_id in self.marked),
             nodes=nodes,
             fenced=dict(stack.fenced),

@@ -2,6 +2,11 @@
 
 from muster_common.messages.message import Message, Severity
 
+_STOP_AND_START = (
+    "`aws ec2 stop-instances --force --instance-ids {instances} && aws ec2 wait instance-stopped"
+    " --instance-ids {instances} && aws ec2 start-instances --instance-ids {instances}`"
+)
+
 # --- completed repairs ---------------------------------------------------------------------------
 
 RESUMED_ALONE = Message(
@@ -42,6 +47,12 @@ RETIRED_STARTED = Message(
     "EC2 had stopped it for a scheduled event",
     severity=Severity.OK,
 )
+HUNG_RESTARTED = Message(
+    "repair-hung-restarted",
+    "fenced {member} ({instance}) without quorum, to start it again",
+    "EC2's status check reported it as impaired, and no other missing member was working",
+    severity=Severity.OK,
+)
 CLUSTER_FORGOTTEN = Message(
     "repair-cluster-forgotten",
     "stopped waiting to join cluster {uuid}",
@@ -62,16 +73,44 @@ MAJORITY_AWAITED = Message(
     "repair-majority-awaited",
     "waiting for members that may still return",
     "{states}",
-    "start or reconnect them. If they are permanently lost, run `aws ec2 terminate-instances"
-    " --instance-ids {instances}`, and muster continues without them. For an instance that EC2"
-    " no longer knows, see recovery.md",
+    "start stopped ones with `aws ec2 start-instances --instance-ids {instances}`. Running ones"
+    " may be serving: check `muster status` there, and the network. If they hang, run "
+    + _STOP_AND_START
+    + ", which erases instance store volumes. For members that are lost for good, see recovery.md",
+)
+HUNG_AWAITED = Message(
+    "repair-hung-awaited",
+    "about to restart {members}, which EC2 reports as impaired",
+    "the status check must keep failing for {seconds} s",
+    "wait, or run " + _STOP_AND_START,
+    Severity.WARNING,
+)
+HUNG_NOT_RESTARTED = Message(
+    "repair-hung-not-restarted",
+    "not restarting {members}, which EC2 reports as impaired",
+    "{why}",
+    "run " + _STOP_AND_START,
+)
+HUNG_WITH_INSTANCE_STORE = Message(
+    "repair-hung-instance-store",
+    "not restarting {member} ({instance}), which EC2 reports as impaired",
+    "its instance type may have instance store volumes, which a stop erases",
+    "run `aws ec2 reboot-instances --instance-ids {instance}`, which keeps them; EC2 resets a hung"
+    " instance after a few minutes",
+)
+HUNG_AT_EVERY_BOOT = Message(
+    "repair-hung-at-every-boot",
+    "no longer restarting {member} ({instance}), which EC2 reports as impaired",
+    "it has not joined after {count} restarts",
+    "run `aws ec2 get-console-output --instance-id {instance} --latest` to see where it hangs",
 )
 PEER_NOT_STOPPED = Message(
     "repair-peer-not-stopped",
     "waiting for {member} ({instance}), which may be running",
     "its state in EC2 is {state}",
     "start the cluster there with `sudo pcs cluster start`, or repair the network between the"
-    " two. Only if you are sure that it is off, run `sudo pcs quorum unblock` here",
+    " two. If it hangs, run `aws ec2 stop-instances --force --instance-ids {instance}`, and start"
+    " it again. Only if you are sure that it is off, run `sudo pcs quorum unblock` here",
 )
 PEER_AWAITED = Message(
     "repair-peer-awaited",
@@ -153,12 +192,37 @@ REPLACEMENT_NEEDS_MEMBERS = Message(
     "start them, or terminate those that are permanently lost",
     Severity.WARNING,
 )
+REPLACEMENT_NEEDS_QUORUM = Message(
+    "repair-runs-without-quorum",
+    "no spare replaces {members}",
+    'with `no-quorum-policy = "ignore"`, or `requires` set to `nothing` or `quorum`, a removed node'
+    " that boots again could run resources beside the cluster",
+    "start the instance, or remove that setting",
+    Severity.WARNING,
+)
 FORMER_MEMBER_EXISTS = Message(
     "repair-former-member-exists",
     "no spare replaces {members}",
     "{instances} may have cluster files, and former members together could form a quorum",
     "wait for instances that are booting; terminate any that is stopped or a former member",
     Severity.WARNING,
+)
+
+# --- a fenced member that is not started ---------------------------------------------------------
+
+RESTART_PAUSED = Message(
+    "member-restart-paused",
+    "{member} ({instance}) was fenced {count} times in a row, and stays off for {seconds} s",
+    "it fails again soon after each start, so the pause doubles with each fence",
+    "find the cause with `muster history` and `aws ec2 get-console-output --instance-id"
+    " {instance}`. To start it now, run `sudo pcs stonith history cleanup {member}`",
+)
+MEMBER_HIBERNATED = Message(
+    "member-hibernated",
+    "{member} ({instance}) is hibernated, and muster does not start it",
+    "it would resume with the mounts, addresses and services that it had, beside their new holder",
+    "detach its shared volumes, run `aws ec2 start-instances --instance-ids {instance}`, and then"
+    " at once `sudo pcs stonith fence {member}`; or replace it",
 )
 
 # --- failures ------------------------------------------------------------------------------------

@@ -10,6 +10,7 @@ from muster_common.errors import CloudError, CloudErrorKind
 from muster_common.messages.aws import INSTANCE_INCOMPLETE
 from muster_common.messages.spec import ELASTIC_IP_UNKNOWN
 from muster_common.model.cloud import (
+    HIBERNATED,
     NO_TABLE,
     Attributes,
     GroupRule,
@@ -387,6 +388,7 @@ def parse_instance(described: "InstanceTypeDef") -> Instance:
         hibernates=described.get("HibernationOptions", {}).get("Configured", False),
         host_bound=described.get("Placement", {}).get("Affinity") == "host",
         auto_recovery=described.get("MaintenanceOptions", {}).get("AutoRecovery") != "disabled",
+        hibernated=described.get("StateReason", {}).get("Code") == HIBERNATED,
     )
 
 

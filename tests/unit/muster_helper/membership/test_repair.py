@@ -12,7 +12,10 @@ from fake_node import IDENTITY, MEMBERS
 from formed import NEWCOMER, OFFERED, OTHER, TAGS, form
 from muster_common.errors import HelperError
 from muster_common.messages.cluster import repairs as messages
+from muster_common.messages.host import EC2_NOT_ANSWERING
 from muster_common.model.helper_protocol import Offer, RepairParams
+from muster_common.repair.facts import StatusCheck
+from muster_common.repair.hung import IMPAIRED_FOR
 from muster_helper.cluster import votequorum
 from muster_helper.membership.repair import repair
 from muster_helper.system.ec2_instance import Described
@@ -21,6 +24,7 @@ from muster_helper.system.subprocesses import Ran
 OWN = MEMBERS[0]
 STOPPED = Described("stopped", launched=100.0, reason="Client.UserInitiatedShutdown")
 TERMINATED = Described("terminated")
+IMPAIRED = StatusCheck("impaired", failed_at=500.0, failed_for=30.0)
 OFFLINE, UNCLEAN = ({"online": "false", "unclean": word} for word in ("false", "true"))
 
 
@@ -31,6 +35,7 @@ class Survivor:
         self.node, self.peer, self.run, self.now = form(folder), STOPPED, "a", 1000.0
         self.node.tagged = {OWN.instance_id: Described("running", vpc_id="vpc-1")}
         self.resources = ""
+        self.check, self.answers = StatusCheck("ok"), False
         shown = self.node._crm_mon
         self.node.answers["crm_mon"] = lambda _: Ran(
             0, shown().replace("</nodes>", f"</nodes><resources>{self.resources}</resources>"), ""
@@ -40,8 +45,37 @@ class Survivor:
         monkeypatch.setattr(f"{facts}.uptime", lambda: (self.now, 0.0))
 
     def look(self, *offers):
-        host = replace(self.node.host(), instances=lambda *_: {OTHER.instance_id: self.peer})
+        host = replace(
+            self.node.host(),
+            instances=lambda *_: {OTHER.instance_id: self.peer},
+            status_checks=self._status_checks,
+            ebs_only=lambda kinds, _region: frozenset(kinds) & {"m7i.large"},
+            certificate=self._certificate,
+        )
         return repair(host, RepairParams(IDENTITY, TAGS, offers))
+
+    def _status_checks(self, *_):
+        if self.check is None:
+            raise HelperError(EC2_NOT_ANSWERING(what="it", why="denied"), refused=False)
+        return {OTHER.instance_id: self.check}
+
+    def _certificate(self, _address):
+        if not self.answers:
+            raise HelperError(EC2_NOT_ANSWERING(what="it", why="timed out"), refused=False)
+        return ""
+
+    def waits_for_hung_peer(self, kind="m7i.large"):
+        """Return the result once the status check has stayed the same for long enough."""
+        self.loses_quorum(reboots=True)
+        self.peer = Described("running", launched=100.0, kind=kind)
+        assert self.look().repair is None
+        self.now += IMPAIRED_FOR
+        return self.look()
+
+    def configure(self, parent, element):
+        live = ElementTree.fromstring(self.node.live)
+        live.find(parent).append(ElementTree.fromstring(element))
+        self.node.live = ElementTree.tostring(live, encoding="unicode")
 
     def loses_quorum(self, *, reboots):
         self.node.nodes[OTHER.name], self.node.quorate = dict(UNCLEAN), False
@@ -182,3 +216,98 @@ def test_output_that_is_not_understood_decides_nothing(survivor):
     with pytest.raises(HelperError) as failed:
         survivor.look()
     assert failed.value.code == messages.VOTES_NOT_SHOWN.code
+
+
+def test_a_hung_member_is_fenced_once_and_never_confirmed(survivor):
+    survivor.check = IMPAIRED
+    assert survivor.waits_for_hung_peer().repair.code == messages.HUNG_RESTARTED.code
+    for _ in range(2):  # EC2 still describes the same boot
+        survivor.now += IMPAIRED_FOR
+        assert survivor.look().repair is None
+    assert survivor.changes() == [f"stonith_admin --reboot {OTHER.name} --timeout=540"]
+
+
+@pytest.mark.parametrize("status", ["ok", "initializing", "insufficient-data", "impaired", None])
+def test_nothing_is_fenced_without_a_dated_failure(survivor, status):
+    survivor.check = status and StatusCheck(status)
+    assert survivor.waits_for_hung_peer().waiting.code == messages.PEER_NOT_STOPPED.code
+    assert survivor.changes() == []
+
+
+def test_a_member_whose_pcsd_answers_is_not_hung(survivor):
+    survivor.check, survivor.answers = IMPAIRED, True
+    assert survivor.waits_for_hung_peer().waiting.code == messages.PEER_NOT_STOPPED.code
+    assert survivor.changes() == []
+
+
+def test_an_instance_type_that_may_have_instance_store_is_not_stopped(survivor):
+    survivor.check = IMPAIRED
+    waiting = survivor.waits_for_hung_peer("i4i.large").waiting
+    assert (waiting.code, survivor.changes()) == (messages.HUNG_WITH_INSTANCE_STORE.code, [])
+
+
+def down_for_a_minute(survivor, reason):
+    """Return the result once the peer has been stopped for a minute, and a spare waits."""
+    address = str(NEWCOMER.address)
+    survivor.node.tagged[NEWCOMER.instance_id] = Described("running", address=address)
+    survivor.node.blank.add(address)
+    survivor.peer = replace(STOPPED, reason=reason)
+    survivor.runs_alone()
+    survivor.now += 60
+    return survivor.look(Offer(NEWCOMER.instance_id, OFFERED))
+
+
+@pytest.mark.parametrize(
+    "reason",
+    [
+        "Server.SpotInstanceShutdown",
+        "Client.VolumeLimitExceeded",
+        "Client.InvalidKMSKey.InvalidState",
+        "Server.NotInventedYet",
+    ],
+)
+def test_every_stop_that_is_not_the_owners_counts_towards_a_replacement(survivor, reason):
+    assert down_for_a_minute(survivor, reason).waiting.code == messages.START_AWAITED.code
+
+
+@pytest.mark.parametrize(
+    "reason", ["Client.InstanceInitiatedShutdown", "Client.UserInitiatedHibernate", ""]
+)
+def test_the_owners_stop_and_an_unknown_one_do_not(survivor, reason):
+    assert down_for_a_minute(survivor, reason).waiting is None
+
+
+def test_a_hibernated_member_is_spared_although_it_was_fenced(survivor, monkeypatch):
+    monkeypatch.setattr("muster_common.cib.crm_mon._rebooted", lambda _: {OTHER.name: 200.0})
+    assert survivor.runs_alone().spared == ()
+    result = down_for_a_minute(survivor, "Client.UserInitiatedHibernate")
+    assert (result.spared, result.waiting) == ((OTHER.instance_id,), None)
+
+
+def pair(tag, name, value):
+    return f'<{tag}><nvpair name="{name}" value="{value}"/></{tag}>'
+
+
+def requires(value, kind="ocf"):
+    return f'<primitive class="{kind}">{pair("meta_attributes", "requires", value)}</primitive>'
+
+
+@pytest.mark.parametrize(
+    ("parent", "element", "refuses"),
+    [
+        ("crm_config", pair("cluster_property_set", "no-quorum-policy", "Ignore"), True),
+        ("crm_config", pair("cluster_property_set", "no-quorum-policy", "freeze"), False),
+        (
+            ".",
+            f"<rsc_defaults>{pair('meta_attributes', 'requires', 'quorum')}</rsc_defaults>",
+            True,
+        ),
+        ("resources", requires("nothing"), True),
+        ("resources", requires("unfencing"), False),
+        ("resources", requires("nothing", "stonith"), False),
+    ],
+)
+def test_no_member_is_replaced_that_could_run_without_quorum(survivor, parent, element, refuses):
+    survivor.configure(f"configuration/{parent}", element)
+    wanted = messages.REPLACEMENT_NEEDS_QUORUM if refuses else messages.START_AWAITED
+    assert down_for_a_minute(survivor, "Server.InternalError").waiting.code == wanted.code

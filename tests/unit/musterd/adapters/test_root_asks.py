@@ -1,13 +1,16 @@
 """The root helper's own queries to the metadata service and EC2, against the fake region."""
 
 import asyncio
+from datetime import timedelta
 from functools import partial
 from http.client import HTTPConnection
 
 import pytest
 
 from fake_ec2 import Fault, Region
+from fake_ec2.testing import RecordingMachines
 from muster_common.messages.host import EC2_NOT_ANSWERING, REGION_UNKNOWN
+from muster_common.repair.facts import StatusCheck
 from muster_common.spec.schema import NewVolume
 from muster_helper.system import ec2_instance, imds
 from muster_helper.system.ec2_instance import Owned
@@ -81,3 +84,24 @@ async def test_an_instance_that_ec2_has_forgotten_has_no_state(region: Region) -
     assert told.state in {"pending", "running"}
     gone = await asyncio.to_thread(ec2_instance.described, "i-0000000000000dead", where)
     assert gone == ec2_instance.Described()
+
+
+async def test_root_reads_the_status_checks_of_running_instances(
+    region: Region, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    made = await region.run_instances(3)
+    hung, well, stopped = [(await region.settled(one.instance_id)).instance_id for one in made]
+    made[0].launch_time -= timedelta(hours=1)
+    monkeypatch.setattr(RecordingMachines, "silent_since", lambda _, one: {hung: 0.0}.get(one))
+    await region.stop_instance(stopped, force=True)
+    ids = [hung, well, stopped]
+    checks = await asyncio.to_thread(ec2_instance.status_checks, ids, region.estate.region)
+    assert checks.keys() == {hung, well}
+    assert checks[well] == StatusCheck("ok")
+    assert checks[hung].failed_at == made[0].launch_time.timestamp()
+    assert checks[hung].failed_for == pytest.approx(3600, abs=60)
+
+
+async def test_root_reads_which_types_have_no_instance_store(region: Region) -> None:
+    kinds = ["m7i.large", "m6id.large", "i4i.large"]
+    assert await asyncio.to_thread(ec2_instance.ebs_only, kinds, region.estate.region) == {kinds[0]}

@@ -1,9 +1,13 @@
 """Fenced members: which node must start them again, and when none may."""
 
 from dataclasses import replace
+from datetime import UTC, datetime
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 
+from muster_common.messages.cluster.repairs import MEMBER_HIBERNATED, RESTART_PAUSED
 from muster_common.model.cloud import Instance, InstanceState
 from muster_common.model.cluster import (
     REMOTE_AGENT,
@@ -11,12 +15,14 @@ from muster_common.model.cluster import (
     ClusterResource,
     ClusterState,
     NodeCondition,
+    PastFence,
     ResourceState,
 )
 from muster_common.spec.schema import Fencing
+from musterd.actions.fencing import START
 from musterd.events.peers import ClusterSeen
 from musterd.events.work import FencedSeen
-from musterd.state import fences
+from musterd.state import fences, restart_pause
 from musterd.state.node_state import Fence, NodeState
 from musterd.status.problems import absence
 from samples import (
@@ -212,3 +218,49 @@ def test_ec2_tells_whether_it_was_started(
     found: Instance | None, after: float, started: bool
 ) -> None:
     assert fences.was_started(Fence(AT, 10.0), found, 10.0 + after) == started
+
+
+def fenced_at(*ages: float, by: str = "pacemaker-controld") -> ClusterState:
+    """What Pacemaker shows after fences of the third member, these many seconds before `AT`."""
+    times = (datetime.fromtimestamp(AT - age, UTC).isoformat(" ") for age in ages)
+    return replace(after_fence(), fences=tuple(PastFence(NAMES[2], at, by) for at in times))
+
+
+class TestRestartPause:
+    @pytest.mark.parametrize(
+        ("count", "pause"), [(1, 0), (3, 0), (4, 30), (5, 60), (6, 120), (10, 1800), (500, 1800)]
+    )
+    def test_doubles_with_each_fence(self, member: NodeState, count: int, pause: int) -> None:
+        state = seen(member, fenced_at(*range(0, count * 100, 100)))
+        assert to_start(state, fences.SETTLED + pause - 1) == []
+        assert to_start(state, fences.SETTLED + pause) == [FENCED]
+        assert (absence(state, MEMBERS[2]).code == RESTART_PAUSED.code) == bool(pause)
+
+    def test_does_not_count_as_a_stable_run(self) -> None:
+        ages = [0.0, *range(2000, 3000, 100)]
+        assert restart_pause.seconds(fenced_at(*ages), NAMES[2]) == restart_pause.LONGEST
+
+    @pytest.mark.parametrize(
+        "shown",
+        [
+            pytest.param(fenced_at(0, 1100, 1200, 1300, 1400), id="after a stable run"),
+            pytest.param(fenced_at(0, 2, 100, 102, 200), id="for double fences"),
+            pytest.param(fenced_at(0, 100, 200, 300, by="stonith_admin"), id="on request"),
+            pytest.param(replace(fenced_at(0, 100, 200, 300), quorate=False), id="without quorum"),
+        ],
+    )
+    def test_is_not_made(self, member: NodeState, shown: ClusterState) -> None:
+        assert to_start(seen(member, shown)) == [FENCED]
+
+
+@pytest.mark.parametrize("hibernated", [False, True])
+async def test_a_hibernated_instance_is_not_started(member: NodeState, hibernated: bool) -> None:
+    found = replace(instances()[2], state=InstanceState.STOPPED, hibernated=hibernated)
+    aws = SimpleNamespace(described=AsyncMock(return_value=(found,)), start=AsyncMock())
+    clock = SimpleNamespace(monotonic=lambda: member.now)
+    ports = SimpleNamespace(clock=clock, provision=lambda _: aws)
+    state = seen(member, after_fence())
+    event = await START.run(SimpleNamespace(cloud=lambda _: aws, ports=ports), state, FENCED, print)
+    assert aws.start.called != hibernated
+    shown = absence(event.reduce(state, state.now), MEMBERS[2])
+    assert (shown.code == MEMBER_HIBERNATED.code) == hibernated

@@ -1,0 +1,46 @@
+"""The growing pause before musterd starts a node that the cluster fences again and again.
+
+It follows from Pacemaker's fence history, so all members agree on it, and `pcs stonith history
+cleanup` ends it.
+"""
+
+from muster_common.cib import crm_mon
+from muster_common.model.cluster import ClusterState
+
+FREE = 3  # fences in a row after which the node is started at once
+# All in seconds.
+FIRST, LONGEST = 30.0, 1800.0
+STABLE = 900.0  # from a start without another fence, after which the count begins again
+_SAME_LOSS = 10.0  # Pacemaker may fence a node twice for one loss (ADR 7)
+
+
+def fences_in_a_row(cluster: ClusterState, node: str) -> int:
+    """Return how often the cluster has fenced a node without a stable run in between.
+
+    Fences that somebody requested do not count.
+    """
+    own = (one for one in cluster.fences if (one.node, one.by) == (node, crm_mon.CONTROLLER))
+    count, last = 0, float("-inf")
+    for at in sorted(map(crm_mon.completed, own)):
+        if at - last > _after(count) + STABLE:
+            count = 1
+        elif at - last > _SAME_LOSS:
+            count += 1
+        last = at
+    return count
+
+
+def seconds(cluster: ClusterState | None, node: str) -> float:
+    """Return the pause after a node's latest fence; none while the others lack quorum."""
+    if cluster is None or not cluster.quorate:
+        return 0.0
+    latest = max(
+        (one for one in cluster.fences if one.node == node), key=crm_mon.completed, default=None
+    )
+    if latest is None or latest.by != crm_mon.CONTROLLER:
+        return 0.0
+    return _after(fences_in_a_row(cluster, node))
+
+
+def _after(count: int) -> float:
+    return min(FIRST * 2.0 ** (count - FREE - 1), LONGEST) if count > FREE else 0.0
