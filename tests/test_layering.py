@@ -22,7 +22,7 @@ FOLDERS = ("daemon", "client", "packaging", "tests", "tools")
 # not those in its own line; the modules of one package may import each other.
 LAYERS = {
     "muster_common": """
-        redaction shapes transition root_paths saved_text durations
+        redaction shapes transition root_paths saved_text durations health_checks
         messages toml_text
         errors atomic_files corosync_timeouts interruption
         spec
@@ -62,7 +62,7 @@ LAYERS = {
         request fence_options cluster
         ec2 monitor
         power
-        actions fence
+        actions fence service
         aws_command __main__
     """,
     "muster_alerts": """

@@ -180,6 +180,8 @@ class ResourceStatus:
     """Whether Pacemaker starts, stops and moves it."""
     disabled: bool = False
     """Whether it, its group or its clone is disabled."""
+    health: str = ""
+    """The kind of its health check: http, https, tcp or command; empty without one."""
 
 
 @dataclass(frozen=True)

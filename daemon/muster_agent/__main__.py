@@ -44,9 +44,7 @@ def _performed(action: str) -> int:
             case "monitor" if not actions.running(address):
                 return ocf.NOT_RUNNING
     except AgentError as failed:
-        # Pacemaker shows the first line in `pcs status`, and logs both.
-        print(f"ocf-exit-reason:{failed.sentence}", file=sys.stderr)
-        print(f"{failed.code}: {failed.fix}", file=sys.stderr)
+        ocf.report(failed.sentence, failed.code, failed.fix)
         return failed.status
     return ocf.SUCCESS
 

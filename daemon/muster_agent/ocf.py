@@ -1,6 +1,7 @@
 """The OCF 1.1 interface between Pacemaker and a resource agent: exit statuses and variables."""
 
 import os
+import sys
 
 SUCCESS, ERR_GENERIC, ERR_ARGS, ERR_UNIMPLEMENTED = 0, 1, 2, 3
 ERR_PERM, ERR_INSTALLED, ERR_CONFIGURED, NOT_RUNNING = 4, 5, 6, 7
@@ -20,3 +21,9 @@ def seconds(name: str, default: float) -> float:
 def resource() -> str:
     """Return the resource's id."""
     return os.environ.get("OCF_RESOURCE_INSTANCE", "")
+
+
+def report(sentence: str, code: str, fix: str) -> None:
+    """Print why an action failed. Pacemaker shows the first line in `pcs status`, and logs both."""
+    print(f"ocf-exit-reason:{sentence}", file=sys.stderr)
+    print(f"{code}: {fix}", file=sys.stderr)

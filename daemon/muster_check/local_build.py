@@ -9,6 +9,7 @@ from tempfile import TemporaryDirectory
 from xml.etree.ElementTree import SubElement, tostring
 
 from muster_common.errors import HelperError
+from muster_common.health_checks import SERVICE_AGENT
 from muster_common.messages.message import Problems
 from muster_common.model.config_diff import PcsCommand, Scope
 from muster_common.plan import build
@@ -79,6 +80,9 @@ def _problems(host: Host, spec: Spec, subnet: IPv4Network | None) -> Problems:
         return unsuitable
     known |= dict.fromkeys(absent, Metadata(frozenset(), frozenset(), frozenset()))
     facts = trial_build.placeholders(spec, subnet or _ANY_SUBNET, known)
+    if not agent_metadata.installed(host.paths, SERVICE_AGENT):
+        native = (replace(each, health=None, native_agent=True) for each in spec.resource)
+        spec = replace(spec, resource=tuple(native))
     commands = build.commands(spec, facts, Scope.FOUNDING)
     devices = {each.id for each in spec.stonith if each.agent in absent}
     devices |= {fence_device(spec)} if spec.fencing.agent in absent else set()

@@ -5,7 +5,9 @@ from dataclasses import replace
 
 from muster_common.messages import check as messages
 from muster_common.messages.message import Problem, Problems
+from muster_common.messages.services import HEALTH_UNCHECKED
 from muster_common.spec.schema import Corosync, Proof, SecretSource, Spec
+from muster_common.tables.resources import services
 
 _FALSE = {"0", "false", "n", "no", "off"}  # as Pacemaker reads booleans
 _NETWORK_FENCE = "fence_aws_vpc_net"
@@ -19,6 +21,10 @@ Found = Iterator[tuple[str, Problem]]  # dotted key and warning
 def warnings(spec: Spec, *, in_user_data: bool) -> Problems:
     """Return all warnings; `in_user_data` says whether the spec is passed as user data."""
     found = [*_fencing(spec), *_quorum(spec), *_corosync(spec), *_addresses(spec)]
+    found += (
+        (f"resource.{index}.agent", HEALTH_UNCHECKED(resources=each.id))
+        for index, each in services.unchecked(spec)
+    )
     if in_user_data and spec.secret.source is SecretSource.INLINE:
         found.append(("secret.token", messages.RISK_TOKEN_IN_USER_DATA()))
     return tuple(replace(each, params={**each.params, "key": key}) for key, each in found)

@@ -36,7 +36,7 @@ from muster_helper.bootstrap.authorize_pcs import outdated_remotes, trusted
 from muster_helper.bootstrap.build_cib import kept
 from muster_helper.checks import held_states, imds_guard, operating_system, requirements, workloads
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import agent_metadata, cib, stonith_device
+from muster_helper.cluster import agent_metadata, cib, health_checks, stonith_device
 from muster_helper.host_setup import aws_cli_profile, firewalld
 from muster_helper.membership.join_token import offered, serves
 from muster_helper.system import spec_file, spec_history, systemd, terminated
@@ -148,6 +148,7 @@ def _with_cluster(facts: NodeFacts, found: Snapshot, identity: Identity, spec: S
         lingering=tuple(lingering) if stops_instances(spec) else (),
         held=held_states.begun(found.host.paths.cib_folder, live),
         remotes=remotes,
+        health_checks=health_checks.kinds(live),
         leaving=tuple(sorted(cib.leaving(live) & nodes)),
         moves=tuple(
             MOVE_PREFERS(resource=resource, node=node, constraint=constraint)

@@ -24,13 +24,13 @@ from muster_packages.unpacked import Unpacked
 
 UNITS = debian().distribution.units
 DISPATCHER = "usr/lib/NetworkManager/dispatcher.d/90-muster"
-FOR_SH = {DISPATCHER, "usr/libexec/muster/muster-aws-text"}
+FOR_SH = {DISPATCHER, "usr/libexec/muster/muster-aws-text", "usr/lib/ocf/resource.d/muster/service"}
 PLACES = (
     "usr/share/lintian/overrides/muster",
     f"{UNITS.removeprefix('/')}/",
     "usr/bin/muster",
     "usr/lib/muster/",
-    "usr/lib/ocf/resource.d/muster/awsaddress",
+    "usr/lib/ocf/resource.d/muster/",
     "usr/lib/python3/dist-packages/muster",
     "usr/lib/python3/dist-packages/sos/report/plugins/muster.py",
     "usr/lib/sysusers.d/muster.conf",
@@ -47,6 +47,7 @@ PLACES = (
 PROGRAMS = {
     "usr/bin/muster",
     "usr/lib/ocf/resource.d/muster/awsaddress",
+    "usr/lib/ocf/resource.d/muster/health",
     "usr/libexec/muster/muster-alert-eventbridge",
     "usr/libexec/muster/muster-alert-sns",
     "usr/libexec/muster/muster-alert-webhook",
@@ -54,6 +55,7 @@ PROGRAMS = {
     "usr/libexec/muster/muster-helper",
     "usr/libexec/muster/muster-monitor",
     "usr/libexec/muster/muster-rejoin",
+    "usr/libexec/muster/muster-service",
     "usr/libexec/muster/muster-supervisor",
     "usr/libexec/muster/muster-user-data",
     "usr/sbin/fence_muster",

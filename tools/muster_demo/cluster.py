@@ -41,6 +41,7 @@ elastic_ip = "{elastic}"
 id = "who"
 agent = "systemd:who"
 group = "networking-group"
+health = "http://localhost/"
 """
 
 

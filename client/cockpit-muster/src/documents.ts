@@ -79,6 +79,7 @@ export interface ResourceStatus {
   role: string;
   managed: boolean;
   disabled: boolean;
+  health: string;
 }
 
 export interface HeldStatus {

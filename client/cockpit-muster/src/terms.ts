@@ -27,6 +27,7 @@ const TERMS: Record<string, string> = {
   Unpromoted: _("Unpromoted"),
   disabled: _("disabled"),
   unmanaged: _("unmanaged"),
+  checked: _("checked"),
   maintenance: _("maintenance"),
   unclean: _("lost, not fenced yet"),
   failover: _("failover"),

@@ -47,6 +47,7 @@ export function statesOf(resource: ResourceStatus): { word: string; mood: Mood }
   return [
     { word: (state === "Started" && role) || state || "–", mood: moods[state] ?? "odd" },
     ...odd.map((word) => ({ word: word as string, mood: "odd" as const })),
+    ...(resource.health ? [{ word: "checked", mood: "plain" as const }] : []),
   ];
 }
 

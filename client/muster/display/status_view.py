@@ -338,6 +338,8 @@ def _resources(document: Document, screen: Screen, folded: bool) -> None:
         Column("STATE", [_resource_state(each) for each in shown]),
         Column("NODE", cells("node"), brief=host),
     ]
+    if any(text(each, "health") for each in shown):
+        columns.append(Column("CHECK", cells("health")))
     if shown:
         screen.table(columns)
     _rest(screen, len(resources) - len(shown), len(resources), "started")

@@ -1,6 +1,6 @@
 """The facts that the root helper reports about its node."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Annotated
 
@@ -99,6 +99,7 @@ class NodeFacts:
     spec_rewritten: bool = False  # cloud-init overwrote the muster.toml received from the cluster
     workloads: Many[Reported] = ()  # unmet safety prerequisites in the workloads' configuration
     drbd_ports: Many[Annotated[int, Field(ge=1, le=65_535)]] = ()  # of the spec's DRBD resources
+    health_checks: ByWord[Word] = field(default_factory=dict)  # resource -> kind, from the CIB
     blocked: Many[Reported] = ()  # a required unit that keeps Corosync or Pacemaker from starting
     guard: Many[Reported] = ()  # the state of muster-imds-guard's rules; empty while it is off
     host: Many[Reported] = ()  # checks of time synchronization, the journal and kdump

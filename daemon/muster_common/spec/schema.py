@@ -215,6 +215,19 @@ Score = Annotated[int, Field(ge=-1_000_000, le=1_000_000)] | Literal["INFINITY",
 
 
 @dataclass(frozen=True)
+class Health:
+    """`health` of a `[[resource]]`, as a table. Durations are seconds, or text such as `2min`."""
+
+    __pydantic_config__: ClassVar[ConfigDict] = STRICT
+    check: str
+    interval: str | int | None = None
+    timeout: str | int | None = None
+    failures: Annotated[int, Field(ge=1, le=1_000)] | None = None
+    start_timeout: str | int | None = None
+    kill_after: str | int | None = None
+
+
+@dataclass(frozen=True)
 class Resource:
     """One `[[resource]]`: anything else pcs can create.
 
@@ -236,6 +249,15 @@ class Resource:
     utilization: Utilization = field(default_factory=dict)
     bundle: CibId | None = None
     default_operations: bool = True
+    health: str | Health | bool | None = None  # false: it needs no check
+    native_agent: bool = False  # Pacemaker runs the unit itself, as before edition 3
+
+    @property
+    def health_check(self) -> Health | None:
+        """Return the health check as a table, if it has one."""
+        if isinstance(self.health, str):
+            return Health(self.health)
+        return self.health if isinstance(self.health, Health) else None
 
     @property
     def actions(self) -> tuple[tuple[str, Options], ...]:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from muster_common.health_checks import unit_name
 from muster_common.messages.host import (
     AGENT_AMBIGUOUS,
     AGENT_FENCES,
@@ -15,7 +16,6 @@ from muster_helper.cluster import agent_metadata
 from muster_helper.system import systemd
 from muster_helper.system.node import Host
 
-_SUFFIXES = (".service", ".socket", ".mount", ".timer", ".path")  # Pacemaker keeps these
 _ASK = 15.0  # seconds; Pacemaker's library lists a directory
 
 
@@ -47,8 +47,7 @@ def _has_script(host: Host, name: str) -> bool:
 
 def _unit_missing(host: Host, name: str, absent: Problem) -> Iterator[Problem]:
     """Yield a problem unless systemd can start the unit; it knows generated ones and templates."""
-    unit = name if name.endswith(_SUFFIXES) else f"{name}.service"
-    unit = unit.replace("@.", "@pacemaker.")  # as Pacemaker completes a template's name
+    unit = unit_name(name)
     state = systemd.units(host.run, [unit])[unit]
     if state.load == "not-found":
         yield absent

@@ -1,4 +1,4 @@
-"""Replace the distribution's fence and address agents with muster's in a running cluster, or back.
+"""Replace the agents for fencing, addresses and units with muster's in a running cluster, or back.
 
 pcs cannot change a resource's agent, and deleting a resource also deletes the constraints and
 fencing levels that name it. So each device or group is replaced in one change of the CIB.
@@ -10,7 +10,9 @@ from dataclasses import dataclass, replace
 from xml.etree.ElementTree import Element, SubElement
 
 from muster_common.cib import reader
+from muster_common.cib.resources import agent_of
 from muster_common.cib.states import STATES
+from muster_common.health_checks import SERVICE_AGENT, unit_name
 from muster_common.model.config_diff import Difference, PlannedCommand
 from muster_common.redaction import shown
 from muster_common.spec import editions
@@ -19,6 +21,7 @@ from muster_common.tables import resource_ids
 from muster_common.tables.addresses import base
 from muster_common.tables.fencing.fence_agents import EC2_AGENTS
 from muster_common.tables.resource_ids import fence_device
+from muster_common.tables.resources import services
 
 _ADDRESS_AGENTS = frozenset({"awsaddress", "IPaddr2", *base.AWS_AGENTS})
 _STOP_ORPHANS = "stop-orphan-resources"
@@ -64,7 +67,11 @@ def planned(live: Element, wanted: Element, spec: Spec, changed: Collection[str]
     after = deepcopy(live)
     found = [
         replace(each, keys=each.keys.intersection(changed))
-        for each in (*_device(after, wanted, spec), *_addresses(after, wanted, spec))
+        for each in (
+            *_device(after, wanted, spec),
+            *_addresses(after, wanted, spec),
+            *_units(after, wanted),
+        )
         if each.keys.intersection(changed) and not _referenced(after, each.orphans)
     ]
     bans = [ban for each in found for ban in _remove_bans(after, each)]
@@ -105,6 +112,43 @@ def _addresses(live: Element, wanted: Element, spec: Spec) -> Iterator[_Replacem
         if old and was <= _ADDRESS_AGENTS and ("awsaddress" in was) != ("awsaddress" in wish):
             keys = frozenset({editions.KEY, "address"})
             yield _Replacement(f"address {address.private_ip}", address.group, old, new, keys)
+
+
+def _units(live: Element, wanted: Element) -> Iterator[_Replacement]:
+    """Yield each unit that changes between Pacemaker's systemd class and muster's agent.
+
+    The units of one group change together, so that it restarts once.
+    """
+    path = "configuration/resources"
+    new = {each.get("id"): each for each in wanted.iterfind(f"{path}//primitive")}
+    for outermost in live.iterfind(f"{path}/*"):
+        for old in outermost.iter("primitive"):
+            name = old.get("id", "")
+            wish = new.get(name, old)
+            if old.get("class") != wish.get("class") and _unit(old) == _unit(wish) != "":
+                keys, swapped = services.INPUTS | {editions.KEY}, _with_agent(old, wish)
+                where = outermost.get("id", "")
+                yield _Replacement(f"resource {name}", where, (old,), (swapped,), keys)
+
+
+def _unit(primitive: Element) -> str:
+    agent = agent_of(primitive)
+    if agent == SERVICE_AGENT:
+        return unit_name(reader.pairs(primitive, "instance_attributes").get("unit", ""))
+    return unit_name(primitive.get("type", "")) if services.is_unit(agent) else ""
+
+
+def _with_agent(primitive: Element, wanted: Element) -> Element:
+    """Return a primitive with another agent and its options; its other settings stay."""
+    copied, own = deepcopy(primitive), "op[@name='reload-agent']"
+    copied.attrib.pop("provider", None)
+    copied.attrib |= wanted.attrib
+    others = [each for each in copied if each.tag != "instance_attributes"]
+    copied[:] = [*deepcopy(wanted.findall("instance_attributes")), *others]
+    for operations in copied.iterfind("operations"):
+        kept = [each for each in operations if each not in operations.findall(own)]
+        operations[:] = [*kept, *deepcopy(wanted.findall(f"operations/{own}"))]
+    return copied
 
 
 def _primitives(root: Element, address: Address) -> tuple[Element, ...]:
@@ -187,8 +231,12 @@ def _difference(replacement: _Replacement) -> Difference:
 
 def _described(primitives: tuple[Element, ...], others: tuple[Element, ...]) -> str:
     shared = {option for each in others for option in _options(each)}
-    words = ((each.get("type", ""), *sorted(_options(each) - shared)) for each in primitives)
+    words = ((_label(each), *sorted(_options(each) - shared)) for each in primitives)
     return " + ".join(map(" ".join, words))
+
+
+def _label(primitive: Element) -> str:
+    return agent_of(primitive) if _unit(primitive) else primitive.get("type", "")
 
 
 def _options(primitive: Element) -> set[str]:

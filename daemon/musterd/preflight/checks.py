@@ -229,6 +229,7 @@ _CHECKS: tuple[tuple[str, Callable[[Observations], Iterator[Problem]]], ...] = (
     ("ports", network_checks.ports),
     ("ports", workload_checks.ports),
     ("workloads", workload_checks.prerequisites),
+    ("health", workload_checks.health),
     ("security-groups", network_checks.security_groups),
     ("clock", network_checks.clock),
     ("placement", _placement),

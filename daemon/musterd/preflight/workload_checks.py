@@ -6,11 +6,15 @@ from muster_common import workloads
 from muster_common.messages import workloads as messages
 from muster_common.messages.message import Problem
 from muster_common.messages.peers import PORT_OPEN
+from muster_common.messages.services import HEALTH_CHECKED, HEALTH_UNCHECKED
 from muster_common.model.cloud import Contact
 from muster_common.model.node_facts import NodeFacts
 from muster_common.spec.schema import Spec
+from muster_common.tables.resources import services
 from muster_common.workloads import Port
 from musterd.preflight.observations import Observations
+
+_NAMED = 5  # resources in one message
 
 
 def needed(spec: Spec | None, facts: NodeFacts | None) -> tuple[Port, ...]:
@@ -60,3 +64,14 @@ def prerequisites(seen: Observations) -> Iterator[Problem]:
     ]
     if names and seen.facts is not None and not found:
         yield messages.PREREQUISITES_MET(resources=", ".join(names))
+
+
+def health(seen: Observations) -> Iterator[Problem]:
+    """Yield the services without a health check, and those with one."""
+    if seen.spec is None:
+        return
+    unchecked = [each.id for _, each in services.unchecked(seen.spec)]
+    checked = [each.id for each in seen.spec.resource if each.health_check is not None]
+    for message, names in ((HEALTH_UNCHECKED, unchecked), (HEALTH_CHECKED, checked)):
+        if names:
+            yield message(resources=", ".join(names[:_NAMED] + ["..."] * (len(names) > _NAMED)))

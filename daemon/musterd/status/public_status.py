@@ -95,12 +95,14 @@ def _cluster(state: NodeState) -> ClusterStatus:
 
 
 def _resources(state: NodeState) -> tuple[ResourceStatus, ...]:
+    checks = state.facts.health_checks if state.facts is not None else {}
     return tuple(
         ResourceStatus(
             *(one.id, one.agent, one.group, one.state, one.node),
             role=one.role,
             managed=not one.unmanaged,
             disabled=bool(one.disabled),
+            health=checks.get(one.id, ""),
         )
         for one in (state.cluster.resources if state.cluster is not None else ())
     )

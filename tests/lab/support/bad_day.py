@@ -30,8 +30,8 @@ INTERRUPTION = 1.5  # seconds without an answer; a busy machine delays single vi
 PACES = {"quick": (2.0, 1.0), "own": (20.0, 10.0)}  # seconds in which EC2 stops, starts
 
 
-def spec(*, size: int = 3, distribution: bool = False, more: str = "") -> str:
-    """Return a spec without tuning; `distribution` names the distribution's agents."""
+def spec(*, size: int = 3, distribution: bool = False, more: str = "", health: str = "") -> str:
+    """Return a spec without tuning; `distribution` names those agents, `health` is TOML."""
     agent, fencing = 'agent = "distribution"', '[fencing]\nagent = "fence_aws"'
     return f"""[cluster]
 name = "{cluster.CLUSTER}"
@@ -45,6 +45,7 @@ private_ip = "{ADDRESS}"
 id = "{SERVICE}"
 agent = "systemd:{SERVICE}"
 group = "{GROUP}"
+{health and f"health = {health}"}
 
 {fencing if distribution else ""}
 {more}

@@ -7,6 +7,7 @@ from muster_common.cib.pcs import interval
 from muster_common.model.config_diff import Part, Place
 from muster_common.spec.editions import EXPIRING
 from muster_common.spec.schema import Resource, Scalar, Spec
+from muster_common.tables.resources.services import is_unit
 
 FAILURE_TIMEOUT = "failure-timeout"
 EXPIRY = 150  # seconds, unless an action may take longer
@@ -21,11 +22,6 @@ INPUTS = frozenset(
     }
 )
 _UNTIL_CLEANUP = frozenset({"block", "standby", "stop"})  # values of on-fail that expiry would undo
-
-
-def is_unit(agent: str) -> bool:
-    """Return True for the agent of a systemd unit."""
-    return agent.startswith(("systemd:", "service:"))
 
 
 def is_derived(place: Place, spec: Spec) -> bool:

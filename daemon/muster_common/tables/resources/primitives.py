@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
+from functools import partial
 from xml.etree.ElementTree import Element
 
 from muster_common.cib import reader, resources
@@ -20,7 +21,7 @@ from muster_common.tables.addresses.base import address_owners
 from muster_common.tables.checks import OPTION_NAME, at, ids_of, validate_each, validate_options
 from muster_common.tables.facts import Facts
 from muster_common.tables.live import Source
-from muster_common.tables.resources import agent_checks, failure_handling
+from muster_common.tables.resources import agent_checks, failure_handling, services, services_export
 from muster_common.tables.resources.base import (
     DISK,
     PrimitiveTable,
@@ -31,7 +32,7 @@ from muster_common.tables.resources.base import (
     validate_clone,
     without_monitor,
 )
-from muster_common.tables.resources.failure_handling import UNIT_MONITOR, is_unit
+from muster_common.tables.resources.failure_handling import UNIT_MONITOR
 from muster_common.tables.resources.operations import exported_operations
 from muster_common.tables.sides import Configuration, Sides
 from muster_common.tables.table import Table
@@ -44,14 +45,17 @@ class Resources(PrimitiveTable):
     kinds = ("resource",)
 
     def ids(self, spec: Spec) -> Iterator[tuple[str, str]]:
-        return ids_of("resource", spec.resource)
+        yield from ids_of("resource", spec.resource)
+        yield from services.check_ids(spec)
 
     def validate(self, spec: Spec, facts: Facts) -> Iterator[Problem]:
         yield from validate_each("resource", spec.resource, _validate)
+        yield from validate_each("resource", spec.resource, partial(services.validate, spec=spec))
         yield from agent_checks.validate(spec, facts.agents)
 
     def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
-        for each in failure_handling.with_defaults(spec):
+        primitives = tuple(one for each in spec.resource for one in services.expanded(each, spec))
+        for each in failure_handling.with_defaults(replace(spec, resource=primitives)):
             yield _creating(each, facts.disks)
             yield from without_monitor("resource", each)
 
@@ -96,7 +100,8 @@ class Resources(PrimitiveTable):
         return {"resource": [*_without_duplicates(source, found)]}
 
     def refine(self, spec: Spec) -> Spec:
-        return replace(spec, resource=failure_handling.without_defaults(spec))
+        spec = replace(spec, resource=failure_handling.without_defaults(spec))
+        return replace(spec, resource=services_export.collapsed(spec))
 
 
 class Utilization(Table):
@@ -183,7 +188,7 @@ def _exported(source: Source, primitive: Element, parent: Element | None) -> Rea
         options[name] = reading.required(options[name])
     reading.mark(primitive, "class", "provider", "type")
     defaults = dict(live.recommended(agent))
-    if source.spec.edition > 1 and is_unit(agent):
+    if source.spec.edition > 1 and services.is_unit(agent):
         defaults["monitor"] = (dict(UNIT_MONITOR),)
     table = {
         "id": primitive.get("id", ""),

@@ -1,0 +1,1 @@
+"""The resource agents `ocf:muster:service` and `ocf:muster:health` (ADR 50)."""

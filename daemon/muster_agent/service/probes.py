@@ -1,0 +1,161 @@
+"""Runs one health check. http.client is not used: its import costs more than a whole monitor."""
+
+import socket
+import time
+
+from muster_common.health_checks import COMMAND, TCP, Target
+
+_MOST_BYTES = 1 << 20  # of a response; the rest is not read
+_SHOWN = 200  # characters of a command's output
+
+
+class CheckError(Exception):
+    """A check has failed; `timed_out` if the service did not answer at all."""
+
+    def __init__(self, why: str, *, timed_out: bool = False) -> None:
+        super().__init__(why)
+        self.timed_out = timed_out
+
+
+def run(target: Target, timeout: float) -> None:
+    """Run a check once, within `timeout` seconds. Raises CheckError."""
+    deadline = time.monotonic() + timeout
+    try:
+        if target.kind == COMMAND:
+            _run_command(target.text, timeout)
+            return
+        with _connect(target, deadline) as connection:
+            (_check_tcp if target.kind == TCP else _check_http)(connection, target, deadline)
+    except TimeoutError:
+        raise CheckError(f"no answer within {timeout:g} s", timed_out=True) from None
+    except OSError as error:
+        raise CheckError(error.strerror or str(error)) from None
+
+
+def _remaining(deadline: float) -> float:
+    left = deadline - time.monotonic()
+    if left <= 0:
+        raise TimeoutError
+    return left
+
+
+def _connect(target: Target, deadline: float) -> socket.socket:
+    host = target.host
+    # As bytes, the name does not load the IDNA codec.
+    address = (host.encode(), target.port)
+    if host == "localhost" or ":" in host or host.replace(".", "").isdecimal():
+        return socket.create_connection(address, _remaining(deadline))  # type: ignore[arg-type]
+    from muster_agent.deadline import within
+
+    try:
+        within(_remaining(deadline) / 2, lambda: socket.getaddrinfo(*address))
+    except TimeoutError:  # the resolver hangs, not the service
+        raise CheckError(f"cannot resolve {host} in time") from None
+    left = _remaining(deadline)
+    return within(left, lambda: socket.create_connection((host, target.port), left))
+
+
+def _check_tcp(connection: socket.socket, _target: Target, deadline: float) -> None:
+    """Require a reaction of the process: the kernel accepts connections for a frozen one too."""
+    ports = connection.getpeername()[1], connection.getsockname()[1]
+    try:
+        connection.shutdown(socket.SHUT_WR)
+        connection.settimeout(_remaining(deadline))
+        connection.recv(4096)  # a greeting, or the end of the stream
+    except TimeoutError:
+        from muster_agent.service import sockets
+
+        if sockets.is_unaccepted(*ports):
+            raise
+    except OSError:
+        return  # the service has reset the connection
+
+
+def _check_http(connection: socket.socket, target: Target, deadline: float) -> None:
+    if target.kind == "https":
+        import ssl
+
+        # The check sends no secret, and a service's certificate seldom names localhost.
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        connection.settimeout(_remaining(deadline))
+        connection = context.wrap_socket(connection, server_hostname=target.host)
+    with connection:
+        connection.sendall(
+            f"GET {target.path} HTTP/1.1\r\nHost: {target.authority}\r\nAccept: */*\r\n"
+            "User-Agent: muster-health\r\nConnection: close\r\n\r\n".encode()
+        )
+        status = _read_status(connection, deadline)
+        _drain(connection, min(deadline, time.monotonic() + 0.2))
+    if status >= 400:
+        raise CheckError(f"HTTP status {status}")
+
+
+def _read_status(connection: socket.socket, deadline: float) -> int:
+    """Return the status code of the final response."""
+    received = b""
+    while len(received) < _MOST_BYTES:
+        line, complete, _ = received.partition(b"\n")
+        if complete:
+            version, status, *_ = (*line.split(), b"", b"")
+            if not (version.startswith(b"HTTP/") and len(status) == 3 and status.isdigit()):
+                break
+            if int(status) >= 200:
+                return int(status)
+            _, ended, rest = received.partition(b"\r\n\r\n")
+            if ended:  # an interim response, such as Early Hints
+                received = rest
+                continue
+        connection.settimeout(_remaining(deadline))
+        if not (more := connection.recv(65536)):
+            raise CheckError("the connection was closed without an HTTP response")
+        received += more
+    raise CheckError("the response is not HTTP")
+
+
+def _drain(connection: socket.socket, deadline: float) -> None:
+    """Read the body, so that the server logs no reset connection."""
+    try:
+        for _ in range(_MOST_BYTES // 16384):
+            connection.settimeout(_remaining(deadline))
+            if not connection.recv(65536):
+                return
+    except OSError:
+        return
+
+
+def _run_command(command: str, timeout: float) -> None:
+    import os
+    import signal
+
+    # A file, because a pipe would stay open in a process that the command leaves behind.
+    with open(os.memfd_create("health"), "rb") as output:
+        files = [
+            (os.POSIX_SPAWN_OPEN, 0, os.devnull, os.O_RDONLY, 0),
+            (os.POSIX_SPAWN_DUP2, output.fileno(), 1),
+            (os.POSIX_SPAWN_DUP2, output.fileno(), 2),
+        ]
+        mask = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGCHLD})
+        try:
+            child = os.posix_spawn(
+                "/bin/sh",
+                ("sh", "-c", command),
+                os.environ,
+                file_actions=files,
+                setpgroup=0,
+                setsigmask=(),
+                setsigdef=(signal.SIGPIPE,),
+            )
+            deadline = time.monotonic() + timeout
+            while not (ended := os.waitpid(child, os.WNOHANG))[0]:
+                if (left := deadline - time.monotonic()) <= 0:
+                    os.killpg(child, signal.SIGKILL)  # not awaited: it may hang in the kernel
+                    raise TimeoutError
+                signal.sigtimedwait({signal.SIGCHLD}, left)
+        finally:
+            signal.pthread_sigmask(signal.SIG_SETMASK, mask)
+        if code := os.waitstatus_to_exitcode(ended[1]):
+            output.seek(max(0, output.seek(0, os.SEEK_END) - 4096))
+            lines = output.read(4096).decode(errors="replace").strip().splitlines()
+            last = "".join(filter(str.isprintable, lines[-1]))[:_SHOWN] if lines else ""
+            raise CheckError(f"exit status {code}: {last}" if last else f"exit status {code}")

@@ -1,0 +1,76 @@
+"""Messages about health checks, and those of the agents that run services and checks."""
+
+from muster_common.messages.message import Message, Severity
+
+# --- the spec ---
+
+HEALTH_INVALID = Message(
+    "health-invalid",
+    "[[resource]] {resource} has an invalid {name}",
+    "{why}",
+    'correct it; for example: health = "http://localhost/"',
+)
+HEALTH_UNSUPPORTED = Message(
+    "health-unsupported",
+    "[[resource]] {resource} cannot have a health check",
+    "in a bundle no check runs, and in a clone only that of a systemd unit without native_agent",
+    "remove `health`, and use the agent's own monitor",
+)
+HEALTH_NEEDS_EDITION = Message(
+    "health-needs-edition",
+    "the health check of [[resource]] {resource} needs edition 3",
+    "in edition {edition} a check that fails on every node would not be retried safely",
+    "upgrade muster on all nodes, and set `edition = 3` in [cluster]",
+)
+HEALTH_UNCHECKED = Message(
+    "health-unchecked",
+    "no health check for {resources}",
+    "the monitor sees only that a process exists, so a frozen service is never recovered",
+    'add `health = "http://localhost/"`, `"tcp://localhost:PORT"` or a command to its'
+    " [[resource]] (edition 3), or `health = false` if it needs none",
+    Severity.WARNING,
+)
+HEALTH_CHECKED = Message("health-checked", "health checks for {resources}", severity=Severity.OK)
+
+# --- the agents ---
+
+OPTION_INVALID = Message(
+    "service-option-invalid",
+    "resource {resource} has an invalid {option}",
+    "{why}",
+    "run `sudo pcs resource update {resource} {option}=VALUE`",
+)
+HEALTH_FAILED = Message(
+    "health-check-failed",
+    "{count} health checks of {resource} failed in a row",
+    "{why}",
+    "read the service's log; Pacemaker restarts the service, and moves it if that does not help",
+)
+HEALTH_NEVER_PASSED = Message(
+    "health-check-never-passed",
+    "{resource} did not pass its health check within {seconds} s of its start",
+    "{why}",
+    "read the service's log, and test what it depends on. If it needs longer, raise `start_timeout`"
+    " in its `health`",
+)
+UNIT_NOT_LOADED = Message(
+    "unit-not-loaded",
+    "systemd cannot load {unit}",
+    "it is {state}",
+    "install, unmask or correct the unit; `systemctl status {unit}` shows the reason",
+)
+UNIT_NOT_RUNNING = Message(
+    "unit-not-running", "{unit} is not running", "it is {state}", "read `journalctl -u {unit}`"
+)
+UNIT_NOT_STOPPED = Message(
+    "unit-not-stopped",
+    "{unit} did not stop, even after SIGKILL",
+    "it is {state}",
+    "nothing to do: Pacemaker fences the node",
+)
+SYSTEMD_UNRESPONSIVE = Message(
+    "systemd-unresponsive",
+    "systemd did not report the state of {unit}",
+    "{why}",
+    "read `journalctl _PID=1` on this node",
+)
