@@ -6,15 +6,17 @@ from pathlib import Path
 import pytest
 
 from generated_specs import commands, problems
+from muster_common.spec.editions import NEWEST
 from muster_common.spec.loader import load
 from muster_common.spec.schema import Spec, Tags
+from muster_common.tables.resources import services
 
 EXAMPLES = sorted((Path(__file__).parents[2] / "packaging" / "examples").glob("*.toml"))
 SUBNET, VPC = IPv4Network("10.0.0.0/24"), IPv4Network("10.0.0.0/16")
 
 
 def loaded(file: Path) -> Spec:
-    return load(Tags(), file.with_name("none.toml"), file).spec
+    return load(Tags(), file.with_name("none.toml"), file).in_edition(NEWEST).spec
 
 
 @pytest.mark.parametrize("file", EXAMPLES, ids=lambda file: file.stem)
@@ -23,7 +25,8 @@ def test_an_example_can_be_founded(file: Path) -> None:
     assert problems(spec, SUBNET, (VPC,)) == ()
     made = [command.argv for command in commands(spec)]
     for resource in spec.resource:
-        assert ("resource", "create", resource.id, resource.agent) in {argv[:4] for argv in made}
+        assert ("resource", "create", resource.id) in {argv[:3] for argv in made}
+    assert list(services.unchecked(spec)) == []
 
 
 def test_the_address_of_a_database_follows_the_promoted_instance() -> None:

@@ -94,7 +94,7 @@ test("a resource shows its role, and who keeps it from Pacemaker", () => {
 
 test("resources stay in the order of their groups", () => {
   const rest = { agent: "", state: "", node: "", role: "", managed: true, disabled: false };
-  const resource = (id: string, group: string) => ({ id, group, ...rest });
+  const resource = (id: string, group: string) => ({ id, group, health: "", ...rest });
   const found = grouped([resource("a", ""), resource("b", "g"), resource("c", "g")]);
   assert.deepEqual(
     found.map(([group, all]) => [group, all.map((each) => each.id)]),

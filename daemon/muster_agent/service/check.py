@@ -55,7 +55,7 @@ class Results:
         """Forget the results."""
         try:
             os.unlink(self._path)
-        except FileNotFoundError:
+        except OSError:
             return
 
 

@@ -32,7 +32,7 @@ def test_independent_refusals_are_all_reported_with_their_keys(node, problems):
     def pcs(words):
         if words[2] == "constraint":
             return Ran(1, "", "Error: Resource 'a' does not exist")
-        return Ran(int("systemd:a" in words or "systemd:c" in words), "", "Error: invalid")
+        return Ran(int("unit=a" in words or "unit=c" in words), "", "Error: invalid")
 
     node.answers["pcs"] = pcs
     assert [(each.params["key"], each.why) for each in problems()] == [
