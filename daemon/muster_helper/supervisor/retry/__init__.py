@@ -1,0 +1,1 @@
+"""Retries of failed resources that disturb nothing (ADR 51)."""

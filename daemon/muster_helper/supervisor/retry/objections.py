@@ -1,0 +1,63 @@
+"""Decides from the scheduler's predictions whether failures may be cleared."""
+
+from collections.abc import Callable, Sequence
+from xml.etree.ElementTree import Element
+
+from muster_common.model.retries import Outlook
+from muster_common.transition import Action
+from muster_helper.supervisor.retry import cleanup
+from muster_helper.supervisor.retry.configuration import Configuration
+from muster_helper.supervisor.retry.failures import Facts, Failure
+
+Predict = Callable[[Element], Sequence[Action] | None]
+
+_HARMLESS = {"start", "promote"}
+
+
+def find(
+    batch: Sequence[Failure], facts: Facts, cib: Element, predict: Predict
+) -> dict[Failure, Outlook]:
+    """Return the failures of a batch that must stay, each with the reason; none if all may go.
+
+    Nothing that runs may be disturbed, whether the new attempt succeeds or fails. A resource that
+    is down keeps its failure unless clearing it starts the resource: otherwise it would forget
+    where it cannot run, and lead its group there later.
+    """
+    configuration = Configuration(cib)
+    actions = predict(cleanup.cleared(cib, batch))
+    if actions is None:
+        return dict.fromkeys(batch, Outlook.NO_PREDICTION)
+    started = {configuration.container(a.resource) for a in actions if a.action in _HARMLESS}
+    idle = (
+        each
+        for each in batch
+        if each.outlook is Outlook.RETRY and each.resource.partition(":")[0] not in started
+    )
+    found = dict.fromkeys(idle, Outlook.NO_START) | _blame(actions, batch, facts, configuration)
+    if found or (failing := cleanup.failed_again(cib, batch)) is None:
+        return found
+    actions = predict(failing)
+    if actions is None:
+        return dict.fromkeys(batch, Outlook.NO_PREDICTION)
+    return _blame(actions, batch, facts, configuration)
+
+
+def _blame(
+    actions: Sequence[Action], batch: Sequence[Failure], facts: Facts, configuration: Configuration
+) -> dict[Failure, Outlook]:
+    """Return the failures that cause a disturbance; all, if one cannot be attributed."""
+    running = {(name.partition(":")[0], n) for name, nodes in facts.running.items() for n in nodes}
+    active = {name for name, _ in running}
+    retried = {(name, e.node) for e in batch if e.outlook is Outlook.RETRY for name in e.parts}
+
+    def disturbs(action: Action) -> bool:
+        if action.action in _HARMLESS:
+            return False
+        # For a resource that seems active on two nodes, the action names only one of them.
+        is_retried_instance = (action.resource, action.node) in retried - running
+        return action.action == "fence" or (action.resource in active and not is_retried_instance)
+
+    disturbed = {configuration.component(each.resource) for each in filter(disturbs, actions)}
+    attributed = disturbed <= {each.component for each in batch}
+    blamed = (each for each in batch if each.component in disturbed or not attributed)
+    return dict.fromkeys(blamed, Outlook.DISTURBS)
