@@ -8,6 +8,7 @@ from functools import cached_property
 from muster_common.messages.message import Problem, Problems
 from muster_common.model.cloud import Instance
 from muster_common.model.reboot_mark import RebootMark
+from muster_common.model.retries import Retry
 from muster_common.spec.bounds import Many, Word
 
 
@@ -233,6 +234,7 @@ class ClusterState:
     blocked: frozenset[str] = frozenset()  # resources that Pacemaker neither stops nor recovers
     starts: Mapping[str, Start] = field(default_factory=dict)  # by resource, where it runs
     fail_counts: tuple[FailCount, ...] = ()
+    retries: Mapping[str, Retry] = field(default_factory=dict)  # by entry of `failures`
 
     @property
     def standby(self) -> frozenset[str]:

@@ -49,6 +49,15 @@ class RetryMark:
     releases: int = 0
 
 
+@dataclass(frozen=True)
+class Retry:
+    """The outlook of a failed action."""
+
+    resource: str
+    node: str
+    outlook: Outlook
+
+
 def read(status: Element) -> dict[Key, RetryMark]:
     """Return the marks in crm_mon's XML, without those that cannot be read."""
     return {

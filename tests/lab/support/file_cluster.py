@@ -151,7 +151,7 @@ class FileCluster:
             for history in node.iterfind("resource_history[@fail-count]")
         }
 
-    def __call__(self, argv, *, timeout=0.0, stdin=b"", environment=None) -> Ran:
+    def __call__(self, argv, *, stdin=b"", environment=None, **_timeout) -> Ran:
         """Run a command of the code under test."""
         self.commands.append(argv)
         if argv[0] == "crmadmin":

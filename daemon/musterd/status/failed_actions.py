@@ -1,0 +1,39 @@
+"""The failed actions of resources, each with what the supervisor will do about it."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from muster_common.messages import phases
+from muster_common.messages.cluster import retries as messages
+from muster_common.messages.message import Problem
+from muster_common.model.cluster import ClusterState
+from muster_common.model.retries import Outlook
+
+_ADVICE = {
+    Outlook.RETRY: messages.RETRY_PLANNED,
+    Outlook.CLEAR: messages.RETRY_NOT_NEEDED,
+    Outlook.FAILED_STOP: messages.RETRY_AFTER_FAILED_STOP,
+    Outlook.ON_FAIL: messages.RETRY_FORBIDDEN_BY_ON_FAIL,
+    Outlook.OWN_TIMEOUT: messages.RETRY_LEFT_TO_TIMEOUT,
+    Outlook.UNMANAGED: messages.RETRY_OF_UNMANAGED,
+    Outlook.DISTURBS: messages.RETRY_WOULD_DISTURB,
+    Outlook.NO_START: messages.RETRY_WOULD_NOT_START,
+    Outlook.NO_PREDICTION: messages.RETRY_NOT_PREDICTED,
+}
+
+
+def findings(cluster: ClusterState) -> Iterator[Problem]:
+    """Yield a problem for each failed action; its parameter `retry` is the code of the advice."""
+    maintenance = cluster.maintained or any(node.maintenance for node in cluster.nodes)
+    suspended = maintenance or not cluster.quorate or cluster.unclean or cluster.being_fenced
+    for failure in cluster.failures:
+        problem = phases.RESOURCE_FAILED(failure=failure)
+        retry = cluster.retries.get(failure)
+        if retry is None or retry.outlook not in _ADVICE:
+            yield problem  # an earlier edition, or the DC's supervisor has not seen it yet
+            continue
+        waits = suspended and retry.outlook in {Outlook.RETRY, Outlook.CLEAR}
+        message = messages.RETRY_SUSPENDED if waits else _ADVICE[retry.outlook]
+        advice = message(resource=retry.resource, node=retry.node)
+        params = {**problem.params, "retry": advice.code}
+        yield replace(problem, fix=f"{advice.what}; {advice.fix}", params=params)
