@@ -15,6 +15,7 @@ class Fault(StrEnum):
     FENCED = "fenced"  # while it kept running; also if that cannot be ruled out
     VIEW_STALE = "view-stale"  # muster-watch no longer follows the cluster
     FAILURE_EXPIRED = "failure-expired"  # before Pacemaker had acted on it
+    RESOURCE_FAILED = "resource-failed"
 
     @property
     def stack(self) -> str:
@@ -31,6 +32,8 @@ class Remedy(StrEnum):
     START = "start"
     REBOOT = "reboot"
     REFRESH = "refresh"  # Pacemaker probes a resource again
+    RETRY = "retry"  # a failure is cleared, so that its resource starts again
+    CLEAR = "clear"  # the failure of a resource that has recovered
 
 
 class Hold(StrEnum):

@@ -29,6 +29,7 @@ from muster_common.model.supervision import (
 from muster_helper.rejoin_delay import given_up_after
 from muster_helper.supervisor import expiry, liveness, own_fence, readers, rules, successor
 from muster_helper.supervisor.announcer import Announcer
+from muster_helper.supervisor.retry.retrier import Retrier
 from muster_helper.supervisor.rules import Decision, Observation, Options, Placement, Ring, Signal
 from muster_helper.supervisor.store import Store
 from muster_helper.supervisor.takeover import Takeover
@@ -61,6 +62,7 @@ class Supervisor:
         """`announcer` carries this node's state, `second` what concerns successors."""
         self._paths, self._run, self._announcer, self._second = paths, run, announcer, second
         self._store, self._takeover = Store(paths), Takeover(run)
+        self._retrier = Retrier(run)
         self._memory, self._repairs = self._store.load()
         self.interval = EVERY
         self._names: dict[int, str] = {}
@@ -110,6 +112,9 @@ class Supervisor:
                 self._repair(report, Repair(time.time(), Fault.VIEW_STALE, Remedy.KILL, WATCH[1]))
             if status is not None and status.find("nodes") is not None:
                 self._refresh_expired(report, seen, status)
+                in_charge = self._is_dc(seen) and rules.may_refresh(seen)
+                for repair in self._retrier.turn(status, in_charge=in_charge):
+                    self._record(report, repair)
         self._store.save(self._memory, self._repairs)
 
     def _announce_successors(self, decision: Decision, seen: Observation, hung: set[int]) -> None:
@@ -165,14 +170,16 @@ class Supervisor:
         """Have the DC probe a resource again whose failure has expired without a recovery."""
         before = self._unhandled
         self._unhandled, lost = expiry.follow(before, status)
-        dc = self._placement.dc if self._placement is not None else None
-        is_dc = seen.ring is not None and seen.ring.own_id == dc
-        for node, resource in lost if is_dc else ():
+        for node, resource in lost if self._is_dc(seen) else ():
             if not rules.may_refresh(seen) or resource in readers.unmanaged(status):
                 self._unhandled = {**self._unhandled, (node, resource): before[node, resource]}
                 continue
             repair = Repair(time.time(), Fault.FAILURE_EXPIRED, Remedy.REFRESH, (resource, node))
             self._repair(report, repair)
+
+    def _is_dc(self, seen: Observation) -> bool:
+        dc = self._placement.dc if self._placement is not None else None
+        return seen.ring is not None and seen.ring.own_id == dc
 
     def _observe(self) -> Observation:
         began = time.monotonic()
@@ -283,7 +290,7 @@ class Supervisor:
         except OSError:
             return b""
 
-    def _repair(self, report: Supervision, repair: Repair) -> None:
+    def _record(self, report: Supervision, repair: Repair) -> None:
         print(f"{repair.fault} ({', '.join(repair.parts)}): {repair.remedy}", flush=True)
         self._repairs = (*self._repairs, repair)[-KEPT:]
         if repair.remedy is Remedy.REBOOT:
@@ -291,6 +298,9 @@ class Supervisor:
                 self._paths.below(own_fence.MARK_FILE).touch()
         self._store.save(self._memory, self._repairs)  # a remedy may restart this unit too
         self._report(replace(report, repairs=self._repairs))
+
+    def _repair(self, report: Supervision, repair: Repair) -> None:
+        self._record(report, repair)
         if repair.remedy is Remedy.REBOOT:
             self._output("journalctl", "--sync")
             self._output(*own_fence.REBOOT)

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from muster_common.cib import crm_mon
-from muster_common.messages.cluster import health
+from muster_common.messages.cluster import health, retries
 from muster_common.messages.cluster import running as messages
 from muster_common.messages.message import Problem
 from muster_common.model.cluster import ClusterState, PastFence
@@ -54,6 +54,8 @@ _REMEDIES = {
     Remedy.START: health.STACK_STARTED,
     Remedy.REBOOT: health.NODE_REBOOTED,
     Remedy.REFRESH: health.RESOURCE_REFRESHED,
+    Remedy.RETRY: retries.RESOURCE_RETRIED,
+    Remedy.CLEAR: retries.FAILURE_CLEARED,
 }
 
 

@@ -33,7 +33,7 @@ from musterd.lifecycle import bootstrap
 from musterd.preflight.observations import TCP_PORTS
 from musterd.state import cluster_peers, fences, fencing_proofs, queries, repairs, restart_pause
 from musterd.state.node_state import Moving, NodeState, Topic
-from musterd.status import service, stack, wholeness
+from musterd.status import failed_actions, service, stack, wholeness
 from musterd.status.addresses import addresses, is_unconfirmed, names
 
 # Troubles of these actions are the phase's reason, not findings beside it.
@@ -162,8 +162,8 @@ def _of_cluster(state: NodeState, wall: float) -> Iterator[Problem]:
         yield from state.disks.faults
         yield from state.notices
         yield from _of_spec(state)
-    for failure in state.cluster.failures if state.cluster is not None else ():
-        yield phases.RESOURCE_FAILED(failure=failure)
+    if state.cluster is not None:
+        yield from failed_actions.findings(state.cluster)
 
 
 def _of_spec(state: NodeState) -> Iterator[Problem]:
