@@ -51,7 +51,8 @@ def _images(aws: Aws, name: str) -> None:
             raise ClientError(
                 f"{image_id} is named {name}, but muster did not create it",
                 why="it does not have the tag muster:image",
-                fix=f"aws ec2 deregister-image --image-id {image_id}, if it is no longer needed",
+                fix=f"check --name; if that image is no longer needed: aws ec2 deregister-image"
+                f" --image-id {image_id}, which cannot be undone",
             )
         _refuse_used(aws, name, image_id)
         aws.change(f"deregister {image_id}", "ec2", "deregister_image", ImageId=image_id)

@@ -90,7 +90,7 @@ def _registered(aws: Aws, job: Job) -> str:
             f"another image has the name {job.name}: {image['ImageId']}",
             why="it was created from another disk, and a name can be used only once in a region",
             fix=f"muster image import ... --name {job.name}-2; or remove the old image:"
-            f" muster image cleanup --name {job.name} --image",
+            f" muster image cleanup --name {job.name} --image, which cannot be undone",
         )
     return ""
 

@@ -30,7 +30,8 @@ COROSYNC_CONF_UNREADABLE = Message(
     "corosync-conf-unreadable",
     "corosync.conf on this node is invalid",
     "{why}",
-    "if it is no longer needed, run `rm /etc/corosync/corosync.conf`, then `muster join`",
+    "correct it; if it is no longer needed, run `mv /etc/corosync/corosync.conf /root`, then"
+    " `muster join`",
 )
 
 # --- actions that have succeeded --------------------------------------------------------------
@@ -116,8 +117,8 @@ AWAITED_STOPPED = Message(
     "phase-awaited-stopped",
     "no member is running, and this node is waiting for stopped instances: {instances}",
     "a stopped instance may have the cluster's data, so it is not replaced",
-    "run `aws ec2 start-instances --instance-ids {instances}`, or terminate them if they are not"
-    " needed",
+    "run `aws ec2 start-instances --instance-ids {instances}`; only if their data is not needed,"
+    " terminate them, which deletes their root volumes",
     Severity.WARNING,
 )
 DECIDED_ELSEWHERE = Message(
@@ -174,7 +175,8 @@ FOUNDING_FINAL = Message(
     "the founders have decided on cluster {uuid}",
     "its members, their names and the spec cannot change until it is formed",
     "if that is not possible, abandon this founding: `aws ec2 terminate-instances --instance-ids"
-    " {instances}`. The next instances with the tag form a new cluster",
+    " {instances}`, which deletes their root volumes. The next instances with the tag form a new"
+    " cluster",
 )
 
 # --- steps: why muster-helper performs them ---------------------------------------------------
@@ -366,7 +368,10 @@ MAINTENANCE_MODE = Message(
 RESOURCE_FAILED = Message(
     "resource-failed",
     "{failure}",
-    fix="find the cause, then run `pcs resource cleanup`",
+    fix=(
+        "find the cause, then run `pcs resource cleanup`. After a failed stop, first make sure"
+        " that the resource is stopped, or it may run twice"
+    ),
     severity=Severity.WARNING,
 )
 
@@ -381,8 +386,8 @@ IPV4_MISSING = Message(
     "node-ipv4-missing",
     "{instance} has no IPv4 address: its subnet {subnet} is IPv6-only",
     "muster and the AWS agents require IPv4",
-    "launch the nodes in a subnet with IPv4 addresses, then run `aws ec2 terminate-instances"
-    " --instance-ids {instance}`: an instance cannot move to another subnet",
+    "an instance cannot move to another subnet: launch the nodes in one with IPv4 addresses, then"
+    " run `aws ec2 terminate-instances --instance-ids {instance}`, which deletes its root volume",
 )
 HOST_NAME_MISSING = Message(
     "node-host-name-missing",
@@ -409,9 +414,9 @@ RECORD_BROKEN = Message(
     "node-record-broken",
     "{path} is corrupt",
     "{why}",
-    "replace this instance: it may have voted, and must not vote twice. If no other node has"
-    " ever contacted this one, or `muster status` there reports that the cluster is formed, run"
-    " `rm {path}` and `systemctl restart musterd` instead",
+    "if no other node has ever contacted this one, or `muster status` there reports that the"
+    " cluster is formed, run `mv {path} {path}.broken` and `systemctl restart musterd`. Otherwise"
+    " replace this instance: it may have voted, and must not vote twice",
 )
 RECORD_NOT_WRITTEN = Message(
     "node-record-not-written",
@@ -495,8 +500,9 @@ FOREIGN_CLUSTER = Message(
     "node-foreign-cluster",
     "corosync.conf on this node belongs to another cluster",
     "{why}",
-    "if that cluster is no longer needed, run `pcs cluster destroy` on this node, then `muster"
-    " join`",
+    "to let muster manage that cluster, run `sudo muster adopt --dry-run`; if it is no longer"
+    " needed, run `pcs cluster destroy` on this node, which stops the cluster here and deletes its"
+    " configuration, then `muster join`",
 )
 NO_OTHER_CLUSTER = Message(
     "node-no-other-cluster", "no other cluster is configured on this node", severity=Severity.OK

@@ -143,7 +143,8 @@ def _refuse_member(cluster: Membership | None, eraser: Eraser, abandon: str | No
         why="sealing would remove its keys and configuration"
         + (", and the cluster is running here" if runs else ""),
         fix=(
-            f"to leave {name} permanently: sudo muster seal --abandon {name}, then on another"
+            f"seal an instance that is in no cluster. To leave {name} permanently, which deletes"
+            f" this node's cluster files: sudo muster seal --abandon {name}, then on another"
             f" member: sudo pcs cluster node remove {os.uname().nodename}"
         ),
     )

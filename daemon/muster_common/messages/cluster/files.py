@@ -5,7 +5,7 @@ from muster_common.messages.message import Message
 _OTHER_CLUSTER = (
     "to let muster manage that cluster, run `sudo muster adopt --dry-run`; to keep muster from"
     " touching it, remove the instance's tag; to destroy it, run `pcs cluster destroy` on this"
-    " node, then `muster join`"
+    " node, which stops the cluster here and deletes its configuration, then `muster join`"
 )
 
 NODE_NOT_LISTED = Message(
@@ -104,7 +104,8 @@ STUB_CONFIGURED = Message(
     "cluster-stub-configured",
     "the distribution's one-node cluster (named debian) has a configuration",
     "its CIB, or a backup of it, has resources, constraints or other nodes",
-    "to destroy it, run `pcs cluster destroy` on this node, then `muster join`",
+    "save it with `pcs config backup FILE`; then run `pcs cluster destroy` on this node, which"
+    " stops the cluster here and deletes its configuration, and `muster join`",
 )
 AUTHKEY_BROKEN = Message(
     "cluster-authkey-broken",

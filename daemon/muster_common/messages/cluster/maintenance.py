@@ -25,7 +25,7 @@ WORK_RESOURCE_BLOCKED = Message(
     "work-resource-blocked",
     "cannot {what} while {resource} is blocked",
     "it may still be running on {node}, and Pacemaker does not stop it",
-    "make sure that it is stopped, then run `pcs resource cleanup {resource}`",
+    "make sure that it is stopped, or it may run twice; then run `pcs resource cleanup {resource}`",
 )
 NODE_NOT_EMPTY = Message(
     "node-not-empty",

@@ -107,7 +107,8 @@ INSTANCE_FORGOTTEN = Message(
     "remove-node-instance-unknown",
     "{node} may still be running: EC2 does not know its instance {instance}",
     "EC2 forgets an instance about an hour after it was terminated",
-    "run `pcs stonith confirm {node}` if you know that it is permanently off",
+    "make sure that it is permanently off, then run `pcs stonith confirm {node}`. If it still"
+    " runs, its resources run twice and can corrupt shared data",
 )
 NOT_ASKED_TO_LEAVE = Message(
     "remove-node-not-asked",
@@ -134,7 +135,11 @@ RESOURCES_STAYED = Message(
 FENCE_NOT_CONFIRMED = Message(
     "remove-node-fence-not-confirmed",
     "Pacemaker did not accept the confirmation that {node} is off",
-    fix="run `pcs stonith confirm {node}`",
+    fix=(
+        "musterd retries automatically; if this persists, check that EC2 shows the instance as"
+        " terminated, then run `pcs stonith confirm {node}`. If it still runs, its resources run"
+        " twice and can corrupt shared data"
+    ),
 )
 FENCE_UNDER_WAY = Message(
     "remove-node-fence-under-way",
@@ -145,13 +150,17 @@ FENCE_UNDER_WAY = Message(
 STALE_NODE_NOT_REMOVED = Message(
     "stale-node-not-removed",
     "Pacemaker did not remove {node} from its node cache",
-    fix="run `crm_node --force --remove {node}` on this node; " + _AGAIN,
+    fix=(
+        "musterd retries automatically; if this persists, run `crm_node --force --remove {node}`"
+        " on this node, which deletes Pacemaker's record of it"
+    ),
 )
 STALE_NODES_LEFT = Message(
     "stale-nodes-left",
     "Pacemaker still knows {nodes}, which corosync.conf does not list",
     "its controller counts it as a member, or missed the removal request",
-    _AGAIN + "; if this persists, run `systemctl restart pacemaker` on one member at a time",
+    "musterd retries automatically; if this persists, run `systemctl restart pacemaker` on one"
+    " member at a time, which moves its resources",
 )
 
 # --- a node that joins ------------------------------------------------------------------------
@@ -181,7 +190,8 @@ MEMBERS_TERMINATED = Message(
     "join-members-terminated",
     "no remaining member can add this node",
     "every member of cluster {uuid} is terminated: {members}",
-    "terminate the waiting instances, and launch as many new ones as the cluster needs",
+    "copy any data that you need from the waiting instances; then terminate them, which deletes"
+    " their root volumes, and launch as many new ones as the cluster needs",
 )
 MEMBERS_UNLISTED = Message(
     "join-members-unlisted",
@@ -232,7 +242,7 @@ PACEMAKERS_DIFFER = Message(
 CLUSTER_FULL = Message(
     "add-node-cluster-full",
     "{node} ({instance}) cannot join: a cluster has at most {most} members",
-    fix="terminate it, or run `muster leave NODE` for a member that is not needed",
+    fix="remove its tag, or run `muster leave NODE` for a member that is not needed",
 )
 
 # --- a member that leaves ---------------------------------------------------------------------
@@ -294,8 +304,9 @@ LAST_PAIR = Message(
     "leave-last-pair",
     "{member} cannot leave",
     "only one member would remain, with no peer to fence it",
-    "add another node first, or terminate the instance of {member} if it is permanently lost."
-    " To destroy the cluster, run `pcs cluster destroy --all`",
+    "add another node first; if {member} is permanently lost, terminate its instance, which"
+    " deletes its root volume. To give the cluster up, run `pcs cluster destroy --all`, which"
+    " stops every resource and deletes the configuration",
 )
 LEAVE_ENDS_QUORUM = Message(
     "leave-ends-quorum",
@@ -307,7 +318,8 @@ LEAVE_MISSED = Message(
     "leave-missed",
     "{member} cannot leave now",
     "{missing} is offline, and would return with an outdated member list",
-    "bring {first} back first, or terminate it",
+    "bring {first} back first; if it is permanently lost, terminate it, which deletes its root"
+    " volume",
 )
 DC_LEAVES = Message(
     "leave-dc",
@@ -319,7 +331,8 @@ NO_CLUSTER_TO_LEAVE = Message(
     "leave-no-cluster",
     "members cannot be removed from this node",
     "this node is not part of a formed cluster",
-    "run `muster status`; to remove a node that is still waiting to join, terminate it",
+    "run `muster status`; if a node that is still waiting to join is not needed, terminate it,"
+    " which deletes its root volume",
 )
 MEMBER_UNKNOWN = Message(
     "member-unknown",
@@ -330,14 +343,16 @@ MEMBER_UNKNOWN = Message(
 REMOVED = Message(
     "member-removed",
     "this node was removed from {cluster}",
-    fix="terminate the instance or remove its tag; to join again, run `muster join`",
+    fix="remove the instance's tag; to join again, run `muster join`",
     severity=Severity.WARNING,
 )
 REMOVED_WHILE_AWAY = Message(
     "member-removed-while-away",
     "this node was removed from {cluster} while it was offline",
     "its cluster files are outdated",
-    "run `pcs cluster destroy` here, and to join again `muster join`",
+    "check with `muster status` on a member that the cluster runs without this node; then run"
+    " `pcs cluster destroy` here, which deletes this node's cluster files, and to join again"
+    " `muster join`",
     Severity.WARNING,
 )
 MEMBERS_CHANGED = Message("members-changed", "the members are {members}", severity=Severity.OK)

@@ -8,7 +8,7 @@ REMOTES_FULL = Message(
     "add-remote-full",
     "{node} ({instance}) cannot join: the cluster already has {members} members and {most}"
     " remote nodes",
-    fix="terminate it, or raise max in [remote] (docs/operations.md, Remote nodes)",
+    fix="raise max in [remote] (docs/operations.md, Remote nodes), or remove the instance's tag",
 )
 REMOTE_NAME_UNUSABLE = Message(
     "add-remote-name-unusable",

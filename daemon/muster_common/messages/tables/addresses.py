@@ -18,8 +18,11 @@ ADDRESS_IN_USE = Message(
 ELASTIC_IP_IN_USE = Message(
     "spec-elastic-ip-in-use",
     "Elastic IP {elastic_ip} is associated with {holder}, which is not a founder",
-    fix="choose another, or free it: `aws ec2 disassociate-address --association-id ID`, with the"
-    " AssociationId that `aws ec2 describe-addresses --public-ips {elastic_ip}` prints",
+    fix=(
+        "choose another, or free it, which cuts {holder} off from its clients: `aws ec2"
+        " disassociate-address --association-id ID`, with the AssociationId that `aws ec2"
+        " describe-addresses --public-ips {elastic_ip}` prints"
+    ),
 )
 SOURCE_DEST_CHECK_ON = Message(
     "spec-source-dest-check-on",

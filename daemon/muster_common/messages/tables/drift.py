@@ -21,8 +21,8 @@ DRIFT_RESOURCE_ADDED = Message(
     "drift-resource-added",
     "the spec has no resource {resource}",
     fix=(
-        "run `pcs resource delete {resource}` to remove it, or add it to the spec on every node"
-        " to keep it"
+        "add it to the spec on every node to keep it, or run `pcs resource delete {resource}`,"
+        " which stops and removes it"
     ),
 )
 DRIFT_CONSTRAINT_ADDED = Message(

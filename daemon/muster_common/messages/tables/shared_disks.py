@@ -74,7 +74,8 @@ VOLUMES_TOO_MANY = Message(
     "{instance} can have {most} EBS volumes, and has {other} in addition to the {count}"
     " [[shared_disk]]",
     "that is the limit of {kind}",
-    "detach a volume (`aws ec2 detach-volume --volume-id ID`), or use another instance type",
+    "use another instance type, or unmount a volume and detach it: `aws ec2 detach-volume"
+    " --volume-id ID`",
 )
 IOPS_TOO_MANY = Message(
     "spec-iops-too-many",
@@ -111,5 +112,6 @@ VOLUME_ATTACHED_ELSEWHERE = Message(
     "spec-volume-attached-elsewhere",
     "[[shared_disk]] {disk}: {volume} is attached to {instance}, which is not a member",
     "the cluster could not fence it",
-    "run `aws ec2 detach-volume --volume-id {volume} --instance-id {instance}`",
+    "make sure that {instance} has unmounted it, then run `aws ec2 detach-volume --volume-id"
+    " {volume} --instance-id {instance}`",
 )
