@@ -2,11 +2,14 @@
 
 The two daemons only relay it. Root on the DC signs its own sources with pcsd's key. Root on the
 newcomer verifies in EC2 that the instance has the cluster's tag, and fetches the certificate from
-its pcsd. The signature also covers the newcomer's boot, so that no older spec can be replayed.
+its pcsd. The signature also covers the newcomer's boot and the time of signing, so that no older
+spec can be replayed.
 """
 
+import time
 import zlib
 from base64 import b64decode, b64encode
+from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from muster_common import atomic_files, saved_text
@@ -21,7 +24,7 @@ from muster_common.model.helper_protocol import (
     SharedSpec,
     ShareSpecParams,
 )
-from muster_common.model.spec_offer import challenge
+from muster_common.model.spec_offer import challenge, digest
 from muster_common.shapes import adapter
 from muster_common.spec import loader
 from muster_common.spec.inherited import Inherited
@@ -40,6 +43,20 @@ class _Sources:
 
     launch: Inherited
     file: str  # muster.toml, "" for none
+    signed_at: int = 0  # nanoseconds since the epoch; release 0.2.0 sends none
+
+
+@dataclass(frozen=True)
+class _Accepted:
+    """The latest signature that this node has accepted in one boot.
+
+    `digests` are those of the specs signed at that time, oldest first. There are several only if
+    the signer sends no time.
+    """
+
+    boot_id: str
+    signed_at: int = 0
+    digests: tuple[str, ...] = ()
 
 
 def share(host: Host, params: ShareSpecParams) -> SharedSpec:
@@ -62,7 +79,7 @@ def share(host: Host, params: ShareSpecParams) -> SharedSpec:
     # Tags may have been changed since the founding; the name is the one in corosync.conf.
     tags = replace(tags, cluster=name) if tags.cluster else tags
     own_spec(host, params.identity, tags)
-    sources = _Sources(_launch(host, name, tags), _text(spec_file.read(host)))
+    sources = _Sources(_launch(host, name, tags), _text(spec_file.read(host)), time.time_ns())
     packed = b64encode(zlib.compress(adapter(_Sources).dump_json(sources))).decode()
     if len(packed) > SHARED_SPEC_LIMIT:
         refuse(messages.SPEC_TOO_LARGE(size=len(packed), most=SHARED_SPEC_LIMIT))
@@ -75,7 +92,8 @@ def inherit(host: Host, params: InheritSpecParams) -> Done:
     """Install a spec signed by root on a member. Idempotent.
 
     Raises:
-        HelperError: the signature is not a member's, or name, discovery or secret differ.
+        HelperError: the signature is outdated or not a member's, or name, discovery or secret
+            differ.
         SettingsError: this release cannot read the members' spec.
     """
     tags = host.tags()
@@ -91,10 +109,28 @@ def inherit(host: Host, params: InheritSpecParams) -> Done:
         theirs = loader.load(Tags(), folder / "none", file, launch)
     if keys := _disagreement(own.spec, theirs.spec):
         refuse(messages.SPEC_NOT_INHERITED(member=member.name, keys=", ".join(keys)))
+    is_latest = _accept(host, sources.signed_at, digest(params.spec.packed.encode()))
     if theirs.sources == own.sources:
         return Done()
+    if not is_latest:
+        refuse(messages.SPEC_OUTDATED(member=member.name))
     _write(host, tags, sources)
     return Done((f"the spec is the one of {member.name}",))
+
+
+def _accept(host: Host, signed_at: int, spec_digest: str) -> bool:
+    """Record a verified spec as the latest of this boot; return False if a later one is known."""
+    path, last = host.paths.state / "inherited-signature.json", _Accepted(Snapshot(host).boot_id)
+    with suppress(ValueError):  # there is none yet
+        stored = adapter(_Accepted).validate_json(host.read(path) or "")
+        last = stored if stored.boot_id == last.boot_id else last
+    if signed_at < last.signed_at or spec_digest in last.digests[:-1]:
+        return False
+    if spec_digest not in last.digests:
+        earlier = last.digests if signed_at == last.signed_at else ()
+        latest = _Accepted(last.boot_id, signed_at, (*earlier, spec_digest))
+        atomic_files.replace(path, adapter(_Accepted).dump_json(latest), 0o600)
+    return True
 
 
 def _text(content: bytes) -> str:

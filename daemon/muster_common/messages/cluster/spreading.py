@@ -54,6 +54,12 @@ SPEC_NOT_SIGNED = Message(
     "if pcsd's key was replaced, run `systemctl restart pcsd` on {member}; otherwise read the"
     " journal of musterd on both nodes",
 )
+SPEC_OUTDATED = Message(
+    "spec-outdated",
+    "the spec that musterd has fetched from {member} is older than the one this node has",
+    "this node has already accepted a spec with a later signature",
+    "musterd fetches it again. If this persists, correct the members' clocks and reboot this node",
+)
 SPEC_NOT_SHARED = Message(
     "spec-not-shared",
     "{node} does not share the cluster's spec",

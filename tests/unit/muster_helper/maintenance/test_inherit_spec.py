@@ -194,6 +194,50 @@ def test_no_daemon_can_choose_the_content(pair: Pair, forged) -> None:
     assert pair.new.snapshot() == before
 
 
+@pytest.mark.parametrize("was_installed", [True, False])
+def test_older_spec_of_the_same_boot_is_refused(pair: Pair, was_installed) -> None:
+    older = pair.shared()
+    if was_installed:
+        pair.inherits(older)
+    pair.dc.paths.spec.write_text(PUSHED.replace("5000", "6000"))
+    newer = pair.shared()
+    assert pair.inherits(newer)
+    before = pair.new.snapshot()
+    with refused(messages.SPEC_OUTDATED):
+        pair.inherits(older)
+    assert pair.new.snapshot() == before
+    assert pair.inherits(newer) == ()
+    pair.dc.paths.spec.write_text(PUSHED)  # the administrator reverts the change
+    assert pair.inherits()
+
+
+def _without_time(pair: Pair) -> SharedSpec:
+    """Return the spec as release 0.2.0 signs it."""
+    sources = json.loads(zlib.decompress(b64decode(pair.shared().packed)))
+    sources.pop("signed_at", None)
+    packed = b64encode(zlib.compress(json.dumps(sources).encode())).decode()
+    message = f"{challenge(Snapshot(pair.taker()).boot_id)}\n{packed}".encode()
+    return SharedSpec(packed, b64encode(pcsd_key.sign(pair.dc.paths.pcsd_key, message)).decode())
+
+
+def test_replaced_spec_of_an_older_release_is_refused(pair: Pair) -> None:
+    older = _without_time(pair)
+    assert pair.inherits(older)
+    pair.dc.paths.spec.write_text(PUSHED.replace("5000", "6000"))
+    assert pair.inherits(_without_time(pair))
+    with refused(messages.SPEC_OUTDATED):
+        pair.inherits(older)
+
+
+def test_reboot_forgets_a_signature_from_the_future(pair: Pair, monkeypatch) -> None:
+    with monkeypatch.context() as wrong_clock:
+        wrong_clock.setattr("time.time_ns", lambda: 2**62)
+        pair.inherits()
+    pair.dc.paths.spec.write_text(PUSHED.replace("5000", "6000"))
+    monkeypatch.setattr(Snapshot, "boot_id", "the next boot")
+    assert pair.inherits()
+
+
 def test_the_signer_must_be_another_instance_with_the_clusters_tag(pair: Pair) -> None:
     stranger = replace(CALLED_FOR, tags={"muster:cluster": "db"})
     host = replace(pair.taker(), instance=lambda *_: stranger)
