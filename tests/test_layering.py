@@ -79,13 +79,16 @@ LAYERS = {
     """,
     "muster_user_data": """
         refusals
-        metadata yaml_text
-        parts toml
+        metadata yaml_text shell effects
+        parts toml scripts
+        cloud_config
+        write_files
+        boot
         mapping
         __main__ inspection
     """,
     "muster_check": """
-        statements risks summary local_build embedded
+        statements risks serving summary local_build embedded
         policy sources
         checker
     """,

@@ -9,7 +9,7 @@ from functools import partial
 from ipaddress import IPv4Network
 from pathlib import Path
 
-from muster_check import risks, sources
+from muster_check import risks, serving, sources
 from muster_check.sources import USER_DATA_LIMIT
 from muster_check.summary import Summary, summary, unchecked
 from muster_common import saved_text, workloads
@@ -35,6 +35,7 @@ _LABELLED = re.compile(
     r"(?P<redundant>^<file>(?:\.toml)?: | in <file>(?:\.toml)?)|<file>(?:\.toml)?"
 )
 _AT_BOOT = "the muster.toml that the user data creates at boot"
+_ACCOUNT = "that the image has {}, an owner in write_files; if not, muster.toml is not written"
 
 
 @dataclass(frozen=True)
@@ -135,9 +136,10 @@ def check(
     if not named:
         extra.append(Finding(messages.CHECK_NAME_FROM_TAG(), "cluster.name"))
     report = _report(name, replace(found, findings=(*found.findings, *extra)))
-    at_boot = (_AT_BOOT,) if found.awaited else ()
+    if found.awaited:
+        return replace(report, spec=None, unchecked=(_AT_BOOT,))
     if report.spec is None or not report.valid:
-        return replace(report, unchecked=at_boot)
+        return report
     refused, reason = _built(report.spec, given.subnet, build=build)
     located = (_located(found.locate(each)) for each in refused)
     built = build is not False and not refused and not reason
@@ -146,7 +148,7 @@ def check(
         report,
         problems=_ordered((*report.problems, *located)),
         summary=summary(report.spec, named=named),
-        unchecked=(*at_boot, *left),
+        unchecked=(*(_ACCOUNT.format(each) for each in dict.fromkeys(found.accounts)), *left),
         built=built,
     )
 
@@ -162,9 +164,11 @@ def check_on_node(content: bytes, path: Path) -> Report:
 
 def _read(content: bytes, name: str, subnet: IPv4Network | None, tags: Tags) -> Inspection:
     found = sources.of_file(content, name, tags)
-    if found.settings is None and not (found.findings or found.awaited):  # user data without spec
+    if found.awaited:
+        return found  # the tables' rules need the whole spec
+    if found.settings is None and not _errors(found):  # user data without spec
         if tags.cluster is None:
-            return replace(found, findings=(Finding(messages.CHECK_NO_SPEC()),))
+            return replace(found, findings=(*found.findings, Finding(messages.CHECK_NO_SPEC())))
         found = replace(found, settings=loader.examine(tags, [(name, {})])[0])
     return _with_rules(found, subnet)
 
@@ -177,6 +181,7 @@ def _with_rules(found: Inspection, subnet: IPv4Network | None) -> Inspection:
     problems = (
         *validate(spec, Facts(subnet=subnet)),
         *risks.warnings(spec, in_user_data=found.kind == "user-data"),
+        *serving.warnings(spec),
         *workloads.warnings(spec),
     )
     return replace(found, findings=(*found.findings, *map(found.locate, problems)))

@@ -1,149 +1,140 @@
-"""The muster.toml that user data creates: by write_files, a here-document or `muster join`."""
+"""The muster.toml that user data leaves on a node, as far as that is certain."""
 
 import argparse
-import base64
-import binascii
-import gzip
 import json
+import math
 import re
-import shlex
-import zlib
-from collections.abc import Iterator
-from dataclasses import dataclass
-from io import BytesIO
-from itertools import islice
-from typing import Any, NoReturn
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+from typing import NoReturn
 
-from muster_common.messages.check import CHECK_JOIN_OPTIONS
-from muster_common.messages.message import Problem
-from muster_common.spec.loader import SPEC_FILE
-from muster_user_data.parts import CONFIG, PROGRAM, UNPACKED_LIMIT, parts
+from muster_common import durations
+from muster_common.messages import check as messages
+from muster_common.messages.message import Severity
+from muster_common.spec.findings import Finding
+from muster_user_data.effects import DEFAULT_MODE, Action, Effect, Lines, lines_of
 
-_HERE_DOCUMENT = re.compile(
-    rf"""^(?=.*(?:[^>]>\s*|\btee\s+)["']?{re.escape(str(SPEC_FILE))}(?![\w.]))"""
-    r""".*<<-?\s*(?P<quote>["']?)(?P<end>\w+)(?P=quote).*\n""",
-    re.MULTILINE,
-)
-_JOIN = re.compile(
-    r"^[^#\n]*?\bmuster[ \t]+join\b(?P<options>(?:\\\n|(?! \d>)[^\n;&|>#])*)", re.MULTILINE
-)
-_MOST = 20  # commands of one kind that are read in a script
-_EXPANDED = re.compile(r"[$`]|\{\{")  # by the shell, or a template: unknown until boot
+_DAEMON = "musterd"
+_DAEMON_GROUPS = {_DAEMON, "muster"}  # as in musterd.service
+_JOIN_MODE = 0o640
 
 
 @dataclass(frozen=True)
 class Embedded:
-    """A muster.toml inside user data.
+    """A muster.toml.
 
     Attributes:
         content: the file.
-        line: of the user data, on which it begins; None inside compressed data.
-        verbatim: whether its lines are lines of the user data.
-        problem: why the command that writes it would fail.
+        lines: in the checked file, for each of its own.
+        mode_line: the line that decided its mode.
+        is_from_join: whether `muster join` wrote it.
     """
 
     content: bytes
-    line: int | None
-    verbatim: bool = False
-    problem: Problem | None = None
+    lines: Lines
+    user: str = "root"
+    group: str = "root"
+    mode: int = DEFAULT_MODE
+    mode_line: int | None = None
+    is_from_join: bool = False
+
+    def line(self, own: int | None) -> int | None:
+        """Return the line in the checked file for one of its own; the first for None."""
+        return self.lines[min(own or 1, len(self.lines)) - 1] if self.lines else None
 
 
-def spec_file(user_data: bytes) -> Embedded | None:
-    """Return the file that a node would get; None if there is none, or it is computed at boot."""
-    whole = user_data.decode("utf-8-sig", "replace")
-    files: list[Embedded] = []
-    joins: list[Embedded] = []
-    for part in parts(user_data):
-        if part.overlooked or part.kind not in {CONFIG, PROGRAM}:
-            continue
-        start = whole.find(part.text)
-        first = whole.count("\n", 0, start) + 1 if start >= 0 else None
-        scripts = [(part.text, first)]
-        if part.kind == CONFIG:
-            config = _composed(part.text)
-            files += _written(config, first)
-            scripts = [*_commands(config, first)]
-        for script, line in scripts:
-            files += _here_documents(script, line)
-            joins += _joins(script, line)
-    failing = [each for each in joins if each.problem is not None]
-    # `muster join` keeps an existing file.
-    return next(iter(failing or files[-1:] or joins), None)
+@dataclass
+class Outcome:
+    """The state after cloud-init has finished.
+
+    Attributes:
+        file: None if there is none, or it is not known.
+        is_known: False if only the boot shows whether there is a file, and what it contains.
+        findings: the problems of the commands and of the file's permissions.
+    """
+
+    file: Embedded | None = None
+    is_known: bool = True
+    findings: list[Finding] = field(default_factory=list)
 
 
-def _composed(text: str) -> Any:
-    """Return PyYAML's root node, None for invalid YAML: that is cloud-init's to report."""
-    import yaml  # type: ignore[import-untyped,unused-ignore]
-
-    try:
-        return yaml.compose(text, Loader=yaml.SafeLoader)
-    except (yaml.YAMLError, RecursionError):
-        return None
-
-
-def _fields(node: Any) -> dict[str, Any]:
-    is_mapping = node is not None and node.id == "mapping"
-    return {str(key.value): value for key, value in node.value} if is_mapping else {}
-
-
-def _items(node: Any) -> list[Any]:
-    return list(node.value) if node is not None and node.id == "sequence" else []
-
-
-def _scalar(node: Any) -> str:
-    return str(node.value) if node is not None and node.id == "scalar" else ""
-
-
-def _line(node: Any, first: int | None) -> int | None:
-    """Return the line on which a node's text begins; a block begins below its `|`."""
-    below = getattr(node, "style", None) == "|"
-    return None if first is None else first + int(node.start_mark.line) + below
-
-
-def _written(config: Any, first: int | None) -> Iterator[Embedded]:
-    for entry in map(_fields, _items(_fields(config).get("write_files"))):
-        content: Any = entry.get("content")
-        appends = _scalar(entry.get("append")).lower() == "true"
-        if _scalar(entry.get("path")) != str(SPEC_FILE) or not _scalar(content) or appends:
-            continue
-        encoding = _scalar(entry.get("encoding")).lower()
-        binary = content.tag.endswith(":binary")
-        if binary or "b64" in encoding or "base64" in encoding:
-            if decoded := _decoded(content.value, compressed="gz" in encoding):
-                yield Embedded(decoded, _line(content, first))
-        else:
-            yield Embedded(content.value.encode(), _line(content, first), content.style == "|")
+def outcome(effects: Sequence[Effect]) -> Outcome:
+    """Apply the effects to a node whose image has no muster.toml."""
+    state = Outcome()
+    for effect in effects:
+        _apply(state, effect)
+    actions = {each.action for each in effects}
+    is_awaited = any(each.creates_file for each in effects)
+    file = state.file
+    if file is None:
+        # Unless `muster join` fails, the file was removed again, perhaps after musterd read it.
+        state.is_known &= not is_awaited or bool(state.findings and Action.REMOVE not in actions)
+    else:
+        state.is_known &= Action.MAY_CHANGE not in actions and _has_known_access(file)
+    if Action.MAY_JOIN in actions:
+        state.is_known &= file is not None and not file.is_from_join
+    state.is_known &= actions.isdisjoint({Action.MAY_WRITE, Action.MAY_FILL_FOLDER})
+    if file is not None or not (is_awaited and state.is_known):  # the node does not need the join
+        state.findings = [as_warning(each) for each in state.findings]
+    if not state.is_known:
+        state.file = None
+    elif file is not None and not _is_readable(file):
+        access = {"owner": f"{file.user}:{file.group}", "mode": f"{file.mode:04o}"}
+        state.findings.append(
+            Finding(messages.CHECK_SPEC_UNREADABLE(**access), line=file.mode_line)
+        )
+    elif not is_awaited:
+        state.findings += (
+            Finding(messages.CHECK_SPEC_ELSEWHERE(path=each.arguments[0]), line=each.line)
+            for each in effects
+            if each.action is Action.WRITE_ELSEWHERE
+        )
+    return state
 
 
-def _decoded(text: str, *, compressed: bool) -> bytes:
-    try:
-        content = base64.b64decode(text)
-        if compressed:
-            return gzip.GzipFile(fileobj=BytesIO(content)).read(UNPACKED_LIMIT + 1)
-    except (binascii.Error, ValueError, OSError, EOFError, zlib.error):
-        return b""
-    return content
+def as_warning(finding: Finding) -> Finding:
+    """Return a finding that does not make the file invalid."""
+    return replace(finding, problem=finding.problem.having(Severity.WARNING))
 
 
-def _commands(config: Any, first: int | None) -> Iterator[tuple[str, int | None]]:
-    """Yield each command of a cloud-config as shell text, with its line."""
-    for key in ("bootcmd", "runcmd"):
-        for node in _items(_fields(config).get(key)):
-            words = [_scalar(each) for each in _items(node)]
-            inner = words[2] if words[1:2] == ["-c"] and words[2:] else shlex.join(words)
-            yield _scalar(node) or inner, _line(node, first)
+def _apply(state: Outcome, effect: Effect) -> None:
+    file = state.file
+    match effect.action:
+        case Action.JOIN:
+            _join(state, effect)
+        case Action.REMOVE:
+            state.file = None
+        case Action.WRITE if file is None:
+            state.file = Embedded(
+                effect.content, effect.lines, mode=effect.mode, mode_line=effect.line
+            )
+        case Action.WRITE if file:
+            state.file = replace(
+                file, content=effect.content, lines=effect.lines, is_from_join=False
+            )
+        case Action.APPEND if file:
+            lines = file.lines[: file.content.count(b"\n")] + effect.lines
+            state.file = replace(file, content=file.content + effect.content, lines=lines)
+        case Action.APPEND:
+            state.is_known = False  # the image probably has the beginning
+        case Action.CHMOD if file:
+            state.file = replace(file, mode=effect.mode, mode_line=effect.line)
+        case Action.CHOWN if file:
+            user, group = effect.arguments
+            state.file = replace(file, user=user or file.user, group=group or file.group)
 
 
-def _within(script: str, position: int, first: int | None) -> int | None:
-    return None if first is None else first + script.count("\n", 0, position)
+def _has_known_access(file: Embedded) -> bool:
+    """Return False if access depends on an account that the image may lack, or give to musterd."""
+    if file.mode & 0o444 == 0o444 or (not file.mode & 0o044 and file.user != _DAEMON):
+        return not file.user.isdigit()
+    return file.user in {"root", _DAEMON} and file.group in {"root", "haclient", *_DAEMON_GROUPS}
 
 
-def _here_documents(script: str, first: int | None) -> Iterator[Embedded]:
-    for found in islice(_HERE_DOCUMENT.finditer(script), _MOST):
-        end = re.compile(rf"^\t*{found['end']}$", re.MULTILINE).search(script, found.end())
-        body = script[found.end() : end.start() if end else None]
-        if found["quote"] or not _EXPANDED.search(body):
-            yield Embedded(body.encode(), _within(script, found.end(), first), verbatim=True)
+def _is_readable(file: Embedded) -> bool:
+    if file.user == _DAEMON:
+        return bool(file.mode & 0o400)
+    return bool(file.mode & (0o040 if file.group in _DAEMON_GROUPS else 0o004))
 
 
 class _JoinOptions(argparse.ArgumentParser):
@@ -160,33 +151,24 @@ class _JoinOptions(argparse.ArgumentParser):
         raise ValueError(message)
 
 
-def _joins(script: str, first: int | None) -> Iterator[Embedded]:
-    for found in islice(_JOIN.finditer(script), _MOST):
-        written = found["options"].replace("\\\n", " ")
-        if _EXPANDED.search(written):
-            continue
-        line = _within(script, found.start("options"), first)
-        try:
-            words = shlex.split(written)
-        except ValueError:  # the command is inside a quoted string
-            continue
-        try:
-            content = _as_toml(_JoinOptions().parse_args(words))
-        except ValueError as error:
-            yield Embedded(b"", line, problem=CHECK_JOIN_OPTIONS(why=error))
-        else:
-            yield from [Embedded(content.encode(), line)] if content else ()
+def _join(state: Outcome, effect: Effect) -> None:
+    try:
+        content = _as_toml(_JoinOptions().parse_args(effect.arguments))
+    except ValueError as error:
+        state.findings.append(Finding(messages.CHECK_JOIN_OPTIONS(why=error), line=effect.line))
+        return
+    if content and state.file is None:
+        lines = lines_of(content, effect.line, verbatim=False)
+        state.file = Embedded(
+            content.encode(), lines, "root", _DAEMON, _JOIN_MODE, effect.line, is_from_join=True
+        )
 
 
 def _as_toml(options: argparse.Namespace) -> str:
     """Return the file that `muster join` writes. Raises ValueError where it would refuse."""
-    if options.elastic_ip and not options.address:
-        raise ValueError("--elastic-ip needs --address")
-    if options.timeout and not options.wait:
-        raise ValueError("--timeout needs --wait")
-    size = int(options.size) if re.fullmatch(r"[0-9]{1,9}", options.size or "") else options.size
+    _validate(options)
     tables = {
-        "[cluster]": {"name": options.cluster, "size": size},
+        "[cluster]": {"name": options.cluster, "size": options.size and int(options.size)},
         "[[address]]": {"private_ip": options.address, "elastic_ip": options.elastic_ip},
     }
     lines = []
@@ -195,4 +177,28 @@ def _as_toml(options: argparse.Namespace) -> str:
             f"{key} = {json.dumps(value)}" for key, value in table.items() if value is not None
         ]
         lines += [header, *given] if given else []
-    return "\n".join(lines)
+    return "".join(f"{each}\n" for each in lines)
+
+
+def _validate(options: argparse.Namespace) -> None:
+    """Raise ValueError for what `muster join` refuses although the spec's loader accepts it."""
+    if options.elastic_ip and not options.address:
+        raise ValueError("--elastic-ip needs --address")
+    if options.timeout is not None and not options.wait:
+        raise ValueError("--timeout needs --wait")
+    if options.timeout is not None and not 0 < _seconds(options.timeout) < math.inf:
+        raise ValueError("--timeout needs a duration, such as 900 or 15m")
+    if options.size is not None and not re.fullmatch(r"[0-9]{1,9}", options.size):
+        raise ValueError("--size needs a number")
+    if options.cluster is not None and not re.fullmatch(r"[\w-]+", options.cluster, re.ASCII):
+        raise ValueError("--cluster needs a name of letters, digits, _ and -")
+    for option, value in (("--address", options.address), ("--elastic-ip", options.elastic_ip)):
+        if value is not None and not re.fullmatch(r"[0-9.]+", value):
+            raise ValueError(f"{option} needs an IPv4 address")
+
+
+def _seconds(text: str) -> float:
+    try:
+        return float(text)
+    except ValueError:
+        return (durations.milliseconds(text) or 0) / 1000

@@ -8,12 +8,14 @@ from typing import Any
 from muster_check import embedded
 from muster_common import saved_text, toml_text
 from muster_common.errors import SettingsError
+from muster_common.messages.spec import NO_CLUSTER_NAME
 from muster_common.spec import lines, loader
 from muster_common.spec.findings import Finding, Inspection
 from muster_common.spec.inherited import FILE_NAME
 from muster_common.spec.schema import Tags
 from muster_common.spec.tags import table_of
 from muster_user_data import inspection, mapping, toml
+from muster_user_data.effects import lines_of
 
 USER_DATA_LIMIT = 16_384  # bytes before base64 (EC2 user guide)
 
@@ -23,22 +25,32 @@ Source = tuple[str, dict[str, Any]]
 def of_file(content: bytes, name: str, tags: Tags) -> Inspection:
     """Inspect a muster.toml, or user data including the muster.toml that it writes.
 
-    `awaited` stays set only if that file is computed at boot.
+    `awaited` is set only if that file is not known before the boot.
     """
     found = inspection.inspect(content, name, tags)
-    if not found.awaited or len(content) > 2 * USER_DATA_LIMIT:  # too large even as base64
+    if found.kind == "toml" or len(content) > 2 * USER_DATA_LIMIT:  # too large even as base64
         return found
-    inner, outer = embedded.spec_file(content), mapping.reading(content)
-    if inner is None or outer.errors:
+    outer = mapping.reading(content)
+    if outer.errors:
         return found
-    # The loader's findings for the mapping alone no longer apply.
-    found = replace(found, findings=found.findings[: len(outer.mistakes)], awaited=False)
-    if inner.problem is not None:
-        failing = Finding(inner.problem, line=inner.line)
-        return replace(found, settings=None, findings=(*found.findings, failing))
+    inner, count = embedded.outcome(outer.boot.effects), len(outer.mistakes + outer.boot.mistakes)
+    mistakes, of_mapping = found.findings[:count], found.findings[count:]
+    if (found.awaited and not inner.is_known) or (inner.file and inner.file.content.strip()):
+        mistakes = tuple(map(embedded.as_warning, mistakes))  # a node with the file ignores them
+    skipped = (Finding(each.problem(), line=each.line) for each in outer.boot.warnings)
+    findings = (*mistakes, *map(embedded.as_warning, skipped), *inner.findings)
+    found = replace(found, awaited=not inner.is_known, accounts=tuple(outer.boot.accounts))
+    if inner.file is None:
+        # A file that is written at boot may have the name.
+        kept = (
+            each
+            for each in of_mapping
+            if inner.is_known or each.problem.code != NO_CLUSTER_NAME.code
+        )
+        return replace(found, findings=(*findings, *kept))
     document = toml.document(outer.section.mapping if outer.section else {})
     below = [(name, loader.parse(document.encode(), name))]
-    return _with_toml(found, below, inner, name, tags)
+    return _with_toml(replace(found, findings=findings), below, inner.file, name, tags)
 
 
 def on_node(content: bytes, path: Path, name: str, tags: Tags) -> Inspection:
@@ -52,24 +64,21 @@ def on_node(content: bytes, path: Path, name: str, tags: Tags) -> Inspection:
         below = [("the members' tags", table_of(members.tags))] if members else []
         marks = {"awaited", "unreadable"}
         below.append(("user data", {key: table[key] for key in table if key not in marks}))
-    whole = embedded.Embedded(content, 1, verbatim=True)
+    whole = embedded.Embedded(content, lines_of(saved_text.decode(content), 1))
     return _with_toml(Inspection("toml"), below, whole, name, tags)
 
 
 def _with_toml(
     found: Inspection, below: list[Source], file: embedded.Embedded, name: str, tags: Tags
 ) -> Inspection:
-    def outer(line: int | None) -> int | None:
-        return file.line + line - 1 if file.verbatim and file.line and line else file.line
-
     try:
         table = loader.parse(file.content, name if found.kind == "toml" else "its muster.toml")
     except SettingsError as invalid:
         syntax = found.locate(invalid.problem)
-        syntax = replace(syntax, line=outer(syntax.line))
+        syntax = replace(syntax, line=file.line(syntax.line))
         return replace(found, settings=None, findings=(*found.findings, syntax))
     own = lines.of_toml(toml_text.repaired(saved_text.decode(file.content)))
-    moved = {key: number for key, line in own.items() if (number := outer(line))}
+    moved = {key: number for key, line in own.items() if (number := file.line(line))}
     found = replace(found, lines={**found.lines, **moved})
     settings, problems = loader.examine(tags, [*below, (name, table)])
     findings = (*found.findings, *map(found.locate, problems))

@@ -16,11 +16,11 @@ from pathlib import Path
 
 from muster_common.toml_text import NOTE
 from muster_user_data import mapping, metadata, toml
+from muster_user_data.effects import SPEC_FILE
 from muster_user_data.refusals import Refusal, SilentError, UserDataError
 
 DEADLINE = 10.0  # seconds, all attempts together: this blocks the boot
 PAUSE = 5.0  # seconds between retries while the metadata service does not respond
-SPEC_FILE = Path("/etc/muster/muster.toml")
 UNREADABLE = "[unreadable]\n"  # header of a file that explains why there is no mapping
 
 
@@ -65,12 +65,13 @@ def put(output: Path, endpoint: str, spec_file: Path) -> str:
     try:
         reading = mapping.reading(metadata.read(endpoint, DEADLINE))
         found = reading.mapping()
-        if reading.awaited and not spec_file.exists():
+        if reading.boot.awaited and not spec_file.exists():
             found = {**(found or {}), "awaited": {}}
-        if found is not None or reading.mistakes:
-            notes = (f"{NOTE}{each.code};{each.params['where']}\n" for each in reading.mistakes)
+        mistakes = [*reading.mistakes, *reading.boot.mistakes]
+        if found is not None or mistakes:
+            notes = (f"{NOTE}{each.code};{each.params['where']}\n" for each in mistakes)
             replace(output, "".join(notes) + toml.document(found or {}))
-            return "\n".join((f"wrote {output} from user data", *map(str, reading.mistakes)))
+            return "\n".join((f"wrote {output} from user data", *map(str, mistakes)))
     except Exception as error:  # noqa: BLE001 - whatever it is, it is no empty answer
         known = error if isinstance(error, UserDataError) else _unforeseen(error)
         if not kept:
@@ -104,7 +105,7 @@ def main(arguments: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="muster-user-data")
     parser.add_argument("--output", type=Path, required=True, metavar="FILE")
     parser.add_argument("--endpoint", default=metadata.ENDPOINT, metavar="HOST[:PORT]")
-    parser.add_argument("--spec-file", type=Path, default=SPEC_FILE, metavar="FILE")
+    parser.add_argument("--spec-file", type=Path, default=Path(SPEC_FILE), metavar="FILE")
     options = parser.parse_args(arguments)
     said = ""
     while True:

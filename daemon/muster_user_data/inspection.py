@@ -12,7 +12,8 @@ from muster_user_data import mapping, toml
 from muster_user_data.refusals import ContentError, UserDataError
 
 _USER_DATA = re.compile(
-    r"^(?:#cloud-|#!|#include|mime-version:|content-type:|muster\s*:)", re.I | re.MULTILINE
+    r"^(?:#cloud-|#!|#include|mime-version:|content-type:|muster\s*:)|\A\s*+#(?:cloud-|!)",
+    re.IGNORECASE | re.MULTILINE,
 )
 _TOML = re.compile(
     r"^[^\S\n]*+(?:\[\[?[\w .-]++\]|[\w.-]++[^\S\n]*+=[^\S\n]*+[^=\s])", re.MULTILINE
@@ -35,7 +36,8 @@ def inspect(content: bytes, name: str, tags: Tags | None = None) -> Inspection:
     # Line numbers are relative to the part; an unencoded part has an offset in the file.
     offset = text.count("\n", 0, max(text.find(found.text.replace("\r\n", "\n")), 0))
     errors = tuple(_finding(each, offset) for each in (*found.errors, *found.mistakes))
-    inspection = Inspection("user-data", findings=errors, awaited=found.awaited)
+    errors += () if found.errors else tuple(_finding(each, 0) for each in found.boot.mistakes)
+    inspection = Inspection("user-data", findings=errors, awaited=found.boot.awaited)
     if found.section is None or (found.errors and not found.section.mapping):
         return inspection
     numbers = {key: line + offset for key, line in found.section.lines.items()}

@@ -5,16 +5,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from difflib import get_close_matches
 
+from muster_user_data.boot import Boot, of_parts
 from muster_user_data.parts import CONFIG, INCLUDE, PATCH, PROGRAM, Part, parts
 from muster_user_data.refusals import ContentError, Refusal, UserDataError
 from muster_user_data.yaml_text import MAY_HOLD, Section, Value, muster_of
 
-# Commands that create /etc/muster/muster.toml while cloud-init runs, after musterd has started.
-JOINS = re.compile(
-    r"""muster[\s"',-]+join\b.{0,200}?--(?:cluster|size|address)\b|\bmuster\.toml\b""",
-    re.DOTALL,
-)
-COMMENT = re.compile(r"^[ \t]*#.*$", re.MULTILINE)
 # As in cloud-init's filters/launch_index.py: other instances of the launch do not get that part.
 SOME = re.compile(r"""launch-index["']?\s*:""")
 SPEC_TABLE = re.compile(r"^[ \t]*\[cluster\][ \t\r]*(?:#.*)?$", re.MULTILINE | re.IGNORECASE)
@@ -39,14 +34,14 @@ class Reading:
         errors: why the user data is unusable.
         mistakes: what was probably meant for muster and is not read. Release 0.1.0 ignored these,
             so they prevent a founding but stop no running cluster.
-        awaited: whether a script or command creates /etc/muster/muster.toml.
+        boot: what cloud-init does to /etc/muster/muster.toml.
     """
 
     section: Section | None = None
     text: str = ""
     errors: list[UserDataError] = field(default_factory=list)
     mistakes: list[ContentError] = field(default_factory=list)
-    awaited: bool = False
+    boot: Boot = field(default_factory=Boot)
 
     def mapping(self) -> dict[str, Value] | None:
         """Return the mapping, None if there is none. Raises the first error."""
@@ -71,12 +66,9 @@ def reading(user_data: bytes) -> Reading:
     unreadable part matters only if no mapping follows. A part that cloud-init ignores counts only
     if no other has a mapping.
     """
-    found, awaited, mistakes = Reading(), False, []
-    for part in parts(user_data):
-        joins = JOINS.search(COMMENT.sub("", part.text)) is not None
-        awaited |= joins and part.kind in {CONFIG, PROGRAM} and not part.damage
-        if joins and (not part.kind or part.damage):
-            mistakes.append(ContentError(part.damage or Refusal.HEADER, 1))
+    found, every = Reading(), [*parts(user_data)]
+    mistakes: list[ContentError] = []
+    for part in every:
         try:
             section = _section(part)
             if section is None:
@@ -91,7 +83,7 @@ def reading(user_data: bytes) -> Reading:
             found = Reading(section, part.text, [*section.errors], section.mistakes)
         except UserDataError as error:
             found = Reading(None, part.text, [error])
-    found.awaited, found.mistakes = awaited, [*found.mistakes, *mistakes]
+    found.boot, found.mistakes = of_parts(every), [*found.mistakes, *mistakes]
     return found
 
 

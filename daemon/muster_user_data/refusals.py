@@ -40,6 +40,14 @@ class Refusal(StrEnum):
     TAG = "user-data-yaml-tag"
     KEY = "user-data-key-unusable"
     SIZE = "user-data-mapping-too-large"
+    SCRIPT_HEADER = "user-data-script-header"
+    IGNORED = "user-data-ignored"
+    KEY_IGNORED = "user-data-key-ignored"
+    REPLACED = "user-data-list-replaced"
+    MERGE_UNUSABLE = "user-data-merge-unusable"
+    NOT_LIST = "user-data-not-a-list"
+    COMMAND = "user-data-command-not-text"
+    FILE_ENTRY = "user-data-file-entry"
 
 
 class UserDataError(Exception):

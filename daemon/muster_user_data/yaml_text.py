@@ -8,6 +8,7 @@ import json
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from itertools import chain
 from typing import Any
 
 from muster_common import saved_text
@@ -208,8 +209,8 @@ class _Reader:
             self.section.errors.append(ContentError(code, _line(node), name if shown else ""))
 
 
-def entries(text: str) -> Iterator[tuple[bytes, str, frozenset[str]]]:
-    """Yield each part of a cloud-config archive: content, declared type, names of its fields.
+def entries(text: str) -> Iterator[tuple[bytes, str, dict[str, str]]]:
+    """Yield each part of a cloud-config archive: content, declared type, and its scalar fields.
 
     Raises:
         ContentError: the archive cannot be read, and may have a `muster:` mapping.
@@ -228,9 +229,48 @@ def entries(text: str) -> Iterator[tuple[bytes, str, frozenset[str]]]:
         content, kind = fields.get("content"), fields.get("type")
         if listed and content is not None and content.id == "scalar":
             body = content.value.encode(errors="replace")
-            yield body, str(kind.value) if kind else "", frozenset(fields)
+            scalars = {key: each.value for key, each in fields.items() if each.id == "scalar"}
+            yield body, str(kind.value) if kind else "", scalars
         elif entry and MAY_HOLD.search(text[entry.start_mark.index : entry.end_mark.index]):
             raise ContentError(Refusal.PLACE, _line(entry))
+
+
+def loaded(text: str) -> tuple[Any, Any]:
+    """Return the root node with `<<` resolved, and the values that cloud-init gets from it.
+
+    Raises:
+        ContentError: cloud-init cannot load it, or it exceeds a limit.
+        UserDataError: PyYAML is missing.
+    """
+    node = _document(text)
+    if node is None:
+        return None, {}
+    _measure_aliases(node)
+    import yaml
+
+    try:
+        return node, yaml.SafeLoader("").construct_document(node)
+    except yaml.YAMLError as error:
+        mark = getattr(error, "problem_mark", None)
+        cause = "an unknown tag, or a key that is not a string"
+        raise ContentError(Refusal.YAML, mark.line + 1 if mark else None, cause=cause) from None
+    except (ValueError, LookupError, AttributeError):
+        raise ContentError(Refusal.YAML, cause="an invalid date, number or boolean") from None
+
+
+def _measure_aliases(root: Any) -> None:
+    """Raise ContentError if a document exceeds the limits once each alias is expanded."""
+    pending, items, characters = [(root, 0)], 0, 0
+    while pending:
+        node, depth = pending.pop()
+        if node.id == "scalar":
+            characters += len(node.value)
+        else:
+            children = node.value if node.id == "sequence" else [*chain(*node.value)]
+            pending += ((each, depth + 1) for each in children)
+            items += len(children)
+        if items > MAX_ITEMS or characters > MAX_BYTES or depth > _DEEPEST:
+            raise ContentError(Refusal.SIZE)
 
 
 def _document(text: str) -> Any:

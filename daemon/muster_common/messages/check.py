@@ -39,6 +39,19 @@ CHECK_JOIN_OPTIONS = Message(
     "{why}",
     "correct the command; `muster join --help` lists its options",
 )
+CHECK_SPEC_UNREADABLE = Message(
+    "check-spec-unreadable",
+    "musterd could not read /etc/muster/muster.toml",
+    "it runs as user musterd, and the file would have owner {owner} and mode {mode}",
+    'give it owner root:musterd and mode 0640; in write_files, `permissions: "0640"`',
+)
+CHECK_SPEC_ELSEWHERE = Message(
+    "check-spec-elsewhere",
+    "musterd does not read {path}",
+    "the nodes would form a cluster without it",
+    "write the spec to /etc/muster/muster.toml",
+    Severity.WARNING,
+)
 CHECK_BUILD_IMPOSSIBLE = Message(
     "check-build-impossible",
     "cannot build the CIB on this machine",
@@ -116,6 +129,38 @@ RISK_UNROUTED_ADDRESS = Message(
     "[[resource]] {resource} adds an address that nothing assigns in EC2",
     "Pacemaker reports it as started, but the VPC does not deliver its packets",
     "use an [[address]] instead",
+    Severity.WARNING,
+)
+
+# --- valid, but unable to serve ----------------------------------------------------------------
+
+SERVING_WITHOUT_ADDRESS = Message(
+    "serving-without-address",
+    "nothing keeps {resource} on the node that has an [[address]]",
+    "Pacemaker spreads unrelated resources over the nodes, so clients would not reach it",
+    "{fix}",
+    Severity.WARNING,
+)
+SERVING_WITHOUT_ROLE = Message(
+    "serving-without-role",
+    "{resource} is colocated with the promotable clone {clone}, but with no role of it",
+    "any instance satisfies the colocation, so {resource} can run beside a replica",
+    'set {setting} = "Promoted"',
+    Severity.WARNING,
+)
+SERVING_ADDRESS_STOPS_EARLY = Message(
+    "serving-address-stops-early",
+    "the address stops before {clone} is demoted",
+    "standbys that replicate through it miss the last changes, and a switchover fails",
+    "use a colocation and two orders with symmetrical = false, as in the example postgresql.toml",
+    Severity.WARNING,
+)
+SERVING_LOCAL_DATA = Message(
+    "serving-local-data",
+    "the database {resource} has neither shared nor replicated data",
+    "after a failover it starts with the other node's files, which are empty or old",
+    "put a Filesystem resource on a [[shared_disk]], DRBD or NFS before it in its group, or use a"
+    " promotable clone (docs/workloads.md)",
     Severity.WARNING,
 )
 

@@ -139,3 +139,44 @@ USER_DATA_SIZE = _invalid(
     "more than 50,000 keys and values, or nested more than 16 levels deep",
     "reduce it; an alias counts each time it is used",
 )
+
+# --- steps that would create muster.toml, and that cloud-init does not run ---------------------
+
+USER_DATA_SCRIPT_HEADER = _invalid(
+    "user-data-script-header",
+    "the script cannot be executed, because its first two bytes are not `#!`",
+    "begin it with `#!/bin/sh`, without indentation, blank line or byte order mark",
+)
+USER_DATA_IGNORED = _invalid(
+    "user-data-ignored",
+    "cloud-init drops a part that sets up muster",
+    "remove the cause; `cloud-init devel make-mime` builds a valid message",
+)
+USER_DATA_KEY_IGNORED = _invalid(
+    "user-data-key-ignored",
+    "cloud-init does not know the key",
+    "write `write_files`, `runcmd` or `bootcmd`",
+)
+USER_DATA_REPLACED = _invalid(
+    "user-data-list-replaced",
+    "two parts have the same list, and cloud-init drops the entries that set up muster",
+    "put `merge_how: dict(recurse_list)+list(append)` in this later part",
+)
+USER_DATA_MERGE_UNUSABLE = _invalid(
+    "user-data-merge-unusable",
+    "cloud-init drops a part whose `merge_how` is invalid or lacks `dict`",
+    "write `merge_how: dict(recurse_list)+list(append)`",
+)
+USER_DATA_NOT_LIST = _invalid(
+    "user-data-not-a-list", "cloud-init needs a list", "begin each entry with `- `"
+)
+USER_DATA_COMMAND = _invalid(
+    "user-data-command-not-text",
+    "cloud-init runs no command of the list, because YAML does not read one as a string",
+    "put the whole command in quotes",
+)
+USER_DATA_FILE_ENTRY = _invalid(
+    "user-data-file-entry",
+    "cloud-init stops at an invalid entry of `write_files`",
+    "correct the entry",
+)

@@ -27,6 +27,7 @@ class Inspection:
         findings: all problems of syntax, shape and values.
         awaited: whether the user data runs `muster join` or writes muster.toml.
         lines: of the keys.
+        accounts: users and groups without which cloud-init stops before it writes muster.toml.
     """
 
     kind: Literal["toml", "user-data"]
@@ -34,6 +35,7 @@ class Inspection:
     findings: tuple[Finding, ...] = ()
     awaited: bool = False
     lines: Lines = field(default_factory=dict)
+    accounts: tuple[str, ...] = ()
 
     def line(self, key: str) -> int | None:
         """Return the line of a dotted key, or else of the nearest table above it."""

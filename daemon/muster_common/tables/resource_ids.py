@@ -75,6 +75,23 @@ def clone_id(cloned: Resource | Group) -> str:
     return f"{cloned.id}-clone" if given is None else scalar(given)
 
 
+def promotable(spec: Spec) -> set[str]:
+    """Return all ids by which a promotable resource can be named."""
+    cloned: list[Resource | Group] = [*spec.resource, *spec.group]
+    found = {
+        name
+        for each in cloned
+        if isinstance(each.clone, dict) and scalar(each.clone.get("promotable", False)) == "true"
+        for name in (each.id, clone_id(each))
+    }
+    found |= {
+        each.id for each in spec.bundle if scalar(each.container.get("promoted-max", 0)) != "0"
+    }
+    return found | {
+        resource.id for resource in spec.resource if {resource.group, resource.bundle} & found
+    }
+
+
 def members_of(spec: Spec) -> dict[str, list[str]]:
     """Return each group, bundle and clone -> its primitives, in order."""
     members: dict[str, list[str]] = {}

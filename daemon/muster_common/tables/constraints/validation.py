@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator
 
-from muster_common.cib.pcs import pattern_of, scalar
+from muster_common.cib.pcs import pattern_of
 from muster_common.cib.rules import is_rule, rule_words
 from muster_common.messages.message import Problem
 from muster_common.messages.tables import constraints as messages
@@ -13,10 +13,8 @@ from muster_common.spec.schema import (
     PATTERN,
     Colocation,
     Constraint,
-    Group,
     Location,
     Order,
-    Resource,
     Spec,
     Ticket,
 )
@@ -52,7 +50,7 @@ def keyed(spec: Spec) -> Iterator[tuple[str, str, Constraint]]:
 
 def _invalid(spec: Spec) -> Iterator[Problem]:
     names = resource_ids.cib_ids(spec)
-    unpromotable = names.keys() - _promotable(spec)
+    unpromotable = names.keys() - resource_ids.promotable(spec)
     for index, address in enumerate(spec.address):
         if address.with_ is None and address.with_role != "Started":
             problem = messages.ADDRESS_ROLE_UNUSED(address=address_resources(address)[-1])
@@ -76,23 +74,6 @@ def _invalid(spec: Spec) -> Iterator[Problem]:
         if seen[meaning(each)] == 2:
             found.append(messages.CONSTRAINT_TWICE(what=" ".join(meaning(each))))
         yield from at(key, *found)
-
-
-def _promotable(spec: Spec) -> set[str]:
-    """Return all ids by which a promotable resource can be named."""
-    cloned: list[Resource | Group] = [*spec.resource, *spec.group]
-    found = {
-        name
-        for each in cloned
-        if isinstance(each.clone, dict) and scalar(each.clone.get("promotable", False)) == "true"
-        for name in (each.id, resource_ids.clone_id(each))
-    }
-    found |= {
-        each.id for each in spec.bundle if scalar(each.container.get("promoted-max", 0)) != "0"
-    }
-    return found | {
-        resource.id for resource in spec.resource if {resource.group, resource.bundle} & found
-    }
 
 
 def _incomplete(each: Constraint, where: str) -> Iterator[Problem]:
