@@ -16,8 +16,8 @@ from pathlib import Path
 from typing import Any
 
 
-def read(user_data: bytes, scratch: Path) -> Any:
-    """Process the user data as cloud-init's first stage does, under `scratch`."""
+def consume(user_data: bytes, scratch: Path) -> tuple[Any, dict[str, Any]]:
+    """Run cloud-init's first stage under `scratch`; return its state and the merged config."""
     from cloudinit import stages, util
     from cloudinit.sources.DataSourceNone import DataSourceNone
 
@@ -36,9 +36,9 @@ def read(user_data: bytes, scratch: Path) -> Any:
     try:
         init._consume_userdata()
     except Exception:  # noqa: BLE001 - whatever it is, it ends cloud-init's own boot
-        return None
+        return init, {}
     merged = Path(init.paths.get_ipath("cloud_config")).read_text(encoding="utf-8")
-    return (util.load_yaml(merged) or {}).get("muster")
+    return init, util.load_yaml(merged) or {}
 
 
 def _unwrapped(data: bytes) -> bytes:
@@ -63,7 +63,7 @@ def main() -> None:
     answers = []
     for number, given in enumerate(json.load(sys.stdin)):
         content = _archive(given) if isinstance(given, list) else base64.b64decode(given)
-        found = read(content, Path(scratch, str(number)))
+        found = consume(content, Path(scratch, str(number)))[1].get("muster")
         answers.append([base64.b64encode(content).decode(), found])
     json.dump(answers, sys.stdout, default=str)  # a tag makes bytes
 
