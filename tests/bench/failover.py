@@ -19,9 +19,8 @@ from pathlib import Path
 from fake_ec2.ports import MachineError
 from muster_bench import bare, failover_table, options, services, tables
 from muster_bench.failover_table import SIDES
-from muster_bench.failures import CASES, SERVED, UNFENCED, Outage, await_whole, happen, mend
+from muster_bench.failures import CASES, UNFENCED, Outage, await_whole, happen, mend
 from muster_bench.rounds import PRIVATE, REGION, SIZE, Stopwatch, load
-from muster_bench.services import SYSTEMD
 from muster_bench.visits import visited
 from muster_demo import cluster
 from muster_lab.client import CHECKOUT, Lab
@@ -96,12 +95,7 @@ def _save(kept: Path, found: list[Outage]) -> None:
 def _measure(lab: Lab, built: Image, side: str, pace: str, cases: list[str]) -> Iterator[Outage]:
     """Form one cluster, and yield what each of the cases cost its client."""
     with _cluster(lab, built, side, pace) as nodes, visited(lab, PRIVATE) as visits:
-        kind = SYSTEMD
         for case in cases:
-            if kind != (wanted := SERVED.get(case, SYSTEMD)):
-                services.replace(lab, nodes, wanted)
-                await_whole(lab, nodes)
-                kind = wanted
             busy = load()
             seconds, parts = happen(lab, nodes, visits, case)
             yield Outage(side, pace, case, round(seconds, 2), parts, busy)
@@ -126,7 +120,7 @@ def _cluster(lab: Lab, built: Image, side: str, pace: str) -> Iterator[list[Node
         lab.wait_boot()
         if side == "guide":
             bare.form(lab, nodes, elastic, Stopwatch())
-            services.create(lab, nodes[0], SYSTEMD)
+            services.create(lab, nodes[0])
         await_whole(lab, nodes)
         yield nodes
     finally:

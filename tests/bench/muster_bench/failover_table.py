@@ -11,9 +11,8 @@ if TYPE_CHECKING:  # writing a table must not import the lab
 
 WORDS = {
     "move": "is put on standby by an administrator",
-    "move-ocf": "the same, and its service has an OCF agent",
-    "move-clone": "the same, and the service runs on every node",
     "service": "keeps running, but its service is killed",
+    "frozen": "keeps running, but its service is frozen",
     "crash": "crashes",
     "hang": "hangs",
     "cut": "loses its network",

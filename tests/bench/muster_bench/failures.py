@@ -8,8 +8,8 @@ from math import inf
 from xml.etree import ElementTree
 
 from fake_ec2.ports import MachineError
-from muster_bench.rounds import LIMIT, PRIVATE
-from muster_bench.services import CLONE, OCF, SERVICE
+from muster_bench.rounds import LIMIT, PRIVATE, everywhere
+from muster_bench.services import SERVICE
 from muster_bench.visits import Visits
 from muster_lab.client import Lab
 from muster_lab.views import Node
@@ -61,6 +61,10 @@ def _service(lab: Lab, holder: Node) -> None:
     lab.run(holder.instance_id, "systemctl", "kill", "--signal=KILL", SERVICE)
 
 
+def _freeze(lab: Lab, holder: Node) -> None:
+    lab.run(holder.instance_id, "systemctl", "kill", "--signal=STOP", SERVICE)
+
+
 def _terminate(lab: Lab, holder: Node) -> None:
     lab.terminate(holder.instance_id, wait=False)
 
@@ -69,16 +73,13 @@ def _terminate(lab: Lab, holder: Node) -> None:
 CASES: dict[str, Callable[[Lab, Node], None]] = {
     "move": _move,
     "service": _service,
-    "move-ocf": _move,
-    "move-clone": _move,
+    "frozen": _freeze,
     "crash": _crash,
     "hang": _hang,
     "cut": _cut,
     "terminate": _terminate,
 }
-SERVED = {"move-ocf": OCF, "move-clone": CLONE}  # how the service runs, if not by systemd
-MOVES = {"move", *SERVED}
-UNFENCED = {"service", *MOVES}  # EC2 stops no instance, so its pace does not count
+UNFENCED = {"move", "service", "frozen"}  # EC2 stops no instance, so its pace does not count
 
 
 def happen(
@@ -104,7 +105,9 @@ def mend(lab: Lab, nodes: Sequence[Node], case: str) -> None:
     """Undo the failure, and wait until all nodes are online and run their resources."""
     if case == "cut":
         lab.heal()
-    if case in MOVES:
+    if case == "frozen":  # without a health check it still is
+        everywhere(lab, nodes, f"systemctl kill --signal=CONT {SERVICE} || true")
+    if case == "move":
         lab.run(nodes[0].instance_id, "pcs", "node", "unstandby", "--all")
     if case != "terminate":
         await_whole(lab, nodes)

@@ -34,13 +34,12 @@ class Usage:
     def of(cls, layout: Layout, instance_id: str, service: str) -> Self:
         """Read the service's cgroup and processes, from outside the node."""
         group = _group(layout, instance_id, service)
-        stat = dict(line.split() for line in _lines(group / "cpu.stat"))
         pages = [_rollup(pid) for pid in _lines(group / "cgroup.procs")]
         return cls(
             rss=sum(each["Rss"] for each in pages) / 1024,
             pss=sum(each["Pss"] for each in pages) / 1024,
             private=sum(each["Private_Clean"] + each["Private_Dirty"] for each in pages) / 1024,
-            cpu=int(stat["usage_usec"]) / 1e6,
+            cpu=_cpu(group),
         )
 
 
@@ -49,6 +48,15 @@ def most_resident(layout: Layout, instance_id: str, service: str) -> float:
     pids = _lines(_group(layout, instance_id, service) / "cgroup.procs")
     told = [line for pid in pids for line in _lines(Path("/proc", pid, "status"))]
     return max(int(line.split()[1]) for line in told if line.startswith("VmHWM:")) / 1024
+
+
+def node_cpu(layout: Layout, instance_id: str) -> float:
+    """Return the CPU seconds of all of a node's processes."""
+    return _cpu(_group(layout, instance_id, SERVICES[0]).parents[1])
+
+
+def _cpu(group: Path) -> float:
+    return int(dict(line.split() for line in _lines(group / "cpu.stat"))["usage_usec"]) / 1e6
 
 
 def _group(layout: Layout, instance_id: str, service: str) -> Path:

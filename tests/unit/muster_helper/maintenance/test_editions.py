@@ -8,8 +8,9 @@ from tests.unit.muster_helper.maintenance.test_apply_plan import params, run_clu
 from fake_member import DEVICE, FakeMember
 from muster_common.cib import reader
 from muster_common.spec import editions
+from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_swap, cib
-from muster_helper.maintenance.diff_config import compare
+from muster_helper.maintenance.diff_config import compare, compared
 from played_pcs import configure
 
 PRIVIP, VIP, GROUP = "privip-10-0-0-68", "vip-10-0-0-68", "networking-group"
@@ -95,6 +96,25 @@ def test_the_move_to_edition_3_removes_the_derived_failure_timeouts(tmp_path):
         ("web", "failure-timeout"): "",
     }
     assert not any(each.drift for each in found.differences)
+
+
+@pytest.mark.parametrize(("before", "after", "standard"), [(2, 3, "ocf"), (3, 2, "systemd")])
+def test_units_of_a_group_change_their_agent_together(tmp_path, before, after, standard):
+    node = FakeMember(tmp_path / "node")
+    units = (SERVICE.replace('"web"', f'"{name}"') for name in ("web", "cache"))
+    text = "".join(units).replace("ocf:heartbeat:Dummy", "systemd:nginx")
+    node.paths.spec.write_text(node.paths.spec.read_text() + text)
+    set_edition(node, before)
+    run_cluster(node)
+    node.paths.cib.write_text(node.live)
+    by_hand(node, "resource meta web priority=7")
+    set_edition(node, after)
+    request = params(node, editions.KEY)
+    found, swapped = compared(Snapshot(node.host(), request.configure.identity), request)
+    assert [each.element for each in found.commands if each.element] == [GROUP]
+    assert [each.place.name for each in found.differences if each.drift] == ["priority"]
+    for name in ("web", "cache"):
+        assert agent_swap.element(swapped, name).get("class") == standard
 
 
 def test_a_resource_that_a_constraint_names_is_not_replaced(old):
