@@ -63,10 +63,22 @@ _KEY = re.compile(
     r"-----BEGIN [A-Z ]{0,40}PRIVATE KEY-----.*?(?:-----END [A-Z ]{0,40}-----|\Z)", re.S
 )
 _CLUSTER_TOKEN = re.compile(r"mst1_[\w+/=-]+")
-_PASSWORD_OF_URL = re.compile(r"""(://[^\s/:@]{0,64}:)[^\s'"`]{1,512}@""")
+# A password may be unescaped, so it ends at the last @ that is not in the URL's query.
+_PASSWORD_OF_URL = re.compile(
+    r"""(?P<web>(?<=http)|(?<=https))? (?P<user>://(?!\[)[^\s/:?#]{0,64}:)
+        (?P<password> [^\s'"`/?]{1,512} (?=@[\w.-]{1,253}(?::\d{1,5})?/[^\s@?]{0,512}\?\w{1,64}=)
+                    | [^\s'"`]{1,512} ) @ (?=(?P<host>[\w.-]{1,253}:\d)?)""",
+    re.VERBOSE,
+)
+_PORT = re.compile(r"\d{1,5}[/?#]")
+# No @ of a proxy's URL belongs to a path, and its scheme is optional.
+_PASSWORD_OF_PROXY = re.compile(
+    r"""(_proxy["']?\s{0,3}[=:]\s{0,3}["']?(?:\w{1,16}://|(?!\w{1,16}://))[^\s/:]{0,64}:)\S{1,512}@""",
+    re.IGNORECASE,
+)
 # Group 1 is kept; the rest of the match is a secret.
 _IN_URL = re.compile(
-    r"""( https?:// (?=[^\s/:@'"`]{1,512}@)
+    r"""( https?:// (?=[^\s/:@?#'"`]{1,512}@)
         | [?&] (?:sig|signature|x-amz-signature|key|auth|code) =
         | ://hooks\.[\w.-]{1,64}/ | ://[\w.-]{1,128}/(?:api/)?webhook(?:s|b2)/ ) [^\s&@'"`]+""",
     re.VERBOSE | re.IGNORECASE,
@@ -95,6 +107,8 @@ def _ends_as_secret(name: str) -> bool:
 
 def shown(name: str, value: str) -> str:
     """Return a redacted value of the spec or the CIB; it may be in any syntax."""
+    if name.lower().endswith("_proxy"):
+        value = _PASSWORD_OF_PROXY.sub(rf"\1{HIDDEN}@", f"_proxy={value}").partition("=")[2]
     return HIDDEN if _hides(name, value) else _plain(_without_keys(value))
 
 
@@ -123,13 +137,21 @@ def _redact(text: str, depth: int) -> str:
         text = _PASSWORD_OF_USER.sub(rf"\1{HIDDEN}", _options(text))
     if " eJ" in text:
         text = _PACKED.sub(HIDDEN, text)
+    if "@" in text:
+        text = _PASSWORD_OF_PROXY.sub(rf"\1{HIDDEN}@", text)
     if "://" in text:  # before the pairs, which would split a URL
-        text = _IN_URL.sub(rf"\1{HIDDEN}", _PASSWORD_OF_URL.sub(rf"\1{HIDDEN}@", text))
+        text = _IN_URL.sub(rf"\1{HIDDEN}", _PASSWORD_OF_URL.sub(_without_password, text))
     if "=" in text:
         if depth > _DEEPEST:
             return HIDDEN
         text = _PAIR.sub(lambda found: _pair(found, depth + 1), text)
     return text
+
+
+def _without_password(url: re.Match[str]) -> str:
+    """Hide a URL's password, unless it is a port and a path: `http://host:80/u/ops@example.com`."""
+    is_path = url["web"] is not None and not url["host"] and _PORT.match(url["password"])
+    return url[0] if is_path else f"{url['user']}{HIDDEN}@"
 
 
 def _options(text: str) -> str:
