@@ -5,6 +5,8 @@ import json
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass
+from datetime import datetime, timedelta
+from email.utils import format_datetime
 from urllib.parse import parse_qsl
 from uuid import uuid4
 from weakref import WeakSet
@@ -52,6 +54,8 @@ _EXPIRED_KEY = {
     "secretsmanager": ("ExpiredTokenException", 400),
     "s3": ("ExpiredToken", 400),
 }
+_MAX_SKEW = timedelta(minutes=5)
+_SKEWED = {"ec2": ("RequestExpired", 400), "secretsmanager": ("InvalidSignatureException", 400)}
 
 
 @dataclass(frozen=True)
@@ -121,6 +125,8 @@ class Endpoint:
             outcome = error.code
         if effect.hang:
             outcome = "hang"
+        if self._faults.skew:
+            response.headers["Date"] = format_datetime(self._estate.clock(), usegmt=True)
         self._calls.add(
             Call(
                 at=self._estate.clock(),
@@ -190,6 +196,10 @@ class Endpoint:
         except ExpiredKeyError:
             expired = _EXPIRED_KEY.get(service, ("ExpiredToken", 403))
             refusal = _refusal(service, expired, "is signed with a key that has expired")
+        signed_at = request.headers.get("X-Amz-Date") if self._faults.skew else None
+        if signed_at and abs(datetime.fromisoformat(signed_at) - self._estate.clock()) > _MAX_SKEW:
+            late = _SKEWED.get(service, ("SignatureDoesNotMatch", 403))
+            refusal = _refusal(service, late, "is signed with another time")
         return Incoming(service, _action(service, request, form), form, body, caller, refusal)
 
 

@@ -2,8 +2,9 @@
 
 import asyncio
 import random
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
+from datetime import datetime, timedelta
 from fnmatch import fnmatchcase
 
 # A hanging request is released eventually, so that a forgotten fault holds no connection forever.
@@ -30,6 +31,8 @@ class Fault:
         omit: instance ids, or patterns of them, that reads omit; `*` omits all.
         after: handle the request first, then respond with the fault, so that it takes effect
             without the caller's knowledge.
+        skew: seconds by which the region's clock is ahead of all machines', whatever the rule
+            matches. Beyond five minutes, requests that are signed by their clocks are rejected.
     """
 
     action: str = "*"
@@ -45,6 +48,7 @@ class Fault:
     lag: float = 0.0
     omit: frozenset[str] = frozenset()
     after: bool = False
+    skew: float = 0.0
 
     def __post_init__(self) -> None:
         if not 0 <= self.probability <= 1:
@@ -128,6 +132,15 @@ class Faults:
     def list(self) -> dict[int, tuple[Fault, int]]:
         """Return the active rules with their hit counts."""
         return {number: (rule.fault, rule.hits) for number, rule in self._rules.items()}
+
+    @property
+    def skew(self) -> timedelta:
+        """Return by how much the region's clock is ahead of the machines'."""
+        return timedelta(seconds=sum(rule.fault.skew for rule in self._rules.values()))
+
+    def skewed(self, clock: Callable[[], datetime]) -> Callable[[], datetime]:
+        """Return the region's clock for that of the machines."""
+        return lambda: clock() + self.skew
 
     def draw(self, service: str, action: str, caller: str) -> Effect:
         """Return the effect on one request, and remove the rules that it exhausts."""

@@ -86,6 +86,7 @@ class Region:
         timing = timing or Timing()
         self.ca_certificate = ensure_ca(ca_directory)
         self.faults = Faults(seed=seed)
+        clock = self.faults.skewed(clock)
         self.calls = CallLog()
         self.estate = Estate(region, self.layout, clock, timing.imports, timing.volumes)
         self.lifecycle = Lifecycle(self.estate, machines, timing)
