@@ -4,11 +4,13 @@ boto3 is imported on first use: it is slow, and the packages for nodes do not co
 the credentials itself; this module never sees them.
 """
 
+import os
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
 from muster.errors import ClientError
+from muster_common import proxies
 
 CONNECT_TIMEOUT = 10.0  # seconds
 READ_TIMEOUT = 120.0  # seconds; S3 answers an upload when it has stored the part
@@ -202,7 +204,15 @@ def _explained(service: str, operation: str, policy: str) -> Iterator[None]:
         told = refusal(name, code, message, policy)
         told.said = message
         raise told from None
-    except BotoCoreError as error:
+    except (BotoCoreError, ValueError) as error:
+        if invalid := proxies.invalid(os.environ):  # the error may quote its password
+            raise ClientError(
+                f"{invalid[0]} is invalid",
+                why=invalid[1],
+                fix="correct it, and percent-encode the user name and the password",
+            ) from None
+        if isinstance(error, ValueError):
+            raise
         raise _unmade(f"{service} {operation}", error) from None
     except ResponseParserError as error:
         raise _strange(f"{service} {operation}", str(error).partition("\n")[0]) from None

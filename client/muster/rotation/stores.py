@@ -1,5 +1,6 @@
 """Storage of the secret: Secrets Manager, or a file on every member."""
 
+import os
 import re
 import subprocess
 from collections.abc import Callable
@@ -13,7 +14,8 @@ from muster.errors import ClientError
 from muster.rotation import tokens
 from muster.rotation.tokens import Tokens
 from muster_api.json_fields import Document, text
-from muster_common import root_paths, saved_text, toml_text
+from muster_common import proxies, root_paths, saved_text, toml_text
+from muster_common.redaction import redact
 from muster_common.toml_text import section
 
 COROSYNC_KEY = Path("/etc/corosync/authkey")
@@ -152,9 +154,11 @@ def _aws(words: tuple[str, ...], said: str = "") -> str:
         )
     except (OSError, subprocess.SubprocessError) as error:
         why = (getattr(error, "stderr", None) or str(error)).strip()
+        if invalid := proxies.invalid(os.environ):  # the command may quote its password
+            why = "{} is invalid: {}".format(*invalid)
         raise ClientError(
             f"`aws secretsmanager {words[0]}` failed",
-            why=why,
+            why=redact(why),
             fix=(
                 "the nodes' role is not allowed to write the secret. Use an administrator's"
                 " credentials: sudo"

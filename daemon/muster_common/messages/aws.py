@@ -87,6 +87,32 @@ UNREACHABLE = Message(
     "give the subnet a route to {service}: a NAT gateway, or a VPC endpoint for {endpoint} whose"
     " security group allows this node",
 )
+CERTIFICATE_UNTRUSTED = Message(
+    "aws-certificate-untrusted",
+    "this node does not trust the certificate that it got for {action}",
+    "{why}",
+    "if a proxy inspects TLS, add its CA to the system's certificates, or set AWS_CA_BUNDLE to a"
+    " readable file that has it, for musterd, muster-helper@ and Pacemaker",
+)
+CERTIFICATE_OUT_OF_DATE = Message(
+    "aws-certificate-out-of-date",
+    "the certificate for {action} is not valid at this node's time",
+    "{why}",
+    "check the clock with `chronyc tracking`; if it is right, renew the certificate of the proxy",
+)
+PROXY_INVALID = Message(
+    "aws-proxy-invalid",
+    "{variable} is invalid",
+    "{why}",
+    "correct {variable} in this program's environment. Percent-encode the user name and the"
+    " password: %2F for /, %23 for #, %3F for ?, %40 for @",
+)
+PROXY_FAILED = Message(
+    "aws-proxy-failed",
+    "the proxy did not forward {action}",
+    "{why}",
+    "check the scheme, address and login in HTTPS_PROXY, and that the proxy allows {service}",
+)
 REFUSED = Message(
     "aws-refused",
     "AWS rejected {action}",

@@ -1,11 +1,13 @@
 """Root's own EC2 queries for instances, addresses and volumes."""
 
+import os
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager
 from dataclasses import dataclass, field
 from email.utils import parsedate_to_datetime
 from typing import TYPE_CHECKING, cast
 
+from muster_common import aws_errors
 from muster_common.errors import HelperError
 from muster_common.messages.host import EC2_NOT_ANSWERING
 from muster_common.repair.facts import StatusCheck
@@ -192,6 +194,8 @@ def _asked(region: str, what: str) -> Iterator["EC2Client"]:
         with closing(cast("EC2Client", client)) as asked:
             yield asked
     except (BotoCoreError, ClientError, ResponseParserError, LookupError, TypeError) as error:
+        if not isinstance(error, ClientError) and (invalid := aws_errors.invalid_proxy(os.environ)):
+            raise HelperError(invalid.problem, refused=False) from None
         raise HelperError(EC2_NOT_ANSWERING(what=what, why=error), refused=False) from error
 
 

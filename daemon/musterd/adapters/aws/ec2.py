@@ -19,7 +19,7 @@ from muster_common.model.cloud import (
     InstanceType,
 )
 from muster_common.spec.schema import NewVolume
-from musterd.adapters.aws import ec2_limits
+from musterd.adapters.aws import clock_skew, ec2_limits
 from musterd.adapters.aws.ec2_provisioning import tagged
 from musterd.adapters.aws.session import Aws, error_code
 from musterd.interfaces.ports import REHEARSED, SMALLEST, Cloud
@@ -368,7 +368,7 @@ def parse_instance(described: "InstanceTypeDef") -> Instance:
         ),
         subnet_id=described.get("SubnetId", ""),
         vpc_id=described.get("VpcId", ""),
-        started=0.0 if launched is None else launched.timestamp(),
+        started=0.0 if launched is None else clock_skew.to_local(launched.timestamp()),
         # An instance with several interfaces has no check of its own.
         source_dest_check=primary.get("SourceDestCheck", described.get("SourceDestCheck", True)),
         tokens_required=options.get("HttpTokens", "required") == "required",

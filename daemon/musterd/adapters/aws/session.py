@@ -5,7 +5,7 @@ idle daemon is some MiB smaller. Credentials come from the instance profile.
 """
 
 import asyncio
-import re
+import os
 import threading
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -31,9 +31,10 @@ from botocore.session import Session
 from pydantic_core import from_json
 from typing_extensions import override
 
+from muster_common import aws_errors
 from muster_common.errors import CloudError, CloudErrorKind
 from muster_common.messages import aws as messages
-from muster_common.messages.message import Message
+from musterd.adapters.aws import clock_skew
 
 if TYPE_CHECKING:
     from botocore.client import BaseClient
@@ -43,45 +44,10 @@ if TYPE_CHECKING:
 
 Answer = TypeVar("Answer")
 
-DENIED = {"UnauthorizedOperation", "AccessDenied", "AccessDeniedException"}
-# Only the message text names the denying policy (IAM User Guide, "Troubleshoot access denied error
-# messages").
-_DENIED_BY: dict[str, Message] = {
-    "service control policy": messages.DENIED_BY_ORGANIZATION,
-    "resource control policy": messages.DENIED_BY_ORGANIZATION,
-    "permissions boundary": messages.DENIED_BY_BOUNDARY,
-    "session policy": messages.DENIED_BY_SESSION,
-    "VPC endpoint policy": messages.DENIED_BY_ENDPOINT,
-    "resource-based policy": messages.DENIED_BY_RESOURCE,
-    "explicit deny in an identity-based policy": messages.DENIED_EXPLICITLY,
-}
-# Several hundred characters that only `aws sts decode-authorization-message` can read.
-_ENCODED = re.compile(r"\s*Encoded authorization failure message: \S*")
-_LONGEST = 2000  # characters of AWS's message, whose end may be the important part
-_IDENTITY = {
-    "AuthFailure",
-    "ExpiredToken",
-    "ExpiredTokenException",
-    "InvalidClientTokenId",
-    "InvalidSignatureException",
-    "RequestExpired",
-    "SignatureDoesNotMatch",
-    "UnrecognizedClientException",
-}
 # Raised by `work` if a required field of AWS's response is missing or has another type.
 _INCOMPLETE = (LookupError, TypeError, ValueError, AttributeError)
-_THROTTLED = {
-    "EC2ThrottledException",
-    "RequestLimitExceeded",
-    "SlowDown",
-    "Throttling",
-    "ThrottlingException",
-    "TooManyRequestsException",
-}
-_SERVER_ERROR = 500
 _THREADS = 4  # one is free if a call hangs for the daemon and for two runs of the checks
 ROLE_SECONDS = 3600  # AWS's maximum for role chaining
-_NAMES = {"ec2": "EC2", "route53": "Route 53", "secretsmanager": "Secrets Manager", "sts": "STS"}
 
 
 class _LeanModels(JSONFileLoader):
@@ -110,6 +76,7 @@ class Aws:
         self._executor = ThreadPoolExecutor(max_workers=_THREADS, thread_name_prefix="aws")
         self._session = Session()
         self._session.get_component("data_loader").file_loader = _LeanModels()
+        clock_skew.correct(self._session)
         self._ec2: dict[str, tuple[EC2Client, float]] = {}  # by role; creation time (monotonic)
         self._making = threading.Lock()  # botocore's clients are thread-safe, creating them is not
         # Defaults are one attempt of one second, which an early boot can miss.
@@ -192,10 +159,15 @@ class Aws:
             async with asyncio.timeout(self._deadline):
                 return await loop.run_in_executor(self._executor, work)
         except TimeoutError:
-            raise _unreachable(doing, f"no response within {self._deadline:.0f} s") from None
-        except (ClientError, BotoCoreError, ResponseParserError) as error:
+            why = f"no response within {self._deadline:.0f} s"
+            raise aws_errors.unanswered(doing, why) from None
+        except ClientError as error:
             raise cloud_error(error, doing) from error
-        except _INCOMPLETE as error:
+        except (BotoCoreError, ResponseParserError, *_INCOMPLETE) as error:
+            if invalid := aws_errors.invalid_proxy(os.environ):
+                raise invalid from None
+            if isinstance(error, BotoCoreError | ResponseParserError):
+                raise cloud_error(error, doing) from error
             why = f"incomplete response ({type(error).__name__}: {error})"
             raise CloudError(
                 CloudErrorKind.WRONG, messages.NOT_AWS(action=doing, why=why)
@@ -218,39 +190,12 @@ def cloud_error(error: ClientError | BotoCoreError | ResponseParserError, doing:
     if isinstance(error, NoCredentialsError | PartialCredentialsError | CredentialRetrievalError):
         return CloudError(CloudErrorKind.REFUSED, messages.NO_CREDENTIALS(action=doing))
     if isinstance(error, HTTPClientError | BotocoreConnectionError):
-        return _unreachable(doing, str(error))
+        return aws_errors.unanswered(doing, str(error))
     why = f"{type(error).__name__}: {error}"
     return CloudError(CloudErrorKind.WRONG, messages.NOT_AWS(action=doing, why=why))
 
 
 def _answered(error: ClientError, action: str) -> CloudError:
-    code = error_code(error)
-    text = _ENCODED.sub("", str(error.response.get("Error", {}).get("Message", "")))
-    why = f"{code}: {text[:_LONGEST]}" if text else code
+    text = str(error.response.get("Error", {}).get("Message", ""))
     status = error.response.get("ResponseMetadata", {}).get("HTTPStatusCode", 0)
-    if code in DENIED:
-        denied = next((by for policy, by in _DENIED_BY.items() if policy in text), messages.DENIED)
-        return CloudError(CloudErrorKind.REFUSED, denied(action=action, why=why))
-    if code in _IDENTITY:
-        rejected = messages.CREDENTIALS_REJECTED(action=action, why=why)
-        return CloudError(CloudErrorKind.REFUSED, rejected)
-    if code in _THROTTLED:
-        return CloudError(CloudErrorKind.THROTTLED, messages.THROTTLED(action=action, why=why))
-    if status >= _SERVER_ERROR:
-        failed = messages.AWS_SERVICE_FAILED(service=_name(action), action=action, why=why)
-        return CloudError(CloudErrorKind.UNREACHABLE, failed)
-    return CloudError(CloudErrorKind.WRONG, messages.REFUSED(action=action, why=why))
-
-
-def _unreachable(action: str, why: str) -> CloudError:
-    endpoint = action.partition(":")[0]
-    return CloudError(
-        CloudErrorKind.UNREACHABLE,
-        messages.UNREACHABLE(action=action, why=why, service=_name(action), endpoint=endpoint),
-    )
-
-
-def _name(action: str) -> str:
-    """Return the display name of an action's service."""
-    service = action.partition(":")[0]
-    return _NAMES.get(service, service)
+    return aws_errors.refused(action, error_code(error), text, status)

@@ -16,10 +16,11 @@ from botocore.exceptions import ClientError
 from typing_extensions import override
 
 from muster_common import saved_text
+from muster_common.aws_errors import DENIED
 from muster_common.errors import CloudError, SecretError
 from muster_common.messages import aws as messages
 from muster_common.spec.schema import Secret, SecretSource
-from musterd.adapters.aws.session import DENIED, Aws, error_code
+from musterd.adapters.aws.session import Aws, error_code
 from musterd.interfaces.ports import Clock, Secrets
 from musterd.security import cluster_token
 from musterd.security.cluster_token import Tokens

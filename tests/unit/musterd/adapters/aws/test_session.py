@@ -1,0 +1,50 @@
+"""musterd's session with a wrong clock, an untrusted certificate and unusable proxies."""
+
+import time
+import traceback
+
+import pytest
+
+from fake_ec2.faults import Fault
+from muster_common.errors import CloudError
+from muster_common.messages import aws as messages
+from musterd.adapters.aws import clock_skew
+
+
+@pytest.fixture(autouse=True)
+def forget_skew(monkeypatch):
+    monkeypatch.setattr(clock_skew._Skew, "seconds", 0.0)
+
+
+async def describe(aws):
+    return await aws.run(lambda: aws.ec2().describe_instances(), "ec2:DescribeInstances")
+
+
+async def test_calls_succeed_while_the_clock_is_wrong_and_after_its_correction(region, aws):
+    for skew in (1200, -1200, 0.001):
+        region.faults.clear()
+        region.faults.add(Fault(action="none", skew=skew))
+        await describe(aws)
+        assert clock_skew.to_local(time.time() + skew) == pytest.approx(time.time(), abs=20)
+    assert [call.outcome for call in region.calls.list()] == ["RequestExpired", "ok"] * 3
+
+
+async def test_an_untrusted_certificate_is_named(aws, monkeypatch):
+    monkeypatch.delenv("AWS_CA_BUNDLE")
+    with pytest.raises(CloudError) as failed:
+        await describe(aws)
+    assert failed.value.code == messages.CERTIFICATE_UNTRUSTED.code
+
+
+@pytest.mark.parametrize("sign", "/#?@:")
+async def test_no_error_has_the_password_of_a_proxy(aws, monkeypatch, sign):
+    password = f"Tulip7{sign}Harbor9"
+    for name in ("no_proxy", "NO_PROXY"):
+        monkeypatch.delenv(name, raising=False)
+    monkeypatch.setenv("https_proxy", f"http://svc:{password}@127.0.0.1:9")
+    with pytest.raises(CloudError) as failed:
+        await describe(aws)
+    expected = messages.PROXY_FAILED if sign in "@:" else messages.PROXY_INVALID
+    assert failed.value.code == expected.code
+    printed = "".join(traceback.format_exception(failed.value))
+    assert not [part for part in ("Tulip", "Harbor") if part in printed]
