@@ -19,7 +19,7 @@ LAB_PACKAGES := binutils dpkg iproute2 mmdebstrap nftables openssl python3-venv 
 # For packages of other distributions and processors, and to look at packages:
 PACKAGING_PACKAGES := binutils-aarch64-linux-gnu binutils-x86-64-linux-gnu lintian \
     qemu-user-static rpm rpmlint
-TEST_PACKAGES := chromium mandoc qemu-utils rpm zsh
+TEST_PACKAGES := chromium mandoc qemu-utils rpm socat tinyproxy-bin zsh
 COCKPIT_PACKAGES := chromium cockpit-bridge cockpit-system cockpit-ws fonts-noto-cjk sudo
 
 .PHONY: help

@@ -7,17 +7,17 @@ failure can prevent a node from releasing an address.
 
 import math
 import re
-import socket
 import sys
 import time
-from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
 from muster_agent import cluster, grace, kernel, monitor, ocf
 from muster_agent.ec2 import Ec2, Ec2Error
 from muster_agent.imds import Metadata
+from muster_common import address_options
+from muster_common.address_options import Address
 from muster_common.errors import AgentError
-from muster_common.messages.aws import REFUSED
+from muster_common.messages.aws import AWS_SERVICE_FAILED, REFUSED, THROTTLED
 from muster_common.messages.cluster import running as messages
 from muster_common.messages.message import Message
 from muster_common.messages.route_tables import ROUTE_TABLE_MISSING
@@ -28,54 +28,21 @@ _RELEASE = 5.0  # seconds; an address left assigned in EC2 is harmless
 _SEEN = 6.0  # seconds for which a monitor polls EC2
 _QUICK = 8.0  # seconds for which a start retries, if another node might succeed
 _SERVER_ERROR = re.compile(r".*Unavailable|Internal.*|HTTP \d+")  # may be one zone's, or a proxy's
+_REJECTED = {REFUSED.code, THROTTLED.code, AWS_SERVICE_FAILED.code}  # EC2 accepted the credentials
 _NO_TABLE = "InvalidRouteTableID.NotFound"
 _AGAIN = 1.0
 _TIMEOUT = 60.0  # seconds, if Pacemaker passes no timeout
 
 
-@dataclass(frozen=True)
-class Address:
-    """The resource's options.
-
-    Attributes:
-        ip: the floating address.
-        elastic_ip: the public address associated with it, "" for none.
-        allocation_id: of the public address.
-        route_tables: the tables that route an overlay address; empty for one of the subnet.
-        interface: that gets the address; "" for the primary one.
-    """
-
-    ip: str
-    elastic_ip: str
-    allocation_id: str
-    route_tables: tuple[str, ...]
-    interface: str
-
-
 def given() -> Address:
     """Return the resource's options without validating them."""
-    tables = route_tables("route_tables")
-    ip, elastic_ip = ocf.parameter("ip"), ocf.parameter("elastic_ip")
-    allocation_id, interface = ocf.parameter("allocation_id"), ocf.parameter("interface")
-    return Address(ip, elastic_ip, allocation_id, tables, interface)
-
-
-def route_tables(parameter: str) -> tuple[str, ...]:
-    """Return the route tables in an option, without duplicates."""
-    return tuple(dict.fromkeys(ocf.parameter(parameter).replace(",", " ").split()))
+    return address_options.parse(ocf.parameter)
 
 
 def check(address: Address) -> None:
     """Raise AgentError if the options are invalid."""
-    if not _is_address(address.ip):
-        raise _wrong("ip", f"{address.ip or 'nothing'} is no IPv4 address")
-    if address.elastic_ip and not _is_address(address.elastic_ip):
-        raise _wrong("elastic_ip", f"{address.elastic_ip} is no IPv4 address")
-    if bool(address.elastic_ip) != bool(address.allocation_id):
-        missing = "allocation_id" if address.elastic_ip else "elastic_ip"
-        raise _wrong(missing, "elastic_ip and allocation_id need each other")
-    if address.elastic_ip and address.route_tables:
-        raise _wrong("route_tables", "an overlay address has no Elastic IP")
+    for parameter, why in address_options.mistakes(address):
+        raise _wrong(parameter, why)
 
 
 def start(address: Address) -> None:
@@ -109,7 +76,7 @@ def stop(address: Address) -> None:
     Raises:
         AgentError: the kernel still has it.
     """
-    if not _is_address(address.ip):
+    if not address_options.is_address(address.ip):
         return  # cannot be configured; an invalid option must not get the node fenced
     # Query this first: once the address is removed, any delay prolongs the outage.
     release = not address.route_tables and cluster.disabled()
@@ -193,7 +160,7 @@ def _still_assigned(address: Address) -> str:
 def _same_anywhere(failed: AgentError) -> bool:
     """Return True for throttling and other refusals that any node would get."""
     refused = isinstance(failed, Ec2Error) and not _SERVER_ERROR.fullmatch(failed.refusal)
-    return refused and failed.code == REFUSED.code
+    return refused and failed.code in _REJECTED
 
 
 def _shown_soon(address: Address) -> bool | None:
@@ -264,7 +231,7 @@ def _assign(ec2: Ec2, ip: str, eni: str) -> None:
         ec2.call("AssignPrivateIpAddresses", target)
     except AgentError as refused:
         # The API reference does not specify the response if the interface already has the address.
-        if refused.code != REFUSED.code or ip not in _addresses(ec2, eni):
+        if refused.code not in _REJECTED or ip not in _addresses(ec2, eni):
             raise
 
 
@@ -310,14 +277,6 @@ def _own(metadata: Metadata, address: Address, until: float) -> tuple[str, str]:
             if time.monotonic() + _AGAIN >= until:
                 raise _failed(messages.AGENT_METADATA_UNUSABLE, address, failed) from None
         time.sleep(_AGAIN)
-
-
-def _is_address(text: str) -> bool:
-    try:
-        socket.inet_pton(socket.AF_INET, text)
-    except OSError:
-        return False
-    return True
 
 
 def _wrong(parameter: str, why: str) -> AgentError:

@@ -5,16 +5,15 @@ their monitors, and this command, which each monitor calls, reports an address t
 It reads the calling agent's options from the environment.
 """
 
-import subprocess
 import sys
 
-from muster_agent import actions, cluster, grace, kernel, monitor, ocf
+from muster_agent import actions, aws_cli, cluster, grace, kernel, monitor, ocf
 from muster_agent.imds import Metadata
+from muster_common.address_options import Address, route_tables
 from muster_common.errors import AgentError
 
 AWS = "/usr/bin/aws"  # the agents' default
 DEADLINE = 15.0  # seconds for one command, with its own retries
-_TIMED_OUT, _NOT_FOUND = 124, 127  # as timeout(1)
 
 
 def main() -> int:
@@ -35,7 +34,7 @@ def _is_probe() -> bool:
     return ocf.seconds("interval", 0) == 0
 
 
-def _monitor(address: actions.Address) -> int:
+def _monitor(address: Address) -> int:
     if _gone(address):
         cluster.fail()
     elif _aws() == 0:
@@ -50,16 +49,16 @@ def _monitor(address: actions.Address) -> int:
     return 0
 
 
-def _address() -> actions.Address:
+def _address() -> Address:
     """Return the address that the calling agent moves."""
     names = ("secondary_private_ip", "private_ip_address", "ip")
     ip = next(filter(None, map(ocf.parameter, names)), "")
-    tables = actions.route_tables("routing_table")
+    tables = route_tables(ocf.parameter("routing_table"))
     elastic_ip, allocation_id = ocf.parameter("elastic_ip"), ocf.parameter("allocation_id")
-    return actions.Address(ip, elastic_ip, allocation_id, tables, ocf.parameter("interface"))
+    return Address(ip, elastic_ip, allocation_id, tables, ocf.parameter("interface"))
 
 
-def _gone(address: actions.Address) -> bool:
+def _gone(address: Address) -> bool:
     """Return True if Pacemaker has the address running here, but it certainly does not work."""
     is_probe = _is_probe()
     if is_probe and not address.route_tables:
@@ -77,7 +76,7 @@ def _gone(address: actions.Address) -> bool:
     return not running and not is_probe and bool(address.route_tables)
 
 
-def _expected(address: actions.Address) -> str:
+def _expected(address: Address) -> str:
     """Return the text that the agent expects in EC2's response. Raises OSError."""
     if not address.route_tables:
         return address.elastic_ip or address.ip
@@ -88,12 +87,4 @@ def _expected(address: actions.Address) -> str:
 
 
 def _aws() -> int:
-    try:
-        # The calling agent's own arguments.
-        return subprocess.run([AWS, *sys.argv[1:]], timeout=DEADLINE, check=False).returncode  # noqa: S603
-    except subprocess.TimeoutExpired:
-        print(f"{AWS} did not finish within {DEADLINE:.0f} s", file=sys.stderr)
-        return _TIMED_OUT
-    except OSError as failed:
-        print(failed, file=sys.stderr)
-        return _NOT_FOUND
+    return aws_cli.run([AWS, *sys.argv[1:]], DEADLINE)[0]

@@ -1,4 +1,4 @@
-"""Queries the local Pacemaker about the resource, since it passes little to its agents."""
+"""Queries the local cluster, since Pacemaker passes little to its agents."""
 
 import subprocess
 from collections.abc import Iterator
@@ -6,6 +6,8 @@ from contextlib import contextmanager
 from xml.etree import ElementTree
 
 from muster_agent import ocf
+from muster_common import quorumtool
+from muster_common.fence_options import ERROR_ATTRIBUTE
 
 TOOLS = "/usr/sbin"
 _TIMEOUT = 5.0  # seconds
@@ -53,6 +55,17 @@ def rescheduling() -> Iterator[None]:
         yield
     finally:
         _run("attrd_updater", *name, "--delete")
+
+
+def membership() -> quorumtool.Membership | None:
+    """Return Corosync's membership, None if it does not respond."""
+    return quorumtool.parse(_run("corosync-quorumtool", "-s"))
+
+
+def report_fence_error(target: str, error: str) -> None:
+    """Tell all nodes why this one cannot fence a node; "" withdraws the report."""
+    change = (f"--update={error}",) if error else ("--delete",)
+    _run("attrd_updater", f"--name={ERROR_ATTRIBUTE}{target}", *change)
 
 
 def _node() -> str:

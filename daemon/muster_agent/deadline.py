@@ -8,7 +8,7 @@ import os
 import selectors
 import socket
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from threading import Thread
 from typing import TypeVar
@@ -42,16 +42,27 @@ def within(seconds: float, work: Callable[[], _T]) -> _T:
     raise failures[0] if failures else TimeoutError("timed out")
 
 
-def connect(address: tuple[str, int], timeout: float, _source: object = None) -> socket.socket:
+def connect(
+    address: tuple[str, int], timeout: float, resolved: Sequence[str] = ()
+) -> socket.socket:
     """Connect to the first of a name's addresses that responds, like `socket.create_connection`.
 
     A VPC endpoint has an address in each zone; the one in a lost zone must not use up the timeout.
+
+    Args:
+        address: the host and the port.
+        timeout: in seconds.
+        resolved: the host's addresses, if they are known.
 
     Raises:
         OSError: none responded in time.
     """
     until = time.monotonic() + timeout
-    untried = socket.getaddrinfo(*address, type=socket.SOCK_STREAM)
+    untried = [
+        each
+        for host in resolved or address[:1]
+        for each in socket.getaddrinfo(host, address[1], type=socket.SOCK_STREAM)
+    ]
     failure = OSError(f"{address[0]} has no address")
     with selectors.DefaultSelector() as pending, ExitStack() as opened:
         while untried or pending.get_map():

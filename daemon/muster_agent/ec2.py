@@ -4,12 +4,14 @@ Every call here is idempotent, so it is retried if the response is lost.
 """
 
 import math
+import os
 import random
 import re
 import time
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from datetime import UTC, datetime
+from email.utils import mktime_tz, parsedate_tz
 from functools import partial
 from http.client import HTTPConnection, HTTPException
 from typing import Self
@@ -18,8 +20,8 @@ from xml.etree import ElementTree
 
 from muster_agent import deadline, ocf, request
 from muster_agent.imds import Metadata
+from muster_common import aws_errors
 from muster_common.errors import AgentError
-from muster_common.messages import aws as messages
 from muster_common.messages.message import Problem
 
 _Keys = tuple[str, str, str]
@@ -27,8 +29,6 @@ _VERSION = "2016-11-15"
 _FIRST_TIMEOUT, _LAST_TIMEOUT = 4.0, 30.0  # response timeouts in seconds; most take under one
 _FIRST_PAUSE, _LAST_PAUSE = 0.2, 5.0  # seconds between attempts
 _RENEWED = 8.0  # seconds to wait for instance metadata to provide keys that EC2 accepts
-_DENIED = {"UnauthorizedOperation", "AccessDenied"}
-_STALE_KEYS = {"RequestExpired", "ExpiredToken", "AuthFailure", "InvalidClientTokenId"}
 _BUSY = re.compile(r"RequestLimitExceeded|.*Throttl.*|InternalError|.*Unavailable|InternalFailure")
 
 
@@ -38,24 +38,25 @@ class _RefusedError(Exception):
     Args:
         code: of EC2, or the HTTP status.
         text: EC2's error message.
+        status: the HTTP status.
     """
 
-    def __init__(self, code: str, text: str) -> None:
-        super().__init__(f"{code}: {text}" if text else code)
-        self.code = code
+    def __init__(self, code: str, text: str, status: int) -> None:
+        super().__init__(code)
+        self.code, self.text, self.status = code, text, status
 
 
 class Ec2Error(AgentError):
     """A call failed; `refusal` is EC2's error code, or "" if EC2 did not respond."""
 
     def __init__(self, problem: Problem, refusal: str) -> None:
-        super().__init__(problem, ocf.ERR_PERM if refusal in _DENIED else ocf.ERR_GENERIC)
+        super().__init__(problem, ocf.ERR_PERM if refusal in aws_errors.DENIED else ocf.ERR_GENERIC)
         self.refusal = refusal
 
     @property
     def transient(self) -> bool:
         """Return True if EC2 was unreachable or busy, or the role's keys are being renewed."""
-        return self.refusal in {"", *_STALE_KEYS} or bool(_BUSY.fullmatch(self.refusal))
+        return self.refusal in {"", *aws_errors.IDENTITY} or bool(_BUSY.fullmatch(self.refusal))
 
 
 class Ec2:
@@ -67,7 +68,7 @@ class Ec2:
         region: instead of the one that instance metadata names.
 
     Attributes:
-        date: the Date header of the last response, which is EC2's own clock; "" without one.
+        date: the time of the last response by EC2's clock, in whole seconds since 1970.
     """
 
     def __init__(self, metadata: Metadata, until: float, region: str = "") -> None:
@@ -76,7 +77,12 @@ class Ec2:
         self._keys: _Keys | None = None
         self._connection: HTTPConnection | None = None
         self._url, self._region = "", region
-        self.date = ""
+        self.date: float | None = None
+        self._dated = 0.0  # when that response arrived, on the monotonic clock
+
+    def now(self) -> float:
+        """Return the time by EC2's clock; by this node's, which may be wrong, until it responds."""
+        return time.time() if self.date is None else self.date + time.monotonic() - self._dated
 
     def call(
         self,
@@ -109,25 +115,22 @@ class Ec2:
             try:
                 return self._asked(body, min(timeout, max(until - time.monotonic(), 1.0)))
             except _RefusedError as refused:
-                problem, code = messages.REFUSED(action=action, why=refused), refused.code
-                final = time.monotonic() - began >= settles
-                if code in _DENIED:
-                    problem, final = messages.DENIED(action=f"ec2:{action}", why=refused), True
-                elif code in _STALE_KEYS:
-                    problem = messages.CREDENTIALS_REJECTED(action=action, why=refused)
+                code = refused.code
+                error = aws_errors.refused(f"ec2:{action}", code, refused.text, refused.status)
+                final = code in aws_errors.DENIED or time.monotonic() - began >= settles
+                if code in aws_errors.IDENTITY:  # the retry has new keys, and EC2's time
                     self._keys, final = None, time.monotonic() - began >= _RENEWED
                 elif _BUSY.fullmatch(code):
                     final = False
             except (OSError, HTTPException, ValueError) as failed:
-                why = str(failed) or type(failed).__name__
-                problem = messages.UNREACHABLE(
-                    action=action, why=why, service="EC2", endpoint=self._url or "EC2"
-                )
-                code, final = "", False
+                error = aws_errors.unanswered(f"ec2:{action}", str(failed) or type(failed).__name__)
+                code, final = "", isinstance(failed, request.ProxyInvalidError)
+                if final:
+                    error = aws_errors.invalid_proxy(os.environ) or error
             pause, timeout = min(pause * 2, _LAST_PAUSE), min(timeout * 2, _LAST_TIMEOUT)
             wait = pause * random.uniform(0.5, 1.0)  # noqa: S311 - spreads the tries of many nodes
             if final or once or time.monotonic() + wait >= until:
-                raise Ec2Error(problem, code)
+                raise Ec2Error(error.problem, code)
             time.sleep(wait)
 
     def __enter__(self) -> Self:
@@ -152,9 +155,12 @@ class Ec2:
             connection = deadline.within(until - time.monotonic(), opening)
         connection.sock.settimeout(timeout)
         host = urlsplit(self._url).netloc
-        signed = request.headers(self._keys, host, self._region, body, datetime.now(UTC))
+        now = datetime.fromtimestamp(self.now(), UTC)
+        signed = request.headers(self._keys, host, self._region, body, now)
         exchange = partial(_exchange, connection, body, signed)
-        status, self.date, text = deadline.within(until - time.monotonic(), exchange)
+        status, date, text = deadline.within(until - time.monotonic(), exchange)
+        if parsed := parsedate_tz(date):
+            self.date, self._dated = mktime_tz(parsed), time.monotonic()
         self._connection = connection
         if status != 200:
             raise _refused(status, text)
@@ -210,4 +216,4 @@ def _refused(status: int, text: bytes) -> _RefusedError:
     except ValueError:
         root = ElementTree.Element("nothing")
     code = root.findtext(".//Code") or ("ServiceUnavailable" if status >= 500 else f"HTTP {status}")
-    return _RefusedError(code, root.findtext(".//Message") or "")
+    return _RefusedError(code, root.findtext(".//Message") or "", status)

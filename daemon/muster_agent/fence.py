@@ -7,10 +7,11 @@ import sys
 import time
 
 from muster_agent import fence_options, power
+from muster_agent.attempts import Attempts
 from muster_agent.ec2 import Ec2
-from muster_agent.fence_options import Options
 from muster_agent.imds import Metadata
 from muster_common.errors import AgentError
+from muster_common.fence_options import Options, from_lines, validated
 from muster_common.messages.fence_agent import FENCE_NO_METADATA
 
 _SUCCESS, _FAILURE, _IS_OFF = 0, 1, 2
@@ -23,8 +24,8 @@ def main() -> int:
         if sys.argv[1:]:
             given = fence_options.from_arguments(sys.argv[1:])
         else:
-            given = fence_options.from_lines(sys.stdin)
-        options = fence_options.validated(given)
+            given = from_lines(sys.stdin)
+        options = validated(given)
         if options.action == "metadata":
             print(fence_options.metadata())
         elif options.action != "validate-all":
@@ -55,12 +56,23 @@ def _performed(options: Options) -> int:
                 power.on(instances, options.plug, options.power_timeout)
                 print("Success: Powered ON")
             case _:
-                own = _own_instance(metadata, options)
-                power.off(instances, options.plug, own, until - time.monotonic())
+                _off(instances, metadata, options, until)
                 print("Success: Powered OFF")
                 if options.action == "reboot":
                     _start_again(instances, options.plug, until - time.monotonic())
     return _SUCCESS
+
+
+def _off(instances: power.Instances, metadata: Metadata, options: Options, until: float) -> None:
+    attempts = Attempts(options.plug, options.nodename)
+    instances.began = attempts.began
+    try:
+        own = _own_instance(metadata, options)
+        power.off(instances, attempts, options.plug, own, until - time.monotonic())
+    except AgentError as failed:
+        attempts.failed(instances.began, failed.sentence)
+        raise
+    attempts.succeeded()
 
 
 def _own_instance(metadata: Metadata, options: Options) -> str:

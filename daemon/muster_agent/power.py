@@ -10,13 +10,14 @@ import math
 import re
 import time
 from collections.abc import Mapping
-from email.utils import parsedate
+from datetime import UTC, datetime
 from xml.etree.ElementTree import Element
 
 from muster_agent import ocf
+from muster_agent.attempts import Attempts
 from muster_agent.ec2 import Ec2, Ec2Error
-from muster_agent.fence_options import Options
 from muster_common.errors import AgentError
+from muster_common.fence_options import Options
 from muster_common.messages import aws
 from muster_common.messages import fence_agent as messages
 
@@ -25,7 +26,7 @@ _UP = frozenset({"pending", "running"})
 _GONE = frozenset({"shutting-down", "terminated"})
 _WRONG_STATE = "IncorrectInstanceState"
 # In the state's reason: "User initiated (2026-12-17 09:30:05 GMT)".
-_REQUESTED = re.compile(r"\((\d{4})-(\d\d)-(\d\d) (\d\d):(\d\d):(\d\d) GMT\)")
+_REQUESTED = re.compile(r"\((\d{4}-\d\d-\d\d \d\d:\d\d:\d\d) GMT\)")
 
 # All in seconds.
 _POLLS = ((4.0, 0.25), (30.0, 0.6), (math.inf, 2.0))  # until, pause; most stops take 5 to 30 s
@@ -40,11 +41,12 @@ class Instances:
 
     Args:
         ec2: in the instances' region.
-        options: of this call of the agent.
+        options: the fence agent's options.
 
     Attributes:
         patience: seconds for which a call of EC2 is retried.
-        stopped_now: instances that were read as stopped, by a stop since the first read.
+        stopped_now: instances that were read as stopped, by a stop since `began`.
+        began: the beginning of the fence by EC2's clock; by default the time of the first read.
     """
 
     def __init__(self, ec2: Ec2, options: Options) -> None:
@@ -52,8 +54,12 @@ class Instances:
         self.patience = options.api_timeout
         self.stopped_now: set[str] = set()
         self._skip = options.skip_os_shutdown
-        self._began: tuple[int, ...] | None = None  # time of the first response, by EC2's clock
+        self.began: float | None = None
         self._seen_on: set[str] = set()
+
+    def now(self) -> float:
+        """Return the time by EC2's clock."""
+        return self._ec2.now()
 
     def states(self, *instance_ids: str) -> dict[str, str]:
         """Return instance id -> state, without those that EC2 does not know. Raises Ec2Error."""
@@ -66,7 +72,7 @@ class Instances:
         found: dict[str, str] = {}
         while True:
             answer = self._ec2.call("DescribeInstances", query, within=self.patience)
-            self._began = self._began or parsedate(self._ec2.date)
+            self.began = self.began or self._ec2.date
             for each in answer.iterfind("reservationSet/item/instancesSet/item"):
                 instance_id = each.findtext("instanceId", "")
                 found[instance_id] = each.findtext("instanceState/name", "")
@@ -98,9 +104,9 @@ class Instances:
 
     def _is_recent(self, instance: Element) -> bool:
         requested = _REQUESTED.search(instance.findtext("reason", ""))
-        if requested is None or self._began is None:
+        if requested is None or self.began is None:
             return False
-        at, began = tuple(map(int, requested.groups())), self._began[:6]
+        at, began = requested[1], f"{datetime.fromtimestamp(self.began, UTC):%Y-%m-%d %H:%M:%S}"
         # Dates are whole seconds: a stop in the first one may have preceded the fence.
         return at > began or (at == began and instance.findtext("instanceId") in self._seen_on)
 
@@ -110,11 +116,12 @@ class Instances:
         return answer.findtext("instancesSet/item/currentState/name", "")
 
 
-def off(instances: Instances, target: str, own: str, seconds: float) -> None:
+def off(instances: Instances, attempts: Attempts, target: str, own: str, seconds: float) -> None:
     """Return once the target is proven to be off.
 
     Args:
         instances: of the region.
+        attempts: the earlier ones of this fence.
         target: the instance id.
         own: the instance that this runs on.
         seconds: the timeout.
@@ -122,7 +129,7 @@ def off(instances: Instances, target: str, own: str, seconds: float) -> None:
     Raises:
         AgentError: there is no proof.
     """
-    began, stop = time.monotonic(), _Stop(instances, target, own)
+    began, stop = time.monotonic(), _Stop(instances, attempts, target, own)
     while True:
         try:
             states = instances.states(*dict.fromkeys((target, own)))
@@ -131,7 +138,10 @@ def off(instances: Instances, target: str, own: str, seconds: float) -> None:
             raise
         if stop.proven(states):
             return
-        _pause(began, seconds, target, "stopped", states.get(target, "unknown"))
+        try:
+            _pause(began, seconds, target, "stopped", states.get(target, "unknown"))
+        except AgentError as late:
+            raise stop.failure or late from None
 
 
 def on(instances: Instances, target: str, seconds: float) -> None:
@@ -164,10 +174,15 @@ def state_of(instances: Instances, target: str) -> str:
 
 
 class _Stop:
-    """One fence: when to send the stop, and how long to tolerate its failure."""
+    """One attempt: when to send the stop, and how long to tolerate its failure.
 
-    def __init__(self, instances: Instances, target: str, own: str) -> None:
-        self._instances, self._target, self._own = instances, target, own
+    Attributes:
+        failure: of the last stop, unless one is under way.
+    """
+
+    def __init__(self, instances: Instances, attempts: Attempts, target: str, own: str) -> None:
+        self._instances, self._attempts, self._target, self._own = instances, attempts, target, own
+        self.failure: AgentError | None = None
         self._sent = -math.inf
         self._answer = ""  # the state in the response to the last accepted stop
         self._failing_since = math.inf
@@ -184,6 +199,10 @@ class _Stop:
         under_way = state == "stopping" and bool(self._answer)
         if now - self._sent < (_REPEAT_STOPPING if under_way else _REPEAT):
             return False
+        if not self._answer and not self._attempts.is_turn(self._own, self._instances.now()):
+            if self.failure is not None:
+                self._tolerate(self.failure, now)
+            return False
         self._sent = now
         try:
             self._answer = self._send(states)
@@ -191,7 +210,7 @@ class _Stop:
             if not under_way:
                 self._tolerate(failed, now)
             return False
-        self._failing_since = math.inf
+        self._failing_since, self.failure = math.inf, None
         return self._answer in OFF
 
     def _send(self, states: Mapping[str, str]) -> str:
@@ -212,6 +231,7 @@ class _Stop:
             if failed.refusal == _WRONG_STATE:
                 return  # `pending` is transient, and another node would have to wait too
             limit = self._instances.patience if failed.transient else limit
+        self.failure = failed
         self._failing_since = min(self._failing_since, sent)
         if time.monotonic() - self._failing_since >= limit:
             raise failed

@@ -8,19 +8,24 @@ import hashlib
 import hmac
 import os
 import ssl
-from base64 import b64encode
 from collections.abc import Mapping
 from datetime import datetime
-from functools import cache
+from functools import cache, partial
 from http.client import HTTPConnection, HTTPSConnection
-from urllib.parse import SplitResult, unquote, urlsplit
+from urllib.parse import SplitResult, urlsplit
 
-from muster_agent import deadline
+from muster_agent import resolver
 
 # GovCloud's ordinary endpoints are the FIPS ones (botocore's rules for EC2).
 _ALWAYS_FIPS = "us-gov-"
+# Variables are named by service id, which for these is not the endpoint prefix.
+_SERVICE_IDS = {"monitoring": "cloudwatch", "events": "eventbridge"}
 _ALGORITHM, _LAST = "AWS4-HMAC-SHA256", "aws4_request"
 _FORM = {"content-type": "application/x-www-form-urlencoded; charset=utf-8"}
+
+
+class ProxyInvalidError(OSError):
+    """HTTPS_PROXY is unusable."""
 
 
 def url(region: str, domain: str, service: str = "ec2") -> str:
@@ -31,10 +36,9 @@ def url(region: str, domain: str, service: str = "ec2") -> str:
         domain: of its partition, as instance metadata reports it: `amazonaws.com.cn`.
         service: its endpoint prefix.
     """
-    own = f"AWS_ENDPOINT_URL_{service.upper()}"
-    given = os.environ.get(own) or os.environ.get("AWS_ENDPOINT_URL")
-    if given:
-        return given
+    for suffix in (f"_{_SERVICE_IDS.get(service, service)}", f"_{service}", ""):
+        if given := os.environ.get(f"AWS_ENDPOINT_URL{suffix.upper()}"):
+            return given
     fips = os.environ.get("AWS_USE_FIPS_ENDPOINT", "").lower() == "true"
     name = f"{service}-fips" if fips and not region.startswith(_ALWAYS_FIPS) else service
     return f"https://{name}.{region}.{domain}"
@@ -46,19 +50,22 @@ def connection(address: str, timeout: float = 10.0) -> HTTPConnection:
     Args:
         address: a URL.
         timeout: seconds for connecting to any of the host's addresses, and for each read.
+
+    Raises:
+        OSError: the proxy's URL or the certificate authorities are unusable.
     """
     target = urlsplit(address)
-    proxy = _proxy(target)
-    via = proxy or target
-    port = via.port or (80 if via.scheme == "http" else 443)
+    host, connect = target.hostname or "", resolver.connect
     if target.scheme == "http":
-        opened = HTTPConnection(via.hostname or "", port, timeout=timeout)
+        opened = HTTPConnection(host, target.port or 80, timeout=timeout)
     else:
         trusted = _trust(os.environ.get("AWS_CA_BUNDLE") or None)
-        opened = HTTPSConnection(via.hostname or "", port, timeout=timeout, context=trusted)
-    opened._create_connection = deadline.connect  # type: ignore[attr-defined]
-    if proxy is not None:
-        opened.set_tunnel(target.hostname or "", target.port or 443, headers=_login(proxy))
+        opened = HTTPSConnection(host, target.port or 443, timeout=timeout, context=trusted)
+        if proxy := _proxy(target):
+            from muster_agent import tunnel
+
+            connect = partial(tunnel.connect, proxy, trusted)
+    opened._create_connection = connect  # type: ignore[attr-defined]
     return opened
 
 
@@ -106,23 +113,25 @@ def headers(
 @cache
 def _trust(bundle: str | None) -> ssl.SSLContext:
     """Load the certificate authorities once: that costs more CPU than all the rest of a call."""
-    return ssl.create_default_context(cafile=bundle)
+    try:
+        context = ssl.create_default_context(cafile=bundle)
+    except OSError as failed:
+        raise OSError(f"cannot load {bundle}, which AWS_CA_BUNDLE names: {failed}") from None
+    # Python 3.13 sets this; botocore does not, and many an inspecting proxy's CA would fail it.
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    return context
 
 
 def _proxy(target: SplitResult) -> SplitResult | None:
-    if target.scheme != "https" or not any(name.lower().endswith("_proxy") for name in os.environ):
+    if not any(name.upper() == "HTTPS_PROXY" for name in os.environ):
         return None
     from urllib.request import getproxies, proxy_bypass  # lazy import: saves most nodes 10 ms
 
-    if proxy_bypass(target.netloc):
+    from muster_common import proxies
+
+    if proxy_bypass(target.netloc) or not (found := getproxies().get("https")):
         return None
-    known = getproxies()
-    found = known.get("https") or known.get("all")
-    return urlsplit(found if "//" in found else f"http://{found}") if found else None
-
-
-def _login(proxy: SplitResult) -> dict[str, str]:
-    if proxy.username is None:
-        return {}
-    pair = f"{unquote(proxy.username)}:{unquote(proxy.password or '')}"
-    return {"Proxy-Authorization": f"Basic {b64encode(pair.encode()).decode()}"}
+    try:
+        return proxies.parse(found)
+    except ValueError as wrong:
+        raise ProxyInvalidError(f"HTTPS_PROXY is invalid: {wrong}") from None

@@ -77,20 +77,13 @@ LAUNCHERS = {
         f"{STARTED}/muster-alert-{kind}": ("muster_alerts.__main__", [APPLICATION])
         for kind in ("eventbridge", "sns", "webhook")
     },
+    f"{STARTED}/muster-aws-text": ("muster_agent.aws_text", [APPLICATION]),
     f"{STARTED}/muster-aws": ("muster_agent.aws_command", [APPLICATION]),
     "/usr/lib/ocf/resource.d/muster/awsaddress": ("muster_agent.__main__", [APPLICATION]),
     "/usr/lib/ocf/resource.d/muster/health": ("muster_agent.service.__main__", [APPLICATION]),
     f"{STARTED}/muster-service": ("muster_agent.service.__main__", [APPLICATION]),
 }
 SERVICE_AGENT = "/usr/lib/ocf/resource.d/muster/service"  # a shell script around muster-service
-
-# The distribution's DNS agent parses the command's output as text, but cannot request that format.
-AWS_AS_TEXT = f"{STARTED}/muster-aws-text"
-AS_TEXT = """\
-#!/bin/sh
-# The aws command for ocf:heartbeat:aws-vpc-route53, which reads its answers as text.
-exec aws --output text "$@"
-"""
 
 METADATA = """\
 Metadata-Version: 2.1
@@ -123,7 +116,6 @@ def stage(checkout: Checkout, target: Path, wanted: Target) -> None:
         )
     for path, script in ((DISPATCHER, "network-manager/90-muster"), (SERVICE_AGENT, "ocf/service")):
         _program(_at(target, path), (checkout.root / "packaging" / script).read_text("utf-8"))
-    _program(_at(target, AWS_AS_TEXT), AS_TEXT)
     _units(checkout.root / "units", _at(target, distribution.units), target)
     _documents(checkout.root, _at(target, DOCUMENTS))
     _for_shells(checkout.root / "packaging", target, distribution)

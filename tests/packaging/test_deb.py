@@ -24,7 +24,7 @@ from muster_packages.unpacked import Unpacked
 
 UNITS = debian().distribution.units
 DISPATCHER = "usr/lib/NetworkManager/dispatcher.d/90-muster"
-FOR_SH = {DISPATCHER, "usr/libexec/muster/muster-aws-text", "usr/lib/ocf/resource.d/muster/service"}
+FOR_SH = {DISPATCHER, "usr/lib/ocf/resource.d/muster/service"}
 PLACES = (
     "usr/share/lintian/overrides/muster",
     f"{UNITS.removeprefix('/')}/",
@@ -52,6 +52,7 @@ PROGRAMS = {
     "usr/libexec/muster/muster-alert-sns",
     "usr/libexec/muster/muster-alert-webhook",
     "usr/libexec/muster/muster-aws",
+    "usr/libexec/muster/muster-aws-text",
     "usr/libexec/muster/muster-helper",
     "usr/libexec/muster/muster-monitor",
     "usr/libexec/muster/muster-rejoin",

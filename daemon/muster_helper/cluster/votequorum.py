@@ -2,6 +2,7 @@
 
 import re
 
+from muster_common import quorumtool
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.repairs import VOTES_NOT_SHOWN
 from muster_common.messages.cluster.running import COMMAND_FAILED
@@ -10,10 +11,6 @@ from muster_helper.system.node import Host
 from muster_helper.system.subprocesses import must
 
 _TIMEOUT = 15.0  # seconds; typically a few milliseconds
-_RING = re.compile(r"^Ring ID:\s+\w+\.([0-9a-f]+)$", re.MULTILINE)
-_QUORATE = re.compile(r"^Quorate:\s+(Yes|No)$", re.MULTILINE)
-_FLAGS = re.compile(r"^Flags:(.*)$", re.MULTILINE)
-_MEMBER = re.compile(r"^\s*([1-9]\d*)\s+(\d+)\s+\S", re.MULTILINE)  # node id, votes
 _NODE_KEY = re.compile(r"^nodelist\.node\.(\d+)\.(name|nodeid) \(\w+\) = (.*)$", re.MULTILINE)
 _PLAIN_FLAGS = {"2Node", "Quorate", "WaitForAll", "LastManStanding"}
 
@@ -24,20 +21,17 @@ def votes(host: Host) -> Votes:
     Raises:
         HelperError: Corosync does not respond, or its output cannot be parsed.
     """
-    # Its exit status is not 0 without quorum.
-    shown = host.run(["corosync-quorumtool", "-s"], timeout=_TIMEOUT).out
-    ring, quorate, flags = (each.search(shown) for each in (_RING, _QUORATE, _FLAGS))
-    members, names = dict(_MEMBER.findall(shown)), _names(host)
-    if not (ring and quorate and flags and members and members.keys() <= names.keys()):
+    found = quorumtool.parse(host.run(["corosync-quorumtool", "-s"], timeout=_TIMEOUT).out)
+    names = _names(host)
+    if found is None or not found.votes.keys() <= names.keys():
         raise HelperError(VOTES_NOT_SHOWN(), refused=False)
-    flagged = set(flags[1].split())
-    waits = len(names) != PAIR or {"2Node", "WaitForAll"} <= flagged
+    waits = len(names) != PAIR or {"2Node", "WaitForAll"} <= found.flags
     return Votes(
-        quorate=quorate[1] == "Yes",
-        ring=int(ring[1], 16),
-        present=frozenset(names[node_id] for node_id in members),
+        quorate=found.quorate,
+        ring=found.ring,
+        present=frozenset(names[node_id] for node_id in found.votes),
         loaded=frozenset(names.values()),
-        is_plain=waits and flagged <= _PLAIN_FLAGS and set(members.values()) == {"1"},
+        is_plain=waits and found.flags <= _PLAIN_FLAGS and set(found.votes.values()) == {1},
     )
 
 

@@ -5,12 +5,16 @@ EC2 outage is inconclusive: the check is retried, and an existing finding is kep
 """
 
 from collections.abc import Iterator
+from contextlib import suppress
 from typing import NoReturn
 
-from muster_common.errors import CloudError, CloudErrorKind, UnfitError
+from muster_common.errors import CloudError, CloudErrorKind, HelperError, UnfitError
 from muster_common.messages.fencing_recheck import FENCING_RIGHT_LOST
 from muster_common.messages.message import Problem
 from muster_common.model.cloud import InstanceState
+from muster_common.model.helper_protocol import ProbeParams
+from muster_common.spec.schema import Tags
+from muster_common.tables.fencing.fence_agents import OWN_AGENT
 from musterd.actions.action_spec import ActionSpec, Progress
 from musterd.actions.tools import Tools
 from musterd.events.event import Event
@@ -67,6 +71,11 @@ async def _recheck(tools: Tools, state: NodeState, _target: str, _: Progress) ->
         return FencingInDoubt(refused)
     for problem in instance_checks.errors(instance_checks.unfenceable(alive, attributes)):
         _lost(problem)
+    if queries.spec_of(state).fencing.agent == OWN_AGENT:
+        with suppress(HelperError):  # the agent refreshes its cache of EC2's addresses
+            await tools.ports.helper.probe(
+                ProbeParams(required.identity(state), state.tags or Tags())
+            )
     return FencingRechecked(frozenset(one.instance_id for one in alive), tools.ports.clock.wall())
 
 

@@ -1,6 +1,8 @@
 """Two instances of the fake region that run the address agent."""
 
+import socket
 from collections.abc import AsyncIterator
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -8,7 +10,16 @@ import pytest
 from agent_node import FakeKernel, Node
 from fake_ec2 import Region, Timing, testing
 from fake_ec2.testing import ca_directory as ca_directory
-from muster_agent import aws_command, cluster, imds
+from fence_pair import Pair
+from muster_agent import aws_command, cluster, grace, imds, power, resolver
+
+
+@pytest.fixture(autouse=True)
+def own_folders(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Keep the agents from this machine's state and programs."""
+    monkeypatch.setattr(cluster, "TOOLS", str(tmp_path))
+    monkeypatch.setattr(grace, "FOLDER", str(tmp_path))
+    monkeypatch.setattr(resolver, "FOLDER", str(tmp_path))
 
 
 @pytest.fixture
@@ -27,7 +38,6 @@ async def region(
 @pytest.fixture
 async def nodes(region: Region, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[Node]:
     """Two instances of one subnet."""
-    monkeypatch.setattr(cluster, "TOOLS", str(tmp_path))
     monkeypatch.setattr(aws_command, "AWS", str(tmp_path / "aws"))
     found = []
     for instance in await region.run_instances(2, profile="node"):
@@ -37,3 +47,17 @@ async def nodes(region: Region, monkeypatch: pytest.MonkeyPatch, tmp_path: Path)
             Node(region, instance, FakeKernel(instance.interface.mac), monkeypatch, tmp_path)
         )
     return found
+
+
+@pytest.fixture
+async def pair(region, monkeypatch):
+    own, peer = await region.run_instances(2, profile="node", tags={"muster:cluster": "web"})
+    for each in (own, peer):
+        await region.settled(each.instance_id)
+    ask = partial(socket.create_connection, source_address=(str(own.interface.primary), 0))
+    monkeypatch.setattr(imds, "create_connection", ask)
+    quick = {"_REPEAT": 0.05, "_REFUSED_FOR": 0.2}
+    for name, seconds in quick.items():
+        monkeypatch.setattr(power, name, seconds)
+    monkeypatch.setattr(power, "_POLLS", ((1e9, 0.02),))
+    return Pair(region, own, peer, monkeypatch)

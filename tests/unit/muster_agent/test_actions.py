@@ -255,7 +255,7 @@ async def test_start_gives_up_before_pacemaker_does(
     node.timeout = 4_000
     region.faults.add(Fault(action=ASSIGN, status=503))
     assert await node.run("start") == ocf.ERR_GENERIC
-    assert told(capsys, aws.REFUSED)
+    assert told(capsys, aws.AWS_SERVICE_FAILED)
     assert node.kernel.held == set()
 
 

@@ -7,7 +7,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from muster_agent import deadline, imds, request
+from muster_agent import deadline, imds, resolver
 from muster_agent.ec2 import Ec2, Ec2Error
 from muster_common.messages import aws
 
@@ -90,7 +90,15 @@ def test_silent_and_refusing_addresses_do_not_hide_one_that_answers(monkeypatch)
 
 def test_a_proxy_without_a_port_has_that_of_its_own_scheme(monkeypatch):
     monkeypatch.setenv("https_proxy", "http://proxy.example")
-    assert request.connection("https://ec2.eu-west-1.amazonaws.com").port == 80
+    asked = []
+
+    def refuse(address, _timeout):
+        asked.append(address)
+        raise ConnectionRefusedError
+
+    monkeypatch.setattr(resolver, "connect", refuse)
+    assert describe().code == aws.PROXY_FAILED.code
+    assert asked == [("proxy.example", 80)]
 
 
 def test_the_metadata_token_is_renewed_before_it_expires(monkeypatch):

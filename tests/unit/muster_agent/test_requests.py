@@ -38,13 +38,3 @@ def test_endpoints_are_botocores_in_every_region(
             )
             compared += 1
     assert compared > 30
-
-
-def test_a_proxy_of_the_environment_is_used(monkeypatch: pytest.MonkeyPatch) -> None:
-    address = "https://ec2.eu-west-1.amazonaws.com"
-    assert request.connection(address).host == "ec2.eu-west-1.amazonaws.com"
-    monkeypatch.setenv("https_proxy", "http://me:pass%20word@proxy.example:3128")
-    through = request.connection(address)
-    assert (through.host, through.port) == ("proxy.example", 3128)
-    monkeypatch.setenv("no_proxy", ".amazonaws.com")
-    assert request.connection(address).host == "ec2.eu-west-1.amazonaws.com"

@@ -4,7 +4,7 @@ import pytest
 
 from generated_specs import agents
 from generated_specs import commands as built
-from muster_agent import fence_options
+from muster_common import fence_options
 from muster_common.messages.tables.fencing import SPEC_HOST_MAP_WRONG
 from muster_common.model.cluster import Member
 from muster_common.spec.schema import Cluster, Fencing, Spec
