@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from xml.etree.ElementTree import Element
 
+from muster_common.fence_options import ERROR_ATTRIBUTE
 from muster_common.messages.aws import NODE_DRAINED, NODE_TO_DRAIN
 from muster_common.messages.cluster.running import (
     ALL_STOPPED,
@@ -129,10 +130,18 @@ def _fence_failures(root: Element) -> dict[str, str]:
     in_order = sorted(ended, key=lambda event: _moment(event.get("completed", "")))
     latest = {event.get("target", ""): event for event in in_order}
     return {
-        name: event.get("exit-reason") or "Pacemaker gives no reason"
+        name: event.get("exit-reason") or _fence_errors(root, name)
         for name, event in latest.items()
         if event.get("status") == "failed"
     }
+
+
+def _fence_errors(root: Element, target: str) -> str:
+    """Return the errors that fence_muster has reported for a target, with their nodes."""
+    nodes: dict[str, list[str]] = {}
+    for node, error in attributes(root, f"{ERROR_ATTRIBUTE}{target}"):
+        nodes.setdefault(error, []).append(node)
+    return "; ".join(f"on {', '.join(names)}: {error}" for error, names in nodes.items())
 
 
 def _starts(root: Element) -> Iterator[tuple[str, Start]]:

@@ -252,7 +252,9 @@ def _resources(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
     yield from _held(cluster)
     yield from _unpromoted(cluster, known - down.keys())
     idle = {one.id for one in cluster.resources if one.state is ResourceState.STOPPED}
-    yield from _misplaced(state, known - idle - down.keys())
+    # Pacemaker shows these as started until their node is fenced.
+    lost = {one.id for one in cluster.resources if one.node in cluster.unclean}
+    yield from _misplaced(state, known - idle - lost - down.keys())
 
 
 def _misplaced(state: NodeState, running: Set[str]) -> Iterator[Problem]:

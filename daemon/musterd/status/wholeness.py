@@ -28,7 +28,7 @@ def fences(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
         elif states.get(instance) in _ENDING:
             yield health.FENCE_AWAITS_EC2(member=name, instance=instance, state=states[instance])
         elif name in cluster.fence_failures:
-            reason = cluster.fence_failures[name]
+            reason = cluster.fence_failures[name] or health.FENCE_ERROR_LOGGED().what
             yield health.FENCE_FAILING(member=name, instance=instance, reason=reason)
 
 

@@ -153,19 +153,25 @@ RESOURCE_REFRESHED = Message(
 
 # --- stuck fences ---
 
+_CONFIRM = (
+    "run `aws ec2 stop-instances --force --instance-ids {instance}` with your own credentials until"
+    " it answers `stopped`, and only then `sudo pcs stonith confirm {member}`. If you confirm while"
+    " the instance may run, two nodes can serve at once and corrupt data (docs/recovery.md)"
+)
 FENCE_AWAITS_EC2 = Message(
     "fence-awaits-ec2",
     "fencing of {member} is waiting for EC2 to report {instance} as stopped or terminated",
     "EC2 reports {state}, and nothing else proves that the node is off",
-    "run `aws ec2 stop-instances --force --instance-ids {instance}`; if the state lasts for ten"
-    " minutes, open a case with AWS Support",
+    f"if that lasts for minutes, its host or zone may have failed: contact AWS Support, {_CONFIRM}",
 )
 FENCE_FAILING = Message(
     "fence-failing",
     "fencing of {member} has failed, and its resources are blocked until it succeeds",
     "{reason}",
-    "run `pcs stonith history` and `muster doctor`: a member must reach EC2 and be allowed to"
-    " stop {instance}",
+    f"remove the cause, which `muster doctor` may explain: the fence is retried. Or {_CONFIRM}",
+)
+FENCE_ERROR_LOGGED = Message(
+    "fence-error-logged", "the fence agent's error is in `journalctl -u pacemaker` on the members"
 )
 FENCE_PENDING = Message(
     "fence-pending",
