@@ -7,6 +7,7 @@ from muster_common.messages import check as messages
 from muster_common.messages.message import Problem, Problems
 from muster_common.messages.services import HEALTH_UNCHECKED
 from muster_common.spec.schema import Corosync, Proof, SecretSource, Spec
+from muster_common.tables.fencing.fence_agents import short_limits
 from muster_common.tables.resources import services
 
 _FALSE = {"0", "false", "n", "no", "off"}  # as Pacemaker reads booleans
@@ -41,6 +42,10 @@ def _fencing(spec: Spec) -> Found:
         yield "fencing.options.skip_os_shutdown", messages.RISK_SLOW_FENCE()
     if spec.fencing.agent == _NETWORK_FENCE and not spec.fencing.level:
         yield "fencing.agent", messages.RISK_NETWORK_FENCE(agent=_NETWORK_FENCE)
+    devices = {f"stonith.{n}": (each.agent, each.options) for n, each in enumerate(spec.stonith)}
+    for key, given in {"fencing": (spec.fencing.agent, spec.fencing.options), **devices}.items():
+        for name, warning in short_limits(*given):
+            yield f"{key}.options.{name}", warning
     weak = {each.id for each in spec.stonith if each.agent == _NETWORK_FENCE}
     alone = [set(each.devices) for each in spec.fencing.level if weak.issuperset(each.devices)]
     for index, device in enumerate(spec.stonith):

@@ -1,12 +1,25 @@
 """Problems with `[fencing]`, `[[stonith]]` and `[[fencing.level]]`."""
 
-from muster_common.messages.message import Message
+from muster_common.messages.message import Message, Severity
 
 SPEC_HOST_MAP_WRONG = Message(
     "spec-host-map-wrong",
     "[fencing.options] pcmk_host_map would fence the wrong instance",
     "{why}",
     "leave pcmk_host_map out: muster writes it from what EC2 reports",
+)
+AGENT_REFUSES_OPTION = Message(
+    "spec-agent-refuses-option",
+    "{agent} cannot work with {name} in {where}",
+    "{why}",
+    "correct {name}, or remove it",
+)
+FENCE_LIMIT_SHORT = Message(
+    "risk-short-fence-limit",
+    "{name} ends a fence after {limit} s, but the agent may wait {needed} s",
+    "a slow stop then times out, and Pacemaker asks no other node after a timeout",
+    "raise {name} above {needed}, or lower power_timeout",
+    Severity.WARNING,
 )
 STONITH_CLUSTER_OPTION = Message(
     "spec-stonith-cluster-option",

@@ -1,18 +1,20 @@
 """The two fence agents that stop EC2 instances, and their timeouts (ADR 38)."""
 
-import re
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 
+from muster_common import durations, fence_options
 from muster_common.cib.pcs import scalar
+from muster_common.errors import AgentError
+from muster_common.messages.message import Problem
+from muster_common.messages.tables.fencing import FENCE_LIMIT_SHORT
 from muster_common.spec import editions
-from muster_common.spec.schema import Spec
+from muster_common.spec.schema import Options, Spec
 
 OWN_AGENT = editions.FENCE_AGENT
 AWS_AGENT = "fence_aws"  # the distribution's
 EC2_AGENTS = frozenset({OWN_AGENT, AWS_AGENT})
 SKIP_SHUTDOWN = "skip_os_shutdown"  # a parameter of ours, and of recent versions of fence_aws
-_OWN_POWER_TIMEOUT = 60  # seconds; the agent's default
 _MARGIN = 15  # seconds from the agent's deadline to Pacemaker's
 
 
@@ -46,11 +48,24 @@ def on_xen(spec: Spec, parameters: Collection[str]) -> Spec:
 
 def own_timeout(spec: Spec) -> int:
     """Return Pacemaker's limit for fence_muster in seconds; the agent always fails before it."""
-    return (
-        _seconds(spec, "delay", 0) + _seconds(spec, "power_timeout", _OWN_POWER_TIMEOUT) + _MARGIN
-    )
+    return _longest_wait(spec.fencing.options) + _MARGIN
 
 
-def _seconds(spec: Spec, option: str, default: int) -> int:
-    match = re.fullmatch(r"([0-9]{1,5})s?", scalar(spec.fencing.options.get(option, "")))
-    return int(match[1]) if match else default
+def short_limits(agent: str, options: Options) -> Iterator[tuple[str, Problem]]:
+    """Yield the options by which Pacemaker would end a fence before its agent gives up."""
+    if agent == OWN_AGENT or (agent == AWS_AGENT and "power_timeout" in options):
+        needed = _longest_wait(options)
+        for name in ("pcmk_reboot_timeout", "pcmk_off_timeout"):
+            limit = (durations.milliseconds(scalar(options.get(name, ""))) or 0) // 1000
+            if 0 < limit <= needed:
+                yield name, FENCE_LIMIT_SHORT(name=name, limit=limit, needed=needed)
+
+
+def _longest_wait(options: Options) -> int:
+    """Return the seconds after which fence_muster has given up; 0 if it refuses the options."""
+    given = {name: scalar(options.get(name, "")).strip() for name in ("delay", "power_timeout")}
+    try:
+        parsed = fence_options.validated({**given, "action": "validate-all"})
+    except AgentError:
+        return 0
+    return parsed.delay + parsed.power_timeout

@@ -25,6 +25,7 @@ from muster_common.spec import editions
 from muster_common.spec.digest import beyond_defaults
 from muster_common.spec.schema import DiscoverySource, Scalar, Spec
 from muster_common.tables.checks import at, validate_options
+from muster_common.tables.fencing import own_agent
 from muster_common.tables.fencing.fence_agents import (
     AWS_AGENT,
     EC2_AGENTS,
@@ -373,6 +374,8 @@ def validate(
     if nodes and given and stops_instances(spec):
         wrong = "; ".join(wrong_map(host_map(scalar(given)), nodes))
         found += at(f"options.{MAP}", SPEC_HOST_MAP_WRONG(why=wrong)) if wrong else ()
+    if agent == OWN_AGENT and not found:
+        found += own_agent.validate(where, options)
     if parameters is not None:
         known = {*parameters, *CLUSTER_OPTIONS}
         unknown = [name for name in options if not (name in known or _OF_PACEMAKER.fullmatch(name))]

@@ -6,13 +6,15 @@ reject no more than pcs 0.11 does.
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
-from muster_common.cib.pcs import pairs
+from muster_common import address_options
+from muster_common.cib.pcs import pairs, scalar
 from muster_common.messages.message import Problem
 from muster_common.messages.tables import resources as messages
 from muster_common.messages.tables.common import OPTION_UNKNOWN
+from muster_common.messages.tables.fencing import AGENT_REFUSES_OPTION
 from muster_common.redaction import command_line
 from muster_common.spec.schema import Resource, Spec
-from muster_common.tables.checks import validate_each
+from muster_common.tables.checks import at, validate_each
 from muster_common.tables.facts import Metadata
 
 # Shell agents take these besides their own (ocf-shellfuncs, ocf_start_trace).
@@ -43,7 +45,8 @@ def validate(spec: Spec, known: Mapping[str, Metadata]) -> tuple[Problem, ...]:
     """
 
     def check(resource: Resource) -> Iterable[Problem]:
-        return _validate(resource, known[resource.agent]) if resource.agent in known else ()
+        found = [*_validate(resource, known[resource.agent])] if resource.agent in known else []
+        return found or _validate_address(resource)
 
     return tuple(validate_each("resource", spec.resource, check))
 
@@ -69,6 +72,17 @@ def missing_fencing_options(
         return ()
     describe = f"pcs stonith describe {agent}"
     return (messages.OPTION_MISSING(where=where, names=missing, agent=agent, describe=describe),)
+
+
+def _validate_address(resource: Resource) -> Iterator[Problem]:
+    """Yield what muster's address agent would refuse, by its own parser."""
+    if resource.agent != address_options.AGENT:
+        return
+    address = address_options.parse(lambda name: scalar(resource.options.get(name, "")))
+    where = f"[[resource]] {resource.id}"
+    for name, why in address_options.mistakes(address):
+        problem = AGENT_REFUSES_OPTION(where=where, name=name, agent=resource.agent, why=why)
+        yield from at(f"options.{name}", problem)
 
 
 def _validate(resource: Resource, metadata: Metadata) -> Iterator[Problem]:
