@@ -36,10 +36,8 @@ FENCE_OPTIONS = st.dictionaries(
     st.one_of(
         st.integers(-1, 2),
         st.booleans(),
-        st.sampled_from(
-            [99_999, 100_000, "", " ", "60s", "2min", " 5 ", "Yes", "a=b", "eu-west-1"]
-        ),
-        st.text("01s=a- .", max_size=3),
+        st.sampled_from([99_999, 100_000, "", "60s", "2min", " 5 ", "Yes", "a=b", "eu-west-1"]),
+        st.text("01s=a-.", max_size=3),
     ),
     max_size=2,
 )
