@@ -27,7 +27,7 @@ LAYERS = {
         errors atomic_files corosync_timeouts interruption
         spec
         model
-        cib workloads repair
+        cib workloads repair tcp_probe
         tables
         plan
     """,
@@ -61,7 +61,7 @@ LAYERS = {
         ocf imds kernel deadline description grace
         request fence_options cluster
         ec2 monitor
-        power
+        power readiness
         actions fence service
         aws_command __main__
     """,

@@ -29,7 +29,7 @@ def main() -> int:
 
 
 def _performed(action: str) -> int:
-    from muster_agent import actions
+    from muster_agent import actions, readiness
     from muster_common.errors import AgentError
 
     try:
@@ -41,6 +41,8 @@ def _performed(action: str) -> int:
                 actions.start(address)
             case "stop":
                 actions.stop(address)
+            case "validate-all":
+                readiness.check(address.ip)
             case "monitor" if not actions.running(address):
                 return ocf.NOT_RUNNING
     except AgentError as failed:

@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from muster_api.constants import ERROR
 from muster_api.json_fields import Document, flag, part, rows, text
+from muster_common.messages.cluster.retries import FAILURE_CLEARED, RESOURCE_RETRIED
 from muster_common.messages.monitoring import DAEMON_SILENT, NODE_NOT_FORMED
 
 FINDING, RESOLVED, REPAIR = "finding", "resolved", "repair"
@@ -56,7 +57,11 @@ def repair(event: Document) -> Notice | None:
     if text(event, "kind") != REPAIR:
         return None
     fields, message = part(event, "fields"), text(event, "message")[:_LONGEST]
+    if text(fields, "relayed"):
+        return None  # the node that made the repair sends it
     code, node = (text(fields, key)[:_LONGEST] for key in ("code", "node"))
+    if code in {RESOURCE_RETRIED.code, FAILURE_CLEARED.code}:
+        return None  # they repeat, and the failure itself is sent as a finding
     return Notice(REPAIR, code, "warning", message, node=node)
 
 

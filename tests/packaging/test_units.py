@@ -19,7 +19,7 @@ THRESHOLDS = {
     "muster-helper@.service": 28,
     "muster-monitor.service": 16,
     "muster-rejoin.service": 16,
-    "muster-supervisor.service": 18,
+    "muster-supervisor.service": 23,
     "muster-watch.service": 16,
     "muster-watch-remote.service": 16,
     "muster-user-data.service": 16,

@@ -18,6 +18,7 @@ NETWORKED = {
     "muster-helper@.service",
     "muster-user-data.service",
     "muster-monitor.service",
+    "muster-supervisor.service",
 }
 # Of all capabilities, who has which.
 CAPABILITIES = {
@@ -130,7 +131,7 @@ def test_capabilities_are_those_named_here(unit: str) -> None:
 
 
 @pytest.mark.parametrize("unit", SERVICES)
-def test_only_four_services_have_the_internets_sockets(unit: str) -> None:
+def test_only_the_named_services_have_the_internets_sockets(unit: str) -> None:
     families = values(unit, "RestrictAddressFamilies")[0]
     assert ("AF_INET" in families) == (unit in NETWORKED)
 

@@ -3,6 +3,8 @@
 from dataclasses import dataclass, field
 from enum import StrEnum
 
+from muster_common.model.address_watch import AddressReport
+
 REPORT_FILE = "/run/muster-supervisor/report.json"
 
 
@@ -90,6 +92,7 @@ class Supervision:
         repairs: the latest ones since the boot, oldest first.
         links: to the other members; none while Corosync does not respond.
         votes: of this node's partition: present, and needed for quorum.
+        addresses: those that other nodes cannot reach, in the whole cluster.
     """
 
     running: bool = True
@@ -102,3 +105,4 @@ class Supervision:
     repairs: tuple[Repair, ...] = ()
     links: tuple[Link, ...] = ()
     votes: tuple[int, int] | None = None
+    addresses: AddressReport = field(default_factory=AddressReport)

@@ -7,28 +7,31 @@ would send its tokens through the proxy.
 import re
 import shlex
 from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 
 from muster_helper.system import systemd
-from muster_helper.system.node import Host
+from muster_helper.system.paths import Paths
+from muster_helper.system.subprocesses import Runner
 
 METADATA = "169.254.169.254"  # where an agent gets its credentials
 _VARIABLE = re.compile(r"\s*([A-Za-z_]\w*)=(.*)")
 _FILE = re.compile(r"(/.*) \(ignore_errors=(?:yes|no)\)")
 
 
-def of_agents(host: Host) -> dict[str, str]:
+def of_agents(run: Runner, paths: Paths) -> dict[str, str]:
     """Return Pacemaker's environment; environment files override the unit's own settings.
 
     Raises:
         HelperError: systemd does not respond.
     """
-    found = _assigned(systemd.manager_environment(host.run))
-    unit, files = systemd.environment(host.run, systemd.PACEMAKER)
+    found = _assigned(systemd.manager_environment(run))
+    unit, files = systemd.environment(run, systemd.PACEMAKER)
     found |= _assigned(unit)
     for file in files:
-        named = _FILE.fullmatch(file)
-        text = host.read(host.paths.below(named[1])) if named else None
-        found |= _assigned(_lines(text or ""))
+        if named := _FILE.fullmatch(file):
+            with suppress(FileNotFoundError):
+                text = paths.below(named[1]).read_text(encoding="utf-8", errors="replace")
+                found |= _assigned(_lines(text))
     return found
 
 

@@ -46,7 +46,7 @@ def probe(host: Host, params: ProbeParams) -> ProbeResult:
         return ProbeResult({}, wrong)  # these may be other instances
     if found.running:  # the request has the members only
         everybody = (*everybody, *stonith_device.remote_targets(found.cib, spec))
-    environment = pacemaker_environment.of_agents(host)
+    environment = pacemaker_environment.of_agents(host.run, host.paths)
     if pacemaker_environment.hides_metadata(environment):
         refuse(PROXY_HIDES_METADATA(service=pacemaker_environment.METADATA))
     region = host.region()

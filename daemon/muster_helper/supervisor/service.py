@@ -28,6 +28,7 @@ from muster_common.model.supervision import (
 )
 from muster_helper.rejoin_delay import given_up_after
 from muster_helper.supervisor import expiry, liveness, own_fence, readers, rules, successor
+from muster_helper.supervisor.addresses.thread import AddressWatch
 from muster_helper.supervisor.announcer import Announcer
 from muster_helper.supervisor.retry.retrier import Retrier
 from muster_helper.supervisor.rules import Decision, Observation, Options, Placement, Ring, Signal
@@ -65,6 +66,7 @@ class Supervisor:
         self._retrier = Retrier(run)
         self._memory, self._repairs = self._store.load()
         self.interval = EVERY
+        self.addresses = AddressWatch(paths, run, paths.below(VIEW_FILE))
         self._names: dict[int, str] = {}
         self._ring: Ring | None = None
         self._departures: dict[str, Departure] = {}
@@ -84,6 +86,7 @@ class Supervisor:
             seen = self._observe()
             decision = rules.decide(self._memory, seen)
         self._memory, self._announcer.group = decision.memory, decision.signal or ""
+        self.addresses.may_act = seen.fault is None and rules.may_refresh(seen)
         own_id = seen.ring.own_id if seen.ring is not None else None
         hung = {node for node, said in seen.signals.items() if said is Signal.HUNG} - {own_id}
         report = Supervision(
@@ -95,6 +98,7 @@ class Supervisor:
             departures=dict(self._departures),
             repairs=self._repairs,
             links=self._reported.links if self._reported is not None else (),
+            addresses=self.addresses.report,
             votes=(seen.ring.total, seen.ring.quorum) if seen.ring is not None else None,
         )
         self._report(report)  # before the links are read: musterd waits for departures
@@ -364,6 +368,7 @@ def main() -> None:
     announcer.start()
     second.start()
     supervisor = Supervisor(Paths(), Children(), announcer, second)
+    supervisor.addresses.start()
     while True:
         began = time.monotonic()
         _feed_watchdog()

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from muster_common.cib import crm_mon
 from muster_common.messages.cluster import health, retries
 from muster_common.messages.cluster import running as messages
+from muster_common.messages.cluster.address_moves import UNREACHABLE_MOVED
 from muster_common.messages.message import Problem
 from muster_common.model.cluster import ClusterState, PastFence
 from muster_common.model.supervision import Fault, Remedy
@@ -30,6 +31,7 @@ class News:
 def news(before: NodeState, after: NodeState, wall: float) -> Iterator[News]:
     """Yield the events since the previous state; `wall` is the current Unix time."""
     yield from _repairs(before, after)
+    yield from _address_moves(before, after)
     earlier_ones = {**before.floating_ips, **before.dns_names}
     for address, known in {**after.floating_ips, **after.dns_names}.items():
         earlier = earlier_ones.get(address)
@@ -71,6 +73,18 @@ def _repairs(before: NodeState, after: NodeState) -> Iterator[News]:
             repair = message(stack=one.fault.stack, node=node, parts=parts)
             fields = Repaired(repair, after.own_name).fields
             yield News("repair", repair, {**fields, "when": f"{one.at:.3f}"})
+
+
+def _address_moves(before: NodeState, after: NodeState) -> Iterator[News]:
+    """Yield the new moves of unreachable addresses, which every member's history shows."""
+    known = before.supervision.addresses.moves if before.supervision is not None else ()
+    for one in after.supervision.addresses.moves if after.supervision is not None else ():
+        if one not in known:
+            witnesses = ", ".join(one.witnesses)
+            repair = UNREACHABLE_MOVED(address=one.address, node=one.node, witnesses=witnesses)
+            fields = {**Repaired(repair, one.node).fields, "when": f"{one.at:.3f}"}
+            relayed = {} if one.node == after.own_name else {"relayed": "true"}
+            yield News("repair", repair, fields | relayed)
 
 
 def _fenced_after(state: NodeState, fence: PastFence, wall: float) -> str:

@@ -8,6 +8,7 @@ from muster_common.model.cluster import ClusterState, ResourceState
 from muster_common.tables import resource_ids
 from musterd.state import queries
 from musterd.state.node_state import FloatingIp, NodeState
+from musterd.status import address_moves
 
 
 def findings(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
@@ -22,6 +23,8 @@ def findings(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
         if len(nodes) > 1:
             yield health.RESOURCE_DUPLICATE(resource=name, nodes=", ".join(sorted(nodes)))
     yield from _unmanaged(state, cluster)
+    if state.supervision is not None:
+        yield from address_moves.findings(state.supervision.addresses)
     for address, known in state.floating_ips.items():
         if seen_by := _missed_by(state, address, known):
             node = queries.floating_node(state, address)

@@ -49,9 +49,9 @@ def test_history_and_metric_give_the_outage_that_the_client_saw(day, round_):
     )
 
 
-def test_an_address_that_does_not_answer_is_an_error_on_every_node(day):
+def test_an_address_that_does_not_answer_is_an_error_on_every_node_until_it_moves(day):
     day.healthy()
-    holder = day.holder()
+    holder, began = day.holder(), time.time()
 
     def everywhere():
         shown = (status(day.lab, node.instance_id)["findings"] for node in day.nodes)
@@ -60,9 +60,11 @@ def test_an_address_that_does_not_answer_is_an_error_on_every_node(day):
     rule = ("from", ADDRESS, "blackhole")
     day.lab.run(holder.instance_id, "ip", "rule", "add", *rule)
     took = day.until(everywhere, "every node reports the address", 60)
-    day.lab.run(holder.instance_id, "ip", "rule", "del", *rule)
+    outage = day.outage(began, 150)
     day.healthy()
+    assert day.holder() != holder
+    day.lab.run(holder.instance_id, "ip", "rule", "del", *rule)
     record(
-        "the holder drops the address's packets, while Pacemaker reports it as started",
-        f"an error on every node after {took:.0f} s",
+        "the holder has no route for the packets from the address",
+        f"an error on every node after {took:.0f} s; back after {outage:.0f} s",
     )

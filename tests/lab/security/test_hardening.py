@@ -41,7 +41,7 @@ EXPOSURE = {
     "muster-helper@0.service": 2.8,
     "muster-monitor.service": 1.6,
     "muster-rejoin.service": 1.6,
-    "muster-supervisor.service": 1.8,
+    "muster-supervisor.service": 2.3,
     "muster-watch.service": 1.6,
     "muster-watch-remote.service": 1.6,
     "muster-user-data.service": 1.6,

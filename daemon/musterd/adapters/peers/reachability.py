@@ -11,6 +11,7 @@ from contextlib import suppress
 from typing_extensions import override
 
 from muster_common.model.cloud import Contact
+from muster_common.tcp_probe import has_icmp_error
 from musterd.interfaces.ports import Network
 
 UDP_PORT = 5405  # knet's first port (corosync.conf(5), mcastport)
@@ -18,18 +19,6 @@ _CONNECT = 2.0  # seconds
 _RESOLVE = 5.0  # seconds; resolv.conf(5): the time for one server
 _REPEAT = 0.1  # seconds between two datagrams
 _AFTERWARDS = 0.5  # seconds to keep sending after a receipt, so that the peer receives one too
-
-
-def _got_icmp_error(probe: socket.socket) -> bool:
-    """Return True if a firewall rejected the connection: a port without a listener sends a reset.
-
-    Both give ECONNREFUSED. Older kernels do not queue the ICMP error, and the result is False.
-    """
-    try:
-        probe.recvmsg(0, 0, socket.MSG_ERRQUEUE)
-    except OSError:
-        return False
-    return True
 
 
 class _Ear(asyncio.DatagramProtocol):
@@ -77,7 +66,7 @@ class Reachability(Network):
                 async with asyncio.timeout(_CONNECT):
                     await asyncio.get_running_loop().sock_connect(probe, (address, port))
             except ConnectionRefusedError:
-                return Contact.SILENT if _got_icmp_error(probe) else Contact.REFUSED
+                return Contact.SILENT if has_icmp_error(probe) else Contact.REFUSED
             except OSError:  # includes TimeoutError: no route, or no response
                 return Contact.SILENT
         return Contact.OPEN

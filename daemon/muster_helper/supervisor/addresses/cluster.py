@@ -1,0 +1,125 @@
+"""Reads the floating addresses from the CIB, and their state from crm_mon's XML."""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from ipaddress import IPv4Address
+from xml.etree.ElementTree import Element
+
+from muster_common.model.address_watch import BAN_PREFIX, SWITCH
+from muster_helper.supervisor import edition
+
+_EDITION = 3  # the first one that moves addresses
+_OFF = {"false", "off", "no", "n", "0"}  # crm_str_to_boolean
+_DEFAULTS = "configuration/rsc_defaults/meta_attributes"
+
+
+@dataclass(frozen=True)
+class Address:
+    """A floating address.
+
+    Attributes:
+        ip: the address.
+        resource: the id of the primitive that adds it to the kernel.
+        group: the id of its group; `resource` if it has none.
+    """
+
+    ip: str
+    resource: str
+    group: str
+
+
+@dataclass(frozen=True)
+class View:
+    """The state of the cluster.
+
+    Attributes:
+        members: the names of those that are online.
+        dc: the name of the DC, "" without one or without quorum.
+        holders: the node of each primitive that is started on exactly one, and has not failed.
+        unmanaged: the nodes that run a resource which Pacemaker may not touch.
+        attributes: of each member in `members`.
+        bans: for each group that has one of our bans, the banned nodes.
+    """
+
+    members: frozenset[str]
+    dc: str
+    holders: Mapping[str, str]
+    unmanaged: frozenset[str]
+    attributes: Mapping[str, Mapping[str, str]]
+    bans: Mapping[str, tuple[str, ...]]
+
+    def attribute(self, node: str, name: str) -> str:
+        """Return a node's attribute, "" if it has none."""
+        return self.attributes.get(node, {}).get(name, "")
+
+
+def addresses(cib: Element) -> tuple[Address, ...]:
+    """Return the addresses that are to be moved when they are unreachable."""
+    if edition.of_cib(cib) < _EDITION:
+        return ()
+    defaults = _pairs(cib, _DEFAULTS)
+    assigned = {
+        _pairs(each, "instance_attributes").get("secondary_private_ip")
+        for each in cib.iterfind("configuration/resources//primitive[@type='awsvip']")
+    }
+    found = []
+    for top, primitive in _uncloned(cib):
+        agent, ip = primitive.get("type"), _pairs(primitive, "instance_attributes").get("ip", "")
+        floats = agent in {"awsaddress", "aws-vpc-move-ip"} or (
+            agent == "IPaddr2" and ip in assigned
+        )
+        meta = defaults | _pairs(top, "meta_attributes") | _pairs(primitive, "meta_attributes")
+        if floats and _is_ipv4(ip) and meta.get(SWITCH, "").lower() not in _OFF:
+            found.append(Address(ip, primitive.get("id", ""), top.get("id", "")))
+    return tuple(found)
+
+
+def view(status: Element) -> View:
+    """Return the state in crm_mon's XML."""
+    members = frozenset(
+        node.get("name", "")
+        for node in status.iterfind("nodes/node[@online='true'][@type='member']")
+        if node.get("unclean") != "true"
+    )
+    dc = status.find("summary/current_dc[@with_quorum='true']")
+    holders, unmanaged = {}, set()
+    for resource in status.iterfind("resources//resource"):
+        nodes = [node.get("name", "") for node in resource.iterfind("node")]
+        if len(nodes) == 1 and (resource.get("role"), resource.get("failed")) == (
+            "Started",
+            "false",
+        ):
+            holders[resource.get("id", "")] = nodes[0]
+        is_device = resource.get("resource_agent", "").startswith("stonith:")
+        if resource.get("managed") != "true" and not is_device:
+            unmanaged.update(nodes)
+    attributes = {
+        name: {each.get("name", ""): each.get("value", "") for each in node}
+        for node in status.iterfind("node_attributes/node")
+        if (name := node.get("name", "")) in members
+    }
+    bans: dict[str, tuple[str, ...]] = {}
+    for ban in status.iterfind("bans/ban"):
+        if ban.get("id", "").startswith(BAN_PREFIX):  # the id of the constraint, or of its rule
+            group = ban.get("resource", "")
+            bans[group] = (*bans.get(group, ()), ban.get("node", ""))
+    name = dc.get("name", "") if dc is not None else ""
+    return View(members, name, holders, frozenset(unmanaged), attributes, bans)
+
+
+def _uncloned(cib: Element) -> Iterator[tuple[Element, Element]]:
+    for top in cib.iterfind("configuration/resources/*"):
+        if top.tag in {"group", "primitive"}:
+            yield from ((top, primitive) for primitive in top.iter("primitive"))
+
+
+def _pairs(owner: Element, path: str) -> dict[str, str]:
+    return {one.get("name", ""): one.get("value", "") for one in owner.iterfind(f"{path}/nvpair")}
+
+
+def _is_ipv4(text: str) -> bool:
+    try:
+        IPv4Address(text)
+    except ValueError:
+        return False
+    return True
