@@ -21,6 +21,7 @@ class Case:
 
     Attributes:
         due: when the next inquiry begins, or the open one ends.
+        complainers: the peers that have complained.
         sockets: the last sample; None if there is none.
         served: whether a client was served during the complaint. That discredits the probes for
             as long as the complaint lasts, so a quiet hour moves nothing.
@@ -29,6 +30,7 @@ class Case:
     """
 
     due: float
+    complainers: frozenset[str]
     sockets: Sockets | None = None
     served: bool = False
     inquiry: Inquiry | None = None
@@ -46,6 +48,15 @@ class Move:
 
     allowed: frozenset[str]
     series: Series
+
+
+def follow(case: Case | None, complainers: frozenset[str], now: float) -> Case:
+    """Return the case; another complaining peer is new evidence, with which it begins again."""
+    if case is None:
+        return Case(now + WATCH, complainers)
+    if complainers <= case.complainers:
+        return case
+    return Case(now + WATCH, complainers | case.complainers, hold=case.hold)
 
 
 def doubt(

@@ -7,6 +7,7 @@ from xml.etree.ElementTree import Element
 
 from muster_common import tcp_probe
 from muster_common.cib import corosync_conf
+from muster_common.errors import HelperError
 from muster_common.messages.cluster.running import COMMAND_FAILED
 from muster_common.model.cloud import Contact
 from muster_common.tcp_probe import Target
@@ -62,9 +63,12 @@ class Tools:
 
     def can_use_ec2(self, address: str) -> bool:
         """Return True if EC2 responds to the address agent, run as Pacemaker would run it."""
-        environment = pacemaker_environment.of_agents(self._run, self._paths)
-        environment |= {"OCF_RESKEY_ip": address, "OCF_CHECK_LEVEL": "10"}
-        ran = self._run([_AGENT, "validate-all"], timeout=_COMMAND, environment=environment)
+        try:
+            environment = pacemaker_environment.of_agents(self._run, self._paths)
+            environment |= {"OCF_RESKEY_ip": address, "OCF_CHECK_LEVEL": "10"}
+            ran = self._run([_AGENT, "validate-all"], timeout=_COMMAND, environment=environment)
+        except HelperError:
+            return False
         return ran.code == 0
 
     def status(self) -> Element:

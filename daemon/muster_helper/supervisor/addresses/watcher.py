@@ -84,12 +84,13 @@ class Watcher:
             if self._witnesses[each].holder in view.members - {self._name}
         ]
         self._probe(away, view)
-        complained = [each for each in addresses if self._has_complaint(each, view)]
         self._cases = {
-            each: self._cases.get(each) or Case(self._now() + holder.WATCH) for each in complained
+            each: holder.follow(self._cases.get(each), complainers, self._now())
+            for each in addresses
+            if (complainers := self._complainers(each, view))
         }
-        for each in complained:
-            self._cases[each] = self._pursue(each, self._sample(each, self._cases[each]), view)
+        for each, case in self._cases.items():
+            self._cases[each] = self._pursue(each, self._sample(each, case), view)
         self._publish(dict(self._attributes(away, view)), view)
         if has_bans and view.dc == self._name:
             self._review_bans(view)
@@ -114,6 +115,8 @@ class Watcher:
         }
         at_nodes = {(node, port) for each, node in controls.items() if node for port in due[each]}
         found = {**found, **self._tools.probe(at_nodes)}
+        asked = [each for each in due if inquiries[each]]
+        able = bool(asked) and self._tools.can_use_ec2(asked[0].ip)
         for each in due:
             at_address, at_node = (
                 {port: got for (to, port), got in found.items() if to == host}
@@ -122,7 +125,6 @@ class Watcher:
             known = witness.judge(self._witnesses[each], at_address, at_node, now)
             self._witnesses[each] = known
             if inquiry := inquiries[each]:
-                able = self._tools.can_use_ec2(each.ip)
                 self._answers[each] = Testimony(known.verdict, known.holder, inquiry.nonce, able)
 
     def _inquiry(self, address: Address, view: View) -> Inquiry | None:
@@ -148,10 +150,11 @@ class Watcher:
         found = {peer: Testimony.parse(view.attribute(peer, name)) for peer in view.members}
         return {peer: one for peer, one in found.items() if one and one.holder == self._name}
 
-    def _has_complaint(self, address: Address, view: View) -> bool:
-        verdicts = (one.verdict for one in self._testimonies(address, view).values())
-        is_here = view.holders.get(address.resource) == self._name
-        return is_here and any(verdict.is_failure for verdict in verdicts)
+    def _complainers(self, address: Address, view: View) -> frozenset[str]:
+        if view.holders.get(address.resource) != self._name:
+            return frozenset()
+        said = self._testimonies(address, view)
+        return frozenset(peer for peer, one in said.items() if one.verdict.is_failure)
 
     def _sample(self, address: Address, case: Case) -> Case:
         try:

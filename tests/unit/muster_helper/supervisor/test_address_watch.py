@@ -278,6 +278,14 @@ def test_resets_from_a_firewall_are_no_answer():
     assert world.run(60).outcome == ("b", None)
 
 
+def test_a_peer_with_a_lasting_fault_of_its_own_does_not_hide_a_later_outage():
+    world = healthy()
+    world.at_address, world.has_clients = silence("b"), True
+    assert world.run(100, 5).outcome == ("", AddressHold.CLIENTS_SERVED)
+    world.dropping, world.has_clients = {"a"}, False
+    assert world.run(60).outcome == ("b", None)
+
+
 def test_the_successor_is_a_node_that_can_use_ec2():
     assert dropping(without_ec2={"b"}).run(60).outcome == ("c", None)
 
