@@ -22,9 +22,10 @@ FOLDERS = ("daemon", "client", "packaging", "tests", "tools")
 # not those in its own line; the modules of one package may import each other.
 LAYERS = {
     "muster_common": """
-        redaction shapes transition root_paths saved_text durations health_checks
+        redaction shapes transition root_paths saved_text durations proxies quorumtool address_options health_checks
         messages toml_text
         errors atomic_files corosync_timeouts interruption
+        aws_errors fence_options
         spec
         model
         cib workloads repair tcp_probe
@@ -59,11 +60,14 @@ LAYERS = {
     """,
     "muster_agent": """
         ocf imds kernel deadline description grace
+        resolver aws_cli
+        tunnel
         request fence_options cluster
+        attempts
         ec2 monitor
         power readiness
         actions fence service
-        aws_command __main__
+        aws_command aws_text __main__
     """,
     "muster_alerts": """
         event
@@ -124,6 +128,7 @@ OTHERS = {  # what a project package may import beside itself
 SHARED = {
     "muster": {
         "muster_common.redaction",
+        "muster_common.proxies",
         "muster_common.transition",
         "muster_common.root_paths",
         "muster_common.saved_text",
