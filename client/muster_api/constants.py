@@ -7,6 +7,7 @@ takes half of the client's start time (dataclasses import inspect), and `muster 
 from enum import IntEnum, StrEnum
 
 SCHEMA = 1
+CLUSTER_NAME = r"[A-Za-z0-9_][A-Za-z0-9_-]{0,31}"  # a pattern
 STATUS_SOCKET = "/run/muster/status.sock"
 ADMIN_SOCKET = "/run/muster/admin.sock"
 ERROR = "error"  # the severity of a finding that keeps a cluster from being healthy

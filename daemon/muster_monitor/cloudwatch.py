@@ -4,7 +4,7 @@ from urllib.parse import urlencode
 
 from muster_agent.imds import Metadata
 from muster_alerts import senders
-from muster_api.json_fields import Document, part, text
+from muster_api.json_fields import Document
 from muster_monitor import health
 from muster_monitor.health import Sample
 
@@ -48,7 +48,7 @@ class Publisher:
         """Take a sample; None means that musterd did not respond."""
         if status is not None:
             self._outsider = health.is_outsider(status)
-            self._cluster = text(part(status, "cluster"), "name") or self._cluster
+            self._cluster = health.cluster_name(status) or self._cluster
         self._own.append(health.sample(status))
         if not self._outsider:
             self._shared.append(self._own[-1])

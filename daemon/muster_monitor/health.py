@@ -1,14 +1,21 @@
 """The health metrics of one minute, from the statuses that were sampled in it."""
 
+import re
 from collections.abc import Mapping, Sequence
 
-from muster_api.constants import ERROR
+from muster_api.constants import CLUSTER_NAME, ERROR
 from muster_api.json_fields import Document, flag, part, rows, text
 
 HEALTHY = "Healthy"
 _WORST = {HEALTHY: min, "Quorate": min, "NodesOnline": min, "ResourcesDown": max, "Errors": max}
 
 Sample = Mapping[str, int]
+
+
+def cluster_name(status: Document | None) -> str:
+    """Return the cluster's name in a status, "" unless it is valid: musterd is not trusted."""
+    name = text(part(status or {}, "cluster"), "name")
+    return name if re.fullmatch(CLUSTER_NAME, name) else ""
 
 
 def sample(status: Document | None) -> Sample:

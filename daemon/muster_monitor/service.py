@@ -18,7 +18,7 @@ from muster_api.json_fields import Document, part, text
 from muster_common import atomic_files
 from muster_common.model.monitoring import REPORT_FILE, MonitorReport
 from muster_common.redaction import redact
-from muster_monitor import notices
+from muster_monitor import health, notices
 from muster_monitor.cloudwatch import Publisher
 from muster_monitor.outbox import Outbox
 from muster_monitor.settings import Settings, Source
@@ -77,7 +77,7 @@ class Monitor:
         if not self.settings.targets:
             return
         status = self._status()
-        self._cluster = text(part(status or {}, "cluster"), "name") or self._cluster
+        self._cluster = health.cluster_name(status) or self._cluster
         due = self._tracker.follow(status, time.monotonic(), lambda: self._elsewhere(status))
         if due:
             self._outbox.sent = list(self._tracker.sent.values())

@@ -67,6 +67,13 @@ def test_a_silent_daemon_is_unhealthy_and_claims_nothing_else(publish):
     assert publish(None) == {("Healthy", "tagged"): 0, ("Healthy", "tagged", "i-1"): 0}
 
 
+@pytest.mark.parametrize("name", ["x" * 33, "w/b", "a b", "-web"])
+def test_invalid_cluster_name_from_musterd_is_ignored(publish, name):
+    status = document(formed())
+    status["cluster"]["name"] = name
+    assert {key[1] for key in publish(status)} == {"tagged"}
+
+
 def test_a_newcomer_does_not_speak_for_the_cluster_but_a_founder_does(publish):
     joining = document(formed()) | {"phase": "joining"}
     assert publish(joining) == {("Healthy", "web", "i-1"): 0}

@@ -10,10 +10,9 @@ from muster.cli.commands import wait
 from muster.cli.context import Context, require_root
 from muster.cli.progress import Progress
 from muster.client import cluster_change, spec_file
-from muster_api.constants import Exit
+from muster_api.constants import CLUSTER_NAME, Exit
 from muster_api.json_fields import text
 
-CLUSTER_NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_-]{0,31}")
 GRACE = 5.0  # seconds in which musterd may still report a failure of the old spec
 SMALLEST, LARGEST = 2, 16  # founding members
 
@@ -50,7 +49,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
 
 def cluster_name(words: str) -> str:
     """Validate a cluster name; argparse reports the error."""
-    if not CLUSTER_NAME.fullmatch(words):
+    if not re.fullmatch(CLUSTER_NAME, words):
         raise argparse.ArgumentTypeError(
             "use 1 to 32 letters, digits, _ and -, and no - at the start"
         )
