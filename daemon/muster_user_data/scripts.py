@@ -26,9 +26,9 @@ _SHELLS = {"sh", "dash", "bash"}
 _WRAPPERS = {"sudo", "env", "command", "exec", "nohup", "nice", "time"}
 _PRINTERS = {"echo", "printf", "ls", "realpath", "readlink", "dirname"}  # they print their words
 _READERS = _PRINTERS | frozenset(
-    """: [ [[ b2sum base64 cat chcon cksum cmp cut diff du egrep false fgrep file getfacl grep head
-    logger lsattr md5sum mkdir restorecon sha1sum sha256sum sha512sum sleep stat sync tail test true
-    wall wc""".split()  # noqa: SIM905
+    """: [ [[ auditctl b2sum base64 cat chattr chcon cksum cmp cut diff du egrep false fgrep file
+    getfacl grep head inotifywait less logger lsattr md5sum mkdir more nl od restorecon sha1sum
+    sha256sum sha512sum sleep stat strings sync tac tail test true wall wc""".split()  # noqa: SIM905
 )
 _RUN_INPUT = _SHELLS | {"at", "batch", "crontab", "xargs", "su", "python3", "read"}
 # Before `&&` these prepare the next command; others may be its condition.
@@ -36,7 +36,7 @@ _PREPARATIONS = frozenset(
     """apt apt-get cat cd chgrp chmod chown dnf echo install mkdir rm sleep systemctl tee true umask
     yum""".split()  # noqa: SIM905
 )
-_COPIERS = {"cp", "mv", "install", "rsync", "scp"}
+_COPIERS = {"cp", "mv", "ln", "install", "rsync", "scp"}
 # Files here are run or applied although no command names them.
 _AUTOMATIC = re.compile(r"/(?:systemd|cron[^/]*|tmpfiles\.d|cloud|rc\.d|init\.d)/|/rc\.local|/cron")
 _DEEPEST = 4  # scripts inside scripts
@@ -284,6 +284,8 @@ def _only_reads(name: str, words: list[str]) -> bool:
     if name in {"sed", "awk"}:
         edits = re.compile(r"-[A-Za-z]*i|--in|.*(?:\bw|>).*muster\.toml")
         return not any(map(edits.match, words))
+    if name == "find":
+        return not any(each.startswith(("-exec", "-ok", "-delete", "-fprint")) for each in words)
     if name == "tar":
         return bool(words and re.fullmatch(r"-?[a-wyzJ]*c[a-wyzJ]*|--create", words[0]))
     return name in _READERS

@@ -146,6 +146,7 @@ def test_mapping_does_not_stand_in_for_an_unchecked_file():
         commands(f"aws s3 cp {FILE} s3://backups/muster.toml"),
         commands(f"tar czf /var/backups/spec.tgz {FILE}"),
         commands(f"sed -n 1p {FILE} | logger"),
+        commands("find /etc -name muster.toml", f"auditctl -w {FILE}", f"ln -s {FILE} /root/spec"),
         commands(f"muster check {FILE}"),
         commands(f"'true # see {FILE}'"),
         commands(f"echo 'run {JOIN} to repair {FILE}' >> /etc/motd"),
