@@ -66,14 +66,22 @@ def operation(primitive: Element, op: Element, others: Sequence[Element]) -> Arg
     return ("pcs", *start, *words, FORCE)
 
 
-def element(parent: Element, found: Element) -> Argv | None:
-    """Return the pcs command that creates a whole element, None if there is none."""
-    given, name = found.attrib, found.get("id", "")
+def element(path: Sequence[Element], found: Element) -> Argv | None:
+    """Return the pcs command that creates a whole element, None if there is none.
+
+    Args:
+        path: its ancestors, beginning with `<configuration>`.
+        found: the element.
+    """
+    parent, given, name = path[-1], found.attrib, found.get("id", "")
     only = given.keys() if not len(found) else None
     match found.tag:
         case "primitive" if parent.tag in {"resources", "group"}:
             return _primitive(found, ("--group", parent.get("id", "")) * (parent.tag == "group"))
         case "rsc_location" if only == {"id", "rsc", "node", "score"}:
+            others = (*path[0].iterfind("resources/template"), *path[0].iterfind("tags/tag"))
+            if any(each.get("id") == given["rsc"] for each in others):
+                return None  # pcs accepts only a resource
             where = (given["rsc"], given["node"], given["score"])
             return ("pcs", "constraint", "location", "add", FORCE, "--", name, *where)
         case "fencing-level" if only == {"id", "index", "target", "devices"}:

@@ -5,6 +5,7 @@ temporary state there (standby, maintenance, a disabled resource, a move), which
 """
 
 import re
+from collections.abc import Sequence
 from xml.etree.ElementTree import Element
 
 from muster_common.cib.normal import FALSE, TRUE
@@ -58,6 +59,31 @@ def is_agent_property(held: Element, name: str) -> bool:
 def is_temporary(owner: Element, held: Element, pair: Element) -> bool:
     """Return True for an nvpair that is an administrator's temporary state."""
     return _off(owner, held, pair.get("name", "")) is not None
+
+
+def overridden(path: Sequence[Element], held: Element, pair: Element) -> list[Element]:
+    """Return the sets that would turn a temporary setting on, if this nvpair did not turn it off.
+
+    Args:
+        path: the ancestors of `held`, from `<configuration>` to its owner.
+        held: the set with the nvpair.
+        pair: an nvpair in force.
+    """
+    name = pair.get("name", "")
+    if (off := _off(path[-1], held, name)) is None:
+        return []
+    owners = [path[-1]]
+    if path[-1].tag in _RESOURCES:
+        owners = [*path, *path[0].iterfind("rsc_defaults")]
+    return [
+        other
+        for owner in owners
+        for other in owner.iterfind(held.tag)
+        if any(
+            each.get("name") == name and each.get("value", "").lower() not in {"", *off}
+            for each in other.iterfind("nvpair")
+        )
+    ]
 
 
 def _off(owner: Element, held: Element, name: str) -> frozenset[str] | None:

@@ -97,7 +97,7 @@ class Leftovers:
             own = recreate.operation(path[-2], found, alike)
             what = f"operation {found.get('name')} of {_name(path[-2])}"
         else:
-            own = recreate.element(parent, found)
+            own = recreate.element(path, found)
         commands = [own or recreate.with_cibadmin(path, found)]
         if parent.tag == "group" and found.tag == "primitive":
             later = (each for each in after if each.tag == "primitive" and (each, "") in self.marks)
@@ -115,15 +115,24 @@ class Leftovers:
             if len(pair) or pair.attrib.keys() - {"id", "name", "value"}:
                 rest.append(pair)
                 continue
-            if (pair, "") in self.marks or runtime.is_runtime(owner, held, pair):
+            if (pair, "") in self.marks:
                 continue
             name, command = pair.get("name", ""), None
-            if in_force.get(name) == (held, pair):
+            is_in_force, overridden = in_force.get(name) == (held, pair), []
+            if runtime.is_runtime(owner, held, pair):
+                overridden = runtime.overridden(path, held, pair) if is_in_force else []
+                if not overridden:
+                    continue
+            if is_in_force:
                 command = recreate.pair(owner, held, pair, force=pair in self.reasons)
             if command is None:
                 rest.append(pair)
                 continue
-            temporary = runtime.is_temporary(owner, held, pair)
+            # An exception to a default or a schedule is configuration, like what it overrides.
+            temporary = runtime.is_temporary(owner, held, pair) and not any(
+                each.find("rule") is not None or each in path[0].findall("rsc_defaults/*")
+                for each in overridden
+            )
             yield self._report(pair, f"{name} of {_name(owner)}", command, temporary=temporary)
         unknown = [each for each in held if each.tag != "nvpair" and (each, "") not in self.marks]
         odd = held.attrib.keys() - {"id", "score"} or any(each.tag != "rule" for each in unknown)
@@ -144,7 +153,8 @@ class Leftovers:
         if len(sets) > 1:
             index, names = sets.index(held), {each.get("name") for each in children}
             outranked = any(
-                pair.get("name") in names and (pair, "") in self.marks
+                pair.get("name") in names
+                and ((pair, "") in self.marks or _is_set_by_pcs(owner, other, pair, held))
                 for other in sets[: index + 1]
                 for pair in other
             )
@@ -157,6 +167,11 @@ class Leftovers:
         secret = found.tag == "nvpair" and is_secret(found.get("name", ""))
         why = "it is a secret" if secret else self.reasons.get(found, "")
         return Unsupported(what, recreate.shown(*commands), "" if temporary else why, temporary)
+
+
+def _is_set_by_pcs(owner: Element, other: Element, pair: Element, held: Element) -> bool:
+    """Return True for a temporary setting outside `held`: it gets a pcs command of its own."""
+    return other is not held and runtime.is_temporary(owner, other, pair)
 
 
 def _name(found: Element) -> str:

@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 
 from muster_common import toml_text
+from muster_common.spec.property_names import NEW_NAMES
 from muster_common.toml_text import folded
 
 Lines = Mapping[str, int]
@@ -17,6 +18,8 @@ def line_of(key: str, lines: Lines) -> int | None:
     for part in folded(key).split("."):
         if part == "0" and f"{prefix}0" not in lines:
             continue  # a single table was written for a list of them
+        if prefix + part not in lines:
+            part = NEW_NAMES.get(part, part)  # the loader has renamed it
         prefix += f"{part}."
         found = lines.get(prefix[:-1], found)
     return found

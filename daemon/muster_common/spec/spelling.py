@@ -16,6 +16,7 @@ from types import UnionType
 from typing import Annotated, Any, Literal, Union, get_args, get_origin, get_type_hints
 
 from muster_common import durations, saved_text
+from muster_common.spec.property_names import former_name
 from muster_common.spec.schema import Spec
 from muster_common.toml_text import WrittenFloat, folded
 
@@ -68,6 +69,7 @@ class Respelling:
                 return self._table(value, keys, path)
             if dict in by_origin:
                 inner = _alternatives(by_origin[dict][1])
+                value = self._with_former_names(value, path)
                 return {key: self._value(one, inner, (*path, key)) for key, one in value.items()}
         if tuple in by_origin:
             inner = _alternatives(by_origin[tuple][0])
@@ -81,6 +83,19 @@ class Respelling:
         if isinstance(value, WrittenFloat) and value.is_integer() and {str, int} <= {*by_origin}:
             self.rounded.append((path, value.text))
         return _scalar(value, types, str(path[-1]))
+
+    def _with_former_names(self, options: dict[str, Any], path: Path) -> dict[str, Any]:
+        """Rename the options of Pacemaker 3.0.2 that belong in this table."""
+        if path not in {("fencing", "options"), ("property",)}:
+            return options
+        found: dict[str, Any] = {}
+        for written, value in options.items():
+            belongs = folded(written).startswith("fencing-") == (path[0] == "fencing")
+            name = former_name(written) if belongs else written
+            if name in found:
+                self.duplicates.append((*path, name))
+            found[name] = value
+        return found
 
     def _table(
         self, table: dict[str, Any], keys: Mapping[str, _Types], path: Path

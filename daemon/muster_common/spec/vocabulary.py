@@ -170,9 +170,9 @@ PROPERTY: Vocabulary = _named(
         " join-finalization-timeout join-integration-timeout node-pending-timeout"
         " shutdown-escalation shutdown-lock-limit transition-delay",
         PERCENTAGE: "load-threshold",
-        BOOLEAN: "enable-acl enable-startup-probes shutdown-lock start-failure-is-fatal"
-        " stop-orphan-actions stop-orphan-resources symmetric-cluster",
-        choice("stop", "freeze", "ignore", "demote", "suicide"): "no-quorum-policy",
+        BOOLEAN: "enable-acl enable-startup-probes fence-remote-without-quorum shutdown-lock"
+        " start-failure-is-fatal stop-orphan-actions stop-orphan-resources symmetric-cluster",
+        choice("stop", "freeze", "ignore", "demote", "fence", "suicide"): "no-quorum-policy",
         choice(
             "none", "migrate-on-red", "only-green", "progressive", "custom"
         ): "node-health-strategy",

@@ -6,11 +6,12 @@ are elected. So they are validated here first.
 
 import re
 from collections.abc import Collection, Iterator
+from dataclasses import replace
 from xml.etree.ElementTree import Element
 
 from muster_common.cib import reader
 from muster_common.cib.corosync_conf import Section
-from muster_common.cib.normal import TRUE
+from muster_common.cib.normal import FALSE, TRUE
 from muster_common.cib.pcs import assignments, pattern_of, scalar
 from muster_common.cib.runtime import OF_PACEMAKER
 from muster_common.cib.states import STATES
@@ -19,6 +20,7 @@ from muster_common.messages.message import Problem
 from muster_common.messages.tables import properties as messages
 from muster_common.model.config_diff import Owner, PcsCommand, Place, Values
 from muster_common.redaction import is_secret
+from muster_common.spec.property_names import FORMER_NAMES, NEW_NAMES, former_name, former_value
 from muster_common.spec.schema import Location, Spec
 from muster_common.tables import resource_ids
 from muster_common.tables.checks import at
@@ -42,7 +44,7 @@ _PATTERNS = {  # as pcs 0.11 and 0.12 check them
     _BOOLEAN: r"true|on|yes|y|1|false|off|no|n|0",
 }
 _CHOICES = {
-    "no-quorum-policy": ("stop", "freeze", "ignore", "demote", "suicide"),
+    "no-quorum-policy": ("stop", "freeze", "ignore", "demote", "fence", "suicide"),
     "node-health-strategy": ("none", "migrate-on-red", "only-green", "progressive", "custom"),
     "placement-strategy": ("default", "utilization", "minimal", "balanced"),
 }
@@ -56,14 +58,15 @@ _KINDS = {
     " join-finalization-timeout join-integration-timeout node-pending-timeout shutdown-escalation"
     " shutdown-lock-limit transition-delay",
     _PERCENTAGE: "load-threshold",
-    _BOOLEAN: "enable-acl enable-startup-probes shutdown-lock start-failure-is-fatal"
-    " stop-orphan-actions stop-orphan-resources symmetric-cluster",
+    _BOOLEAN: "enable-acl enable-startup-probes fence-remote-without-quorum shutdown-lock"
+    " start-failure-is-fatal stop-orphan-actions stop-orphan-resources symmetric-cluster",
 }
 _KIND = {name: kind for kind, names in _KINDS.items() for name in names.split()}
 FENCING_SWITCHES = ("stonith-enabled", "fencing-enabled")  # Pacemaker 3 has both names
 _OPT_IN = "symmetric-cluster"
 _NO = frozenset({"false", "off", "no", "n", "0"})
 _OWNER = Owner("property")
+_STARTUP_FENCING = Place("property", name="startup-fencing")
 
 
 class Properties(Table):
@@ -88,12 +91,19 @@ class Properties(Table):
 
     def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
         settings = stonith.cluster_options(spec, len(facts.members))
-        argv = ("property", "set", *stonith.words(settings))
+        written = (replace(each, value=former_value(each.name, each.value)) for each in settings)
+        argv = ("property", "set", *stonith.words(written))
         yield PcsCommand(argv, stonith.reasons(settings), _OWNER)
 
     def read(self, cib: Element) -> Iterator[tuple[Place, str]]:
-        for name, value in reader.properties(cib).items():
-            yield Place("property", name=name), value
+        given = reader.properties(cib)
+        found = {name: value for name, value in given.items() if name not in FORMER_NAMES}
+        found |= {former: given[new] for new, former in FORMER_NAMES.items() if new in given}
+        if switches := [given[name].lower() for name in FENCING_SWITCHES if name in given]:
+            # Which name counts depends on Pacemaker's release, so either one turns it off.
+            found["stonith-enabled"] = "true" if FALSE.isdisjoint(switches) else "false"
+        for name, value in found.items():
+            yield Place("property", name=name), former_value(name, value)
 
     def observe(
         self, spec: Spec, facts: Facts, cib: Element, conf: Section
@@ -106,6 +116,8 @@ class Properties(Table):
     ) -> tuple[Configuration, Configuration]:
         ours, theirs = wanted.get(_OWNER, {}), live.get(_OWNER, {})
         kept = {p: value for p, value in theirs.items() if p in ours or p.name not in OF_PACEMAKER}
+        if kept.get(_STARTUP_FENCING, "").lower() in TRUE:  # Pacemaker's default, and not exported
+            del kept[_STARTUP_FENCING]
         return wanted, {**live, _OWNER: kept}
 
     def sources(self, place: Place, sides: Sides) -> tuple[str, ...]:
@@ -117,13 +129,23 @@ class Properties(Table):
         return "[fencing.options]" if place.name in CLUSTER_OPTIONS else "[property]"
 
     def update(self, owner: Owner, places: Collection[Place], sides: Sides) -> Iterator[PcsCommand]:
-        yield PcsCommand(("property", "set", *assignments(places, sides.of(owner)[0])), "", owner)
+        wanted, live = sides.of(owner)[0], reader.properties(sides.cib)
+        renamed = {place for place in places if NEW_NAMES.get(place.name) in live}
+        # pcs refuses to remove an option that is not set.
+        absent = {place for place in renamed if place not in wanted and place.name not in live}
+        overriding = (f"{NEW_NAMES[place.name]}=" for place in sorted(renamed))
+        words = (*assignments({*places} - absent, wanted), *overriding)
+        yield PcsCommand(("property", "set", *words), "", owner)
 
     def export(self, source: Source) -> Fragment:
         live = read_pairs(source.section("crm_config"), "cluster_property_set")
         for name in (*FENCING_SWITCHES, "startup-fencing"):  # muster keeps them on
             if name in live and scalar(live[name].value).lower() in TRUE:
                 source.implied.imply(live.pop(name))
+        for new, former in FORMER_NAMES.items():
+            if new in live:
+                source.implied.imply(*([live[former]] if former in live else ()))
+                live[former] = live.pop(new)
         usual = stonith.cluster_options(source.spec, source.spec.cluster.size)
         found = stonith.overrides(live, usual, source.implied)
         return {
@@ -170,14 +192,14 @@ def _validate(spec: Spec, name: str, value: str) -> Iterator[Problem]:
 
 def _unsettable(name: str) -> Problem | None:
     """Return why `[property]` cannot set a cluster option, or None if it can."""
-    fix = f"remove {name} from [property]"
-    if name in CLUSTER_OPTIONS:
+    fix, former = f"remove {name} from [property]", former_name(name)
+    if former in CLUSTER_OPTIONS:
         why, fix = "it is a fencing option", f"move {name} to [fencing.options]"
     elif name in OF_PACEMAKER:
         why = "Pacemaker sets it"
-    elif name in {"stonith-enabled", "startup-fencing"}:
+    elif former in {"stonith-enabled", "startup-fencing"}:
         why = "without fencing two nodes can write to one disk, so muster keeps it enabled"
-    elif name == "stonith-watchdog-timeout":
+    elif former == "stonith-watchdog-timeout":
         why = "it is for SBD, and EC2 has no watchdog"
     elif name in UNSETTABLE:
         why = "it is a temporary state, in which no cluster can form"

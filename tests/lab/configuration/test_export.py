@@ -121,3 +121,21 @@ def test_the_export_and_its_reported_commands_give_the_same_decisions(tools, see
     expected = tools.decisions(original)
     assert expected
     assert tools.decisions(again, [each.command for each in left]) == expected
+
+
+def test_overridden_defaults_and_a_location_on_a_template_are_recreated(tools) -> None:
+    lines = ("resource defaults update target-role=Stopped", "resource meta a target-role=Started")
+    original = tools.built(shlex.split(line) for line in (*BASE, *lines))
+    resources, constraints = original.find(".//resources"), original.find(".//constraints")
+    agent = {"class": "ocf", "provider": "pacemaker", "type": "Dummy"}
+    SubElement(resources, "template", agent, id="t")
+    derived = SubElement(resources, "primitive", id="u", template="t")
+    held = SubElement(derived, "meta_attributes", id="u-meta")
+    SubElement(held, "nvpair", id="u-role", name="target-role", value="Started")
+    SubElement(constraints, "rsc_location", id="l", rsc="t", node=[*NODES][2], score="100")
+    agents = (lambda agent: tools.described(agent)[1], lambda agent: tools.described(agent)[0])
+    spec, left = exported(Live(original, CONF, NODES, REGION, lambda _: PARAMETERS, *agents))
+    again = tools.built(each.argv for each in commands(spec))
+    expected = tools.decisions(original)
+    assert f"* Start u ( {[*NODES][2]} )" in expected
+    assert tools.decisions(again, [each.command for each in left]) == expected

@@ -230,3 +230,70 @@ def test_an_unencrypted_cluster_has_no_drift(options):
     tables, left = export(conf=conf)
     live = corosync.live_values(corosync_conf.parse(conf))
     assert (corosync.wanted_of_formed(of_tables(tables), live, ()), left) == (live, ())
+
+
+def meta(name, **pairs):
+    return values(name, "meta_attributes", **{k.replace("_", "-"): v for k, v in pairs.items()})
+
+
+@pytest.mark.parametrize(
+    ("name", "default", "own"),
+    [
+        ("target-role", "Stopped", "Started"),
+        ("target-role", "Unpromoted", "Started"),
+        ("target-role", "Stopped", ""),
+        ("is-managed", "false", "true"),
+        ("maintenance", "true", "false"),
+    ],
+)
+@pytest.mark.parametrize("rule", ["", RULE.format("r")], ids=["always", "by rule"])
+def test_value_that_overrides_a_default_is_reported(name, default, own, rule):
+    _, left = export(
+        rsc_defaults=values("d", "meta_attributes", rule, **{name: default}),
+        resources=primitive("web", meta("m", **{name: own})),
+    )
+    [override] = [each for each in left if "web" in each.command]
+    assert not override.temporary
+    assert (f"{name}={own}" if own else f'name="{name}" value=""') in override.command
+
+
+def test_value_that_overrides_a_groups_state_is_temporary_too():
+    inner = primitive("web", meta("m", is_managed="true")) + meta("g-m", is_managed="false")
+    _, left = export(resources=f'<group id="g">{inner}</group>')
+    assert {(each.command, each.temporary) for each in left} == {
+        ("pcs resource meta web is-managed=true", True),
+        ("pcs resource meta g is-managed=false", True),
+    }
+
+
+def test_value_that_overrides_a_schedule_keeps_its_precedence():
+    schedule = values("s", "meta_attributes", RULE.format("r"), "-5", **{"target-role": "Stopped"})
+    _, (own, ruled) = export(
+        resources=primitive("web", meta("m", target_role="Started") + schedule)
+    )
+    assert own.command == "pcs resource meta web target-role=Started"
+    assert '"s" score="-2"' in ruled.command
+
+
+def test_value_that_overrides_nothing_is_not_reported():
+    resources = primitive("web", meta("m", target_role="Started", is_managed="true"))
+    assert export(rsc_defaults=meta("d", priority=1), resources=resources)[1] == ()
+
+
+@pytest.mark.parametrize("target", ["t", "tagged"])
+def test_location_on_what_pcs_does_not_know_is_recreated_with_cibadmin(target):
+    _, left = export(
+        resources='<template id="t" class="ocf" provider="x" type="app"/>'
+        '<primitive id="odd" template="t"/>',
+        tags='<tag id="tagged"><obj_ref id="odd"/></tag>',
+        constraints=f'<rsc_location id="l" rsc="{target}" node="n1" score="5"/>',
+    )
+    assert left[-1].command.startswith("cibadmin --modify --scope constraints")
+
+
+def test_pacemaker_3_property_names_are_exported_as_muster_writes_them():
+    given = {"fencing-enabled": "true", "fencing-timeout": "90s", "stonith-timeout": "60s"}
+    given |= {"no-quorum-policy": "fence", "fence-remote-without-quorum": "true"}
+    tables, left = export(crm_config=values("options", "cluster_property_set", **given))
+    assert (tables["fencing"]["options"]["stonith-timeout"], left) == ("90s", ())
+    assert tables["property"] == {"no-quorum-policy": "fence", "fence-remote-without-quorum": True}
