@@ -7,7 +7,7 @@ from muster_common.messages import phases
 from muster_common.messages.cluster import retries as messages
 from muster_common.messages.message import Problem
 from muster_common.model.cluster import ClusterState
-from muster_common.model.retries import Outlook
+from muster_common.model.retries import Outlook, Retry
 
 _ADVICE = {
     Outlook.RETRY: messages.RETRY_PLANNED,
@@ -23,17 +23,32 @@ _ADVICE = {
 
 
 def findings(cluster: ClusterState) -> Iterator[Problem]:
-    """Yield a problem for each failed action; its parameter `retry` is the code of the advice."""
-    maintenance = cluster.maintained or any(node.maintenance for node in cluster.nodes)
-    suspended = maintenance or not cluster.quorate or cluster.unclean or cluster.being_fenced
+    """Yield a problem for each failed action."""
     for failure in cluster.failures:
         problem = phases.RESOURCE_FAILED(failure=failure)
-        retry = cluster.retries.get(failure)
-        if retry is None or retry.outlook not in _ADVICE:
-            yield problem  # an earlier edition, or the DC's supervisor has not seen it yet
-            continue
-        waits = suspended and retry.outlook in {Outlook.RETRY, Outlook.CLEAR}
-        message = messages.RETRY_SUSPENDED if waits else _ADVICE[retry.outlook]
-        advice = message(resource=retry.resource, node=retry.node)
-        params = {**problem.params, "retry": advice.code}
-        yield replace(problem, fix=f"{advice.what}; {advice.fix}", params=params)
+        yield _advised(problem, cluster.retries.get(failure), cluster)
+
+
+def with_retry(problem: Problem, cluster: ClusterState) -> Problem:
+    """Return the problem of a stopped resource with its planned retry, if there is one.
+
+    The usual advice, a cleanup on every node, would lead its group to each of them.
+    """
+    name = problem.params["resource"]
+    planned = (
+        r for r in cluster.retries.values() if (r.resource, r.outlook) == (name, Outlook.RETRY)
+    )
+    return _advised(problem, next(planned, None), cluster)
+
+
+def _advised(problem: Problem, retry: Retry | None, cluster: ClusterState) -> Problem:
+    """Return a problem with the advice as its fix, and the advice's code as parameter `retry`."""
+    if retry is None or retry.outlook not in _ADVICE:
+        return problem  # an earlier edition, or the DC's supervisor has not seen the failure yet
+    maintenance = cluster.maintained or any(node.maintenance for node in cluster.nodes)
+    suspended = maintenance or not cluster.quorate or cluster.unclean or cluster.being_fenced
+    waits = suspended and retry.outlook in {Outlook.RETRY, Outlook.CLEAR}
+    message = messages.RETRY_SUSPENDED if waits else _ADVICE[retry.outlook]
+    advice = message(resource=retry.resource, node=retry.node)
+    params = {**problem.params, "retry": advice.code}
+    return replace(problem, fix=f"{advice.what}; {advice.fix}", params=params)

@@ -33,6 +33,12 @@ group = "{GROUP}"
 operations = {{ monitor = {{ interval = "2s" }} }}
 
 [[resource]]
+id = "cache"
+agent = "ocf:lab:faulty"
+operations = {{ monitor = {{ interval = "2s" }} }}
+clone = true
+
+[[resource]]
 id = "writer"
 agent = "ocf:lab:faulty"
 operations = {{ monitor = {{ interval = "2s" }} }}
@@ -115,6 +121,18 @@ def test_a_resource_that_can_start_nowhere_does_not_move_its_group(day):
         " cause has ended",
         "defaults, musterd stopped",
     )
+
+
+def test_a_failed_instance_of_a_clone_returns_alone(day):
+    node = day.others(day.dc())[0]
+    others = day.others(node)
+    before = attempts(day, "cache", *others)
+    day.lab.run(node.instance_id, "sh", "-c", "touch /run/cache.start; rm /run/cache.runs")
+    day.until(lambda: len(attempts(day, "cache", node)) >= 3, "a retry has failed", 120)
+    day.lab.run(node.instance_id, "rm", "/run/cache.start")
+    back = day.until(lambda: node in holders(day, "cache"), "it runs again", 120)
+    assert attempts(day, "cache", *others) == before
+    record("an instance of a clone cannot start", f"back {back:.0f} s after the cause has ended")
 
 
 def test_a_blocked_resource_stays_blocked(day):

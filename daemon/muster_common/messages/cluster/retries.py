@@ -19,8 +19,9 @@ FAILURE_CLEARED = Message(
 
 RETRY_PLANNED = Message(
     "retry-planned",
-    "muster retries {resource} there, with a growing pause",
-    fix="correct the cause; to retry at once, run `pcs resource cleanup {resource} node={node}`",
+    "muster retries {resource} on {node}, with a growing pause",
+    fix="correct the cause, which `crm_mon -1rf` shows; to retry at once, run"
+    " `pcs resource cleanup {resource} node={node}`",
     severity=Severity.OK,
 )
 RETRY_NOT_NEEDED = Message(

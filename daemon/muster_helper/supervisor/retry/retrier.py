@@ -62,7 +62,8 @@ class Retrier:
         batch = self._approve(status, marks)
         wanted = rules.counted(rules.updated(self._memory, marks, self._clock()), batch)
         # The counters come first: a retry that is not counted could repeat without a pause.
-        return self._clear(batch) if self._publish(marks, wanted) else ()
+        unwritten = self._publish(marks, wanted)
+        return self._clear([each for each in batch if each.node not in unwritten])
 
     def _approve(self, status: Element, marks: rules.Marks) -> Sequence[Failure]:
         """Return the failures that are due and that the scheduler has no objection to."""
@@ -91,15 +92,16 @@ class Retrier:
         state = self._query("crmadmin", f"--status={dc}", "--output-as=xml")
         return cib if state is not None and state.find("*[@state='S_IDLE']") is not None else None
 
-    def _publish(self, before: rules.Marks, marks: rules.Marks) -> bool:
-        """Write the marks that have changed; return True if all were written."""
-        written = True
+    def _publish(self, before: rules.Marks, marks: rules.Marks) -> set[str]:
+        """Write the marks that have changed, and return the nodes for which that failed."""
+        unwritten = set()
         for node in sorted({node for _, node in (*before, *marks)}):
             if (value := retries.value(marks, node)) != retries.value(before, node):
                 attribute = ("--type=status", f"--node={node}", f"--name={retries.RETRIES}")
                 change = f"--update={value}" if value else "--delete"
-                written &= self._execute("crm_attribute", *attribute, change)
-        return written
+                if not self._execute("crm_attribute", *attribute, change):
+                    unwritten.add(node)
+        return unwritten
 
     def _clear(self, batch: Sequence[Failure]) -> Sequence[Failure]:
         done = []
