@@ -25,6 +25,7 @@ from muster_common.messages.cluster.running import (
     REBOOT_PROGRAM_FAILED,
 )
 from muster_common.messages.message import Problem
+from muster_common.model import retries
 from muster_common.model.cluster import (
     ACKNOWLEDGED,
     FORMER_ROLES,
@@ -100,11 +101,8 @@ def read(root: Element) -> ClusterState | None:
         reboots={name: mark for name, mark in reboots.items() if mark is not None},
         fences=fences,
         unseen=_unseen(root, fences),
-        failed=frozenset(
-            # RESOURCE_TASK_INTERVAL; tasks and intervals have no underscore.
-            (each.get("op_key", "").rsplit("_", 2)[0], each.get("node", ""))
-            for each in root.iterfind("failures/failure[@op_key]")
-        ),
+        failed=frozenset(map(_failed_at, root.iterfind("failures/failure[@op_key]"))),
+        retries=dict(_retries(root)),
         being_fenced=being_fenced(root),
         fenced=_rebooted(root),
         abandoned=_abandoned(root),
@@ -115,6 +113,20 @@ def read(root: Element) -> ClusterState | None:
         starts=dict(_starts(root)),
         fail_counts=tuple(_fail_counts(root)),
     )
+
+
+def _failed_at(failure: Element) -> retries.Key:
+    # RESOURCE_TASK_INTERVAL; intervals and all tasks but those of a migration have no underscore.
+    operation = failure.get("op_key", "").rpartition("_")[0]
+    operation = operation.removesuffix("_to").removesuffix("_from")
+    return operation.rpartition("_")[0], failure.get("node", "")
+
+
+def _retries(root: Element) -> Iterator[tuple[str, retries.Retry]]:
+    marks = retries.read(root)
+    for each in root.iterfind("failures/failure[@op_key]"):
+        if (key := _failed_at(each)) in marks:
+            yield _failure(each), retries.Retry(*key, marks[key].outlook)
 
 
 def _fail_counts(root: Element) -> Iterator[FailCount]:

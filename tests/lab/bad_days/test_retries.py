@@ -13,13 +13,14 @@ from observe import boot_id, ids, said, status
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
 
-# The file /run/ID.start or /run/ID.stop makes that action fail. After a failed stop a probe says
-# "not running", as for a service whose main process is gone while its workers are stuck.
+# The file /run/ID.start or /run/ID.stop makes that action fail; with /run/ID.exits the service ends
+# right after its start. After a failed stop a probe says "not running", as for a service whose main
+# process is gone while its workers are stuck.
 AGENT = """#!/bin/sh
 own=/run/$OCF_RESOURCE_INSTANCE
 case $1 in
 meta-data) echo '<resource-agent name="faulty"><version>1.0</version><parameters/><actions/></resource-agent>' ;;
-start) date +%s >>"$own.attempts"; test ! -e "$own.start" && touch "$own.runs" ;;
+start) date +%s >>"$own.attempts"; test ! -e "$own.start" && { test -e "$own.exits" || touch "$own.runs"; } ;;
 stop) rm -f "$own.runs"; test ! -e "$own.stop" ;;
 monitor) test -e "$own.runs" || exit 7 ;;
 esac
@@ -103,9 +104,12 @@ def test_a_resource_that_can_start_nowhere_does_not_move_its_group(day):
     )
 
     everywhere(day, "systemctl", "stop", "musterd")
-    day.until(lambda: len(attempts(day, "exporter", holder)) >= before + 4, "four retries", 400)
+    day.until(lambda: len(attempts(day, "exporter", holder)) >= before + 2, "two retries", 200)
+    day.lab.run(holder.instance_id, "mv", "/run/exporter.start", "/run/exporter.exits")
+    before = len(attempts(day, "exporter", holder))
+    day.until(lambda: len(attempts(day, "exporter", holder)) >= before + 6, "two more", 300)
     assert failed_nodes(day)[1]["exporter", holder.hostname].retries >= 4
-    day.lab.run(holder.instance_id, "rm", "/run/exporter.start")
+    day.lab.run(holder.instance_id, "rm", "/run/exporter.exits")
     back = day.until(lambda: holders(day, "exporter") == [holder], "the exporter is back", 200)
     print("starts on the holder:", [at - int(since) for at in attempts(day, "exporter", holder)])
 
