@@ -49,6 +49,8 @@ ARGUED = {
     # ADR 40: a node that was fenced must write nothing more.
     'REBOOT = ("systemd-run", "--collect", "--no-block", "--quiet", "reboot", "--force",'
     ' "--no-sync")',
+    # ADR 51: here it limits the cleanup to one resource, instead of its group or clone.
+    'yield "crm_resource", "--cleanup", "--force", f"--resource={name}", node',
     'FORCE = "--force"',  # in the comments of an export; muster never runs these commands
     '_BESIDE_ONE_ALIKE = "--force"',
     '_UNREACHABLE = ("--skip-offline", "--force")',

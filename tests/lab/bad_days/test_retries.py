@@ -139,6 +139,21 @@ def test_a_failed_instance_of_a_clone_returns_alone(day):
     record("an instance of a clone cannot start", f"back {back:.0f} s after the cause has ended")
 
 
+def test_an_address_that_no_node_could_take_returns_after_the_outage(day):
+    holder = day.holder()
+    day.lab.fault("AssignPrivateIpAddresses", code="UnauthorizedOperation", status=403)
+    since = time.time()
+    day.lab.run(holder.instance_id, "pcs", "node", "standby", holder.hostname)
+    others = {each.hostname for each in day.others(holder)}
+    day.until(lambda: failed_nodes(day)[0] >= others, "both other nodes have failed")
+    day.lab.clear_faults()
+    back = day.until(lambda: day.visits.answers()[-1][1] in others, "the service is back", 150)
+    day.lab.run(holder.instance_id, "pcs", "node", "unstandby", holder.hostname)
+    day.healthy()
+    assert len(day.interruptions(since)) == 1
+    record("EC2 lets no node take the address", f"back {back:.0f} s after the cause has ended")
+
+
 def test_a_blocked_resource_stays_blocked(day):
     [node], pcs = holders(day, "writer"), ("pcs", "resource", "op", "defaults", "update")
     day.lab.run(node.instance_id, *pcs, "on-fail=block")
