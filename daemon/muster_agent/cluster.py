@@ -3,11 +3,13 @@
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
+from typing import TYPE_CHECKING
 from xml.etree import ElementTree
 
 from muster_agent import ocf
-from muster_common import quorumtool
-from muster_common.fence_options import ERROR_ATTRIBUTE
+
+if TYPE_CHECKING:
+    from muster_common.quorumtool import Membership
 
 TOOLS = "/usr/sbin"
 _TIMEOUT = 5.0  # seconds
@@ -57,13 +59,17 @@ def rescheduling() -> Iterator[None]:
         _run("attrd_updater", *name, "--delete")
 
 
-def membership() -> quorumtool.Membership | None:
+def membership() -> "Membership | None":
     """Return Corosync's membership, None if it does not respond."""
+    from muster_common import quorumtool  # lazy imports: the address agent needs neither
+
     return quorumtool.parse(_run("corosync-quorumtool", "-s"))
 
 
 def report_fence_error(target: str, error: str) -> None:
     """Tell all nodes why this one cannot fence a node; "" withdraws the report."""
+    from muster_common.fence_options import ERROR_ATTRIBUTE
+
     change = (f"--update={error}",) if error else ("--delete",)
     _run("attrd_updater", f"--name={ERROR_ATTRIBUTE}{target}", *change)
 

@@ -6,7 +6,7 @@ The exit status is 0 for success, 1 for any failure, and 2 where `status` finds 
 import sys
 import time
 
-from muster_agent import fence_options, power
+from muster_agent import power
 from muster_agent.attempts import Attempts
 from muster_agent.ec2 import Ec2
 from muster_agent.imds import Metadata
@@ -22,12 +22,16 @@ def main() -> int:
     """Perform one action and return its exit status."""
     try:
         if sys.argv[1:]:
-            given = fence_options.from_arguments(sys.argv[1:])
+            from muster_agent.fence_options import from_arguments  # Pacemaker needs no argparse
+
+            given = from_arguments(sys.argv[1:])
         else:
             given = from_lines(sys.stdin)
         options = validated(given)
         if options.action == "metadata":
-            print(fence_options.metadata())
+            from muster_agent.fence_options import metadata
+
+            print(metadata())
         elif options.action != "validate-all":
             return _performed(options)
     except AgentError as failed:

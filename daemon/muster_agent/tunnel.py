@@ -52,7 +52,7 @@ def _login(proxy: SplitResult) -> dict[str, str]:
 class _Local(socket.socket):
     """One end of a socket pair, which http.client can take for a TCP connection."""
 
-    def setsockopt(self, *_: object) -> None:  # type: ignore[override]
+    def setsockopt(self, *_: object) -> None:
         """Ignore TCP_NODELAY."""
 
 

@@ -52,7 +52,7 @@ _NOT_CONNECTED: dict[str, Message] = {
     "certificate has expired": messages.CERTIFICATE_OUT_OF_DATE,
     "certificate is not yet valid": messages.CERTIFICATE_OUT_OF_DATE,
     "CERTIFICATE_VERIFY_FAILED": messages.CERTIFICATE_UNTRUSTED,
-    "SSL validation failed": messages.CERTIFICATE_UNTRUSTED,
+    "No such file or directory": messages.CERTIFICATE_UNTRUSTED,  # the bundle
     "AWS_CA_BUNDLE": messages.CERTIFICATE_UNTRUSTED,
     "connect to proxy": messages.PROXY_FAILED,
 }

@@ -7,7 +7,7 @@ from textwrap import indent
 
 import pypandoc
 
-from muster_agent.fence_options import PARAMETERS
+from muster_common.fence_options import PARAMETERS
 from muster_pages.commands import verbs
 
 ROOT = Path(__file__).resolve().parents[2]

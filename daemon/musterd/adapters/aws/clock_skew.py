@@ -22,7 +22,7 @@ class _Skew:
 def correct(session: Session) -> None:
     """Learn the skew from the responses to a session's clients, and sign with it."""
     auth.get_current_datetime = _now  # type: ignore[attr-defined]
-    session.register("needs-retry", _learn)
+    session.register("needs-retry", _learn)  # type: ignore[arg-type]
 
 
 def to_local(moment: float) -> float:
