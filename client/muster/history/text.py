@@ -30,6 +30,7 @@ CAUSES = {
     "reboot": "planned reboot",
     "leave": "leaves the cluster",
     "ban": "moved by hand",
+    "unreachable": "the address was unreachable there",
     "failure": "a resource failed there",
 }
 

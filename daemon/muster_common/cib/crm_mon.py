@@ -26,6 +26,7 @@ from muster_common.messages.cluster.running import (
 )
 from muster_common.messages.message import Problem
 from muster_common.model import retries
+from muster_common.model.address_watch import BAN_PREFIX
 from muster_common.model.cluster import (
     ACKNOWLEDGED,
     FORMER_ROLES,
@@ -85,11 +86,8 @@ def read(root: Element) -> ClusterState | None:
             *(_node(root, member) for member in _members(root)),
             *(replace(_node(root, remote), is_remote=True) for remote in _remotes(root)),
         ),
-        banned=tuple(
-            (ban.get("resource", ""), ban.get("node", ""))
-            for ban in root.iterfind("bans/ban")
-            if int(ban.get("weight", "0")) <= -_INFINITY and not _is(ban, "master_only")
-        ),
+        banned=tuple(_bans(root)),
+        unreachable=frozenset(_bans(root, BAN_PREFIX)),
         moves=tuple(
             MOVE_BANS(resource=ban.get("resource"), node=ban.get("node"), constraint=ban.get("id"))
             for ban in root.iterfind("bans/ban")
@@ -113,6 +111,14 @@ def read(root: Element) -> ClusterState | None:
         starts=dict(_starts(root)),
         fail_counts=tuple(_fail_counts(root)),
     )
+
+
+def _bans(root: Element, prefix: str = "") -> Iterator[tuple[str, str]]:
+    """Yield resource and node of each ban whose id has a prefix."""
+    for ban in root.iterfind("bans/ban"):
+        is_total = int(ban.get("weight", "0")) <= -_INFINITY and not _is(ban, "master_only")
+        if is_total and ban.get("id", "").startswith(prefix):
+            yield ban.get("resource", ""), ban.get("node", "")
 
 
 def _failed_at(failure: Element) -> retries.Key:

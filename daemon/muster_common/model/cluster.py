@@ -220,6 +220,7 @@ class ClusterState:
     missed_spec: frozenset[str] = frozenset()  # online nodes that were offline during a push
     nodes: tuple[ClusterNode, ...] = ()
     banned: tuple[tuple[str, str], ...] = ()  # resources, and where they may not run
+    unreachable: frozenset[tuple[str, str]] = frozenset()  # those bans that move an address
     moves: tuple[Problem, ...] = ()  # constraints left by `pcs resource ban` or `move`
     fences: tuple[PastFence, ...] = ()
     unseen: tuple[PastFence, ...] = ()  # initiated by the cluster since `ACKNOWLEDGED`

@@ -149,6 +149,8 @@ def _cause(cluster: ClusterState, resource: str, node: str) -> str:
         return "leave"
     if node in cluster.standby:
         return "standby"
+    if any((name, node) in cluster.unreachable for name in (resource, group)):
+        return "unreachable"
     if any((name, node) in cluster.banned for name in (resource, group)):
         return "ban"
     return "failure" if any((one, node) in cluster.failed for one in with_it) else ""

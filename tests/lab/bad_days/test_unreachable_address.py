@@ -1,5 +1,6 @@
 """The holder drops the packets of the floating address, and keeps its heartbeat."""
 
+import json
 import time
 
 import pytest
@@ -47,7 +48,9 @@ def test_the_address_moves_right_after_the_founding(cluster):
             day.until(lambda node=node: moves(day, node, since) == [holder.hostname], "history", 30)
         assert day.lab.run(holder.instance_id, "muster", "plan", check=False).returncode == 0
     assert len(day.interruptions(since)) == 1
-    print(said(day.lab, holder.instance_id, "muster", "history"))
+    history = json.loads(said(day.lab, holder.instance_id, "muster", "history", "--json"))
+    causes = [one["cause"] for one in history["happenings"] if one["kind"] == "moved"]
+    assert causes == ["unreachable"]
     record("the holder drops the packets for the address", f"back after {outage:.0f} s")
 
 

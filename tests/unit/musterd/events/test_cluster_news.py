@@ -76,6 +76,7 @@ def test_an_address_that_was_moved_is_told_once_with_both_nodes() -> None:
         ({"leaving": (NAMES[0],)}, "leave"),
         ({"reboots": {NAMES[0]: RebootMark(Stage.ASKED, 0, "anna")}}, "reboot"),
         ({"banned": (("g", NAMES[0]),)}, "ban"),
+        ({"unreachable": frozenset({("g", NAMES[0])})}, "unreachable"),
         ({"failed": frozenset({("other", NAMES[0])})}, "failure"),
         ({"failed": frozenset({("other", NAMES[1])})}, ""),
         ({"failed": frozenset({("alone", NAMES[0])})}, ""),
