@@ -91,6 +91,10 @@ class SecretError(MusterError):
     """The cluster token could not be read from its configured source."""
 
 
+class SecretMissingError(SecretError):
+    """The token's secret does not exist, or AWS's denial leaves that open."""
+
+
 class PeerError(MusterError):
     """A call to a peer failed; `rejected` is True for a refusal, False for no response."""
 

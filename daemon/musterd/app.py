@@ -21,7 +21,7 @@ from musterd.adapters.aws.imds import Imds
 from musterd.adapters.aws.route53 import Route53
 from musterd.adapters.aws.session import Aws
 from musterd.adapters.aws.token_source import token_source
-from musterd.adapters.node import heap, systemd
+from musterd.adapters.node import filesystems, heap, systemd
 from musterd.adapters.node.clock import SystemClock, SystemRandom
 from musterd.adapters.node.crm_mon import CrmMonFile
 from musterd.adapters.node.helper_client import SocketHelper
@@ -71,7 +71,6 @@ class _AwsClients:
             partial(self._aws, node.region),
             self._clock,
             self._tls.hear,
-            may_create=not self._tls.has_heard(),
         )
 
     def close(self) -> None:
@@ -149,6 +148,7 @@ def _compose(stack: AsyncExitStack) -> Engine:
         random=random,
         load=loader.load,
         host_name=lambda: os.uname().nodename,
+        filesystems=filesystems.read,
     )
     file = StatusFile()
     written = _Written(file)

@@ -120,18 +120,16 @@ class QuickClock(SystemClock):
         await super().sleep(min(seconds, 0.001))
 
 
-def source(aws: Aws, *, may_create: bool = True) -> TokenSource:
+def source(aws: Aws) -> TokenSource:
     secret = Secret(SecretSource.SECRETS_MANAGER)
-    return token_source(
-        secret, "db", lambda: aws, QuickClock(), lambda _t: None, may_create=may_create
-    )
+    return token_source(secret, "db", lambda: aws, QuickClock(), lambda _t: None)
 
 
 async def token_of(aws: Aws) -> str | SecretError:
     """Ask as often as the engine would; return the token, or what is said of a denial."""
     for _ in range(200):
         try:
-            return await source(aws).token()
+            return await source(aws).create()
         except SecretError as error:
             if "AccessDenied" in error.why:
                 return error
@@ -165,14 +163,14 @@ async def test_ten_nodes_make_exactly_one_secret(seed: int) -> None:
     assert cluster_token.parse_secret(vault.value).issue.text() == tokens[0]
 
 
-async def test_a_secret_that_is_gone_is_not_made_again_by_who_knows_it() -> None:
+async def test_a_secret_that_is_gone_is_not_created_by_a_read() -> None:
     vault = Vault()
     vault.first_look = threading.Barrier(1)
     aws = NodesAws(NodesClient(vault, 0, random.Random(4)))
     errors = []
     for _ in range(20):
         with pytest.raises(SecretError) as caught:
-            await source(aws, may_create=False).token()
+            await source(aws).token()
         errors.append(caught.value.code)
     aws.close()
     assert SECRET_GONE.code in errors

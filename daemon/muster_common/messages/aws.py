@@ -183,28 +183,56 @@ TOKENS_MALFORMED = Message(
     "restore its previous version; before the cluster is founded you can also delete the secret"
     " permanently, and the first node creates a new one",
 )
+_PUT = "aws secretsmanager put-secret-value --secret-id {name} --secret-string file://token"
+_CREATE = (
+    "`(umask 077; muster token > token) && aws secretsmanager create-secret --name {name}"
+    " --secret-string file://token; shred -u token`"
+)
 SECRET_WITHOUT_VALUE = Message(
     "token-secret-without-value",
     "the secret {name} has no value",
     "it exists in Secrets Manager, but has no current version",
-    "run `muster token > new && aws secretsmanager put-secret-value --secret-id {name}"
-    " --secret-string file://new; shred -u new`; the node retries automatically",
+    f"run `(umask 077; muster token > token) && {_PUT}; shred -u token`; every node takes the new"
+    " token within minutes",
+)
+SECRET_OVERWRITTEN = Message(
+    "token-secret-overwritten",
+    "the secret {name} does not hold a cluster token",
+    fix="restore its previous value: `(umask 077; aws secretsmanager get-secret-value --secret-id"
+    " {name} --version-stage AWSPREVIOUS --query SecretString --output text > token) && "
+    f"{_PUT}; shred -u token`. If it has none, store the output of `muster token`",
 )
 SECRET_DELETED = Message(
     "token-secret-deleted",
     "the secret {name} is scheduled for deletion",
     "{why}",
-    "run `aws secretsmanager restore-secret --secret-id {name}`; or delete it permanently (`aws"
-    " secretsmanager delete-secret --secret-id {name} --force-delete-without-recovery`), or give"
-    " the cluster another name",
+    "run `aws secretsmanager restore-secret --secret-id {name}`",
 )
 SECRET_GONE = Message(
     "token-secret-gone",
-    "the secret {name} was deleted, or no longer has a value",
+    "the secret {name} was deleted, so no node can join",
     "{why}",
-    "this node keeps its current token. Recreate the secret with the same token or a new one:"
-    " `aws secretsmanager create-secret --name {name} --secret-string file://FILE`"
-    " (docs/security-peers.md)",
+    f"create it again with the tool that manages it, or run {_CREATE}. Every node takes the new"
+    " token within minutes, and the service keeps running",
+)
+SECRET_NOT_CREATED = Message(
+    "token-secret-not-created",
+    "the secret {name} does not exist, and this node does not create a new token",
+    "{why}",
+    "wait a few minutes: the first founder creates it, and a cluster's members restore it if they"
+    f" may (`muster status` there says why not). Otherwise run {_CREATE}",
+)
+SECRET_RESTORED = Message(
+    "repair-secret-restored",
+    "{node} stored the cluster's token in a new secret",
+    "the secret was deleted, and a node needed it. The new one has the default KMS key, and no tags"
+    " or resource policy",
+    severity=Severity.OK,
+)
+SECRET_FIRST = Message(
+    "token-source-first",
+    "no instance can join without the cluster token",
+    fix="restore the token's source first: until then no instance can join",
 )
 SECRET_KEY_DENIED = Message(
     "token-secret-key-denied",

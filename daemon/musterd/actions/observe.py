@@ -10,9 +10,11 @@ from muster_common.errors import (
     MusterError,
     NoClusterError,
     PeerError,
+    SecretMissingError,
     TagsOffError,
 )
 from muster_common.messages import phases
+from muster_common.messages.aws import SECRET_RESTORED
 from muster_common.messages.peers import PEER_ADDRESS_DIFFERS
 from muster_common.messages.spec import NO_CLUSTER_NAME
 from muster_common.model.cloud import Instance, InstanceState, Node
@@ -20,13 +22,16 @@ from muster_common.model.helper_protocol import SurveyParams
 from muster_common.spec.loader import DEFAULT
 from muster_common.spec.schema import DiscoverySource, ScheduledEventsMode, Tags
 from muster_common.spec.tags import CLUSTER_TAG, SIZE_TAG, misspelled, tags_of
+from musterd.actions import missing_secret
 from musterd.actions.action_spec import ActionSpec, Needs, Progress
 from musterd.actions.run_preflight import limits_of
 from musterd.actions.tools import Tools
 from musterd.events import notices, work
 from musterd.events.cloud import InstancesRead, LimitsRead
+from musterd.events.event import Event
 from musterd.events.node import IdentityRead, PreflightDone, SpecRead, SurveyDone, TokenRead
 from musterd.events.peers import HelloReceived
+from musterd.events.repairs import Repaired
 from musterd.lifecycle import discovery, identity, membership_inputs, next_step, readiness
 from musterd.operations import applied_spec
 from musterd.preflight import instance_checks
@@ -46,7 +51,7 @@ SPEC_RETRY = 15.0  # seconds between reads of a spec that cannot be used
 SURVEY_EVERY = 30.0  # seconds between surveys of this node while forming
 SURVEY_DEVICE = 60.0  # with a quorum device: only the helper sees whether it votes
 SURVEY_FORMED = 300.0  # once formed: the stonith device may have been changed
-TOKEN_EVERY = 3600.0  # seconds between reads of the token's source
+TOKEN_EVERY = 120.0  # seconds between reads of the token's source, so that its loss is noticed
 TOKEN_DOUBTED = 60.0  # the same when the token may have changed
 NOTICES_EVERY = 30.0  # seconds; a Spot Instance has two minutes after its notice
 LIMITS_EVERY = 15.0  # seconds between checks of the founders' EC2 limits
@@ -195,11 +200,20 @@ def _token_due(state: NodeState) -> Due:
         yield "", TOKEN_DOUBTED
 
 
-async def _read_token(tools: Tools, state: NodeState, _target: str, _: Progress) -> TokenRead:
+async def _read_token(tools: Tools, state: NodeState, _target: str, _: Progress) -> Event:
     node, spec = required.node(state), queries.spec_of(state)
-    token = await tools.ports.secrets(spec, node).token()
+    source, is_restored = tools.ports.secrets(spec, node), False
+    try:
+        token = await source.token()
+    except SecretMissingError as missing:
+        if state.token is None:
+            token = await missing_secret.create(tools, state, source)
+        else:
+            token = await missing_secret.restore(state, source, missing)
+            is_restored = token == state.token.text
     names = await tools.ports.peers.open(token, spec.cluster.name, node.instance_id)
-    return TokenRead(token, names)
+    read = TokenRead(token, names)
+    return Repaired(SECRET_RESTORED(node=node.name), result=read) if is_restored else read
 
 
 TOKEN = ActionSpec("token", _token_due, _read_token, Needs.SPEC, done=phases.TOKEN_READ, reports=1)

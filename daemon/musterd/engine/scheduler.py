@@ -4,6 +4,7 @@ from collections.abc import Collection
 from math import inf
 
 from musterd.actions.action_spec import Action, Needs
+from musterd.actions.disk_space import DISK_SPACE
 from musterd.actions.fencing import FENCE, FENCED, START
 from musterd.actions.fencing_recheck import RECHECK_FENCING
 from musterd.actions.floating_ips import ALLOCATION, HOLDERS, NAMES, REACH
@@ -31,7 +32,7 @@ ACTIONS = (
     IDENTITY, SPEC, SURVEY, INHERIT_SPEC, VALIDATE,
     TOKEN, INSTANCES, GREET, LIMITS, PREFLIGHT, ELASTICS, DISKS, ALLOCATION,
     REACH, HOLDERS, NAMES, APPLY, STEP, TAKE_SPEC, REBOOT, FENCE, FENCED, START, NOTICES,
-    REPAIR,
+    REPAIR, DISK_SPACE,
     RECHECK_FENCING,
 )  # fmt: skip
 BACK_OFF = (0.0, 1.0, 2.0, 4.0, 8.0, 15.0)  # seconds, by consecutive failures; the last repeats

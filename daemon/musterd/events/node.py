@@ -5,6 +5,7 @@ from dataclasses import dataclass, field, replace
 
 from muster_common.model.cloud import Node
 from muster_common.model.cluster import Candidates
+from muster_common.model.disk_space import DiskAlarm
 from muster_common.model.node_facts import NodeFacts
 from muster_common.spec.loader import Settings
 from muster_common.spec.schema import DnsName, Spec, Tags
@@ -178,6 +179,16 @@ class TokenDoubted(Event):
         if state.token is None:
             return state
         return evolve(state, token=replace(state.token, doubted=True))
+
+
+@dataclass(frozen=True)
+class DiskSpaceRead(Event):
+    """The usage of this node's file systems was read."""
+
+    alarms: tuple[DiskAlarm, ...]
+
+    def _after(self, state: NodeState) -> NodeState:
+        return evolve(state, disk_alarms=self.alarms)
 
 
 @dataclass(frozen=True)

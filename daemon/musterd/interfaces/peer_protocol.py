@@ -13,6 +13,7 @@ from pydantic_core import from_json
 from muster_api.models import Status
 from muster_common.model.cloud import Contact
 from muster_common.model.cluster import Phase
+from muster_common.model.disk_space import DiskAlarm
 from muster_common.model.helper_protocol import Digest, PcsdToken, SharedSpec, WireMember
 from muster_common.model.node_facts import NodeFacts
 from muster_common.shapes import adapter
@@ -97,6 +98,7 @@ class Hello:
     remotes: Many[WireMember] = ()  # the cluster's remote nodes; only members send them
     misses: Many[Word] = ()  # floating addresses it cannot reach, although their node responds
     spec_sources: Word = ""  # `Settings.sources`; "" from a release that cannot share its spec
+    disk_alarms: Many[DiskAlarm] = ()
 
 
 def differ(one: Hello, other: Hello, but: tuple[str, ...]) -> bool:

@@ -16,6 +16,7 @@ from muster_common.model.cloud import (
 from muster_common.model.cluster import ClusterState, FoundingDecision, Member
 from muster_common.model.cluster_export import ClusterExport
 from muster_common.model.config_diff import Comparison
+from muster_common.model.disk_space import Filesystem
 from muster_common.model.helper_protocol import (
     Done,
     Params,
@@ -213,7 +214,13 @@ class Secrets(Protocol):
     """The one configured source of the cluster token."""
 
     async def token(self) -> str:
-        """Return the token text, which the first node creates. Raises SecretError."""
+        """Return the token text. Raises SecretError."""
+
+    async def create(self, token: str = "") -> str:
+        """Create a missing secret with this token or a new one, and return the token that it has.
+
+        That is another node's if it was faster. Raises SecretError.
+        """
 
 
 class Peers(Protocol):
@@ -359,3 +366,4 @@ class Ports:
     random: Random
     load: Callable[[Tags], Settings]
     host_name: Callable[[], str]
+    filesystems: Callable[[], tuple[Filesystem, ...]] = tuple  # those with the cluster's state

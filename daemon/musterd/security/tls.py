@@ -54,10 +54,6 @@ class Tls:
         """From the next `load` on, also trust the other tokens that the secret lists."""
         self._trusted = tokens.trust
 
-    def has_heard(self) -> bool:
-        """Return True if a token was read since this process started."""
-        return bool(self._trusted)
-
     async def load(
         self, token: Token, cluster: str, own_id: str, now: float
     ) -> tuple[Credentials, bool]:

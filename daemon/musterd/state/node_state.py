@@ -22,6 +22,7 @@ from muster_common.messages.message import Problem, Problems, Severity, sentence
 from muster_common.messages.route_tables import ROUTE_TABLE_MISSING
 from muster_common.model.cloud import Node, Volume
 from muster_common.model.cluster import Candidates, ClusterState, Member, Membership, Phase, Read
+from muster_common.model.disk_space import DiskAlarm
 from muster_common.model.node_facts import NodeFacts
 from muster_common.model.repair import RepairResult
 from muster_common.model.steps import Step
@@ -284,6 +285,7 @@ class NodeState:
     facts_stale: bool = True  # survey before doing anything
     facts_assumed: bool = False  # predicted from the last step; survey before `formed`
     surveying: bool = False  # a survey is in progress
+    disk_alarms: tuple[DiskAlarm, ...] = ()
 
     # --- EC2
     candidates: Candidates = field(default_factory=Candidates)

@@ -48,6 +48,7 @@ def hello_of(state: NodeState) -> Hello | None:
         real=fenced,
         real_for=fencing_proofs.fingerprint(state) if fenced else "",
         disks=state.disks.visible,
+        disk_alarms=state.disk_alarms,
         fence_me=fence_verification.asks(state),
         awaits=fence_verification.awaited(state),
         members=_wire_members(cluster.members) if is_member and cluster is not None else (),

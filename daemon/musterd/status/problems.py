@@ -5,9 +5,11 @@ from dataclasses import replace
 
 from muster_api.models import FindingStatus
 from muster_common.messages import phases
+from muster_common.messages.aws import SECRET_FIRST
+from muster_common.messages.cluster.health import MEMBERS_TOO_FEW, NEWCOMER_STUCK
 from muster_common.messages.cluster.quorum import QUORUM_DEVICE_SILENT
 from muster_common.messages.cluster.remote_nodes import REMOTE_UNCONNECTED
-from muster_common.messages.cluster.repairs import MEMBER_HIBERNATED, RESTART_PAUSED
+from muster_common.messages.cluster.repairs import MEMBER_HIBERNATED, RESTART_PAUSED, SPARE_AWAITED
 from muster_common.messages.cluster.running import (
     ADDRESS_SETTLES,
     ADDRESS_UNCONFIRMED,
@@ -31,9 +33,17 @@ from muster_common.tables import resource_ids
 from muster_common.tables.constraints import relations
 from musterd.lifecycle import bootstrap
 from musterd.preflight.observations import TCP_PORTS
-from musterd.state import cluster_peers, fences, fencing_proofs, queries, repairs, restart_pause
+from musterd.state import (
+    cluster_peers,
+    fences,
+    fencing_proofs,
+    queries,
+    repairs,
+    restart_pause,
+    secret,
+)
 from musterd.state.node_state import Moving, NodeState, Topic
-from musterd.status import failed_actions, service, stack, wholeness
+from musterd.status import disk_space, failed_actions, service, stack, wholeness
 from musterd.status.addresses import addresses, is_unconfirmed, names
 
 # Troubles of these actions are the phase's reason, not findings beside it.
@@ -41,6 +51,9 @@ _SHOWN_AS_REASON = frozenset({"identity", "spec", "token", "store"})
 
 # Groups of checks that are reported elsewhere, or cannot hold up a founding.
 _NOT_FINDINGS = frozenset({"musterd", "monitoring", "host", "auto-recovery"})
+
+# Their usual fix, another instance, does not help without the token.
+_ABOUT_JOINS = frozenset({MEMBERS_TOO_FEW.code, NEWCOMER_STUCK.code, SPARE_AWAITED.code})
 
 _MISTAKES = 10  # spec errors to list
 _MOVE = 60.0  # seconds for all nodes and EC2 to report an address's location, even under load
@@ -64,6 +77,9 @@ def findings(state: NodeState, wall: float) -> tuple[FindingStatus, ...]:
     problems = (*_troubles(state), *_of_cluster(state, wall), *_awaited_stopped(state))
     known = {(one.code, *sorted(one.params.items())): one for one in problems}
     found = [_with_its_beginning(state, one) for one in known.values()]
+    if secret.loss(state) is not None:
+        fix = SECRET_FIRST().fix
+        found = [replace(one, fix=fix) if one.code in _ABOUT_JOINS else one for one in found]
     found.sort(key=lambda problem: problem.severity is not Severity.ERROR)
     return tuple(FindingStatus(p.severity, p.sentence, p.fix, p.code) for p in found)
 
@@ -117,7 +133,8 @@ def _troubles(state: NodeState) -> Iterator[Problem]:
         if topic.kind == "greet" or _is_over(state, topic):
             continue
         if not _is_shown_as_reason(state, topic):
-            yield trouble.problem.having(Severity.ERROR if trouble.fatal else Severity.WARNING)
+            is_error = trouble.fatal or trouble.problem is secret.loss(state)
+            yield trouble.problem.having(Severity.ERROR if is_error else Severity.WARNING)
     if not state.formed:
         for problem in state.outlook.problems[1:]:  # `next` has the fix for the first
             if problem.fix and problem.severity is not Severity.OK:
@@ -160,6 +177,7 @@ def _of_cluster(state: NodeState, wall: float) -> Iterator[Problem]:
         yield from _unproven(state)
         yield from (fault for known in state.floating_ips.values() for fault in known.faults)
         yield from state.disks.faults
+        yield from disk_space.findings(state)
         yield from state.notices
         yield from _of_spec(state)
     if state.cluster is not None:

@@ -8,6 +8,7 @@ import re
 import secrets
 import stat
 from collections.abc import Awaitable, Callable
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -17,13 +18,13 @@ from typing_extensions import override
 
 from muster_common import saved_text
 from muster_common.aws_errors import DENIED
-from muster_common.errors import CloudError, SecretError
+from muster_common.errors import CloudError, SecretError, SecretMissingError
 from muster_common.messages import aws as messages
 from muster_common.spec.schema import Secret, SecretSource
 from musterd.adapters.aws.session import Aws, error_code
 from musterd.interfaces.ports import Clock, Secrets
 from musterd.security import cluster_token
-from musterd.security.cluster_token import Tokens
+from musterd.security.cluster_token import Token, Tokens
 
 if TYPE_CHECKING:
     from mypy_boto3_secretsmanager import SecretsManagerClient
@@ -49,17 +50,29 @@ class TokenSource(Secrets):
     """Reads the source at every call and caches nothing.
 
     Args:
-        read: returns the value as stored.
+        read: returns the source's tokens; it stores its argument, if any, in a missing secret.
         heard: called with all tokens of each read: during a rotation, two are trusted.
     """
 
-    def __init__(self, read: Callable[[], Awaitable[str]], heard: Callable[[Tokens], None]) -> None:
+    def __init__(
+        self, read: Callable[[Token | None], Awaitable[Tokens]], heard: Callable[[Tokens], None]
+    ) -> None:
         self._read = read
         self._heard = heard
 
     @override
     async def token(self) -> str:
-        tokens = cluster_token.parse_secret(await self._read())
+        return await self._issuing(None)
+
+    @override
+    async def create(self, token: str = "") -> str:
+        if token:
+            return await self._issuing(cluster_token.parse_token(token))
+        random = secrets.token_bytes(cluster_token.TOKEN_BYTES)
+        return await self._issuing(cluster_token.make_token(random))
+
+    async def _issuing(self, new: Token | None) -> str:
+        tokens = await self._read(new)
         self._heard(tokens)
         return tokens.issue.text()
 
@@ -70,8 +83,6 @@ def token_source(
     aws: Callable[[], Aws],
     clock: Clock,
     heard: Callable[[Tokens], None],
-    *,
-    may_create: bool = True,
 ) -> TokenSource:
     """Choose the source that `[secret]` names.
 
@@ -81,49 +92,55 @@ def token_source(
         aws: creates or returns the session; called for Secrets Manager only.
         clock: paces reads of a secret that another node is creating.
         heard: called with all tokens of each read (`Tls.hear`).
-        may_create: whether to create a secret that does not exist. False once a token is known: the
-            secret was then deleted by a person, or the response is wrong, and another token would
-            help with neither.
     """
     match secret.source:
         case SecretSource.SECRETS_MANAGER:
             name = secret.name or f"musterd/{cluster}"
-            read = partial(_from_secrets_manager, aws(), clock, name, may_create=may_create)
-            return TokenSource(read, heard)
+            return TokenSource(partial(_from_secrets_manager, aws(), clock, name), heard)
         case SecretSource.FILE:
-            return TokenSource(
-                partial(asyncio.to_thread, read_token_file, Path(secret.path)), heard
-            )
+            return TokenSource(partial(_from_file, Path(secret.path)), heard)
         case SecretSource.INLINE:
             return TokenSource(partial(_from_spec, secret.token), heard)
 
 
-async def _from_spec(token: str) -> str:
-    return token
+async def _from_spec(token: str, _new: Token | None) -> Tokens:
+    return cluster_token.parse_secret(token)
 
 
-async def _from_secrets_manager(aws: Aws, clock: Clock, name: str, *, may_create: bool) -> str:
-    """Read the secret; create it if there is none; read again if another node was faster."""
+async def _from_file(path: Path, _new: Token | None) -> Tokens:
+    return cluster_token.parse_secret(await asyncio.to_thread(read_token_file, path))
+
+
+async def _from_secrets_manager(aws: Aws, clock: Clock, name: str, new: Token | None) -> Tokens:
+    """Read the secret; create a missing one with `new`; read again if another node was faster."""
     for attempt in range(_REREADS):
         if attempt:
             await clock.sleep(_PAUSE * attempt)
         last = attempt == _REREADS - 1
         try:
             value = await aws.run(
-                partial(_ask, aws, name, may_create=may_create, last=last),
+                partial(_ask, aws, name, new, last=last),
                 "secretsmanager:GetSecretValue",
             )
         except CloudError as error:
             raise _unreadable(name, error) from error
         if value is not None:
-            return value
+            return _parsed(name, value)
     raise SecretError(messages.SECRET_WITHOUT_VALUE(name=name))
 
 
-def _ask(aws: Aws, name: str, *, may_create: bool, last: bool) -> str | None:
+def _parsed(name: str, value: str) -> Tokens:
+    try:
+        return cluster_token.parse_secret(value)
+    except SecretError as error:
+        fix = messages.SECRET_OVERWRITTEN(name=name).fix
+        raise SecretError(replace(error.problem, fix=fix)) from error
+
+
+def _ask(aws: Aws, name: str, new: Token | None, *, last: bool) -> str | None:
     """Return the value, new if there was no secret; None when it has to be read again.
 
-    The client is not kept: it is needed once at boot and takes some MiB.
+    The client is not kept: it is seldom needed and takes some MiB.
     """
     client = aws.secrets_manager()
     try:
@@ -131,13 +148,13 @@ def _ask(aws: Aws, name: str, *, may_create: bool, last: bool) -> str | None:
     except ClientError as error:
         unread = error
     denied = error_code(unread) in DENIED
-    if not may_create or not _may_be_missing(unread, name):
+    if not _may_be_missing(unread, name):
         raise unread
     if _WITHOUT_VALUE in str(unread):
         return None
-    value = cluster_token.secret_text(
-        cluster_token.make_token(secrets.token_bytes(cluster_token.TOKEN_BYTES))
-    )
+    if new is None:
+        raise unread
+    value = cluster_token.secret_text(new)
     try:
         client.create_secret(
             Name=name, SecretString=value, Description="Cluster token, created by the first node"
@@ -180,9 +197,11 @@ def _unreadable(name: str, error: CloudError) -> SecretError:
     if code == "InvalidRequestException":
         return SecretError(messages.SECRET_DELETED(name=name, why=error.why))
     named = code == "ResourceNotFoundException" or _RESOURCE in str(cause)
-    if named and isinstance(cause, ClientError) and _may_be_missing(cause, name):
-        return SecretError(messages.SECRET_GONE(name=name, why=error.why))
-    return SecretError(
+    may_be_missing = isinstance(cause, ClientError) and _may_be_missing(cause, name)
+    is_read = isinstance(cause, ClientError) and cause.operation_name == "GetSecretValue"
+    if named and may_be_missing and is_read:
+        return SecretMissingError(messages.SECRET_GONE(name=name, why=error.why))
+    return (SecretMissingError if may_be_missing else SecretError)(
         messages.SECRET_UNREADABLE(name=name, why=error.sentence, fix=error.problem.fix)
     )
 

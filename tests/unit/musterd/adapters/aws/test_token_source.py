@@ -38,11 +38,9 @@ def cluster() -> str:
     return f"c{uuid4().hex[:12]}"
 
 
-def from_secrets_manager(aws: Aws, cluster: str, *, may_create: bool = True) -> TokenSource:
+def from_secrets_manager(aws: Aws, cluster: str) -> TokenSource:
     secret = Secret(SecretSource.SECRETS_MANAGER)
-    return token_source(
-        secret, cluster, lambda: aws, QuickClock(), lambda _tokens: None, may_create=may_create
-    )
+    return token_source(secret, cluster, lambda: aws, QuickClock(), lambda _tokens: None)
 
 
 def actions(region: Region) -> list[str]:
@@ -51,7 +49,9 @@ def actions(region: Region) -> list[str]:
 
 async def test_nodes_that_boot_at_once_make_one_secret(region: Region, cluster: str) -> None:
     sessions = [Aws(region.estate.region) for _ in range(4)]
-    tokens = await asyncio.gather(*(from_secrets_manager(aws, cluster).token() for aws in sessions))
+    tokens = await asyncio.gather(
+        *(from_secrets_manager(aws, cluster).create() for aws in sessions)
+    )
     for aws in sessions:
         aws.close()
     assert len(set(tokens)) == 1
@@ -92,7 +92,7 @@ async def test_nodes_under_the_shipped_policy_make_one_secret(
     nodes: list[Aws], cluster: str
 ) -> None:
     """AWS denies them to read one that does not exist."""
-    tokens = await asyncio.gather(*(from_secrets_manager(aws, cluster).token() for aws in nodes))
+    tokens = await asyncio.gather(*(from_secrets_manager(aws, cluster).create() for aws in nodes))
     assert len(set(tokens)) == 1
 
 
@@ -100,7 +100,7 @@ async def test_a_secret_that_is_gone_is_told_as_such_under_the_shipped_policy(
     nodes: list[Aws], cluster: str
 ) -> None:
     with refused(messages.SECRET_GONE, name=f"musterd/{cluster}"):
-        await from_secrets_manager(nodes[0], cluster, may_create=False).token()
+        await from_secrets_manager(nodes[0], cluster).token()
 
 
 async def test_a_role_that_may_make_no_secret_is_told_so(
@@ -108,7 +108,7 @@ async def test_a_role_that_may_make_no_secret_is_told_so(
 ) -> None:
     region.permissions.set("node", Policy({"Statement": []}))
     with refused(messages.SECRET_UNREADABLE) as caught:
-        await from_secrets_manager(nodes[0], cluster).token()
+        await from_secrets_manager(nodes[0], cluster).create()
     assert "secretsmanager:CreateSecret" in caught.value.problem.params["fix"]
 
 
@@ -135,6 +135,15 @@ async def test_another_value_in_the_secret_is_refused_unrepeated(aws: Aws, clust
     with refused(messages.TOKEN_MALFORMED) as caught:
         await from_secrets_manager(aws, cluster).token()
     assert "hunter2" not in f"{caught.value} {caught.value.fix}"
+    assert caught.value.fix == messages.SECRET_OVERWRITTEN(name=f"musterd/{cluster}").fix
+
+
+async def test_a_given_token_is_stored_unless_the_secret_has_another(
+    aws: Aws, cluster: str
+) -> None:
+    source = from_secrets_manager(aws, cluster)
+    assert await source.create(TOKEN.text()) == TOKEN.text()
+    assert await source.create(cluster_token.make_token(bytes(32)).text()) == TOKEN.text()
 
 
 @pytest.mark.parametrize("action", ["GetSecretValue", "CreateSecret"])
@@ -145,7 +154,7 @@ async def test_a_missing_permission_is_named(
         await create(aws, f"musterd/{cluster}", cluster_token.secret_text(TOKEN))
     region.faults.add(failing("AccessDeniedException", action=action))
     with refused(messages.SECRET_UNREADABLE) as caught:
-        await from_secrets_manager(aws, cluster).token()
+        await from_secrets_manager(aws, cluster).create()
     assert f"secretsmanager:{action}" in caught.value.problem.params["fix"]
     assert not CHANGING & set(actions(region))
 
@@ -238,7 +247,7 @@ async def test_a_secret_that_hides_is_asked_for_again(
         count=2,
     )
     region.faults.add(absent)
-    assert await from_secrets_manager(aws, cluster).token() == TOKEN.text()
+    assert await from_secrets_manager(aws, cluster).create() == TOKEN.text()
 
 
 def never() -> Aws:

@@ -1,0 +1,24 @@
+"""The action that watches the free space of this node's file systems."""
+
+from collections.abc import Iterator
+
+from muster_common.model import disk_space
+from musterd.actions.action_spec import ActionSpec, Progress
+from musterd.actions.tools import Tools
+from musterd.events.node import DiskSpaceRead
+from musterd.state.node_state import NodeState
+
+EVERY = 30.0  # seconds
+
+
+def _due(state: NodeState) -> Iterator[tuple[str, float]]:
+    if state.formed:
+        yield "", EVERY
+
+
+async def _read(tools: Tools, _state: NodeState, _target: str, _: Progress) -> DiskSpaceRead:
+    found = tools.ports.filesystems()
+    return DiskSpaceRead(tuple(alarm for one in found for alarm in disk_space.alarms(one)))
+
+
+DISK_SPACE = ActionSpec("disk-space", _due, _read)

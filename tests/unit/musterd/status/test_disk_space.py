@@ -1,0 +1,78 @@
+"""File systems in danger: from the kernel's figures to a finding on every member."""
+
+import errno
+import os
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from muster_common.messages import disk_space as messages
+from muster_common.model.disk_space import DiskAlarm, Filesystem, alarms
+from musterd.adapters.node import filesystems
+from musterd.interfaces.peer_protocol import hello_body, read_hello
+from musterd.status import disk_space
+from musterd.status.hello import hello_of
+from samples import NAMES, NOW, decision, founder, heard
+
+GIB = 1024**3
+MEMBER = replace(founder(), membership=decision().membership, formed=True)
+
+
+@pytest.mark.parametrize(
+    ("found", "message"),
+    [
+        (Filesystem("/", 84 * GIB // 10, 16 * GIB // 10), None),
+        (Filesystem("/", 7 * GIB, GIB), messages.DISK_FILLING),
+        (Filesystem("/", 8 * GIB, GIB // 5), messages.DISK_FULL),
+        (Filesystem("/", 900 * GIB, 100 * GIB), None),
+        (Filesystem("/", 995 * GIB, 5 * GIB), messages.DISK_FILLING),
+        (Filesystem("/", used_inodes=90_000, free_inodes=10_000), messages.INODES_LOW),
+        (Filesystem("/", used_inodes=100_000), messages.INODES_EXHAUSTED),
+        (Filesystem("/", GIB, GIB, used_inodes=0, free_inodes=0), None),
+        (Filesystem("/", GIB, GIB, is_writable=False), messages.DISK_READ_ONLY),
+    ],
+)
+def test_a_shortage_is_a_finding_here_and_on_a_peer(found, message):
+    state = replace(MEMBER, disk_alarms=tuple(alarms(found)))
+    sent = read_hello(hello_body(hello_of(state))).disk_alarms
+    shown = disk_space.findings(heard(state, 2, disk_alarms=sent))
+    wanted = [(message.code, name) for name in NAMES[:2]] if message else []
+    assert [(one.code, one.params["node"]) for one in shown] == wanted
+
+
+def test_an_old_or_unknown_report_is_not_shown():
+    full = (DiskAlarm("/", "space", 100, is_critical=True),)
+    state = heard(MEMBER, 2, at=NOW - disk_space.HEARD_WITHIN, disk_alarms=full)
+    state = heard(state, 3, disk_alarms=(replace(full[0], shortage="quota"),))
+    assert list(disk_space.findings(state)) == []
+
+
+def read(tmp_path: Path, *mounts: str):
+    """Read two directories and a missing one, with this mount table."""
+    directories = [tmp_path / name for name in ("a", "b c", "missing")]
+    for directory in directories[:2]:
+        directory.mkdir()
+    table = tmp_path / "mountinfo"
+    table.write_text("".join(f"1 1 {line}\n" for line in mounts))
+    return [(one.mount, one.is_writable) for one in filesystems.read(directories, table)]
+
+
+def test_the_sandboxs_read_only_and_bind_mounts_are_seen_through(tmp_path):
+    bind = f"8:1 /a {tmp_path}/a ro,relatime master:1 - ext4 /dev/sda1 rw"
+    assert read(tmp_path, "8:1 / / ro - ext4 /dev/sda1 rw,errors=remount-ro", bind) == [("/", True)]
+
+
+@pytest.mark.parametrize("options", ["ro", "rw,emergency_ro"])
+def test_a_file_system_of_its_own_is_read_only_by_its_superblock(tmp_path, options):
+    own = rf"8:2 / {tmp_path}/b\040c rw - ext4 /dev/sda2 {options}"
+    found = read(tmp_path, "8:1 / / rw - ext4 /dev/sda1 rw", own)
+    assert found == [("/", True), (f"{tmp_path}/b c", False)]
+
+
+def test_a_file_system_that_has_shut_down_is_not_writable(tmp_path, monkeypatch):
+    def fail(_path):
+        raise OSError(errno.EIO, "Input/output error")
+
+    monkeypatch.setattr(os, "statvfs", fail)
+    assert read(tmp_path, "8:1 / / rw - xfs /dev/sda1 rw") == [("/", False)]
