@@ -39,7 +39,7 @@ from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_metadata, cib, health_checks, stonith_device
 from muster_helper.host_setup import aws_cli_profile, firewalld
 from muster_helper.membership.join_token import offered, serves
-from muster_helper.system import spec_file, spec_history, systemd, terminated
+from muster_helper.system import cluster_mark, spec_file, spec_history, systemd, terminated
 from muster_helper.system.node import Host
 
 _VERSION_TIMEOUT = 10.0  # seconds; each takes about 10 ms
@@ -51,6 +51,7 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
     identity, found = params.identity, Snapshot(host, params.identity, local=True)
     corosync = found.verdict
     host.reach("survey:middle")
+    cluster_mark.follow_membership(host.paths, host.name, active=found.active)
     edition = host.edition()
     settings, complaint = _settings(host, params, edition)
     if settings is not None:

@@ -124,7 +124,8 @@ SUCCESSOR_POSSIBLE = Message(
     "waiting for {instances} to report that they have no cluster files",
     "the missing members are terminated, but may have replaced this node while it was off",
     "wait for instances that are booting. If one of them runs the cluster, terminate this node;"
-    " terminate any that is stopped or a former member",
+    " terminate any that is stopped or a former member. Copy their data first: termination deletes"
+    " the root volume",
 )
 SUCCESSORS_UNKNOWN = Message(
     "repair-successors-unknown",
@@ -189,7 +190,7 @@ REPLACEMENT_NEEDS_MEMBERS = Message(
     "repair-members-awaited",
     "no spare replaces {members}",
     "muster replaces a member only while all others are online",
-    "start them, or terminate those that are permanently lost",
+    "start them; if one is permanently lost, terminate it, which deletes its root volume",
     Severity.WARNING,
 )
 REPLACEMENT_NEEDS_QUORUM = Message(
@@ -204,7 +205,8 @@ FORMER_MEMBER_EXISTS = Message(
     "repair-former-member-exists",
     "no spare replaces {members}",
     "{instances} may have cluster files, and former members together could form a quorum",
-    "wait for instances that are booting; terminate any that is stopped or a former member",
+    "wait for instances that are booting; if one is stopped or a former member, copy its data and"
+    " terminate it, which deletes its root volume",
     Severity.WARNING,
 )
 
