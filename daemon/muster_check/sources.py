@@ -9,6 +9,7 @@ from muster_check import embedded
 from muster_common import saved_text, toml_text
 from muster_common.errors import SettingsError
 from muster_common.messages.spec import NO_CLUSTER_NAME
+from muster_common.messages.user_data import USER_DATA_CORRECT
 from muster_common.spec import lines, loader
 from muster_common.spec.findings import Finding, Inspection
 from muster_common.spec.inherited import FILE_NAME
@@ -36,9 +37,9 @@ def of_file(content: bytes, name: str, tags: Tags) -> Inspection:
     inner, count = embedded.outcome(outer.boot.effects), len(outer.mistakes + outer.boot.mistakes)
     mistakes, of_mapping = found.findings[:count], found.findings[count:]
     if (found.awaited and not inner.is_known) or (inner.file and inner.file.content.strip()):
-        mistakes = tuple(map(embedded.as_warning, mistakes))  # a node with the file ignores them
+        mistakes = tuple(map(_harmless, mistakes))  # a node with the file ignores them
     skipped = (Finding(each.problem(), line=each.line) for each in outer.boot.warnings)
-    findings = (*mistakes, *map(embedded.as_warning, skipped), *inner.findings)
+    findings = (*mistakes, *map(_harmless, skipped), *inner.findings)
     found = replace(found, awaited=not inner.is_known, accounts=tuple(outer.boot.accounts))
     if inner.file is None:
         # A file that is written at boot may have the name.
@@ -51,6 +52,14 @@ def of_file(content: bytes, name: str, tags: Tags) -> Inspection:
     document = toml.document(outer.section.mapping if outer.section else {})
     below = [(name, loader.parse(document.encode(), name))]
     return _with_toml(replace(found, findings=findings), below, inner.file, name, tags)
+
+
+def _harmless(mistake: Finding) -> Finding:
+    """Return a mistake in user data as a warning, because the node gets a spec in spite of it."""
+    problem = mistake.problem
+    fix = problem.fix.removesuffix(USER_DATA_CORRECT)
+    what = "a part of the user data has no effect"
+    return embedded.as_warning(replace(mistake, problem=replace(problem, what=what, fix=fix)))
 
 
 def on_node(content: bytes, path: Path, name: str, tags: Tags) -> Inspection:

@@ -64,7 +64,10 @@ class _Reader:
         for part in parts:
             self._add(part)
         for key, entries, error in self._merged.lost:
-            self._skip(self._of_lost(key, entries), error)
+            if self._merged.is_certain:
+                self._skip(self._of_lost(key, entries), error)
+            else:
+                self._boot.effects += effects.uncertain(self._of_lost(key, entries))
         for item, error in self._merged.ignored:
             if error.code is not Refusal.KEY_IGNORED or _is_misspelled(error.key):
                 self._skip(effects.of_text(item.source), error)
@@ -120,6 +123,10 @@ class _Reader:
         text, first = part.text, part.line
         if text.partition("\n")[0].endswith("\r") or text.startswith("\r\n"):
             text = text.replace("\r\n", "\n")  # cloud-init's dos2unix
+        if "\r" in text.partition("\n")[0]:
+            error = _error(Refusal.IGNORED, part, "its lines end in CR without LF")
+            self._skip(effects.of_text(text.replace("\r", "\n")), error)
+            return
         stage = part.stage or PROGRAM
         if stage == _BOOTHOOK or part.is_template:
             body = text.removeprefix("#cloud-boothook").lstrip("\n" if part.is_template else None)

@@ -9,6 +9,7 @@ from muster_common.spec import lines, loader
 from muster_common.spec.findings import Finding, Inspection
 from muster_common.spec.schema import Tags
 from muster_user_data import mapping, toml
+from muster_user_data.effects import of_text
 from muster_user_data.refusals import ContentError, UserDataError
 
 _USER_DATA = re.compile(
@@ -29,7 +30,9 @@ def inspect(content: bytes, name: str, tags: Tags | None = None) -> Inspection:
         tags: of the instances.
     """
     text = saved_text.decode(content[: saved_text.MAX_BYTES])
-    looks_like_toml = name.lower().endswith(".toml") or _TOML.search(text)
+    looks_like_toml = name.lower().endswith(".toml") or (
+        _TOML.search(text) and not any(of_text(text))
+    )
     if looks_like_toml and not _USER_DATA.search(text) and not content.startswith(b"\x1f\x8b"):
         return _of_toml(content, name, tags or Tags(), Inspection("toml"))
     found = mapping.reading(content)

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from difflib import get_close_matches
 
 from muster_user_data.boot import Boot, of_parts
+from muster_user_data.effects import of_text
 from muster_user_data.parts import CONFIG, INCLUDE, PATCH, PROGRAM, Part, parts
 from muster_user_data.refusals import ContentError, Refusal, UserDataError
 from muster_user_data.yaml_text import MAY_HOLD, Section, Value, muster_of
@@ -94,7 +95,8 @@ def _section(part: Part) -> Section | None:
         raise ContentError(Refusal.INCLUDE)
     if part.kind == PATCH and "muster" in part.text:
         raise ContentError(Refusal.PATCH)
-    if not part.kind and not part.damage and SPEC_TABLE.search(part.text):
+    is_toml = not part.kind and not part.damage and SPEC_TABLE.search(part.text)
+    if is_toml and not any(of_text(part.text)):  # else it writes one, and lacks its header
         raise ContentError(Refusal.TOML)
     if part.kind in {PROGRAM, PATCH} or not MAY_HOLD.search(part.text):
         return None

@@ -188,8 +188,9 @@ def test_node_does_not_wait_for_a_file_that_is_only_named(keys, node):
             ("text/x-shellscript\nContent-Disposition: attachment; filename=runcmd", script(JOIN)),
             config(commands("date")),
         ),
+        mime(config(commands("echo caf\xe9")), config("merge_how: dict()\n", commands(JOIN))),
     ],
-    ids=range(15),
+    ids=range(16),
 )
 def test_node_waits_for_a_file_that_may_be_written(text, node):
     assert node(text) == ["user-data-awaited"]
@@ -225,8 +226,11 @@ def test_node_waits_for_a_file_that_may_be_written(text, node):
         (config(written().replace("write_files", "write-files")), "user-data-key-ignored", 2),
         (config(commands(JOIN), "x: [\n"), "user-data-not-yaml", 4),
         (config(commands(JOIN), "x: !Ref y\n"), "user-data-not-yaml", 4),
+        (f"---\n{config(written())}", "user-data-without-header", 1),
+        (HERE, "user-data-without-header", 1),
+        (script(HERE).replace("\n", "\r"), "user-data-ignored", 1),
     ],
-    ids=range(22),
+    ids=range(25),
 )
 def test_spec_that_cloud_init_never_writes_is_an_error(text, code, line, node):
     assert problems(text) == [("error", code, line)]
