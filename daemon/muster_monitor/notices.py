@@ -42,9 +42,12 @@ def findings(status: Document) -> dict[str, Notice]:
         )
         for one in rows(status, "findings")
     ]
-    phase = text(status, "phase")
+    phase = text(status, "phase")[:_LONGEST]
     if phase != "formed":
-        node, reason = text(part(status, "self"), "name"), text(status, "reason")[:_LONGEST]
+        node, reason = (
+            text(part(status, "self"), "name")[:_LONGEST],
+            text(status, "reason")[:_LONGEST],
+        )
         problem = NODE_NOT_FORMED(node=node, phase=phase, reason=reason)
         severity = ERROR if phase == "failed" else problem.severity
         fix = text(status, "next")[:_LONGEST] or problem.fix
