@@ -180,8 +180,8 @@ TOKENS_MALFORMED = Message(
     "token-secret-malformed",
     "the value of the cluster's secret is malformed",
     'it is not JSON of the form {{"v": 1, "issue": TOKEN, "trust": [TOKEN, ...]}}',
-    "restore its previous version; before the cluster is founded you can also delete the secret"
-    " permanently, and the first node creates a new one",
+    "restore its previous version; before the cluster is founded you can also delete the secret,"
+    " which cannot be undone, and the first node creates a new one",
 )
 _PUT = "aws secretsmanager put-secret-value --secret-id {name} --secret-string file://token"
 _CREATE = (
@@ -372,14 +372,14 @@ ROOT_NOT_ON_EBS = Message(
     "{instance} cannot be fenced: its RootDeviceType is {device}",
     "EC2 can stop only instances whose root device is an EBS volume",
     "launch another instance from an image with an EBS root device, then run `aws ec2"
-    " terminate-instances --instance-ids {instance}`",
+    " terminate-instances --instance-ids {instance}`, which deletes its root volume",
 )
 SPOT_ONE_TIME = Message(
     "aws-spot-one-time",
     "{instance} cannot be fenced: its Spot request {request} is not persistent",
     "EC2 can stop only Spot Instances whose request is persistent and not cancelled",
     "launch another instance on demand, or with SpotInstanceType=persistent, then run `aws ec2"
-    " terminate-instances --instance-ids {instance}`",
+    " terminate-instances --instance-ids {instance}`, which deletes its root volume",
 )
 SPOT_INTERRUPTED = Message(
     "aws-spot-interrupted",

@@ -254,7 +254,8 @@ QUORUM_BLOCKED = Message(
     "cluster-quorum-blocked",
     "the cluster is not quorate",
     "Corosync is waiting for {members}, which is terminated",
-    "run `pcs quorum unblock`",
+    "make sure that no other member runs the cluster, or two nodes serve at once; then run `pcs"
+    " quorum unblock`",
 )
 CONDUCTOR_SILENT = Message(
     "cluster-conductor-silent",

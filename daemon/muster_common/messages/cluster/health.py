@@ -75,7 +75,8 @@ HELD_FENCING_OFF = Message(
     "recovery-without-fencing",
     _HELD,
     "stonith-enabled is false, so after a restart its resources could run twice",
-    f"to recover it yourself, {_BY_HAND}",
+    "run `journalctl -u pacemaker -n 50` to look for the cause; if the hang lasts, run `systemctl"
+    " reboot --force` here, which interrupts every service on this node",
     Severity.WARNING,
 )
 HELD_OTHER_NODE = Message(
@@ -155,8 +156,9 @@ RESOURCE_REFRESHED = Message(
 
 _CONFIRM = (
     "run `aws ec2 stop-instances --force --instance-ids {instance}` with your own credentials until"
-    " it answers `stopped`, and only then `sudo pcs stonith confirm {member}`. If you confirm while"
-    " the instance may run, two nodes can serve at once and corrupt data (docs/recovery.md)"
+    " it answers `stopped`, which loses unwritten data as every fence does, and only then `sudo pcs"
+    " stonith confirm {member}`. If you confirm while the instance may run, two nodes can serve at"
+    " once and corrupt data (docs/recovery.md)"
 )
 FENCE_AWAITS_EC2 = Message(
     "fence-awaits-ec2",
@@ -192,7 +194,8 @@ RESOURCE_BLOCKED = Message(
     "resource-blocked",
     "resource {resource} is blocked",
     "Pacemaker cannot stop it or does not know its state, and will not recover it",
-    "run `crm_mon -1rf` for the cause, then `pcs resource cleanup {resource}`",
+    "run `crm_mon -1rf` for the cause, and make sure that the resource is stopped, or it may run"
+    " twice; then run `pcs resource cleanup {resource}`",
 )
 RESOURCE_DUPLICATE = Message(
     "resource-multiple-active",
@@ -228,7 +231,8 @@ STRANGER_UNSETTLED = Message(
     "node-unknown-unsettled",
     "Pacemaker lists {node}, which is not a member, as {state}",
     fix=(
-        "run `crm_mon -1n`; if the node is permanently lost, run `crm_node --remove {node} --force`"
+        "run `crm_mon -1n`; if the node is permanently lost, run `crm_node --remove {node}"
+        " --force`, which deletes Pacemaker's record of it"
     ),
 )
 NEWCOMER_STUCK = Message(

@@ -4,7 +4,8 @@ from muster_common.messages.message import Message, Severity
 
 _STOP_AND_START = (
     "`aws ec2 stop-instances --force --instance-ids {instances} && aws ec2 wait instance-stopped"
-    " --instance-ids {instances} && aws ec2 start-instances --instance-ids {instances}`"
+    " --instance-ids {instances} && aws ec2 start-instances --instance-ids {instances}`,"
+    " which erases instance store volumes"
 )
 
 # --- completed repairs ---------------------------------------------------------------------------
@@ -76,7 +77,7 @@ MAJORITY_AWAITED = Message(
     "start stopped ones with `aws ec2 start-instances --instance-ids {instances}`. Running ones"
     " may be serving: check `muster status` there, and the network. If they hang, run "
     + _STOP_AND_START
-    + ", which erases instance store volumes. For members that are lost for good, see recovery.md",
+    + ". For members that are lost for good, see recovery.md",
 )
 HUNG_AWAITED = Message(
     "repair-hung-awaited",
@@ -89,7 +90,7 @@ HUNG_NOT_RESTARTED = Message(
     "repair-hung-not-restarted",
     "not restarting {members}, which EC2 reports as impaired",
     "{why}",
-    "run " + _STOP_AND_START,
+    "look for the cause with `aws ec2 get-console-output`, then run " + _STOP_AND_START,
 )
 HUNG_WITH_INSTANCE_STORE = Message(
     "repair-hung-instance-store",
@@ -109,15 +110,16 @@ PEER_NOT_STOPPED = Message(
     "waiting for {member} ({instance}), which may be running",
     "its state in EC2 is {state}",
     "start the cluster there with `sudo pcs cluster start`, or repair the network between the"
-    " two. If it hangs, run `aws ec2 stop-instances --force --instance-ids {instance}`, and start"
-    " it again. Only if you are sure that it is off, run `sudo pcs quorum unblock` here",
+    " two. If it hangs, run `aws ec2 stop-instances --force --instance-ids {instance}`, which"
+    " erases instance store volumes, and start it again. Only if you are sure that it is off, run"
+    " `sudo pcs quorum unblock` here; otherwise two nodes serve at once",
 )
 PEER_AWAITED = Message(
     "repair-peer-awaited",
     "waiting for {member} ({instance}), which is stopped and may have newer data",
     "{why}",
     "run `aws ec2 start-instances --instance-ids {instance}`. To continue with this node's data"
-    " instead, run `sudo pcs quorum unblock`",
+    " instead, run `sudo pcs quorum unblock`, which loses the newer data",
 )
 SUCCESSOR_POSSIBLE = Message(
     "repair-successor-possible",
