@@ -51,7 +51,8 @@ SPEC_RETRY = 15.0  # seconds between reads of a spec that cannot be used
 SURVEY_EVERY = 30.0  # seconds between surveys of this node while forming
 SURVEY_DEVICE = 60.0  # with a quorum device: only the helper sees whether it votes
 SURVEY_FORMED = 300.0  # once formed: the stonith device may have been changed
-TOKEN_EVERY = 120.0  # seconds between reads of the token's source, so that its loss is noticed
+TOKEN_EVERY = 3600.0  # seconds between reads of the token's source
+TOKEN_FORMED = 120.0  # the same in a formed cluster, which must notice the source's loss
 TOKEN_DOUBTED = 60.0  # the same when the token may have changed
 NOTICES_EVERY = 30.0  # seconds; a Spot Instance has two minutes after its notice
 LIMITS_EVERY = 15.0  # seconds between checks of the founders' EC2 limits
@@ -191,11 +192,12 @@ SURVEY = ActionSpec(
 
 
 def _token_due(state: NodeState) -> Due:
+    every = TOKEN_FORMED if state.formed else TOKEN_EVERY
     if state.token is None:
         yield "", 0.0
     # While the cluster's files are written, its keys are derived from one token.
     elif not queries.founding(state) and (
-        state.token.doubted or state.moment.passed(state.token.read_at, TOKEN_EVERY)
+        state.token.doubted or state.moment.passed(state.token.read_at, every)
     ):
         yield "", TOKEN_DOUBTED
 

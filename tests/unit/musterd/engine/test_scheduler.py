@@ -249,6 +249,12 @@ def test_the_token_is_read_again_now_and_then() -> None:
     assert "token" in due(state, NOW + observe.TOKEN_EVERY)
 
 
+def test_a_member_reads_the_token_within_minutes() -> None:
+    member = replace(founder(DECIDED), token=JUST_READ, formed=True)
+    assert "token" not in due(begun(member, "token"), NOW + 119)
+    assert "token" in due(begun(member, "token"), NOW + 120)
+
+
 def test_a_doubted_token_is_read_again_but_not_more_than_once_a_minute() -> None:
     state = begun(replace(founder(), token=replace(JUST_READ, doubted=True)), "token")
     assert "token" not in due(state, NOW + observe.TOKEN_DOUBTED - 1)
