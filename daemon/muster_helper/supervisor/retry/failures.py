@@ -233,7 +233,8 @@ def _records(
     attributes: dict[Key, list[Attribute]] = defaultdict(list)
     for state in cib.iterfind("status/node_state"):
         node = state.get("uname", "")
-        for record in (*_entries(state, configuration), *_attributes(state)):
+        records: list[Entry | Attribute] = [*_entries(state, configuration), *_attributes(state)]
+        for record in records:
             if node in online and configuration.is_known(record.resource):
                 key = configuration.container(record.resource), node
                 if isinstance(record, Entry):
