@@ -265,7 +265,8 @@ def _resources(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
     down = bootstrap.not_running(cluster, relations.needs(state.settings.spec))
     for name, states in down.items():
         shown = ", ".join(dict.fromkeys(states))
-        yield phases.RESOURCE_NOT_RUNNING(resource=name, state=shown)
+        stopped = phases.RESOURCE_NOT_RUNNING(resource=name, state=shown)
+        yield failed_actions.with_retry(stopped, cluster)
     yield from service.findings(state, cluster)
     yield from _held(cluster)
     yield from _unpromoted(cluster, known - down.keys())
