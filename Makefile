@@ -220,6 +220,11 @@ bench-form: venv lab-deps deb
 bench-failover: venv lab-deps deb
 	$(ON_LAB) tests/bench/failover.py $(BENCH)
 
+# CPU time of a service's monitor, for each kind of health check.
+.PHONY: bench-health
+bench-health: venv lab-deps deb
+	$(ON_LAB) tests/bench/health.py $(BENCH)
+
 # Outages of EC2, hung daemons, lost majorities: stories on the lab, each under a client that polls the
 # address. Most of them wait, so three run at a time. STORIES=-k... selects some.
 .PHONY: bad-days

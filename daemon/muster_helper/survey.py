@@ -88,6 +88,7 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
         skips_shutdown=_skips_shutdown(host, spec),
         is_remote=identity is not None and serves(found, identity),
         edition=edition,
+        health_checks=health_checks.stored(host),
         workloads=workloads.problems(host, spec) if spec else (),
         drbd_ports=workloads.drbd_ports(host, spec) if spec else (),
         blocked=_blocked(found),

@@ -1,10 +1,11 @@
 """The health checks that a CIB has."""
 
 from contextlib import suppress
-from xml.etree.ElementTree import Element
+from xml.etree.ElementTree import Element, ParseError, fromstring
 
 from muster_common.cib import reader
 from muster_common.health_checks import Target
+from muster_helper.system.node import Host
 
 
 def kinds(root: Element) -> dict[str, str]:
@@ -15,3 +16,11 @@ def kinds(root: Element) -> dict[str, str]:
         with suppress(ValueError):
             found[name] = Target(reader.pairs(each, "instance_attributes").get("health", "")).kind
     return found
+
+
+def stored(host: Host) -> dict[str, str]:
+    """Return the same from the CIB on disk, for a survey that precedes Pacemaker's start."""
+    try:
+        return kinds(fromstring(host.read(host.paths.cib) or ""))  # noqa: S314 - Pacemaker's own
+    except ParseError:
+        return {}

@@ -86,7 +86,6 @@ def _with_applied(state: NodeState, keys: Mapping[str, str]) -> NodeState:
     if not changed:
         return state
     device = bool(state.applied) and any(key.startswith(_DEVICE) for key in changed)
-    resources = bool(state.applied) and "resource" in changed
     state = evolve(state, applied=dict(keys), proofs={} if device else state.proofs)
     # The survey reports the health checks.
-    return evolve(state, facts_stale=True) if resources else state
+    return evolve(state, facts_stale=True) if "resource" in changed else state

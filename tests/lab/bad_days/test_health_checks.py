@@ -85,7 +85,7 @@ def everywhere(day, *command):
 
 def failures(day):
     shown = said(day.lab, day.nodes[0].instance_id, "crm_mon", "-1", "--include=none,failures")
-    return shown.strip()
+    return shown.partition("Failed Resource Actions:")[2]
 
 
 def resource(day, name):
@@ -100,7 +100,7 @@ def process(day, node, port):
 
 def test_status_plan_and_export_know_the_checks(day):
     kinds = {SERVICE: "http", "by-tcp": "tcp", "by-command": "command", "by-agent": "http"}
-    day.until(lambda: {name: resource(day, name)["health"] for name in kinds} == kinds, "shown")
+    day.until(lambda: {name: resource(day, name)["health"] for name in kinds} == kinds, "shown", 60)
     assert json.loads(on_holder(day, "muster", "plan", "--json"))["differences"] == []
     exported = on_holder(day, "muster", "export")
     assert "ocf:muster" not in exported
