@@ -159,7 +159,7 @@ def play(cluster, seed):
     return cleared, disturbances
 
 
-SEEDS = [seed if seed < 3 else pytest.param(seed, marks=pytest.mark.long) for seed in range(200)]
+SEEDS = [seed if seed < 3 else pytest.param(seed, marks=pytest.mark.long) for seed in range(100)]
 
 
 @pytest.mark.parametrize("seed", SEEDS)

@@ -88,7 +88,7 @@ class FileCluster:
 
     def settle(self, *first: str) -> list[Executed]:
         """Run transitions until there is nothing to do, and return their actions."""
-        executed = []
+        executed, previous = [], ""
         faults = [
             f"--op-fail={r}_{op}@{node}={code}" for (r, op, node), code in self.faults.items()
         ]
@@ -100,8 +100,10 @@ class FileCluster:
             actions = list(self._follow(out))
             executed += actions
             self._update_attributes(actions)
-            if "Resource action:" not in out and not actions:
+            # crm_simulate records no effect of some actions, and would repeat them for ever.
+            if not actions and ("Resource action:" not in out or out == previous):
                 return executed
+            previous = out
         raise AssertionError(f"the cluster does not settle: {executed}")
 
     def _follow(self, out: str) -> Iterator[Executed]:

@@ -1,6 +1,6 @@
 """Decides from the scheduler's predictions whether failures may be cleared."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from xml.etree.ElementTree import Element
 
 from muster_common.model.retries import Outlook
@@ -33,31 +33,36 @@ def find(
         for each in batch
         if each.outlook is Outlook.RETRY and each.resource.partition(":")[0] not in started
     )
-    found = dict.fromkeys(idle, Outlook.NO_START) | _blame(actions, batch, facts, configuration)
+    # Even the stop of a resource that was just started counts: the scheduler would not settle.
+    harmful = (each for each in actions if each.action not in _HARMLESS)
+    found = dict.fromkeys(idle, Outlook.NO_START) | _blame(harmful, batch, configuration)
     if found or (failing := cleanup.failed_again(cib, batch)) is None:
         return found
     actions = predict(failing)
     if actions is None:
         return dict.fromkeys(batch, Outlook.NO_PREDICTION)
-    return _blame(actions, batch, facts, configuration)
+    return _blame(_on_running(actions, batch, facts), batch, configuration)
 
 
-def _blame(
-    actions: Sequence[Action], batch: Sequence[Failure], facts: Facts, configuration: Configuration
-) -> dict[Failure, Outlook]:
-    """Return the failures that cause a disturbance; all, if one cannot be attributed."""
+def _on_running(
+    actions: Iterable[Action], batch: Sequence[Failure], facts: Facts
+) -> Iterator[Action]:
+    """Yield the fences, and the actions that disturb a resource that runs now."""
     running = {(name.partition(":")[0], n) for name, nodes in facts.running.items() for n in nodes}
     active = {name for name, _ in running}
     retried = {(name, e.node) for e in batch if e.outlook is Outlook.RETRY for name in e.parts}
-
-    def disturbs(action: Action) -> bool:
-        if action.action in _HARMLESS:
-            return False
+    for each in actions:
         # For a resource that seems active on two nodes, the action names only one of them.
-        is_retried_instance = (action.resource, action.node) in retried - running
-        return action.action == "fence" or (action.resource in active and not is_retried_instance)
+        runs = each.resource in active and (each.resource, each.node) not in retried - running
+        if each.action == "fence" or (runs and each.action not in _HARMLESS):
+            yield each
 
-    disturbed = {configuration.component(each.resource) for each in filter(disturbs, actions)}
+
+def _blame(
+    harmful: Iterable[Action], batch: Sequence[Failure], configuration: Configuration
+) -> dict[Failure, Outlook]:
+    """Return the failures that cause these actions; all, if one cannot be attributed."""
+    disturbed = {configuration.component(each.resource) for each in harmful}
     attributed = disturbed <= {each.component for each in batch}
     blamed = (each for each in batch if each.component in disturbed or not attributed)
     return dict.fromkeys(blamed, Outlook.DISTURBS)

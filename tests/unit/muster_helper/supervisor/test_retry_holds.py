@@ -160,6 +160,7 @@ def test_only_the_dc_of_a_managed_cluster_retries(cluster):
     ("predictions", "outlook"),
     [
         ([START + MOVE], Outlook.DISTURBS),
+        ([START, START.replace("start", "stop")], Outlook.DISTURBS),
         ([START, MOVE], Outlook.DISTURBS),
         ([START, "", MOVE], Outlook.DISTURBS),
         ([START, "", '<node_action task="fence (reboot)" node="n1"/>'], Outlook.DISTURBS),

@@ -235,3 +235,19 @@ def test_expired_failure_of_an_unmanaged_resource_is_refreshed_only_afterwards(n
     node.status = status()
     node.play(60)
     assert node.done() == ["crm_resource"]
+
+
+@pytest.mark.parametrize("hold", ["", "other DC", "hung peer", "no mark"])
+def test_retries_need_the_dc_of_a_managed_cluster_without_a_hung_node(node, monkeypatch, hold):
+    asked = []
+    monkeypatch.setattr(
+        service.Retrier, "turn", lambda *_, in_charge: asked.append(in_charge) or ()
+    )
+    if hold == "other DC":
+        node.status = node.status.replace('present="true" name="a"', 'present="true" name="b"')
+    elif hold == "hung peer":
+        node.peer_group = "muster-hung"
+    elif hold == "no mark":
+        node.paths.cluster_mark.unlink()
+    node.play(20)
+    assert asked[-1] is (hold == "")
