@@ -10,7 +10,9 @@ from muster_helper.supervisor import successor
 from muster_helper.supervisor.rules import Options, Placement, Ring, Signal
 from muster_helper.system.systemd import COROSYNC, PACEMAKER
 
-UNIT_PROPERTIES = "--property=Id,ActiveState,ExecMainStatus,ExecMainStartTimestampMonotonic"
+UNIT_PROPERTIES = (
+    "--property=Id,ActiveState,ExecMainStatus,ExecMainStartTimestampMonotonic,NRestarts"
+)
 _FATAL = "100"  # pacemakerd's "do not respawn", which its unit counts as a success
 _TRUE = {"true", "on", "yes", "y", "1"}  # crm_str_to_boolean
 _FABRIC_AGENTS = {"fence_scsi", "fence_mpath", "fence_aws_vpc_net"}
@@ -47,6 +49,11 @@ def is_fatal(shown: str) -> bool:
     unit = _units(shown).get(PACEMAKER, {})
     has_ended = unit.get("ActiveState") in {"inactive", "failed"}
     return has_ended and unit.get("ExecMainStatus") == _FATAL
+
+
+def was_respawned(shown: str) -> bool:
+    """Return True if systemd has restarted Pacemaker since its last requested start."""
+    return _units(shown).get(PACEMAKER, {}).get("NRestarts", "0") != "0"
 
 
 def pacemaker_started(shown: str) -> float | None:

@@ -65,6 +65,10 @@ class Supervisor:
         self._store, self._takeover = Store(paths), Takeover(run)
         self._retrier = Retrier(run)
         self._memory, self._repairs = self._store.load()
+        if not readers.was_respawned(self._read_units()):
+            # A node that was stopped on request has left cleanly, and nobody fences it.
+            standing = replace(self._memory.standing, joined=False)
+            self._memory = replace(self._memory, standing=standing)
         self.interval = EVERY
         self.addresses = AddressWatch(paths, run, paths.below(VIEW_FILE))
         self._names: dict[int, str] = {}
@@ -190,7 +194,7 @@ class Supervisor:
         silent = liveness.unresponsive(liveness.PACEMAKER | liveness.COROSYNC, ANSWER)
         fault, parts, units = None, tuple[str, ...](), ""
         if silent:
-            units = self._output("systemctl", "show", readers.UNIT_PROPERTIES, *CLUSTER)
+            units = self._read_units()
             fault, parts = readers.fault(silent, units)
             if self._is_fenced(units):
                 fault, parts = Fault.FENCED, ()
@@ -222,6 +226,9 @@ class Supervisor:
             held_peers=held,
             relieves_peers=bool(fault and held) and ring is not None and self._relieves(held, ring),
         )
+
+    def _read_units(self) -> str:
+        return self._output("systemctl", "show", readers.UNIT_PROPERTIES, *CLUSTER)
 
     def _read_ring(self) -> None:
         self._announcer.changed.clear()

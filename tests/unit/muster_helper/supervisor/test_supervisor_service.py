@@ -188,6 +188,15 @@ def test_logged_fence_reboots_the_node_whatever_the_state_of_the_unit(node, unit
     assert set(node.done()) == {"systemd-run"}
 
 
+@pytest.mark.parametrize(("respawns", "expected"), [(0, "systemctl"), (1, "systemd-run")])
+def test_fatal_exit_after_a_requested_start_is_no_fence(node, respawns, expected):
+    node.silent = ("pacemakerd",)
+    node.pacemaker = f"ActiveState=inactive\nExecMainStatus=100\nNRestarts={respawns}"
+    node.start()
+    node.play(30)
+    assert set(node.done()) == {expected}
+
+
 def test_repeated_reboots_delay_the_rejoin_until_the_node_has_stayed_healthy(node):
     delays = []
     for _ in range(4):
