@@ -56,18 +56,18 @@ def wait_for_advice(day, holder, message, cause):
 
         day.until(explains, f"{node.hostname} reports {cause}", 120)
         found = findings(day, node)
-        assert f"pcs stonith confirm {holder.hostname}" in found[message.code]["fix"]
+        assert f"pcs stonith confirm {holder.hostname}" in found[message.code]["cure"]
         assert phases.ADDRESS_VIEWS_DIFFER.code not in found
         assert "pcs resource" not in json.dumps(found)
 
 
 def test_a_holder_that_nodes_may_not_stop_is_stopped_by_hand(day):
-    lab, holder, since = day.lab, day.holder(), time.time()
+    lab, holder = day.lab, day.holder()
     for node in ids(day.nodes):
         lab.fault("StopInstances", caller=node, code="UnauthorizedOperation", status=403)
     lab.kill(holder.instance_id)
     wait_for_advice(day, holder, health.FENCE_FAILING, "UnauthorizedOperation")
-    assert not [at for at, _ in day.visits.answers() if at > since + 5]
+    assert day.visits.answers()[-1][1] == holder.hostname
     lab.stop(holder.instance_id, force=True)
     waited = day.until(lambda: day.holder() != holder, "the service is back")
     lab.clear_faults()
