@@ -52,6 +52,15 @@ async def describe_addresses(request: Request) -> Answer:
     return {"Addresses": [views.address(estate, one) for one in chosen]}
 
 
+async def describe_addresses_attribute(request: Request) -> Answer:
+    """DescribeAddressesAttribute: no address has a reverse DNS record."""
+    wanted = request.params.get("AllocationIds", [])
+    named = (_named(request.seen, {"AllocationId": each}) for each in wanted)
+    return {
+        "Addresses": [{"AllocationId": e.allocation_id, "PublicIp": str(e.public)} for e in named]
+    }
+
+
 async def associate_address(request: Request) -> Answer:
     """AssociateAddress: a VPC address moves unless the call forbids it."""
     params = request.params
@@ -145,6 +154,7 @@ ACTIONS: dict[str, Action] = {
     "AssociateAddress": associate_address,
     "DescribeAccountAttributes": describe_account_attributes,
     "DescribeAddresses": describe_addresses,
+    "DescribeAddressesAttribute": describe_addresses_attribute,
     "DisassociateAddress": disassociate_address,
     "ReleaseAddress": release_address,
 }

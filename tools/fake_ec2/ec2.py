@@ -7,6 +7,7 @@ from .actions_groups import ACTIONS as GROUP_ACTIONS
 from .actions_images import ACTIONS as IMAGE_ACTIONS
 from .actions_instances import ACTIONS as INSTANCE_ACTIONS
 from .actions_interfaces import ACTIONS as INTERFACE_ACTIONS
+from .actions_internet import ACTIONS as INTERNET_ACTIONS
 from .actions_network import ACTIONS as NETWORK_ACTIONS
 from .actions_placement import ACTIONS as PLACEMENT_ACTIONS
 from .actions_prefix_lists import ACTIONS as PREFIX_LIST_ACTIONS
@@ -29,6 +30,7 @@ ACTIONS: Mapping[str, Action] = {
     **INTERFACE_ACTIONS,
     **ELASTIC_ACTIONS,
     **NETWORK_ACTIONS,
+    **INTERNET_ACTIONS,
     **IMAGE_ACTIONS,
     **PLACEMENT_ACTIONS,
     **GROUP_ACTIONS,

@@ -117,6 +117,8 @@ class Endpoint:
         incoming = await self._read(request)
         name = incoming.caller.name if incoming.caller else "unknown"
         effect = self._faults.draw(incoming.service, incoming.action, name)
+        if not self._estate.internet.reaches(name, incoming.service):
+            effect = Effect(hang=True)
         try:
             response = await self._respond(request, incoming, effect)
             outcome = "ok" if response.status < 300 else str(response.status)

@@ -13,6 +13,7 @@ from itertools import islice
 from typing import Any
 
 from .errors import AwsError, invalid_value, reused_token
+from .internet import Internet
 from .model import (
     DEFAULT_TYPE,
     IMAGES,
@@ -84,6 +85,7 @@ class Launch:
     devices: tuple[Mapping[str, Any], ...] = ()  # BlockDeviceMappings
     volume_tags: tuple[tuple[str, str], ...] = ()
     others: tuple[Mapping[str, Any], ...] = ()  # NetworkInterfaces beside the primary one
+    public_address: bool | None = None  # None: as the subnet says
 
 
 class Estate:
@@ -118,6 +120,7 @@ class Estate:
         self.images = {image.image_id: image for image in IMAGES}
         self.instances: dict[str, Instance] = {}
         self.elastic: dict[str, ElasticAddress] = {}
+        self.internet = Internet()
         self.volumes: dict[str, Volume] = {}
         # Whether another account owns the VPC and shares its subnets.
         self.vpc_shared = False
@@ -146,11 +149,13 @@ class Estate:
         self.changed()
 
     def changed(self) -> None:
-        """Save a snapshot of the state, from which stale responses can be served."""
+        """Update the public addresses, and save a snapshot for stale responses."""
+        self.internet.follow(self.instances.values(), self.elastic.values())
         now = self.clock()
         past = copy.copy(self)
         past.instances = copy.deepcopy(self.instances)
         past.elastic = copy.deepcopy(self.elastic)
+        past.internet = copy.deepcopy(self.internet)
         past.snapshots = copy.deepcopy(self.snapshots)
         past.volumes = copy.deepcopy(self.volumes)
         past.route_table = copy.deepcopy(self.route_table)
@@ -437,6 +442,7 @@ class Estate:
             other = self._new_interface(self.free_address(there), there.subnet_id, groups)
             other.tags = dict(launch.interface_tags)
             instance.others.append(other)
+        self.internet.launched(instance, wanted=launch.public_address)
         for device in launch.devices:
             self._make_volume(instance, device, dict(launch.volume_tags))
         return instance

@@ -136,6 +136,9 @@ def _public(estate: Estate, interface: Interface) -> list[tuple[str, str]]:
         for elastic in estate.elastic.values()
         if elastic.interface_id == interface.interface_id
     ]
+    owner, _ = estate.interface(interface.interface_id)
+    if interface is owner.interface and (own := estate.internet.addresses.get(owner.instance_id)):
+        pairs.append((False, str(own), str(interface.primary)))
     return [(outside, inside) for _, outside, inside in sorted(pairs)]
 
 

@@ -71,6 +71,7 @@ def read(params: Params) -> Launch:
         devices=_devices(params),
         volume_tags=tuple(tag_specification(params, "volume").items()),
         others=tuple(others),
+        public_address=interface.get("AssociatePublicIpAddress"),
     )
 
 

@@ -43,9 +43,9 @@ def elastic_of(estate: Estate, interface: Interface) -> dict[object, ElasticAddr
     }
 
 
-def public_name(estate: Estate, elastic: ElasticAddress) -> str:
+def public_name(estate: Estate, public: object) -> str:
     """Return the DNS name of a public address."""
-    dashed = str(elastic.public).replace(".", "-")
+    dashed = str(public).replace(".", "-")
     return f"ec2-{dashed}.{estate.region}.compute.amazonaws.com"
 
 
@@ -150,17 +150,16 @@ def _network(estate: Estate, one: Instance, interface: Interface) -> Shape:
             instance_interface(estate, one, each) for each in (interface, *one.others)
         ],
     }
-    elastic = elastic_of(estate, interface).get(interface.primary)
-    if elastic is not None:
-        shape["PublicIpAddress"] = str(elastic.public)
-        shape["PublicDnsName"] = public_name(estate, elastic)
+    if association := shape["NetworkInterfaces"][0].get("Association"):
+        shape["PublicIpAddress"] = association["PublicIp"]
+        shape["PublicDnsName"] = association["PublicDnsName"]
     return shape
 
 
 def _association(estate: Estate, elastic: ElasticAddress) -> Shape:
     return {
         "IpOwnerId": ACCOUNT,
-        "PublicDnsName": public_name(estate, elastic),
+        "PublicDnsName": public_name(estate, elastic.public),
         "PublicIp": str(elastic.public),
     }
 
@@ -210,6 +209,10 @@ def instance_interface(estate: Estate, one: Instance, interface: Interface) -> S
     elastic = elastic_of(estate, interface).get(interface.primary)
     if elastic is not None:
         shape["Association"] = _association(estate, elastic)
+    elif interface is one.interface and (public := estate.internet.addresses.get(one.instance_id)):
+        name = public_name(estate, public)
+        automatic = {"IpOwnerId": "amazon", "PublicDnsName": name, "PublicIp": str(public)}
+        shape["Association"] = shape["PrivateIpAddresses"][0]["Association"] = automatic
     return shape
 
 
@@ -277,7 +280,7 @@ def subnet(estate: Estate, one: Subnet) -> Shape:
         "CidrBlock": str(one.block),
         "AvailableIpAddressCount": one.block.num_addresses - 5 - used,
         "DefaultForAz": True,
-        "MapPublicIpOnLaunch": False,
+        "MapPublicIpOnLaunch": one.subnet_id in estate.internet.public_subnets,
         "AssignIpv6AddressOnCreation": False,
         "Ipv6CidrBlockAssociationSet": [],
         "Ipv6Native": one.ipv6_only,
