@@ -3,6 +3,7 @@
 import asyncio
 import json
 import os
+import shlex
 import subprocess
 import sys
 from collections.abc import Callable
@@ -198,3 +199,15 @@ async def test_the_conductor_ends_the_hook_of_a_stopped_instance_only(node, regi
     await region.settled(node.other)
     await node.runs(conductor=True, away=1000)
     assert other.state == "Terminating:Proceed"
+
+
+def test_unit_runs_the_program_with_musters_interpreter(tmp_path):
+    """RHEL 8's own python3 is 3.6, or absent."""
+    (tmp_path / "muster").write_text("#!/bin/echo -IS\nimport sys\n")
+    unit = PROGRAM.with_name("muster-scaling-group.service").read_text()
+    [line] = [each for each in unit.splitlines() if each.startswith("ExecStart=")]
+    command = line.removeprefix("ExecStart=").replace("$$", "$")
+    words = shlex.split(command.replace("/usr/bin/muster", str(tmp_path / "muster")))
+    assert words[0] == "/bin/sh"
+    done = subprocess.run(words, capture_output=True, text=True, check=True)
+    assert done.stdout.split() == ["-IS", "/usr/local/sbin/muster-scaling-group"]

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Keeps an EC2 Auto Scaling group in sync with the cluster that its instances form.
 
-systemd runs it as root on every node every ten seconds (README.md). It needs only muster, the aws
-command and the system's Python (3.9).
+systemd runs it as root on every node every ten seconds (README.md), with muster's own Python. It
+needs only muster and the aws command.
 """
 
 import json
