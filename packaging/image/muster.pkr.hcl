@@ -19,6 +19,18 @@ variable "base" {
   description = "What the image is made from: rhel-8, rhel-9, rhel-10, debian-12 or debian-13."
 }
 
+variable "release" {
+  type        = string
+  default     = ""
+  description = "RHEL's minor release, such as 9.4. By default 8.10, 9.6 or the most recent image of 10."
+}
+
+variable "source_ami" {
+  type        = string
+  default     = ""
+  description = "An image of this base to start from, instead of searching. RHEL on arm64 needs one."
+}
+
 variable "package" {
   type        = string
   description = "The .rpm or .deb of muster for this base and processor (`make packages`)."
@@ -49,11 +61,15 @@ locals {
   # Red Hat's accounts: commercial regions, GovCloud, China (access.redhat.com/solutions/15356).
   red_hat = ["309956199498", "219670896067", "841258680906"]
   debian  = var.architecture == "arm64" ? "arm64" : "amd64" # its name of the processor
+  # Red Hat keeps publishing older minor releases, which provision.sh refuses.
+  releases = { "rhel-8" = "8.10", "rhel-9" = "9.6", "rhel-10" = "10" }
+  release  = var.release != "" ? var.release : lookup(local.releases, var.base, "")
   # RHEL_HA images have the High Availability add-on; plain ones get it only by a subscription.
+  # They may exist for x86_64 only.
   bases = {
-    "rhel-8"    = { owners = local.red_hat, name = "RHEL_HA-8.*_HVM-*-Hourly2-GP*", user = "ec2-user" }
-    "rhel-9"    = { owners = local.red_hat, name = "RHEL_HA-9.*_HVM-*-Hourly2-GP*", user = "ec2-user" }
-    "rhel-10"   = { owners = local.red_hat, name = "RHEL_HA-10.*_HVM-*-Hourly2-GP*", user = "ec2-user" }
+    "rhel-8"    = { owners = local.red_hat, name = "RHEL_HA-${local.release}.*_HVM-*-Hourly2-GP*", user = "ec2-user" }
+    "rhel-9"    = { owners = local.red_hat, name = "RHEL_HA-${local.release}.*_HVM-*-Hourly2-GP*", user = "ec2-user" }
+    "rhel-10"   = { owners = local.red_hat, name = "RHEL_HA-${local.release}.*_HVM-*-Hourly2-GP*", user = "ec2-user" }
     "debian-12" = { owners = ["136693071363"], name = "debian-12-${local.debian}-*", user = "admin" }
     "debian-13" = { owners = ["136693071363"], name = "debian-13-${local.debian}-*", user = "admin" }
   }
@@ -71,14 +87,20 @@ source "amazon-ebs" "node" {
   ena_support     = true
   encrypt_boot    = true
 
-  source_ami_filter {
-    owners      = local.bases[var.base].owners
-    most_recent = true
-    filters = {
-      name                = local.bases[var.base].name
-      architecture        = var.architecture
-      root-device-type    = "ebs"
-      virtualization-type = "hvm"
+  source_ami = var.source_ami
+
+  dynamic "source_ami_filter" {
+    for_each = var.source_ami == "" ? [local.bases[var.base]] : []
+
+    content {
+      owners      = source_ami_filter.value.owners
+      most_recent = true
+      filters = {
+        name                = source_ami_filter.value.name
+        architecture        = var.architecture
+        root-device-type    = "ebs"
+        virtualization-type = "hvm"
+      }
     }
   }
 

@@ -84,12 +84,12 @@ def test_the_image_asks_for_imdsv2_and_carries_our_tag(template: Any) -> None:
     [
         (
             "rhel-8",
-            "RHEL_HA-8.4.0_HVM-20210504-x86_64-2-Hourly2-GP2",
+            "RHEL_HA-8.10.0_HVM-20210504-x86_64-2-Hourly2-GP2",
             "RHEL-8.4.0_HVM-20210504-x86_64-2-Hourly2-GP2",
         ),
         (
             "rhel-9",
-            "RHEL_HA-9.4.0_HVM-20240605-x86_64-82-Hourly2-GP3",
+            "RHEL_HA-9.6.0_HVM-20240605-x86_64-82-Hourly2-GP3",
             "RHEL-9.5.0_HVM-20241211-x86_64-0-Hourly2-GP3",
         ),
         (
@@ -102,11 +102,22 @@ def test_the_image_asks_for_imdsv2_and_carries_our_tag(template: Any) -> None:
 def test_a_rhel_base_has_the_high_availability_add_on(
     base: str, with_add_on: str, plain_rhel: str, template: Any
 ) -> None:
-    """By names of images that Red Hat has published."""
+    """By names in the form that Red Hat publishes."""
+    assert fnmatchcase(with_add_on, default_filter(template, base))
+    assert not fnmatchcase(plain_rhel, default_filter(template, base))
+
+
+def default_filter(template: Any, base: str) -> str:
     [values] = plain(template["locals"])
-    wanted = values["bases"][base]["name"]
-    assert fnmatchcase(with_add_on, wanted)
-    assert not fnmatchcase(plain_rhel, wanted)
+    name = values["bases"][base]["name"]
+    return str(name.replace("${local.release}", values.get("releases", {}).get(base, "")))
+
+
+@pytest.mark.parametrize("release", ["8.1", "8.8", "9.2"])
+def test_default_base_is_no_release_that_provisioning_refuses(release: str, template: Any) -> None:
+    """Red Hat keeps publishing older minor releases, so one may be the most recent image."""
+    name = f"RHEL_HA-{release}.0_HVM-20260101-x86_64-0-Hourly2-GP3"
+    assert not fnmatchcase(name, default_filter(template, f"rhel-{release[0]}"))
 
 
 # --- provisioning -----------------------------------------------------------------------------
