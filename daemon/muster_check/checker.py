@@ -18,7 +18,7 @@ from muster_common.messages.message import Problems, Severity
 from muster_common.messages.spec import NO_CLUSTER_NAME
 from muster_common.messages.user_data import USER_DATA_TOML
 from muster_common.plan.validate import validate
-from muster_common.spec import loader
+from muster_common.spec import editions, loader
 from muster_common.spec.findings import Finding, Inspection
 from muster_common.spec.schema import Spec, Tags
 from muster_common.tables.facts import Facts
@@ -71,6 +71,7 @@ class Report:
         size: the cluster's, if the file sets it.
         unchecked: what is left to the nodes.
         built: whether pcs has built the CIB.
+        oldest: the spec for a running cluster of the first edition, unless it names its edition.
     """
 
     file: str
@@ -81,6 +82,7 @@ class Report:
     summary: Summary | None = None
     unchecked: tuple[str, ...] = ()
     built: bool = False
+    oldest: Spec | None = None
 
     @property
     def valid(self) -> bool:
@@ -250,7 +252,9 @@ def _report(name: str, found: Inspection) -> Report:
         return Report(name, found.kind, problems)
     spec = found.settings.spec
     sets_size = found.settings.origins["cluster.size"].startswith(_LABEL)
-    return Report(name, found.kind, problems, spec, spec.cluster.size if sets_size else None)
+    size = spec.cluster.size if sets_size else None
+    oldest = found.settings.in_edition(editions.FIRST).spec
+    return Report(name, found.kind, problems, spec, size, oldest=oldest)
 
 
 def _ordered(problems: tuple[Located, ...]) -> tuple[Located, ...]:

@@ -8,6 +8,7 @@ from muster_check import statements
 from muster_check.statements import Scope, Statement
 from muster_common.spec.schema import (
     ALLOCATE,
+    AddressAgent,
     AddressKind,
     DiscoverySource,
     SecretSource,
@@ -73,8 +74,8 @@ def _fencing(spec: Spec, scope: Scope) -> Iterator[Statement]:
 def _addresses(spec: Spec, scope: Scope) -> Iterator[Statement]:
     if _addresses_of(spec, AddressKind.SECONDARY_IP):
         yield statements.secondary_address(scope)
-    if any(each.elastic_ip for each in spec.floating_ips):
-        yield statements.elastic_address(scope)
+    if agents := {each.agent for each in spec.floating_ips if each.elastic_ip}:
+        yield statements.elastic_address(scope, disassociate=AddressAgent.DISTRIBUTION in agents)
     overlays = [each for each in spec.floating_ips if each.kind is AddressKind.OVERLAY]
     own = [table for each in overlays if not each.route_table_role for table in each.route_tables]
     if own:
@@ -137,10 +138,10 @@ def _keys(keys: Keys, scope: Scope) -> Iterator[Statement]:
 def for_spec(
     spec: Spec, region: str, account: str, *, keys: Keys | None = None, scaling_group: bool = False
 ) -> list[Statement]:
-    """Return the statements that the nodes of a spec need, in any edition.
+    """Return the statements that the nodes of a spec need.
 
     Args:
-        spec: the cluster.
+        spec: in the oldest edition that the cluster may have.
         region: of its instances.
         account: the id of their account.
         keys: the customer managed keys that they use.

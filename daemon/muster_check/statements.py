@@ -108,10 +108,10 @@ def secondary_address(scope: Scope) -> Statement:
     return allow("MoveFloatingAddress", actions, scope.ec2("network-interface/*"), scope.tagged)
 
 
-def elastic_address(scope: Scope) -> Statement:
-    """Allow moving a tagged Elastic IP."""
+def elastic_address(scope: Scope, *, disassociate: bool = True) -> Statement:
+    """Allow moving a tagged Elastic IP. Only awseip disassociates it, when it stops."""
     resources = scope.ec2("elastic-ip/*", "instance/*", "network-interface/*")
-    actions = ["ec2:AssociateAddress", "ec2:DisassociateAddress"]
+    actions = ["ec2:AssociateAddress", *(["ec2:DisassociateAddress"] if disassociate else ())]
     return allow("MoveElasticAddress", actions, resources, scope.tagged)
 
 

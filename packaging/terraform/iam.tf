@@ -29,6 +29,9 @@ locals {
   table_roles = distinct(compact(local.overlays[*].route_table_role))
   dns_zones   = distinct(local.dns_names[*].hosted_zone)
 
+  # The default agent depends on the cluster's edition, so only a named one is certain.
+  awseip = anytrue([for each in local.floating_ips : merge({ agent = "" }, each).agent != "muster" if each.elastic_ip != null])
+
   recipients = {
     for path in ["muster:sns", "muster:eventbridge"] : path => distinct(flatten([
       for each in local.given.alert : [for to in merge({ recipient = [] }, each).recipient : to.value] if each.path == path
@@ -96,7 +99,7 @@ locals {
     },
     {
       Sid       = "MoveElasticAddress"
-      Action    = ["ec2:AssociateAddress", "ec2:DisassociateAddress"]
+      Action    = concat(["ec2:AssociateAddress"], local.awseip ? ["ec2:DisassociateAddress"] : [])
       Resource  = [for kind in ["elastic-ip", "instance", "network-interface"] : "${local.arn.ec2}:${kind}/*" if local.elastic]
       Condition = local.tagged
     },

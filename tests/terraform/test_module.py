@@ -15,6 +15,7 @@ from fake_ec2.testing import timing as timing
 from iam_contract import listed, unscoped
 from muster_check import policy, statements
 from muster_common import workloads
+from muster_common.spec import editions
 from muster_user_data.inspection import inspect
 from opentofu import MODULE, Tofu
 
@@ -70,6 +71,7 @@ OWN_PARTS = """
 discovery = { tag = "team:cluster" }
 secret = { name = "arn:aws:secretsmanager:eu-west-1:123456789012:secret:ours" }
 fencing = { agent = "fence_kdump" }
+address = [{ private_ip = "127.10.0.68", elastic_ip = "allocate", agent = "muster" }]
 shared_disk = [{ volume = "vol-0123456789abcdef0" }]
 """
 # In `computed` a route table's id is unknown while planning, as when the VPC is new too.
@@ -151,12 +153,13 @@ async def test_role_and_rules_follow_the_spec_as_muster_reads_it(region, tmp_pat
     user_data = plan["planned_values"]["outputs"]["user_data"]["value"]
     assert user_data.keys() == specs().keys()
     for name, text in user_data.items():
-        spec, module = inspect(text.encode(), name).settings.spec, f'module.each["{name}"].'
+        settings, module = inspect(text.encode(), name).settings, f'module.each["{name}"].'
+        spec, oldest = settings.spec, settings.in_edition(editions.FIRST).spec
         role, agent = (
             json.loads(planned[f"{module}aws_iam_role_policy.{each}"]["policy"])["Statement"]
             for each in ("node", "systems_manager[0]")
         )
-        wanted = policy.for_spec(spec, "eu-west-1", ACCOUNT, keys=KEYS.get(name))
+        wanted = policy.for_spec(oldest, "eu-west-1", ACCOUNT, keys=KEYS.get(name))
         if f"{module}aws_secretsmanager_secret.token[0]" in planned:
             [token] = [each for each in wanted if each["Sid"] == "ClusterToken"]
             token["Action"].remove("secretsmanager:CreateSecret")

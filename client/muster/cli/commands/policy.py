@@ -82,7 +82,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     else:
         report = checker.check(b"", "the cluster", given, build=False)
     context.complain(*checking.lines(report))
-    if not report.valid or report.spec is None or report.summary is None:
+    if not report.valid or report.oldest is None or report.summary is None:
         why = "its spec is only created at boot" if report.valid else "it is invalid"
         raise ClientError(f"no policy for {report.file}", why=why, fix="pass a valid muster.toml")
     if report.summary.cluster is None:
@@ -90,7 +90,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     keys = policy.Keys(options.volume_key, options.secret_key, options.topic_key)
     where = (options.region, options.account)
     statements = policy.for_spec(
-        report.spec, *where, keys=keys, scaling_group=options.scaling_group
+        report.oldest, *where, keys=keys, scaling_group=options.scaling_group
     )
     if unused := " and ".join(policy_notes.unused_options(statements)):
         raise ClientError(
@@ -100,7 +100,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
         )
     for note in policy_notes.notes(statements, *where):
         context.complain(f"muster policy: {note}")
-    for agent in policy.uncovered(report.spec):
+    for agent in policy.uncovered(report.oldest):
         context.complain(f"muster policy: add the permissions that {agent} needs yourself")
     context.say(*policy.document(statements).splitlines())
     return Exit.OK

@@ -74,3 +74,17 @@ def test_key_that_the_spec_does_not_use_is_refused(run, option):
     code, found, notes = run('[secret]\nsource = "file"\n', option, KEY.format(OURS))
     assert (code, found) == (1, {})
     assert option in notes
+
+
+@pytest.mark.parametrize(
+    ("cluster", "address", "needed"),
+    [
+        ("", "", True),  # the cluster may be of the first edition
+        ("", 'agent = "muster"', False),
+        ("edition = 2", "", False),
+        ("edition = 2", 'agent = "distribution"', True),
+    ],
+)
+def test_elastic_ip_may_be_disassociated_only_where_awseip_may_run(run, cluster, address, needed):
+    spec = f'{cluster}\n[[address]]\nprivate_ip = "10.0.0.68"\nelastic_ip = "allocate"\n{address}'
+    assert ("ec2:DisassociateAddress" in run(spec)[1]["MoveElasticAddress"]["Action"]) == needed
