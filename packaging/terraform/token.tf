@@ -2,6 +2,7 @@
 
 locals {
   creates_token = local.secret.source == "secretsmanager" && local.secret.name == ""
+  token_label   = "terraform"
 }
 
 resource "aws_secretsmanager_secret" "token" {
@@ -28,4 +29,23 @@ resource "aws_secretsmanager_secret_version" "token" {
     for value in [substr(base64sha256("${uuid()}${uuid()}"), 0, 32)] :
     replace(replace("mst1_${trimsuffix(base64encode(value), "=")}_${substr(base64sha256(value), 0, 6)}", "+", "-"), "/", "_")
   ])
+
+  # A rotation takes AWSCURRENT away, and AWS deletes versions without a label. The next apply would
+  # then write a new token.
+  version_stages = ["AWSCURRENT", local.token_label]
+
+  lifecycle {
+    ignore_changes = [version_stages]
+  }
+}
+
+# muster 0.2.0 gave the version no label. Adding it here would also make that version current again.
+check "token_version" {
+  assert {
+    condition = alltrue([for each in aws_secretsmanager_secret_version.token : contains(each.version_stages, local.token_label)])
+    error_message = join("", [
+      for each in aws_secretsmanager_secret_version.token :
+      "After a rotation AWS may delete the token's first version, and apply would then overwrite the token. Keep it: aws secretsmanager update-secret-version-stage --secret-id musterd/${var.name} --version-stage ${local.token_label} --move-to-version-id ${each.version_id}"
+    ])
+  }
 }
