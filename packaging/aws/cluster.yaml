@@ -8,7 +8,7 @@ Metadata:
       - Label: {default: Cluster}
         Parameters: [ClusterName, ImageId, InstanceType, RootDevice, RootVolumeGiB, VolumeKey, Placement, UserData]
       - Label: {default: Network}
-        Parameters: [VpcId, SubnetId, SecondSubnetId, ThirdSubnetId, FloatingAddress, ElasticIp, HostedZone, DnsName]
+        Parameters: [VpcId, SubnetId, SecondSubnetId, ThirdSubnetId, FloatingAddress, ElasticIp, VpcEndpoints, HostedZone, DnsName]
       - Label: {default: Address across zones}
         Parameters: [OverlayAddress, RouteTableId, SecondRouteTableId, ThirdRouteTableId, LoadBalancer]
       - Label: {default: Access}
@@ -101,6 +101,11 @@ Parameters:
     Default: "no"
     AllowedValues: ["yes", "no"]
     Description: Allocate an Elastic IP that follows the floating address
+  VpcEndpoints:
+    Type: String
+    Default: "yes"
+    AllowedValues: ["yes", "no"]
+    Description: With ElasticIp, create the VPC endpoints that a fenced node needs to reach AWS; no if the VPC has them
   HostedZone:
     Type: String
     Default: ""
@@ -267,6 +272,9 @@ Conditions:
   HasMonitoring: !Equals [!Ref Monitoring, "yes"]
   HasEmail: !And [!Condition HasMonitoring, !Not [!Equals [!Ref AlarmEmail, ""]]]
   HasSystemsManager: !Equals [!Ref SystemsManager, "yes"]
+  HasEndpoints: !And [{Condition: HasElasticIp}, !Equals [!Ref VpcEndpoints, "yes"]]
+  HasMonitoringEndpoint: !And [{Condition: HasEndpoints}, {Condition: HasMonitoring}]
+  HasSystemsManagerEndpoints: !And [{Condition: HasEndpoints}, {Condition: HasSystemsManager}]
 
 Resources:
   NodeRole:
@@ -747,6 +755,72 @@ Resources:
       Tags:  # the role may move what carries the tag
         - {Key: "muster:cluster", Value: !Ref ClusterName}
         - {Key: Name, Value: !Ref ClusterName}
+
+  # A node that is stopped while it holds the Elastic IP gets no automatic public address again.
+  # Private DNS sends the whole VPC to these endpoints, which have only private addresses.
+  EndpointGroup:
+    Type: AWS::EC2::SecurityGroup
+    Condition: HasEndpoints
+    Properties:
+      GroupDescription: !Sub VPC endpoints of cluster ${ClusterName}
+      VpcId: !Ref VpcId
+      SecurityGroupIngress:
+        - {IpProtocol: tcp, FromPort: 443, ToPort: 443, CidrIp: 0.0.0.0/0}
+
+  Ec2Endpoint:
+    Type: AWS::EC2::VPCEndpoint
+    Condition: HasEndpoints
+    Properties:
+      ServiceName: !Sub "com.amazonaws.${AWS::Region}.ec2"
+      VpcId: !Ref VpcId
+      VpcEndpointType: Interface
+      PrivateDnsEnabled: true
+      SecurityGroupIds: [!Ref EndpointGroup]
+      SubnetIds: [!Ref SubnetId]
+
+  SecretsEndpoint:
+    Type: AWS::EC2::VPCEndpoint
+    Condition: HasEndpoints
+    Properties:
+      ServiceName: !Sub "com.amazonaws.${AWS::Region}.secretsmanager"
+      VpcId: !Ref VpcId
+      VpcEndpointType: Interface
+      PrivateDnsEnabled: true
+      SecurityGroupIds: [!Ref EndpointGroup]
+      SubnetIds: [!Ref SubnetId]
+
+  MetricsEndpoint:
+    Type: AWS::EC2::VPCEndpoint
+    Condition: HasMonitoringEndpoint
+    Properties:
+      ServiceName: !Sub "com.amazonaws.${AWS::Region}.monitoring"
+      VpcId: !Ref VpcId
+      VpcEndpointType: Interface
+      PrivateDnsEnabled: true
+      SecurityGroupIds: [!Ref EndpointGroup]
+      SubnetIds: [!Ref SubnetId]
+
+  SsmEndpoint:
+    Type: AWS::EC2::VPCEndpoint
+    Condition: HasSystemsManagerEndpoints
+    Properties:
+      ServiceName: !Sub "com.amazonaws.${AWS::Region}.ssm"
+      VpcId: !Ref VpcId
+      VpcEndpointType: Interface
+      PrivateDnsEnabled: true
+      SecurityGroupIds: [!Ref EndpointGroup]
+      SubnetIds: [!Ref SubnetId]
+
+  SsmMessagesEndpoint:
+    Type: AWS::EC2::VPCEndpoint
+    Condition: HasSystemsManagerEndpoints
+    Properties:
+      ServiceName: !Sub "com.amazonaws.${AWS::Region}.ssmmessages"
+      VpcId: !Ref VpcId
+      VpcEndpointType: Interface
+      PrivateDnsEnabled: true
+      SecurityGroupIds: [!Ref EndpointGroup]
+      SubnetIds: [!Ref SubnetId]
 
   NodeTemplate:
     Type: AWS::EC2::LaunchTemplate

@@ -8,6 +8,9 @@ locals {
     for each in local.floating_ips : each
     if local.balanced ? each.private_ip == coalesce(var.load_balancer.address, local.floating_ips[0].private_ip) : false
   ])
+
+  balances_overlay    = local.balanced && length(local.overlays) > 0
+  balancer_subnet_ids = local.balanced ? coalesce(var.load_balancer.subnet_ids, var.subnet_ids) : []
 }
 
 resource "aws_security_group" "load_balancer" {
@@ -82,7 +85,7 @@ resource "aws_lb" "this" {
   name_prefix        = "muster"
   load_balancer_type = "network"
   internal           = var.load_balancer.internal
-  subnets            = coalesce(var.load_balancer.subnet_ids, var.subnet_ids)
+  subnets            = local.balancer_subnet_ids
   security_groups    = [aws_security_group.load_balancer[0].id]
   tags               = local.tags
 
@@ -131,5 +134,26 @@ resource "aws_lb_listener" "this" {
   default_action {
     type             = "forward"
     target_group_arn = aws_lb_target_group.this[each.key].arn
+  }
+}
+
+data "aws_route_tables" "load_balancer" {
+  count = local.balances_overlay ? length(local.balancer_subnet_ids) : 0
+
+  filter {
+    name   = "association.subnet-id"
+    values = [local.balancer_subnet_ids[count.index]]
+  }
+}
+
+# A subnet without a table of its own uses the VPC's main one.
+check "load_balancer_routes" {
+  assert {
+    condition = alltrue([
+      for each in data.aws_route_tables.load_balancer :
+      contains(local.balanced_ip.route_tables, length(each.ids) > 0 ? one(each.ids) : data.aws_vpc.this.main_route_table_id)
+      if try(local.balanced_ip.kind, "") == "overlay"
+    ])
+    error_message = "The load balancer cannot reach the overlay address from all of its subnets, so the target stays unhealthy. Add the route tables of those subnets to the address's route_tables."
   }
 }

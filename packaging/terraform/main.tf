@@ -131,3 +131,12 @@ resource "aws_network_interface_attachment" "link" {
   network_interface_id = aws_network_interface.link[each.key].id
   device_index         = each.value.link
 }
+
+# EC2 gives a stopped instance no new public address if it had an Elastic IP on a secondary address,
+# or has several interfaces.
+check "public_addresses" {
+  assert {
+    condition     = var.has_vpc_endpoints || !(local.elastic || local.links > 1) || !anytrue(data.aws_subnet.node[*].map_public_ip_on_launch)
+    error_message = "With an Elastic IP or several links, a fenced node returns without its automatic public address, and can then neither fence nor move an address. Create VPC endpoints as in examples/one-subnet, and set has_vpc_endpoints = true."
+  }
+}

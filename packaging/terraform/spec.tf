@@ -114,7 +114,7 @@ resource "terraform_data" "founding" {
 
     precondition {
       condition     = alltrue([for each in local.overlays : length(each.route_tables) > 0])
-      error_message = "An overlay address needs route_tables: those of the nodes' and the clients' subnets."
+      error_message = "An overlay address needs route_tables: those of the nodes', the clients' and a load balancer's subnets."
     }
 
     precondition {

@@ -28,6 +28,13 @@ variable "subnet_ids" {
   }
 }
 
+variable "has_vpc_endpoints" {
+  description = "Whether the nodes reach AWS's APIs through VPC endpoints or a proxy. It only silences the warning about automatic public addresses."
+  type        = bool
+  default     = false
+  nullable    = false
+}
+
 variable "image_id" {
   description = "An AMI with muster installed. A change applies to new nodes only."
   type        = string

@@ -250,6 +250,25 @@ def test_an_address_comes_as_a_spec_that_musterd_reads(
     assert str(address.elastic_ip) == elastic["PublicIp"]
 
 
+ELASTIC = {"FloatingAddress": "172.31.0.100", "ElasticIp": "yes"}
+NEEDED = {"ec2", "secretsmanager"}
+
+
+@pytest.mark.parametrize(
+    ("parameters", "services"),
+    [
+        (ELASTIC, NEEDED | {"monitoring", "ssm", "ssmmessages"}),
+        ({**ELASTIC, "VpcEndpoints": "no"}, set()),
+        ({**ELASTIC, "Monitoring": "no", "SystemsManager": "no"}, NEEDED),
+        ({}, set()),
+    ],
+)
+def test_holder_of_an_elastic_ip_has_vpc_endpoints(region, parameters, services):
+    deployed({**region, **parameters})
+    made = boto3.client("ec2", "eu-west-1").describe_vpc_endpoints()["VpcEndpoints"]
+    assert {each["ServiceName"].rpartition(".")[2] for each in made} == services
+
+
 def launched_spec(folder):
     [file] = yaml.safe_load(base64.b64decode(launch_data()["UserData"]))["write_files"]
     (folder / "muster.toml").write_text(file["content"], encoding="utf-8")

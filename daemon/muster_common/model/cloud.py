@@ -78,6 +78,7 @@ class Instance:
     hibernates: bool = False  # it may be hibernated
     host_bound: bool = False  # it starts again only on its own dedicated host
     auto_recovery: bool = False  # EC2 restarts it on another host after a host failure
+    has_automatic_public_ip: bool = False  # from EC2's pool; a stop releases it
     hibernated: bool = False  # it is off, and keeps its memory
 
 

@@ -10,6 +10,7 @@ from muster_common.cib.pcs import scalar
 from muster_common.messages import aws as messages
 from muster_common.messages.fence_agent import SHUTDOWN_NOT_SKIPPED, SHUTDOWN_SKIP_REFUSED
 from muster_common.messages.message import Problem, Problems, Severity
+from muster_common.messages.public_addresses import PUBLIC_IP_NOT_RENEWED
 from muster_common.messages.spec import ADDRESSES_TOO_MANY
 from muster_common.model.cloud import Attributes, Instance, InstanceType
 from muster_common.spec import editions
@@ -34,7 +35,7 @@ def limits(
     found = list(unfenceable(instances, attributes) if fences(spec) else ())
     for one in instances:
         found.extend(_overfull(spec, one, types.get(one.kind, InstanceType())))
-    return tuple(found)
+    return (*found, *_public_ips(spec, instances))
 
 
 def unfenceable(instances: Collection[Instance], attributes: Mapping[str, Attributes]) -> Problems:
@@ -112,6 +113,23 @@ def _unfenceable(one: Instance, attributes: Attributes) -> Iterator[Problem]:
         yield messages.MAY_HIBERNATE(instance=name)
     if one.host_bound:
         yield messages.BOUND_TO_HOST(instance=name)
+
+
+def _public_ips(spec: Spec, instances: Collection[Instance]) -> Iterator[Problem]:
+    """Yield a problem for automatic public addresses that EC2 would not renew after a stop.
+
+    Any node may hold the Elastic IP when it is fenced: the address moves only afterwards.
+    Source: EC2 user guide, "Public IPv4 addresses".
+    """
+    elastic = any(each.elastic_ip for each in spec.floating_ips)
+    exposed = [
+        one.instance_id
+        for one in instances
+        if one.has_automatic_public_ip and (elastic or one.interfaces > 1)
+    ]
+    if exposed:
+        cause = "an Elastic IP on a secondary address" if elastic else "several network interfaces"
+        yield PUBLIC_IP_NOT_RENEWED(instances=", ".join(exposed), cause=cause)
 
 
 def _overfull(spec: Spec, one: Instance, kind: InstanceType) -> Iterator[Problem]:

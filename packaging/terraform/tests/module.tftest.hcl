@@ -11,7 +11,7 @@ mock_provider "aws" {
     defaults = { account_id = "123456789012" }
   }
   mock_data "aws_vpc" {
-    defaults = { cidr_block_associations = [{ association_id = "a", cidr_block = "10.0.0.0/16", state = "associated" }] }
+    defaults = { main_route_table_id = "rtb-1", cidr_block_associations = [{ association_id = "a", cidr_block = "10.0.0.0/16", state = "associated" }] }
   }
   mock_data "aws_subnet" {
     defaults = { vpc_id = "vpc-1", cidr_block = "10.0.0.0/24", availability_zone = "eu-west-1a" }
@@ -226,4 +226,89 @@ run "fewer_nodes_than_founders" {
   }
 
   expect_failures = [terraform_data.founding]
+}
+
+run "public_addresses_with_an_elastic_ip" {
+  command = plan
+
+  override_data {
+    target = data.aws_subnet.node
+    values = { vpc_id = "vpc-1", cidr_block = "10.0.0.0/24", availability_zone = "eu-west-1a", map_public_ip_on_launch = true }
+  }
+
+  variables {
+    spec = { address = [{ private_ip = "10.0.0.68", elastic_ip = "allocate" }] }
+  }
+
+  expect_failures = [check.public_addresses]
+}
+
+run "public_addresses_with_a_second_link" {
+  command = plan
+
+  override_data {
+    target = data.aws_subnet.node
+    values = { vpc_id = "vpc-1", cidr_block = "10.0.0.0/24", availability_zone = "eu-west-1a", map_public_ip_on_launch = true }
+  }
+
+  variables {
+    spec = { corosync = { links = 2 } }
+  }
+
+  expect_failures = [check.public_addresses]
+}
+
+run "public_addresses_with_endpoints" {
+  command = plan
+
+  override_data {
+    target = data.aws_subnet.node
+    values = { vpc_id = "vpc-1", cidr_block = "10.0.0.0/24", availability_zone = "eu-west-1a", map_public_ip_on_launch = true }
+  }
+
+  variables {
+    spec              = { address = [{ private_ip = "10.0.0.68", elastic_ip = "allocate" }] }
+    has_vpc_endpoints = true
+  }
+}
+
+run "public_addresses_alone" {
+  command = plan
+
+  override_data {
+    target = data.aws_subnet.node
+    values = { vpc_id = "vpc-1", cidr_block = "10.0.0.0/24", availability_zone = "eu-west-1a", map_public_ip_on_launch = true }
+  }
+
+  variables {
+    spec = {}
+  }
+}
+
+run "load_balancer_in_a_subnet_without_the_route" {
+  command = plan
+
+  override_data {
+    target = data.aws_route_tables.load_balancer
+    values = { ids = ["rtb-9"] }
+  }
+
+  variables {
+    spec          = { address = [{ kind = "overlay", private_ip = "192.168.100.10", route_tables = ["rtb-1"] }] }
+    service_ports = [443]
+    client_cidrs  = ["10.0.0.0/8"]
+    load_balancer = { internal = false, subnet_ids = ["subnet-9"] }
+  }
+
+  expect_failures = [check.load_balancer_routes]
+}
+
+run "secret_of_another_account_without_its_key" {
+  command = plan
+
+  variables {
+    spec = { secret = { name = "arn:aws:secretsmanager:eu-west-1:444455556666:secret:shared-AbCdEf" } }
+  }
+
+  expect_failures = [check.secret_key]
 }

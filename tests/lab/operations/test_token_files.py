@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from muster.rotation import steps, tokens
-from observe import PATIENCE, ids, own_lab, said, spec_as_user_data, status, tags, until, wait_for
+from observe import PATIENCE, ids, own_lab, said, spec_as_user_data, tags, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
 
@@ -40,10 +40,10 @@ def test_members_wait_for_a_remote_node_and_all_end_with_one_new_token():
         for node in every:
             write(node, OLD)
         wait_for(lab, "formed", every, timeout=600)
-        until(lab, every[0], lambda now: all(each["online"] for each in now["nodes"]))
-        roles = {each["instance_id"]: each["role"] for each in status(lab, every[0])["nodes"]}
-        [remote] = [node for node in every if roles[node] == "remote"]
+        serves = ("systemctl", "is-active", "pacemaker_remote")
+        [remote] = [node for node in every if not lab.run(node, *serves, check=False).returncode]
         members = [node for node in every if node != remote]
+        wait_for(lab, "healthy", members)
 
         running, deadline = [rotate(node) for node in members], time.monotonic() + PATIENCE
         while not all(len(stored(node).trust) == 2 for node in members):

@@ -389,6 +389,7 @@ def parse_instance(described: "InstanceTypeDef") -> Instance:
         host_bound=described.get("Placement", {}).get("Affinity") == "host",
         auto_recovery=described.get("MaintenanceOptions", {}).get("AutoRecovery") != "disabled",
         hibernated=described.get("StateReason", {}).get("Code") == HIBERNATED,
+        has_automatic_public_ip=primary.get("Association", {}).get("IpOwnerId") == "amazon",
     )
 
 

@@ -10,7 +10,7 @@ variable "image_id" {
 }
 
 variable "subnet_id" {
-  description = "A public subnet that assigns public addresses at launch."
+  description = "A subnet with a route to an internet gateway, for the Elastic IP."
   type        = string
 }
 
@@ -23,4 +23,10 @@ variable "client_cidrs" {
   description = "IPv4 blocks that may reach port 80."
   type        = list(string)
   default     = []
+}
+
+variable "endpoints" {
+  description = "The services that get a VPC endpoint. Leave out those for which the VPC has one."
+  type        = set(string)
+  default     = ["ec2", "secretsmanager", "monitoring", "ssm", "ssmmessages"]
 }

@@ -8,6 +8,7 @@ import pytest
 from muster_common.messages import aws
 from muster_common.messages.fence_agent import SHUTDOWN_NOT_SKIPPED, SHUTDOWN_SKIP_REFUSED
 from muster_common.messages.message import Message
+from muster_common.messages.public_addresses import PUBLIC_IP_NOT_RENEWED
 from muster_common.messages.spec import ADDRESSES_TOO_MANY
 from muster_common.model.cloud import Attributes, Instance, InstanceType
 from muster_common.spec.schema import Address, AddressKind, Fencing, Proof
@@ -78,4 +79,22 @@ def test_a_fence_that_cannot_skip_the_shutdown_is_a_warning(
     nodes = [replace(WELL, kind=kind) for kind in kinds.split()]
     found = shutdowns(spec, nodes, {"xen": InstanceType(nitro=False)}, agent_skips=agent_skips)
     assert [one.code for one in found] == ([message.code] if message else [])
+    assert errors(found) == ()
+
+
+@pytest.mark.parametrize(
+    ("public", "elastic_ip", "interfaces", "warned"),
+    [
+        (True, "allocate", 1, True),
+        (True, IPv4Address("203.0.113.10"), 1, True),
+        (True, None, 2, True),
+        (True, None, 1, False),
+        (False, "allocate", 2, False),
+    ],
+)
+def test_public_address_that_a_stop_loses_is_a_warning(public, elastic_ip, interfaces, warned):
+    spec = replace(SPEC, address=(replace(FIRST, elastic_ip=elastic_ip),))
+    one = replace(WELL, has_automatic_public_ip=public, interfaces=interfaces)
+    found = limits(spec, (one,), TYPES, {})
+    assert [each.code for each in found] == [PUBLIC_IP_NOT_RENEWED.code] * warned
     assert errors(found) == ()
