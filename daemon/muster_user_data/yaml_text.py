@@ -246,7 +246,7 @@ def loaded(text: str) -> tuple[Any, Any]:
     if node is None:
         return None, {}
     _measure_aliases(node)
-    import yaml
+    import yaml  # type: ignore[import-untyped] # it ships no types
 
     try:
         return node, yaml.SafeLoader("").construct_document(node)
@@ -276,7 +276,7 @@ def _measure_aliases(root: Any) -> None:
 def _document(text: str) -> Any:
     """Return the root node, None for an empty text."""
     try:
-        import yaml  # type: ignore[import-untyped] # it ships no types
+        import yaml
     except ImportError:
         raise UserDataError(Refusal.LIBRARY_MISSING) from None
     # libyaml measures a large text 20 times faster, but cloud-init's parser decides what is valid.
