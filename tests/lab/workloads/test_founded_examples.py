@@ -152,7 +152,7 @@ def test_an_example_makes_the_cluster_of_its_guide(workload: Workload) -> None:
     # muster sets more than a guide does: what the example itself says is compared.
     told = {each.partition("=")[0] for each in wanted} | settings(workload.spec)
     found = {s for s in found if not s.startswith(SETTINGS) or s.partition("=")[0] in told}
-    found -= {each for each in found - wanted if " meta failure-timeout=" in each}
+    found -= {each for each in found - wanted if "-health" in each}  # no guide has a check
     assert found ^ wanted == guide.apart
     assert len(found & wanted) > 5
     said(lab, workload.first, "crm_verify", "--live-check")
