@@ -84,6 +84,14 @@ async def test_the_one_peer_that_cannot_be_fenced_is_named(region: SimRegion) ->
     assert first.instance_id not in found[0]
 
 
+async def test_a_role_that_cannot_read_status_checks_gets_a_warning(region: SimRegion) -> None:
+    await asyncio.sleep(10.0)
+    action = "ec2:DescribeInstanceStatus"
+    region.estate.denied.add(action)
+    found = await examined(region.nodes[2])
+    assert [one.outcome for one in found.checks if action in one.what] == ["warning"]
+
+
 async def test_a_key_that_volumes_need_is_unproven_until_a_real_fence(
     boot: Simulate, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -7,7 +7,7 @@ from typing import TypeVar
 
 from muster_common.errors import MusterError, PeerError
 from muster_common.messages.aws import SHUTDOWN_TERMINATES, VOLUME_KEY_UNPROVEN
-from muster_common.messages.message import Problem, Problems
+from muster_common.messages.message import Problem, Problems, Severity
 from muster_common.messages.peers import CALLER_NOT_MEMBER
 from muster_common.messages.phases import IDENTITY_UNKNOWN, NOT_ANSWERED, SPEC_UNKNOWN
 from muster_common.messages.spec import ELASTIC_IPS_EXHAUSTED
@@ -212,6 +212,9 @@ class Examiner:
         if stops_instances(spec) and others:
             for action in ("ec2:StopInstances", "ec2:StartInstances"):
                 found |= await _of_each(cloud, action, others)
+            action = "ec2:DescribeInstanceStatus"  # only the restart of a hung majority needs it
+            _, answer = await _tried(cloud.rehearse(action, ""), action)
+            found[action] = answer.having(Severity.WARNING) if answer is not None else None
         for allocation in await _allocations(cloud, state):
             action, where = "ec2:AssociateAddress", state.node.interface_id
             _, answer = await _tried(cloud.rehearse(action, allocation, where), action)

@@ -77,7 +77,7 @@ class Metadata(Protocol):
 
 REHEARSED = frozenset(
     {"ec2:AllocateAddress", "ec2:AssociateAddress", "ec2:AttachVolume", "ec2:CreateVolume",
-     "ec2:ReplaceRoute", "ec2:StartInstances", "ec2:StopInstances"}
+     "ec2:DescribeInstanceStatus", "ec2:ReplaceRoute", "ec2:StartInstances", "ec2:StopInstances"}
 )  # fmt: skip
 """Actions that `Cloud.rehearse` knows. AssignPrivateIpAddresses has no DryRun."""
 

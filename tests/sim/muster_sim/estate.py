@@ -149,7 +149,7 @@ class Permissions(Surroundings):
         """Allow everything except oversized volumes, and stops of some instances."""
         estate = self.region.estate
         untagged = action == "ec2:StopInstances" and not estate.untagged.isdisjoint(about.split())
-        if volume.size > estate.largest or untagged:
+        if volume.size > estate.largest or untagged or action in estate.denied:
             raise CloudError(
                 CloudErrorKind.REFUSED, Problem("made-up", f"the role may not call {action}")
             )

@@ -296,6 +296,8 @@ def _attempt(client: "EC2Client", action: str, about: str, where: str, volume: N
             client.stop_instances(InstanceIds=about.split(), DryRun=True)
         case "ec2:StartInstances":
             client.start_instances(InstanceIds=about.split(), DryRun=True)
+        case "ec2:DescribeInstanceStatus":
+            client.describe_instance_status(DryRun=True)
         case "ec2:AllocateAddress":
             client.allocate_address(
                 Domain="vpc", TagSpecifications=[tagged("elastic-ip", {key: value})], DryRun=True
