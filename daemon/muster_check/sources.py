@@ -9,7 +9,6 @@ from muster_check import embedded
 from muster_common import saved_text, toml_text
 from muster_common.errors import SettingsError
 from muster_common.messages.spec import NO_CLUSTER_NAME
-from muster_common.messages.user_data import USER_DATA_CORRECT
 from muster_common.spec import lines, loader
 from muster_common.spec.findings import Finding, Inspection
 from muster_common.spec.inherited import FILE_NAME
@@ -56,10 +55,8 @@ def of_file(content: bytes, name: str, tags: Tags) -> Inspection:
 
 def _harmless(mistake: Finding) -> Finding:
     """Return a mistake in user data as a warning, because the node gets a spec in spite of it."""
-    problem = mistake.problem
-    fix = problem.fix.removesuffix(USER_DATA_CORRECT)
-    what = "a part of the user data has no effect"
-    return embedded.as_warning(replace(mistake, problem=replace(problem, what=what, fix=fix)))
+    problem = replace(mistake.problem, what="a part of the user data has no effect")
+    return embedded.as_warning(replace(mistake, problem=problem))
 
 
 def on_node(content: bytes, path: Path, name: str, tags: Tags) -> Inspection:

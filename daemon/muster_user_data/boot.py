@@ -129,7 +129,9 @@ class _Reader:
             return
         stage = part.stage or PROGRAM
         if stage == _BOOTHOOK or part.is_template:
-            body = text.removeprefix("#cloud-boothook").lstrip("\n" if part.is_template else None)
+            body = text.removeprefix("\n")  # the rest of a template's header
+            if stage == _BOOTHOOK:
+                body = body.removeprefix("#cloud-boothook").lstrip()
             text, first = body, part.line_of(text.count("\n") - body.count("\n") + 1)
         is_executable = text.startswith("#!") and not part.has_byte_order_mark
         runnable = text.lstrip() if text.lstrip().startswith("#!") else f"#!/bin/bash\n{text}"
@@ -137,12 +139,12 @@ class _Reader:
             found = [*effects.of_program(text)]
         else:
             found = scripts.of_script(runnable, effects.lines_of(runnable, first), self._is_used)
-        # Some releases of cloud-init run a boothook without `#!`.
+        # Some releases of cloud-init run a boothook or a template that does not begin with `#!`.
         is_doubtful = part.is_doubtful or part.some or not is_executable
         key = _STAGES.index(stage), part.file_name if stage != _BOOTHOOK else f"{part.number:04}"
         if part.skipped:
             self._skip(found, _error(Refusal.IGNORED, part, part.skipped))
-        elif not is_executable and stage not in _STAGES[:2]:
+        elif not (is_executable or part.is_template or stage in _STAGES[:2]):
             self._skip(found, _error(Refusal.SCRIPT_HEADER, part))
         else:
             error = _error(Refusal.IGNORED, part, "it replaces a script with the same file name")

@@ -189,8 +189,9 @@ def test_node_does_not_wait_for_a_file_that_is_only_named(keys, node):
             config(commands("date")),
         ),
         mime(config(commands("echo caf\xe9")), config("merge_how: dict()\n", commands(JOIN))),
+        f"## template: jinja\n\n{script(JOIN)}",
     ],
-    ids=range(16),
+    ids=range(17),
 )
 def test_node_waits_for_a_file_that_may_be_written(text, node):
     assert node(text) == ["user-data-awaited"]
