@@ -4,7 +4,7 @@ import time
 
 import pytest
 
-from bad_day import bad_day, record
+from bad_day import SERVICE, bad_day, record
 from hangs import NOTICED, RECOVERED, WOULD_HAVE_ACTED, codes, hang, repairs, run, suspend
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
@@ -177,6 +177,27 @@ def test_pacemaker_is_frozen_on_the_holder(day):
     day.healthy()
     assert day.interruptions(began) == []
     record("Pacemaker is frozen (SIGSTOP) on the holder", "resumed; no interruption")
+
+
+def test_hung_holder_is_spared_while_its_resource_is_unmanaged(day):
+    """That begins after the hang, so the hung node's own CIB does not show it."""
+    holder, began = day.holder(), time.time()
+    other = day.others(holder)[0]
+    meta = f"crm_resource --resource {SERVICE} --meta"
+    hang(day, holder)
+    run(day, other, f"{meta} --set-parameter is-managed --parameter-value false")
+    day.until(lambda: "recovery-without-successor" in codes(day, holder), "it is held", RECOVERED)
+    time.sleep(NOTICED)
+    assert repairs(day, holder, began) == []
+    assert day.interruptions(began) == []
+    run(day, other, f"{meta} --delete-parameter is-managed")
+    day.until(lambda: not codes(day, other), "the holder is recovered", RECOVERED)
+    day.lab.wait_boot()
+    day.healthy()
+    record(
+        "Pacemaker hangs on the holder, whose service is unmanaged",
+        "an error and no interruption; recovered once it is managed again",
+    )
 
 
 def test_corosync_is_killed_on_one_node_and_frozen_on_another(day):

@@ -4,8 +4,10 @@ import time
 
 import pytest
 
-from bad_day import ADDRESS, SERVICE, bad_day, record
+from bad_day import ADDRESS, GROUP, SERVICE, bad_day, record
 from hangs import NOTICED, RECOVERED, WOULD_HAVE_ACTED, codes, hang, repairs, run
+from muster_helper.supervisor.takeover import Takeover
+from muster_helper.system.subprocesses import Ran
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
 
@@ -34,6 +36,49 @@ def has_rebooted(day, node, boot):
 def holders(day):
     script = f"ip -o address | grep -c ' {ADDRESS}/' || true; systemctl is-active {SERVICE} || true"
     return [one for one in day.nodes if run(day, one, script).split() != ["0", "inactive"]]
+
+
+BAN = f"pcs -f $CIB_file constraint location {GROUP} avoids $PEER"
+FAIL = (
+    f"crm_simulate --xml-file $CIB_file --in-place --op-inject {SERVICE}_start_0@$PEER=1;"
+    """ sed -i '/name="fail-count-/s/value="1"/value="INFINITY"/' $CIB_file"""
+)
+DATABASE = (
+    "pcs -f $CIB_file resource create db ocf:pacemaker:Stateful promotable;"
+    " crm_attribute --node $HOLDER --name master-db --update 9;"
+    " crm_attribute --node $PEER --name master-db --update={};"
+    " crm_simulate --xml-file $CIB_file --in-place"
+)
+
+
+@pytest.mark.parametrize(
+    ("change", "expected"),
+    [
+        ("true", True),
+        ("crm_attribute --node $PEER --name standby --update on", False),
+        ("crm_attribute --node $PEER --name maintenance --update true", False),
+        ("crm_simulate --xml-file $CIB_file --in-place --node-down $PEER", False),
+        (BAN, False),
+        (FAIL, False),
+        (f"pcs -f $CIB_file resource meta {SERVICE} is-managed=false", False),
+        (f"pcs -f $CIB_file resource meta {SERVICE} maintenance=true", False),
+        (DATABASE.format("5"), True),
+        (DATABASE.format("-INFINITY"), False),
+    ],
+)
+def test_verdict_of_the_real_scheduler(founded, change, expected):
+    """Each change is made to a copy of the CIB."""
+    holder = founded.holder()
+    (peer,) = founded.others(holder)
+    variables = f"CIB_file=/tmp/copy.xml HOLDER={holder.hostname} PEER={peer.hostname}"
+    script = f"cibadmin --query > /tmp/copy.xml; export {variables}; ({change}) >&2; cat $CIB_file"
+    cib = run(founded, peer, f"set -e; {script}")
+
+    def on_peer(words, stdin, **_):
+        done = founded.lab.run(peer.instance_id, *words, stdin=stdin.decode())
+        return Ran(done.returncode, done.stdout, done.stderr)
+
+    assert Takeover(on_peer).is_possible(cib.encode(), holder.hostname, down=(), up=()) is expected
 
 
 def test_running_node_that_learns_of_its_fence_rejoins_only_after_a_reboot(day):
@@ -100,5 +145,21 @@ def test_hung_holder_keeps_serving_until_its_peer_leaves_standby(day):
     record(
         "Pacemaker hangs on the holder, and its peer is in standby",
         f"an error and no interruption; recovered {took:.0f} s after the standby has ended",
+        "two nodes",
+    )
+
+
+def test_both_hang_and_the_one_without_the_service_goes_first(day):
+    holder, began = day.holder(), time.time()
+    (peer,) = day.others(holder)
+    for node in (holder, peer):
+        hang(day, node)
+    day.until(lambda: repairs(day, peer, began), "the peer is recovered", RECOVERED)
+    assert repairs(day, holder, began) == []
+    day.healthy(2 * RECOVERED)
+    assert holders(day) == [day.holder()]
+    record(
+        "Pacemaker hangs on both nodes, and SIGCONT does not help",
+        f"the spare node is restarted first; healthy after {time.time() - began:.0f} s",
         "two nodes",
     )
