@@ -22,7 +22,8 @@ FOLDERS = ("daemon", "client", "packaging", "tests", "tools")
 # not those in its own line; the modules of one package may import each other.
 LAYERS = {
     "muster_common": """
-        redaction shapes transition root_paths saved_text durations proxies quorumtool address_options health_checks
+        redaction shapes transition root_paths saved_text durations
+        proxies quorumtool address_options health_checks
         messages toml_text
         errors atomic_files corosync_timeouts interruption
         aws_errors fence_options
