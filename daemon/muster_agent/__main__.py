@@ -42,7 +42,7 @@ def _performed(action: str) -> int:
             case "stop":
                 actions.stop(address)
             case "validate-all":
-                readiness.check(address.ip)
+                readiness.check()
             case "monitor" if not actions.running(address):
                 return ocf.NOT_RUNNING
     except AgentError as failed:

@@ -12,7 +12,7 @@ from muster_common.messages.cluster.running import AGENT_METADATA_UNUSABLE
 _TIMEOUT = 6.0  # seconds
 
 
-def check(ip: str) -> None:
+def check() -> None:
     """Raise AgentError at that level unless EC2 responds, and accepts the instance's role.
 
     EC2 has no dry run for the assignment of an address, so this is the read that every policy has.
@@ -24,7 +24,7 @@ def check(ip: str) -> None:
         instance = metadata.need("instance-id")
     except OSError as failed:
         raise AgentError(
-            AGENT_METADATA_UNUSABLE(address=ip, resource=ocf.resource(), why=failed),
+            AGENT_METADATA_UNUSABLE(resource=ocf.resource(), why=failed),
             ocf.ERR_GENERIC,
         ) from None
     with Ec2(metadata, time.monotonic() + _TIMEOUT) as ec2:

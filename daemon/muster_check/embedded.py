@@ -79,10 +79,9 @@ def outcome(effects: Sequence[Effect]) -> Outcome:
     if not state.is_known:
         state.file = None
     elif file is not None and not _is_readable(file):
-        access = {"owner": f"{file.user}:{file.group}", "mode": f"{file.mode:04o}"}
-        state.findings.append(
-            Finding(messages.CHECK_SPEC_UNREADABLE(**access), line=file.mode_line)
-        )
+        owner, mode = f"{file.user}:{file.group}", f"{file.mode:04o}"
+        problem = messages.CHECK_SPEC_UNREADABLE(owner=owner, mode=mode)
+        state.findings.append(Finding(problem, line=file.mode_line))
     elif not is_awaited:
         state.findings += (
             Finding(messages.CHECK_SPEC_ELSEWHERE(path=each.arguments[0]), line=each.line)

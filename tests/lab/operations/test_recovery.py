@@ -51,7 +51,7 @@ BY_HAND = (
     "pcs constraint colocation add report with networking-group -100",
 )
 RESOURCES = {"vip-10-0-0-68", "web", "queue", "report"}
-BACKUP, TAKE, RESTORE = (commands(block) for block in blocks("recovery", "sh"))
+BACKUP, TAKE, RESTORE = (commands(block) for block in blocks("recovery", "sh")[-3:])
 ARCHIVE = "/root/web.tar.gz"
 PATIENCE = 600.0  # seconds: a lost node is fenced and removed before the new one joins
 NOTHING: Mapping[str, str] = {}

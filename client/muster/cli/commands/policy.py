@@ -12,8 +12,7 @@ from muster_api.constants import Exit
 
 EXAMPLE = """example; it calls no AWS API, and without FILE --cluster is the whole spec:
   muster policy muster.toml --region eu-west-1 --account 123456789012 > web.json
-  aws iam put-role-policy --role-name ROLE --policy-name muster \\
-      --policy-document file://web.json"""
+  aws iam create-policy --policy-name web --policy-document file://web.json"""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
@@ -45,7 +44,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
         action="append",
         default=[],
         metavar="ARN",
-        help="a customer managed KMS key of an alert's SNS topic; repeatable",
+        help="the KMS key of an alert's SNS topic; repeatable",
     )
     parser.add_argument(
         "--scaling-group", action="store_true", help="the nodes run in an Auto Scaling group"

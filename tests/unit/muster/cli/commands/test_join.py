@@ -70,7 +70,8 @@ def test_the_same_command_again_changes_nothing(accepting: Musterd, context: Con
     assert cli.main(ASKED, context) == 0
     before = Path(context.spec_file).stat()
     assert cli.main(ASKED, context) == 0
-    assert Path(context.spec_file).stat() == before
+    after = Path(context.spec_file).stat()
+    assert (after.st_ino, after.st_ctime_ns) == (before.st_ino, before.st_ctime_ns)
     assert printed(context.out).count("kept") == 1
     assert accepting.asked.count("POST /v1/join HTTP/1.1") == 2
 
