@@ -86,8 +86,9 @@ test("a complaint of the command line has its parts", () => {
 
 test("a resource shows its role, and who keeps it from Pacemaker", () => {
   const one = { id: "db", agent: "", group: "", state: "Started", node: "", role: "Promoted" };
-  const words = (managed: boolean, disabled: boolean) =>
-    statesOf({ ...one, managed, disabled }).map((state) => state.word);
+  const words = (managed: boolean, disabled: boolean, health = "") =>
+    statesOf({ ...one, managed, disabled, health }).map((state) => state.word);
+  assert.deepEqual(words(true, false, "http"), ["Promoted", "checked"]);
   assert.deepEqual(words(true, false), ["Promoted"]);
   assert.deepEqual(words(false, true), ["Promoted", "disabled", "unmanaged"]);
 });
