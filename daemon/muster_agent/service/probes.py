@@ -55,9 +55,9 @@ def _connect(target: Target, deadline: float) -> socket.socket:
     return within(left, lambda: socket.create_connection((host, target.port), left))
 
 
-def _check_tcp(connection: socket.socket, _target: Target, deadline: float) -> None:
+def _check_tcp(connection: socket.socket, target: Target, deadline: float) -> None:
     """Require a reaction of the process: the kernel accepts connections for a frozen one too."""
-    ports = connection.getpeername()[1], connection.getsockname()[1]
+    ports = target.port, connection.getsockname()[1]
     try:
         connection.shutdown(socket.SHUT_WR)
         connection.settimeout(_remaining(deadline))

@@ -21,6 +21,7 @@ from muster_common.spec.schema import (
 )
 from muster_common.tables.addresses import base
 from muster_common.tables.resource_ids import members_of
+from muster_common.tables.resources import services
 
 
 def all_constraints(spec: Spec) -> Iterator[tuple[str, Constraint]]:
@@ -95,7 +96,11 @@ def needs(spec: Spec) -> dict[str, frozenset[str]]:
         for _, each in all_constraints(spec)
         if isinstance(each, Colocation) and each.score == "INFINITY"
     ]
-    return _behind(spec, [*together, *_ordered(spec)])
+    found = _behind(spec, [*together, *_ordered(spec)])
+    for _, check in services.check_ids(spec):
+        checked = check.removesuffix(services.CHECK_SUFFIX)
+        found[check] = found.get(checked, frozenset()) | {checked}
+    return found
 
 
 def started_before(spec: Spec) -> dict[str, frozenset[str]]:

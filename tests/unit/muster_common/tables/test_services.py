@@ -7,6 +7,7 @@ from muster_check import risks
 from muster_common.health_checks import CHECK_AGENT, SERVICE_AGENT, Target
 from muster_common.messages import services as messages
 from muster_common.spec.loader import of_tables
+from muster_common.tables.constraints import relations
 from played_pcs import configure
 
 URL = "http://localhost/"
@@ -92,6 +93,11 @@ def test_check_of_another_agent_follows_it_in_its_group():
     web, check, last = created(spec_of(OTHER | {"health": URL}, LAST))
     assert (web[1], check[:2], last[0]) == (OTHER["agent"], ("web-health", CHECK_AGENT), "last")
     assert check[-3:] == ("container=web", "--group", "front")
+
+
+def test_check_needs_its_resource_and_what_that_needs():
+    """Otherwise status would report the check of a disabled resource as stopped."""
+    assert relations.needs(spec_of(LAST, OTHER | {"health": URL}))["web-health"] == {"last", "web"}
 
 
 def test_check_has_a_monitor_without_default_operations():
