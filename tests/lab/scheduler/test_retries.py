@@ -6,6 +6,7 @@ what was running.
 """
 
 import random
+import time
 
 import pytest
 
@@ -38,6 +39,8 @@ class Supervised(FileCluster):
         cleared = self.retrier.step(self.status())
         self.now += seconds
         cleared = cleared or self.retrier.step(self.status())
+        if cleared and self.faults:  # crm_simulate dates the next failure in real, whole seconds
+            time.sleep(1.02 - time.time() % 1)
         disturbing = [
             each
             for each in (self.settle() if cleared else ())
