@@ -1,7 +1,7 @@
 """Entry point of both agents: `service ACTION [--active]` and `health ACTION`.
 
-`--active` comes from the shell script that is installed as `service`, which has seen the unit
-active. A monitor whose check passes then loads nothing more: it runs every two seconds.
+`--active` comes from the shell script that is installed as `service`, which has seen that the unit
+is up. A monitor whose check passes then loads nothing more: it runs every two seconds.
 """
 
 import os

@@ -1,11 +1,17 @@
-"""Runs one health check. http.client is not used: its import costs more than a whole monitor."""
+"""Runs one health check.
 
-import socket
+Imports are most of its cost, every two seconds: http.client alone would double it, and `socket` or
+`signal` add a third. So it uses `_socket`, the type that `socket` extends.
+"""
+
+import _socket
+import os
 import time
 
 from muster_common.health_checks import COMMAND, TCP, Target
 
 _MOST_BYTES = 1 << 20  # of a response; the rest is not read
+_SIGKILL, _SIGPIPE = 9, 13
 _SHOWN = 200  # characters of a command's output
 
 
@@ -24,8 +30,13 @@ def run(target: Target, timeout: float) -> None:
         if target.kind == COMMAND:
             _run_command(target.text, timeout)
             return
-        with _connect(target, deadline) as connection:
+        connection = _connect(target, deadline)
+        try:
+            if target.kind == "https":
+                connection = _start_tls(connection, target, deadline)
             (_check_tcp if target.kind == TCP else _check_http)(connection, target, deadline)
+        finally:
+            connection.close()
     except TimeoutError:
         raise CheckError(f"no answer within {timeout:g} s", timed_out=True) from None
     except OSError as error:
@@ -39,27 +50,51 @@ def _remaining(deadline: float) -> float:
     return left
 
 
-def _connect(target: Target, deadline: float) -> socket.socket:
-    host = target.host
-    # As bytes, the name does not load the IDNA codec.
-    address = (host.encode(), target.port)
+def _connect(target: Target, deadline: float) -> _socket.socket:
+    """Connect to the first of the host's addresses that accepts."""
+    host, failure = target.host, OSError("it has no address")
+    query = (host.encode(), target.port, 0, _socket.SOCK_STREAM)  # bytes need no IDNA codec
     if host == "localhost" or ":" in host or host.replace(".", "").isdecimal():
-        return socket.create_connection(address, _remaining(deadline))  # type: ignore[arg-type]
-    from muster_agent.deadline import within
+        addresses = _socket.getaddrinfo(*query)
+    else:
+        from muster_agent.deadline import within
 
-    try:
-        within(_remaining(deadline) / 2, lambda: socket.getaddrinfo(*address))
-    except TimeoutError:  # the resolver hangs, not the service
-        raise CheckError(f"cannot resolve {host} in time") from None
-    left = _remaining(deadline)
-    return within(left, lambda: socket.create_connection((host, target.port), left))
+        try:
+            addresses = within(_remaining(deadline), lambda: _socket.getaddrinfo(*query))
+        except TimeoutError:  # the resolver hangs, not the service
+            raise CheckError(f"cannot resolve {host} in time") from None
+    for family, kind, protocol, _, address in addresses:
+        connection, left = None, _remaining(deadline)
+        try:
+            connection = _socket.socket(family, kind, protocol)
+            connection.settimeout(left)
+            connection.connect(address)
+        except OSError as error:
+            failure = error
+            if connection is not None:
+                connection.close()
+        else:
+            return connection
+    raise failure
 
 
-def _check_tcp(connection: socket.socket, target: Target, deadline: float) -> None:
+def _start_tls(connection: _socket.socket, target: Target, deadline: float) -> _socket.socket:
+    import socket
+    import ssl
+
+    # The check sends no secret, and a service's certificate seldom names localhost.
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    with socket.socket(fileno=connection.detach()) as plain:
+        plain.settimeout(_remaining(deadline))
+        return context.wrap_socket(plain, server_hostname=target.host)
+
+
+def _check_tcp(connection: _socket.socket, target: Target, deadline: float) -> None:
     """Require a reaction of the process: the kernel accepts connections for a frozen one too."""
     ports = target.port, connection.getsockname()[1]
     try:
-        connection.shutdown(socket.SHUT_WR)
+        connection.shutdown(_socket.SHUT_WR)
         connection.settimeout(_remaining(deadline))
         connection.recv(4096)  # a greeting, or the end of the stream
     except TimeoutError:
@@ -71,27 +106,18 @@ def _check_tcp(connection: socket.socket, target: Target, deadline: float) -> No
         return  # the service has reset the connection
 
 
-def _check_http(connection: socket.socket, target: Target, deadline: float) -> None:
-    if target.kind == "https":
-        import ssl
-
-        # The check sends no secret, and a service's certificate seldom names localhost.
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-        connection.settimeout(_remaining(deadline))
-        connection = context.wrap_socket(connection, server_hostname=target.host)
-    with connection:
-        connection.sendall(
-            f"GET {target.path} HTTP/1.1\r\nHost: {target.authority}\r\nAccept: */*\r\n"
-            "User-Agent: muster-health\r\nConnection: close\r\n\r\n".encode()
-        )
-        status = _read_status(connection, deadline)
-        _drain(connection, min(deadline, time.monotonic() + 0.2))
+def _check_http(connection: _socket.socket, target: Target, deadline: float) -> None:
+    connection.sendall(
+        f"GET {target.path} HTTP/1.1\r\nHost: {target.authority}\r\nAccept: */*\r\n"
+        "User-Agent: muster-health\r\nConnection: close\r\n\r\n".encode()
+    )
+    status = _read_status(connection, deadline)
+    _drain(connection, min(deadline, time.monotonic() + 0.2))
     if status >= 400:
         raise CheckError(f"HTTP status {status}")
 
 
-def _read_status(connection: socket.socket, deadline: float) -> int:
+def _read_status(connection: _socket.socket, deadline: float) -> int:
     """Return the status code of the final response."""
     received = b""
     while len(received) < _MOST_BYTES:
@@ -113,7 +139,7 @@ def _read_status(connection: socket.socket, deadline: float) -> int:
     raise CheckError("the response is not HTTP")
 
 
-def _drain(connection: socket.socket, deadline: float) -> None:
+def _drain(connection: _socket.socket, deadline: float) -> None:
     """Read the body, so that the server logs no reset connection."""
     try:
         for _ in range(_MOST_BYTES // 16384):
@@ -125,9 +151,6 @@ def _drain(connection: socket.socket, deadline: float) -> None:
 
 
 def _run_command(command: str, timeout: float) -> None:
-    import os
-    import signal
-
     # A file, because a pipe would stay open in a process that the command leaves behind.
     with open(os.memfd_create("health"), "rb") as output:
         files = [
@@ -135,25 +158,15 @@ def _run_command(command: str, timeout: float) -> None:
             (os.POSIX_SPAWN_DUP2, output.fileno(), 1),
             (os.POSIX_SPAWN_DUP2, output.fileno(), 2),
         ]
-        mask = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGCHLD})
-        try:
-            child = os.posix_spawn(
-                "/bin/sh",
-                ("sh", "-c", command),
-                os.environ,
-                file_actions=files,
-                setpgroup=0,
-                setsigmask=(),
-                setsigdef=(signal.SIGPIPE,),
-            )
-            deadline = time.monotonic() + timeout
-            while not (ended := os.waitpid(child, os.WNOHANG))[0]:
-                if (left := deadline - time.monotonic()) <= 0:
-                    os.killpg(child, signal.SIGKILL)  # not awaited: it may hang in the kernel
-                    raise TimeoutError
-                signal.sigtimedwait({signal.SIGCHLD}, left)
-        finally:
-            signal.pthread_sigmask(signal.SIG_SETMASK, mask)
+        words, began = ("sh", "-c", command), time.monotonic()
+        child = os.posix_spawn(
+            "/bin/sh", words, os.environ, file_actions=files, setpgroup=0, setsigdef=(_SIGPIPE,)
+        )
+        while not (ended := os.waitpid(child, os.WNOHANG))[0]:
+            if (elapsed := time.monotonic() - began) >= timeout:
+                os.killpg(child, _SIGKILL)  # not awaited: it may hang in the kernel
+                raise TimeoutError
+            time.sleep(min(0.005 + elapsed / 4, 0.05))
         if code := os.waitstatus_to_exitcode(ended[1]):
             output.seek(max(0, output.seek(0, os.SEEK_END) - 4096))
             lines = output.read(4096).decode(errors="replace").strip().splitlines()
