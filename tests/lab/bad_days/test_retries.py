@@ -19,7 +19,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
 AGENT = """#!/bin/sh
 own=/run/$OCF_RESOURCE_INSTANCE
 case $1 in
-meta-data) echo '<resource-agent name="faulty"><version>1.0</version><parameters/><actions/></resource-agent>' ;;
+meta-data) echo '<resource-agent name="faulty"><version>1.0</version><parameters/><actions><action name="start" timeout="20s"/><action name="stop" timeout="20s"/><action name="monitor" timeout="20s" interval="10s"/></actions></resource-agent>' ;;
 start) date +%s >>"$own.attempts"; test ! -e "$own.start" && { test -e "$own.exits" || touch "$own.runs"; } ;;
 stop) rm -f "$own.runs"; test ! -e "$own.stop" ;;
 monitor) test -e "$own.runs" || exit 7 ;;
