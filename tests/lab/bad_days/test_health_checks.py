@@ -136,7 +136,8 @@ def test_reexecution_and_reload_of_systemd_are_no_failure(day):
     time.sleep(5)  # two more monitors
     assert (failures(day), process(day, holder, 80)) == ("", before)
     assert day.interruptions(since) == []
-    record("`systemctl daemon-reexec` and `daemon-reload` on the holder, 20 times", "no effect")
+    fault = "`systemctl daemon-reexec` and `daemon-reload` on the holder, 20 times"
+    record(fault, "no effect", "health check")
 
 
 def test_package_upgrade_may_stop_the_service_and_start_it_slowly(day):
