@@ -117,7 +117,7 @@ LAYERS = {
     """,
     "muster": """
         errors
-        cluster
+        cluster aws
         client
         display
         spec
@@ -359,7 +359,7 @@ def arrows_of_client(root: Path) -> Iterator[str]:
             late_aws = top in {"boto3", "botocore"} and not entry.at_load
             late_cipher = top == "cryptography" and not entry.at_load
             layer = layer_of(module.name)[1]
-            if not ((late_aws and layer == "image") or (late_cipher and layer == "jobs")):
+            if not ((late_aws and layer == "aws") or (late_cipher and layer == "jobs")):
                 yield f"{module.name} imports {entry.name}"
 
 

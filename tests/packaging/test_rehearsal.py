@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 
 from aws.rehearsal import rehearse
+from muster.aws import RefusedByAwsError
 from muster.errors import ClientError
-from muster.image.aws import RefusedByAwsError
 
 NODE = Path(rehearse.__file__).with_name("node.sh")
 STEPS = ["healthy", "doctor", "fence-test", "replaced"]

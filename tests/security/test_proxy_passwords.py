@@ -4,8 +4,8 @@ import traceback
 
 import pytest
 
+from muster.aws import Aws
 from muster.errors import ClientError
-from muster.image.aws import Aws
 from muster_common.errors import HelperError
 from muster_helper.system import ec2_instance
 from muster_monitor.alerts import senders

@@ -11,9 +11,9 @@ from tests.unit.muster.conftest import Musterd, context_in, counted, printed
 
 from muster.cli import main as cli
 from muster.cli.commands import token as command
-from muster.client import spec_file
 from muster.rotation import nodes, steps, stores, tokens
 from muster.rotation.tokens import Tokens
+from muster.spec import spec_file
 from musterd.api.server import PeerListener
 from musterd.security import cluster_token, token_probe
 from played_pacemaker import helper, prints, program

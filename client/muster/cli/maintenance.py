@@ -5,8 +5,7 @@ import argparse
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
 from muster.cli.options import seconds
-from muster.client import cluster_change, last_copy
-from muster.cluster import names
+from muster.cluster import cluster_change, last_copy, names
 from muster.cluster.status import idle_members, query_status
 from muster.cluster.trusted import NOTHING, Trusted
 from muster.errors import ClientError

@@ -3,8 +3,7 @@
 from collections.abc import Collection
 
 from muster.cli.context import Context
-from muster.client import cluster_change
-from muster.cluster import root_helper
+from muster.cluster import cluster_change, root_helper
 from muster.cluster.trusted import Command
 from muster_api.constants import Exit
 

@@ -92,7 +92,7 @@ class Client:
 
     def join(self) -> Operation:
         """Make musterd reload the spec, then found or join the cluster. Root only."""
-        from muster.client import cluster_change  # lazy import: most scripts only read
+        from muster.cluster import cluster_change  # lazy import: most scripts only read
 
         cluster_change.allow_joining()
         return read(Operation, self._transport.join())
@@ -102,8 +102,7 @@ class Client:
 
         It is refused while the node's copy of replicated data is needed, unless `accept_data_loss`.
         """
-        from muster.client import cluster_change, last_copy  # lazy imports, as in `join`
-        from muster.cluster import names
+        from muster.cluster import cluster_change, last_copy, names  # lazy imports, as in `join`
         from muster.cluster.trusted import Trusted
 
         operation = read(Operation, self._transport.leave(node))

@@ -1,1 +1,1 @@
-"""Sources that root trusts: the running cluster, the spec on disk, the helper. Never musterd."""
+"""Sources that root trusts, and its changes to the running cluster. Nothing comes from musterd."""

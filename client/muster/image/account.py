@@ -3,9 +3,9 @@
 import argparse
 import json
 
+from muster.aws import Answer, Aws, RefusedByAwsError
 from muster.cli.context import Context
 from muster.errors import ClientError
-from muster.image.aws import Answer, Aws, RefusedByAwsError
 from muster.image.upload import PREFIX
 from muster_api.constants import Exit
 

@@ -2,10 +2,10 @@
 
 import argparse
 
+from muster.aws import Answer, Aws, RefusedByAwsError, tag
 from muster.cli.context import Context
 from muster.errors import ClientError
 from muster.image.account import KEY_POLICY, POLICY_NAME, check_bucket, default_bucket
-from muster.image.aws import Answer, Aws, RefusedByAwsError, tag
 from muster.image.import_snapshot import import_status, import_tasks
 from muster.image.upload import PREFIX, pending
 from muster_api.constants import Exit

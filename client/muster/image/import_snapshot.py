@@ -12,11 +12,11 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from muster.aws import Answer, Aws, RefusedByAwsError, tag, tags
 from muster.cli.context import Context
 from muster.errors import ClientError
 from muster.image import disk_formats, upload
 from muster.image.account import check_bucket, default_bucket
-from muster.image.aws import Answer, Aws, RefusedByAwsError, tag, tags
 from muster.image.progress_bar import Meter
 from muster.image.upload import PREFIX, Target
 from muster_api.constants import Exit

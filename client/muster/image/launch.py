@@ -6,10 +6,10 @@ import json
 import time
 from collections.abc import Callable
 
+from muster.aws import Answer, Aws, RefusedByAwsError, tag, tags
 from muster.cli import checking
 from muster.cli.context import Context
 from muster.errors import ClientError
-from muster.image.aws import Answer, Aws, RefusedByAwsError, tag, tags
 from muster_api.constants import Exit
 from muster_common import polling
 

@@ -9,8 +9,8 @@ import time
 import zlib
 from collections.abc import Callable, Sequence
 
+from muster.aws import Answer, Aws, RefusedByAwsError
 from muster.errors import ClientError
-from muster.image.aws import Answer, Aws, RefusedByAwsError
 from muster_api.json_fields import Document, decode
 
 POLL = 1.0  # seconds between polls for a command's completion

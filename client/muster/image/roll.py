@@ -13,12 +13,12 @@ import time
 from collections.abc import Callable
 from functools import partial
 
+from muster.aws import Answer, Aws, tag
 from muster.cli import checking
 from muster.cli.context import Context
-from muster.client import last_copy
+from muster.cluster import last_copy
 from muster.errors import ClientError
 from muster.image import launch, members
-from muster.image.aws import Answer, Aws, tag
 from muster.image.remote import Nodes
 from muster.image.successor import REPLACES, Successor
 from muster_api.constants import Exit

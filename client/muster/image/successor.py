@@ -9,10 +9,10 @@ import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
+from muster.aws import Answer, Aws, RefusedByAwsError, tag
 from muster.errors import ClientError
-from muster.image.aws import Answer, Aws, RefusedByAwsError, tag
 
-REPLACES = "replaces"  # the tag; muster.image.aws adds the prefix
+REPLACES = "replaces"  # the tag; muster.aws adds the prefix
 POLL = 2.0  # seconds
 VISIBLE = 60.0  # seconds for a new interface to propagate in EC2
 

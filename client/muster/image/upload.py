@@ -11,9 +11,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from threading import Lock
 
+from muster.aws import Answer, Aws, RefusedByAwsError
 from muster.cli.context import Context
 from muster.errors import ClientError
-from muster.image.aws import Answer, Aws, RefusedByAwsError
 from muster.image.progress_bar import Meter
 
 PREFIX = "muster-image/"

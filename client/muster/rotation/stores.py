@@ -6,11 +6,12 @@ from dataclasses import dataclass
 from pathlib import Path
 from secrets import token_bytes
 
-from muster.client import plain_files, spec_file
+from muster.client import plain_files
 from muster.cluster import names
 from muster.errors import ClientError
 from muster.rotation import tokens
 from muster.rotation.tokens import Tokens
+from muster.spec import spec_file
 from muster_api.json_fields import Document, text
 from muster_common import paths, process, proxies, root_paths, saved_text, toml_text
 from muster_common.corosync import corosync_conf

@@ -2,9 +2,9 @@
 
 from pathlib import Path
 
-from muster.client import spec_file
 from muster.cluster import root_helper
 from muster.cluster.trusted import Trusted
+from muster.spec import spec_file
 from muster_api.json_fields import Document, part, rows, text
 from muster_common import redaction, toml_writer
 

@@ -10,10 +10,10 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from muster.client import cluster_change, plain_files, spec_file
-from muster.cluster import root_helper
+from muster.client import plain_files
+from muster.cluster import cluster_change, root_helper
 from muster.errors import ClientError, TimedOutError
-from muster.spec import spread
+from muster.spec import spec_file, spread
 from muster_api.constants import SCHEMA
 from muster_api.json_fields import Document, flag, part, rows, text, texts
 from muster_common import paths, saved_text

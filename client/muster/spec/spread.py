@@ -6,7 +6,7 @@ format is defined in `muster_common.model.spec_offer`.
 
 import time
 
-from muster.client import cluster_change
+from muster.cluster import cluster_change
 from muster.cluster.programs import output
 from muster.cluster.status import query_status
 from muster.cluster.trusted import Command

@@ -5,9 +5,9 @@ import re
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 
+from muster.aws import Answer, Aws
 from muster.display.layout import BAD, FAINT, GOOD, Column, Screen, host
 from muster.errors import ClientError
-from muster.image.aws import Answer, Aws
 
 RUNNING = "running"
 Row = dict[str, str]

@@ -9,8 +9,8 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
+from muster.aws import Aws, RefusedByAwsError
 from muster.errors import ClientError, UnreachableError
-from muster.image.aws import Aws, RefusedByAwsError
 from muster.jobs import protocol
 from muster.jobs.protocol import Request
 from muster.workstation import ssm

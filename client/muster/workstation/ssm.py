@@ -12,9 +12,9 @@ import zlib
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from muster.aws import Aws, NoResponseError, RefusedByAwsError
 from muster.client.transport import ANSWER_LIMIT
 from muster.errors import ClientError, UnreachableError
-from muster.image.aws import Aws, NoResponseError, RefusedByAwsError
 from muster_api.json_fields import Document, decode, flag, part, rows, text
 
 POLICY = "inspect-policy.json"

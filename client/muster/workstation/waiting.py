@@ -6,11 +6,11 @@ import time
 from contextlib import suppress
 from math import inf
 
+from muster.aws import Aws
 from muster.cli.context import Context
 from muster.client import goals
 from muster.display.humanize import span
 from muster.errors import ClientError, FailedError, TimedOutError, UnreachableError
-from muster.image.aws import Aws
 from muster.jobs import protocol
 from muster.workstation import instances, ssm
 from muster.workstation.jobs import Job

@@ -16,8 +16,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, NoReturn
 
+from muster.aws import Aws, RefusedByAwsError
 from muster.errors import ClientError
-from muster.image.aws import Aws, RefusedByAwsError
 from muster.image.launch import members, request
 
 HERE = Path(__file__).resolve().parent

@@ -8,8 +8,7 @@ from tests.unit.muster.conftest import Musterd, counted, printed
 
 from muster.cli import main as cli
 from muster.cli.context import Context
-from muster.client import spec_file
-from muster.spec import spread
+from muster.spec import spec_file, spread
 from muster_common.model import spec_offer
 
 OLD, NEW = b'[cluster]\nname = "web"\n', b'[cluster]\nname = "web"\nsize = 5\n'

@@ -14,8 +14,8 @@ from fake_node import MEMBERS
 from formed import OTHER, comparison, form, host
 from muster.backup import merging
 from muster.cli import main as cli
-from muster.client import spec_file
 from muster.cluster import root_helper
+from muster.spec import spec_file
 from muster.spec.exported import Adoption
 from muster_common.errors import HelperError
 from muster_common.host.runner import RunResult

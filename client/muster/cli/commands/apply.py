@@ -10,7 +10,7 @@ from pathlib import Path
 from muster.cli import maintenance, proposing, prune, remote_options
 from muster.cli.commands import plan, wait
 from muster.cli.context import Context, require_root
-from muster.client import cluster_change
+from muster.cluster import cluster_change
 from muster.errors import ClientError, UsageError
 from muster.spec import proposal
 from muster_api.constants import Exit

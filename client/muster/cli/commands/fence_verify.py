@@ -6,8 +6,7 @@ from muster.cli import maintenance
 from muster.cli.commands import wait
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
-from muster.client import last_copy
-from muster.cluster import names, root_helper
+from muster.cluster import last_copy, names, root_helper
 from muster_api.constants import Exit
 
 TIMEOUT = 900.0  # seconds, the default of --timeout

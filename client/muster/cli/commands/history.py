@@ -5,8 +5,7 @@ import json
 
 from muster.cli import remote_options
 from muster.cli.context import Context, require_root
-from muster.client import cluster_change
-from muster.cluster import names
+from muster.cluster import cluster_change, names
 from muster.display.humanize import moment
 from muster.errors import ClientError
 from muster.history import sources, text

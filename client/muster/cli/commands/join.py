@@ -9,7 +9,8 @@ from muster.cli import checking
 from muster.cli.commands import wait
 from muster.cli.context import Context, require_root
 from muster.cli.progress import Progress
-from muster.client import cluster_change, spec_file
+from muster.cluster import cluster_change
+from muster.spec import spec_file
 from muster_api.constants import CLUSTER_NAME, Exit
 from muster_api.json_fields import text
 from muster_common import join_spec

@@ -5,8 +5,7 @@ import argparse
 from muster.cli import maintenance
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
-from muster.client import cluster_change, last_copy
-from muster.cluster import names
+from muster.cluster import cluster_change, last_copy, names
 from muster.cluster.trusted import Trusted
 from muster_api.constants import Exit
 

@@ -5,8 +5,7 @@ import argparse
 from muster.cli import maintenance, remote_options
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
-from muster.client import cluster_change, last_copy
-from muster.cluster import moves, names
+from muster.cluster import cluster_change, last_copy, moves, names
 from muster.cluster.trusted import NOTHING
 from muster_api.constants import Work
 from muster_api.json_fields import Document, rows, text

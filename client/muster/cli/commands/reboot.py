@@ -5,8 +5,7 @@ import re
 
 from muster.cli import maintenance, remote_options
 from muster.cli.context import Context, require_root
-from muster.client import cluster_change, last_copy
-from muster.cluster import names
+from muster.cluster import cluster_change, last_copy, names
 from muster.cluster.trusted import Trusted
 from muster_api.constants import Exit, Work
 

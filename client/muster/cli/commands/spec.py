@@ -5,9 +5,8 @@ from pathlib import Path
 
 from muster.cli import checking
 from muster.cli.context import Context, require_root
-from muster.client import spec_file
 from muster.errors import ClientError, TimedOutError
-from muster.spec import editor, spread
+from muster.spec import editor, spec_file, spread
 from muster_api.constants import Exit
 from muster_api.json_fields import rows
 from muster_common.model import spec_offer

@@ -10,7 +10,7 @@ from tests.unit.muster.conftest import Musterd, Output, counted, printed
 
 from muster.cli import main as cli
 from muster.cli.context import Context
-from muster.client import cluster_change
+from muster.cluster import cluster_change
 from played_pacemaker import helper
 
 LEFT = [

@@ -10,8 +10,8 @@ from tests.unit.muster.image.conftest import ACCOUNT, BUCKET
 
 from fake_ec2 import Region
 from fake_ec2.testing import Aws
-from muster.image.aws import Aws as Caller
-from muster.image.aws import refusal
+from muster.aws import Aws as Caller
+from muster.aws import refusal
 
 POLICY = {"RoleName": "vmimport", "PolicyName": f"muster-image-{BUCKET}"}
 

@@ -10,7 +10,7 @@ from tests.unit.muster.image.conftest import BUCKET, PART, raw_disk
 
 from fake_ec2 import Fault, Region
 from fake_ec2.testing import Aws
-from muster.image.aws import Aws as Caller
+from muster.aws import Aws as Caller
 
 CHANGES = ("create_", "put_", "upload_", "complete_", "import_", "register_", "delete_")
 

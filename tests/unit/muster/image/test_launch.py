@@ -8,7 +8,7 @@ import pytest
 
 from fake_ec2 import Fault, Region, State
 from fake_ec2.testing import Aws
-from muster.image.aws import Aws as Caller
+from muster.aws import Aws as Caller
 
 IMAGE = "ami-00000000000000001"
 WEB = ["launch", "--image", IMAGE, "--cluster", "web", "--profile", "muster-node"]

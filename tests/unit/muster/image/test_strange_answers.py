@@ -10,9 +10,9 @@ from botocore.parsers import ResponseParserError
 from aws_contract import Call, heard
 from fake_ec2 import Fault, Region
 from fake_ec2.testing import Aws
+from muster.aws import Aws as Caller
 from muster.image import launch
 from muster.image.account import KEY_POLICY, _trusts
-from muster.image.aws import Aws as Caller
 
 KEY = "arn:aws:kms:eu-west-1:123456789012:key/1234abcd-12ab-34cd-56ef-1234567890ab"
 

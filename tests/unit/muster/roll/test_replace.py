@@ -8,9 +8,9 @@ from tests.unit.muster.roll.played_cluster import Cluster
 
 from fake_ec2 import Fault, Region, State
 from fake_ec2.testing import RecordingMachines
+from muster.aws import Aws as Caller
 from muster.image import remote
 from muster.image import roll as replace
-from muster.image.aws import Aws as Caller
 
 OLD, NEW = "ami-00000000000000001", "ami-00000000000000003"
 ROLL = ("roll", "--cluster", "web", "--image", NEW)

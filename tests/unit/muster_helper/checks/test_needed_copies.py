@@ -7,7 +7,7 @@ import pytest
 
 from fake_node import IDENTITY, MEMBERS
 from formed import OTHER, departure, form
-from muster.client import last_copy as client
+from muster.cluster import last_copy as client
 from muster_common.host.runner import RunResult
 from muster_common.last_copy import Request
 from muster_common.messages.cluster import last_copy as messages

@@ -7,7 +7,7 @@ import pytest
 
 from fake_member import FakeMember
 from fake_node import EMPTY_CIB, IDENTITY, LAY, MEMBERS
-from muster.client.cluster_change import ask_reboot
+from muster.cluster.cluster_change import ask_reboot
 from muster_common.host.runner import RunResult
 from muster_common.model.reboot_mark import RebootMark, Stage
 from muster_helper.bootstrap.start_cluster import start

@@ -8,7 +8,7 @@ import pytest
 
 from fake_member import CALLED_FOR, DEVICE, LIVE, MAP, THIRD, FakeMember
 from fake_node import IDENTITY, LAY, MEMBERS, SPEC
-from muster.client import cluster_change
+from muster.cluster import cluster_change
 from muster_common.host.runner import RunResult
 from muster_common.messages.cluster import membership
 from muster_common.messages.cluster import remote_nodes as messages

@@ -10,10 +10,9 @@ from tests.unit.muster.conftest import context_in, counted, printed
 from formed import TAGS, comparison, form, host
 from muster.cli import checking
 from muster.cli import main as cli
-from muster.client import spec_file
 from muster.cluster import root_helper
 from muster.errors import SpecConflictError
-from muster.spec import proposal, spread
+from muster.spec import proposal, spec_file, spread
 from muster_helper import for_root
 from muster_helper.maintenance import preview
 from muster_helper.maintenance.diff_config import compare

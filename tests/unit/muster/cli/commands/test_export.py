@@ -9,8 +9,7 @@ from tests.unit.muster.conftest import Musterd, counted, printed
 
 from muster.cli import main as cli
 from muster.cli.context import Context
-from muster.client import spec_file
-from muster.spec import exported
+from muster.spec import exported, spec_file
 from played_pacemaker import helper
 
 SPEC = {

@@ -14,7 +14,7 @@ from tests.unit.muster.conftest import Musterd, counted, formed, founding, print
 from muster.cli import main as cli
 from muster.cli.commands import join
 from muster.cli.context import Context
-from muster.client import spec_file
+from muster.spec import spec_file
 
 ASKED = ["join", "--cluster", "web", "--size", "3"]
 ACCEPTED = {

@@ -5,8 +5,8 @@ import sys
 import pytest
 from botocore.config import Config
 
+from muster.aws import Aws
 from muster.errors import ClientError
-from muster.image.aws import Aws
 
 
 def test_missing_boto3_suggests_installing_muster(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -6,8 +6,7 @@ before each later step, so an administrator's override is recorded on the node.
 
 from collections.abc import Callable, Sequence
 
-from muster.client import cluster_change
-from muster.cluster import names, root_helper
+from muster.cluster import cluster_change, names, root_helper
 from muster.cluster.trusted import Trusted
 from muster.errors import ClientError
 from muster_common.pacemaker import attributes
