@@ -14,7 +14,9 @@ CIB = """<cib><configuration>
       <nvpair name="pcmk_host_map" value="db1:i-01;db2:i-02;db3:i-03;db9:i-09"/>
     </instance_attributes></primitive>
     <primitive id="db9" class="ocf" provider="pacemaker" type="remote"/>
-    <group id="web"><primitive id="vip"/></group>
+    <group id="web"><primitive id="vip"><instance_attributes>
+      <nvpair name="ip" value="10.0.0.100"/><nvpair name="elastic_ip" value="192.0.2.7"/>
+    </instance_attributes></primitive></group>
     <clone id="pg-clone"><primitive id="pg"/></clone>
   </resources>
 </configuration></cib>"""

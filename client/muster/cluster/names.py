@@ -19,6 +19,8 @@ _REMOTES = "resources//primitive[@class='ocf'][@provider='pacemaker'][@type='rem
 _MAPS = "resources//primitive[@class='stonith']/instance_attributes/nvpair[@name='pcmk_host_map']"
 RESOURCES = frozenset({"primitive", "group", "clone", "master", "bundle"})
 _INSTANCE_ID = re.compile(r"i-[0-9a-f]+")
+_IPV4 = re.compile(r"[0-9.]+")
+_ADDRESS_OPTIONS = frozenset({"ip", "elastic_ip", "secondary_private_ip"})
 
 
 def node(typed: Trusted) -> Trusted:
@@ -67,6 +69,22 @@ def resource(typed: Trusted) -> Trusted:
     return typed
 
 
+def group_of_address(typed: Trusted) -> Trusted:
+    """Return the group of a floating IP address, and any other text as it is."""
+    if not _IPV4.fullmatch(typed):
+        return typed
+    found = [
+        top.get("id", "")
+        for top in _configuration().iterfind("resources/*")
+        if top.tag in {"group", "primitive"} and top.get("class") != "stonith"
+        if any(
+            pair.get("name") in _ADDRESS_OPTIONS and pair.get("value") == typed
+            for pair in top.iterfind(".//instance_attributes/nvpair")
+        )
+    ]
+    return Trusted(found[0]) if len(found) == 1 else typed
+
+
 def cluster() -> Trusted:
     """Return the cluster's name. Raises ClientError."""
     pair = _configuration().find("crm_config//nvpair[@name='cluster-name']")
@@ -98,7 +116,7 @@ def is_dc(name: Trusted) -> bool:
 def _aliased(configuration: Element, typed: str, known: set[str]) -> set[str]:
     """Return the nodes with this address, or this name in another case, with or without domain."""
     typed = typed.lower().removesuffix(".")
-    if not re.fullmatch(r"[0-9.]+", typed):
+    if not _IPV4.fullmatch(typed):
         short = typed.partition(".")[0]
         return {
             name

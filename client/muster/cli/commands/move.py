@@ -25,7 +25,7 @@ replica that is not current."""
 def configure(parser: argparse.ArgumentParser) -> None:
     """Declare the options."""
     parser.epilog = EXAMPLE
-    parser.add_argument("resource", metavar="RESOURCE", help="a resource or a group")
+    parser.add_argument("resource", metavar="RESOURCE", help="a resource, group or IP address")
     parser.add_argument("node", nargs="?", default="", metavar="NODE", help="where to")
     maintenance.add_override(parser)
     maintenance.add_timeout(parser)
@@ -40,8 +40,9 @@ def run(options: argparse.Namespace, context: Context) -> int:
         words = operations.command_line("move", options, FLAGS, options.resource, options.node)
         return operations.Cluster("move", options, context).forward(words)
     require_root("change the cluster")
-    operation = context.client.maintain(Work.MOVE, options.resource, options.node)
-    resource, status = names.resource(options.resource), context.client.status()
+    named = names.group_of_address(options.resource)
+    operation = context.client.maintain(Work.MOVE, named, options.node)
+    resource, status = names.resource(named), context.client.status()
     to = names.node(options.node) if options.node else NOTHING
     move = moves.prepare(resource, to, context.wall(), context.complain)
     for promotion in move.promotions:

@@ -178,6 +178,16 @@ def test_without_a_node_pacemaker_chooses_where_to_move(
     assert "--node" not in ran.read_text()
 
 
+@pytest.mark.parametrize("address", ["10.0.0.100", "192.0.2.7"])
+def test_an_address_stands_for_its_group(
+    musterd: Musterd, context: Context, ran: Path, address: str
+) -> None:
+    accept(musterd, state="done", member="web")
+    assert cli.main(["move", address, "db3"], context) == 0
+    assert "POST /v1/maintenance?work=move&target=web&to=db3 HTTP/1.1" in musterd.asked
+    assert "--resource web --node db3" in ran.read_text()
+
+
 def test_the_constraint_of_a_move_is_removed_even_if_it_fails(
     musterd: Musterd, context: Context, ran: Path
 ) -> None:
