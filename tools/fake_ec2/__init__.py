@@ -8,6 +8,7 @@ from .model import DEFAULT_TYPE, IMAGES, Instance, Layout, MetadataOptions, Stat
 from .policy import Policy, PolicyError
 from .region import Region
 from .tls import ensure_ca
+from .zones import Outage
 
 __all__ = [
     "ADMIN_KEY",
@@ -20,6 +21,7 @@ __all__ = [
     "Launch",
     "Layout",
     "MetadataOptions",
+    "Outage",
     "Policy",
     "PolicyError",
     "Region",

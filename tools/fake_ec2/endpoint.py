@@ -29,6 +29,7 @@ from .estate import Estate
 from .faults import Effect, Faults
 from .query import render_error
 from .services import Services
+from .zones import Zones
 
 # Statuses of EC2's common client and server errors that are not 400 (API reference, error codes).
 _STATUS = {
@@ -89,6 +90,7 @@ class Endpoint:
         services: the services other than EC2.
         faults: rules that may match a request.
         calls: the call log.
+        zones: the lost zones.
     """
 
     def __init__(
@@ -99,12 +101,15 @@ class Endpoint:
         services: Services,
         faults: Faults,
         calls: CallLog,
+        *,
+        zones: Zones,
     ) -> None:
         self._estate = estate
         self._ec2 = ec2
         self._credentials = credentials
         self._faults = faults
         self._calls = calls
+        self._zones = zones
         self._services = services
         # TLS connections close only on the peer's reply, which a vanished client never sends.
         self.transports: WeakSet[asyncio.Transport] = WeakSet()
@@ -117,6 +122,8 @@ class Endpoint:
         incoming = await self._read(request)
         name = incoming.caller.name if incoming.caller else "unknown"
         effect = self._faults.draw(incoming.service, incoming.action, name)
+        if incoming.service == "ec2":
+            effect = self._zones.disturb(incoming.action, incoming.form, effect)
         if not self._estate.internet.reaches(name, incoming.service):
             effect = Effect(hang=True)
         try:

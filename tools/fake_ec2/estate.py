@@ -121,6 +121,7 @@ class Estate:
         self.instances: dict[str, Instance] = {}
         self.unattached: dict[str, Interface] = {}
         self.exhausted_zones: set[str] = set()  # no instance can be launched or started there
+        self.lost_zones: dict[str, datetime] = {}  # and since when; `zones` has the rest
         self.elastic: dict[str, ElasticAddress] = {}
         self.internet = Internet()
         self.volumes: dict[str, Volume] = {}
@@ -385,7 +386,7 @@ class Estate:
 
     def check_capacity(self, zone: str) -> None:
         """Reject a launch or start in a zone without capacity. Raises AwsError."""
-        if zone in self.exhausted_zones:
+        if zone in self.exhausted_zones or zone in self.lost_zones:
             raise AwsError(
                 "InsufficientInstanceCapacity", f"There is no sufficient capacity in {zone}.", 500
             )

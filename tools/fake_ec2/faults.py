@@ -126,6 +126,10 @@ class Faults:
             self._rules.clear()
         else:
             del self._rules[number]
+        self.release()
+
+    def release(self) -> None:
+        """End the requests that hang now."""
         self._released.set()
         self._released = asyncio.Event()
 

@@ -117,6 +117,7 @@ class Lifecycle:
         # The state is read under the lock, so that the later of two changes wins.
         self._ports = asyncio.Lock()
         self._tasks: dict[str, asyncio.Task[None]] = {}
+        self._held: set[str] = set()  # their stops and terminations wait for `land_stops`
         self.listeners: list[Callable[[Instance], None]] = []
         machines.on_exit(self.guest_ended)
 
@@ -133,7 +134,8 @@ class Lifecycle:
         now, delay = self._estate.clock(), timedelta(seconds=self._timing.status_check)
         if now < instance.launch_time + delay:
             return "initializing", None
-        silent = self._machines.silent_since(instance.instance_id)
+        lost = self._estate.lost_zones.get(instance.zone)
+        silent = lost.timestamp() if lost else self._machines.silent_since(instance.instance_id)
         if silent is None:
             return "ok", None
         failed = max(datetime.fromtimestamp(silent, UTC), instance.launch_time) + delay
@@ -169,6 +171,10 @@ class Lifecycle:
             AwsError: IncorrectInstanceState for an instance that is starting or gone.
         """
         check(instance, "stopped")
+        if instance.instance_id in self._held:
+            if instance.state is State.RUNNING:
+                self._turn(instance, State.STOPPING, self._user_initiated(), _USER_STOP)
+            return
         hung = self._machines.frozen(instance.instance_id)
         if force and not hung and instance.instance_id in self._tasks:
             self._kill(instance)
@@ -195,8 +201,33 @@ class Lifecycle:
         if not instance.alive:
             return
         self._turn(instance, State.SHUTTING_DOWN, self._user_initiated(), _USER_STOP)
-        self._kill(instance)
-        self._follow(instance, partial(self._end, instance))
+        if instance.instance_id not in self._held:
+            self._kill(instance)
+            self._follow(instance, partial(self._end, instance))
+
+    def hold_stops(self, instance: Instance) -> None:
+        """Accept stops and terminations of the instance from now on, but leave its guest alone."""
+        self._held.add(instance.instance_id)
+
+    def land_stops(self, instance: Instance) -> None:
+        """Carry out the stop or termination that is held, if any, and hold no more."""
+        if instance.instance_id not in self._held:
+            return
+        self._held.remove(instance.instance_id)
+        if instance.state is State.STOPPING:
+            self._follow(instance, partial(self._power_off, instance, force=True))
+        elif instance.state is State.SHUTTING_DOWN:
+            self._follow(instance, partial(self._end, instance))
+
+    def restore_power(self, instance: Instance) -> None:
+        """Boot a crashed guest again, unless EC2 has powered the instance off."""
+        if self._is_powered(instance):
+            self._follow(instance, partial(self._boot_machine, instance))
+
+    def _is_powered(self, instance: Instance) -> bool:
+        if instance.state in (State.STOPPING, State.SHUTTING_DOWN):
+            return instance.instance_id in self._held
+        return instance.state in (State.RUNNING, State.PENDING)
 
     def guest_ended(self, instance_id: str, kind: ExitKind) -> None:
         """Handle the hypervisor's report that a guest exited by itself.
@@ -204,11 +235,11 @@ class Lifecycle:
         EC2 still reports a crashed guest as `running`, as it does for a hung kernel.
         """
         instance = self._estate.instances.get(instance_id)
-        if instance is None or instance.state not in (State.RUNNING, State.PENDING):
+        if instance is None or not self._is_powered(instance):
             return
         if kind is ExitKind.REBOOT:
             self._follow(instance, partial(self._boot_machine, instance))
-        elif kind is ExitKind.POWERED_OFF:
+        elif kind is ExitKind.POWERED_OFF and instance.state in (State.RUNNING, State.PENDING):
             if instance.shutdown_terminates:
                 self._turn(instance, State.SHUTTING_DOWN, _GUEST_STOP[1], _GUEST_STOP)
                 self._follow(instance, partial(self._end, instance))
@@ -307,7 +338,7 @@ class Lifecycle:
     async def _boot_machine(self, instance: Instance) -> bool:
         """Boot; a refusal by the hypervisor is logged and answered with False."""
         interface = instance.interface
-        if interface is None or not instance.alive:
+        if interface is None or not (instance.alive or self._is_powered(instance)):
             return False
         subnet = self._estate.subnets[instance.subnet_id]
         machine = Machine(

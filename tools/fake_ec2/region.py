@@ -31,6 +31,7 @@ from .scaling import Scaling
 from .services import Services
 from .systems_manager import SystemsManager
 from .tls import ensure_ca, server_context
+from .zones import Zones
 
 if TYPE_CHECKING:
     from .ports import Machines
@@ -63,6 +64,7 @@ class Region:
         faults: the fault injection rules.
         calls: the call log.
         lifecycle: changes instance states.
+        zones: loses and restores zones.
         credentials: the issued keys.
         permissions: policies of roles.
         auto_scaling: groups, and the instances in them.
@@ -94,6 +96,7 @@ class Region:
         self.calls = CallLog()
         self.estate = Estate(region, self.layout, clock, timing.imports, timing.volumes)
         self.lifecycle = Lifecycle(self.estate, machines, timing)
+        self.zones = Zones(self.estate, self.lifecycle, machines, self.faults)
         self.credentials = Credentials(clock, timing.credentials)
         self.permissions = Permissions(self.estate)
         systems_manager = SystemsManager(self.estate, machines)
@@ -113,6 +116,7 @@ class Region:
             services,
             self.faults,
             self.calls,
+            zones=self.zones,
         )
         self.metadata = MetadataService(self.estate, self.credentials, self.faults, self.calls)
         self.resolver = Resolver(self.estate, services.resolve)

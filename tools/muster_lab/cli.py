@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import TypeAlias
 
 from fake_ec2.ports import MachineError
+from fake_ec2.zones import CALLS, NODES
 from muster_lab import verbs
 from muster_lab.client import Lab
 from muster_lab.firewall import Cut, Direction
@@ -44,6 +45,7 @@ def parser() -> argparse.ArgumentParser:
     _add_node_verbs(add)
     _add_commands(add)
     _add_trouble(add)
+    _add_zones(add)
     return top
 
 
@@ -109,6 +111,8 @@ def _add_node_verbs(add: _Verbs) -> None:
         ("start", "StartInstances"),
         ("reboot", "RebootInstances"),
         ("terminate", "TerminateInstances"),
+        ("hold-stops", "EC2 accepts a stop or termination, and it never ends"),
+        ("land-stops", "carry out what hold-stops has held"),
     ):
         one = add.add_parser(verb, help=text)
         one.set_defaults(do=verbs.act, force=False)
@@ -175,6 +179,19 @@ def _add_trouble(add: _Verbs) -> None:
     calls.add_argument("--service")
     calls.add_argument("--caller", metavar="NODE")
     calls.add_argument("--json", action="store_true")
+
+
+def _add_zones(add: _Verbs) -> None:
+    lose = add.add_parser("lose-zone", help="its stops never end, and its Elastic IPs stay")
+    lose.set_defaults(do=verbs.lose_zone)
+    lose.add_argument("zone", metavar="ZONE", help="such as eu-west-1a")
+    lose.add_argument("--nodes", choices=NODES, default="dead", help="its nodes (default dead)")
+    lose.add_argument("--calls", choices=CALLS, default="accept", help="calls that name them")
+    lose.add_argument("--listings", action="store_true", help="listings fail or hang too")
+    restore = add.add_parser("restore-zone", help="end a zone's outage")
+    restore.set_defaults(do=verbs.restore_zone)
+    restore.add_argument("zone", metavar="ZONE")
+    restore.add_argument("--hold-stops", action="store_true", help="until land-stops")
 
 
 def main(arguments: Sequence[str] | None = None) -> int:

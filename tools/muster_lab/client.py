@@ -375,8 +375,27 @@ class Lab:
         self._ask("POST", "/v1/partitions", body)
 
     def heal(self) -> None:
-        """Remove all partitions."""
+        """Remove all partitions but those of lost zones."""
         self._ask("DELETE", "/v1/partitions")
+
+    def lose_zone(
+        self, zone: str, *, nodes: str = "dead", calls: str = "accept", listings: bool = False
+    ) -> None:
+        """Begin the outage of a zone; the options are the fields of `fake_ec2.Outage`."""
+        outage = {"nodes": nodes, "calls": calls, "listings": listings}
+        self._ask("PUT", f"/v1/lost-zones/{zone}", outage)
+
+    def restore_zone(self, zone: str, *, land: bool = True) -> None:
+        """End the outage of a zone. Without `land`, its stops stay held until `land_stops`."""
+        self._ask("DELETE", f"/v1/lost-zones/{zone}", {"land": land})
+
+    def hold_stops(self, node: str) -> Node:
+        """Let EC2 accept a stop or termination of the node, and not carry it out."""
+        return Node.from_json(self._ask("PUT", f"/v1/held-stops/{node}"))
+
+    def land_stops(self, node: str) -> Node:
+        """Carry out the node's held stop or termination, if any, and hold no more."""
+        return Node.from_json(self._ask("DELETE", f"/v1/held-stops/{node}"))
 
     def fault(self, action: str, **options: object) -> int:
         """Inject a fault; options are the fields of `fake_ec2.Fault`."""

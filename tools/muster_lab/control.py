@@ -15,6 +15,7 @@ from fake_ec2 import (
     Fault,
     Instance,
     MetadataOptions,
+    Outage,
     Policy,
     Region,
     State,
@@ -55,6 +56,7 @@ class Control:
         self._network = network
         self._forwarder = forwarder
         self._stop = stop
+        self._zone_cuts: dict[str, Partition] = {}
 
     def application(self) -> web.Application:
         """Return the application with its routes."""
@@ -65,6 +67,8 @@ class Control:
                 web.get("/v1/nodes", self.nodes),
                 web.post("/v1/nodes", self.launch),
                 web.post("/v1/nodes/{node}/forward", self.forward),
+                web.put("/v1/held-stops/{node}", self.hold_stops),
+                web.delete("/v1/held-stops/{node}", self.land_stops),
                 web.post("/v1/nodes/{node}/{action}", self.act),
                 web.post("/v1/partitions", self.partition),
                 web.delete("/v1/partitions", self.heal),
@@ -74,6 +78,8 @@ class Control:
                 web.get("/v1/calls", self.calls),
                 web.put("/v1/policy", self.set_policy),
                 web.put("/v1/exhausted-zones", self.exhaust),
+                web.put("/v1/lost-zones/{zone}", self.lose_zone),
+                web.delete("/v1/lost-zones/{zone}", self.restore_zone),
                 web.post("/v1/images", self.add_image),
                 web.post("/v1/shutdown", self.shut_down),
             ]
@@ -173,9 +179,45 @@ class Control:
         return web.json_response({})
 
     async def heal(self, _request: web.Request) -> web.Response:
-        """Remove all partitions."""
-        await self._network.set_partitions(())
+        """Remove all partitions but those of lost zones."""
+        await self._network.set_partitions(tuple(self._zone_cuts.values()))
         return web.json_response({})
+
+    async def hold_stops(self, request: web.Request) -> web.Response:
+        """Let the node's stops never end."""
+        instance = self._find(request.match_info["node"])
+        self._region.lifecycle.hold_stops(instance)
+        return web.json_response(self._node(instance))
+
+    async def land_stops(self, request: web.Request) -> web.Response:
+        """Carry out the node's held stop; responds once it is complete."""
+        instance = self._find(request.match_info["node"])
+        self._region.lifecycle.land_stops(instance)
+        return web.json_response(self._node(await self._region.settled(instance.instance_id)))
+
+    async def lose_zone(self, request: web.Request) -> web.Response:
+        """Begin the outage of a zone."""
+        zone, outage = request.match_info["zone"], Outage(**await request.json())
+        instances = self._region.zones.instances(zone)
+        ports = frozenset(self._hypervisor.port(each.instance_id) for each in instances)
+        await self._region.zones.lose(zone, outage)
+        await self._cut_zone(zone, Partition(ports, Cut.ZONE))
+        return web.json_response({})
+
+    async def restore_zone(self, request: web.Request) -> web.Response:
+        """End the outage of a zone; responds once its guests run or are stopped."""
+        zone = request.match_info["zone"]
+        await self._cut_zone(zone, None)
+        await self._region.zones.restore(zone, land=(await request.json())["land"])
+        return web.json_response({})
+
+    async def _cut_zone(self, zone: str, cut: Partition | None) -> None:
+        old = self._zone_cuts.pop(zone, None)
+        partitions = [each for each in self._network.partitions if each is not old]
+        if cut is not None:
+            self._zone_cuts[zone] = cut
+            partitions.append(cut)
+        await self._network.set_partitions(tuple(partitions))
 
     async def faults(self, _request: web.Request) -> web.Response:
         """Return the active faults."""

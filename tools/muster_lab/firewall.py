@@ -22,6 +22,7 @@ class Cut(StrEnum):
     API = "api"
     IMDS = "imds"
     ALL = "all"
+    ZONE = "zone"  # all but each other and IMDS, which the instance's own host serves
 
 
 class Direction(StrEnum):
@@ -110,6 +111,8 @@ def _out_rules(cut: Cut, ports: Iterable[str], others: Iterable[str]) -> Iterabl
             yield f"{source} ip daddr {API_ADDRESS} tcp dport 443 drop"
         case Cut.IMDS:
             yield f"{source} ip daddr {IMDS_ADDRESS} drop"
+        case Cut.ZONE:
+            yield f"{source} oifname != {_names(ports)} ip daddr != {IMDS_ADDRESS} drop"
 
 
 def _in_rules(cut: Cut, ports: Iterable[str], others: Iterable[str]) -> Iterable[str]:
@@ -123,6 +126,8 @@ def _in_rules(cut: Cut, ports: Iterable[str], others: Iterable[str]) -> Iterable
             yield f"{target} ip saddr {API_ADDRESS} tcp sport 443 drop"
         case Cut.IMDS:
             yield f"{target} ip saddr {IMDS_ADDRESS} drop"
+        case Cut.ZONE:
+            yield f"iifname != {_names(ports)} {target} ip saddr != {IMDS_ADDRESS} drop"
 
 
 def _names(ports: Iterable[str]) -> str:

@@ -111,6 +111,10 @@ def act(lab: Lab, options: argparse.Namespace) -> int:
                 lab.reboot(each)
             case "terminate":
                 lab.terminate(each)
+            case "hold-stops":
+                lab.hold_stops(each)
+            case "land-stops":
+                lab.land_stops(each)
     return 0
 
 
@@ -159,6 +163,18 @@ def partition(lab: Lab, options: argparse.Namespace) -> int:
 def heal(lab: Lab, _options: argparse.Namespace) -> int:
     """Remove all partitions."""
     lab.heal()
+    return 0
+
+
+def lose_zone(lab: Lab, options: argparse.Namespace) -> int:
+    """Begin the outage of a zone."""
+    lab.lose_zone(options.zone, nodes=options.nodes, calls=options.calls, listings=options.listings)
+    return 0
+
+
+def restore_zone(lab: Lab, options: argparse.Namespace) -> int:
+    """End the outage of a zone."""
+    lab.restore_zone(options.zone, land=not options.hold_stops)
     return 0
 
 

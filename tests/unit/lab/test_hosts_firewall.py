@@ -56,6 +56,13 @@ def test_a_cut_of_the_api_is_about_its_port_alone() -> None:
     ]
 
 
+def test_cut_zone_reaches_only_itself_and_imds() -> None:
+    assert _dropped(Partition(frozenset({ONE}), Cut.ZONE)) == [
+        'iifname { "i-1" } oifname != { "i-1" } ip daddr != 169.254.169.254 drop',
+        'iifname != { "i-1" } oifname { "i-1" } ip saddr != 169.254.169.254 drop',
+    ]
+
+
 def test_cutting_all_nodes_from_their_peers_cuts_nothing() -> None:
     assert _dropped(Partition(frozenset({ONE, TWO}), Cut.PEERS)) == []
 
