@@ -15,7 +15,7 @@ from urllib.parse import urlencode
 
 from fake_ec2 import ADMIN_KEY, ADMIN_SECRET, ensure_ca
 from fake_ec2.ports import MachineError
-from muster_lab import cleanup, enter, image, recipe, requirements
+from muster_lab import cleanup, enter, image, recipe, requirements, watchdog
 from muster_lab.layout import CA_CERTIFICATE, DEFAULT_NAME, RUN, Layout
 from muster_lab.socket_http import request
 from muster_lab.views import Call, Node
@@ -312,6 +312,15 @@ class Lab:
         if not folder.exists():
             raise MachineError(f"cannot find the journal of {node}: its disk is gone")
         return folder
+
+    def watchdog_events(self, node: str) -> list[watchdog.Event]:
+        """Return what the node's watchdog did in all its boots, whether or not it is running."""
+        disk = self.layout.disks / self.node(node).instance_id / "upper"
+        return watchdog.events(disk / watchdog.LOG.relative_to("/"))
+
+    def resets(self, node: str) -> list[float]:
+        """Return the times (`time.time()`) at which the node's watchdog has reset it."""
+        return [each.at for each in self.watchdog_events(node) if each.kind == "reset"]
 
     def place_command(
         self, place: str, command: Sequence[str], built: image.Image | None = None

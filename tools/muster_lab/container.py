@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from fake_ec2.ports import ExitKind, Machine, MachineError
-from muster_lab import cgroups
+from muster_lab import cgroups, watchdog
 from muster_lab.commands import UMASK
 from muster_lab.image import Image
 
@@ -35,6 +35,28 @@ shift 2
 unset ENTRIES
 exec "$@"
 """
+
+# The stand-in for softdog starts with the first byte. Like a kernel's timer, it runs on during a
+# shutdown. systemd must leave the FIFO alone: at a reboot it would use it as its own watchdog.
+_WATCHDOG_FILES = {
+    "system/lab-watchdog.socket": """\
+[Unit]
+DefaultDependencies=no
+Before=sysinit.target
+[Socket]
+ListenFIFO=/dev/watchdog
+SocketMode=0600
+""",
+    "system/lab-watchdog.service": """\
+[Unit]
+DefaultDependencies=no
+[Service]
+ExecStart=/usr/bin/python3 -IS /etc/systemd/lab-watchdog.py
+StandardInput=socket
+StandardOutput=journal
+""",
+    "system.conf.d/lab-watchdog.conf": "[Manager]\nRebootWatchdogSec=0\n",
+}
 
 
 @dataclass(frozen=True)
@@ -75,8 +97,8 @@ class Disk:
         (etc / "resolv.conf").write_text(f"nameserver 10.0.0.2\nsearch {search_domain}\n")
         # EC2 shows its guests this Xen property; cloud-init detects EC2 by it.
         (self.folder / "hypervisor-uuid").write_text(f"ec2{machine.instance_id[-5:]}-lab\n")
+        _install_watchdog(etc / "systemd")
         for unit in machine.masked:
-            (etc / "systemd/system").mkdir(parents=True, exist_ok=True)
             (etc / "systemd/system" / unit).symlink_to("/dev/null")
         if machine.stock:
             wants = etc / "systemd/system/multi-user.target.wants"
@@ -160,6 +182,18 @@ class Container:
                 return ExitKind.REBOOT
             case _:
                 return ExitKind.DIED
+
+
+def _install_watchdog(systemd: Path) -> None:
+    wants = systemd / "system/sysinit.target.wants"
+    for folder in (systemd, systemd / "system", systemd / "system.conf.d", wants):
+        folder.mkdir()
+        folder.chmod(0o755)
+    for name, text in _WATCHDOG_FILES.items():
+        (systemd / name).write_text(text, encoding="ascii")
+        (systemd / name).chmod(0o644)
+    (wants / "lab-watchdog.socket").symlink_to("../lab-watchdog.socket")
+    shutil.copy(watchdog.__file__, systemd / "lab-watchdog.py")
 
 
 def _nspawn(name: str, machine: Machine, disk: Disk, image: Image, netns: Path) -> list[str]:
