@@ -46,6 +46,7 @@ Before=sysinit.target
 [Socket]
 ListenFIFO=/dev/watchdog
 SocketMode=0600
+Symlinks=/dev/muster-watchdog
 """,
     "system/lab-watchdog.service": """\
 [Unit]
