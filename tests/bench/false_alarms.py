@@ -1,7 +1,8 @@
 """`make bench-false-alarms`: when Corosync's token timeout declares a live node lost.
 
 Saturates all CPUs for some minutes, then pauses one node for increasing periods, as happens when
-EC2 migrates an instance to another host.
+EC2 migrates an instance to another host. With `--fallback` the cluster has the watchdog fallback,
+which must reset no member.
 """
 
 import signal
@@ -9,7 +10,7 @@ import sys
 import time
 
 from fake_ec2.ports import MachineError
-from muster_bench import options, pauses, tables
+from muster_bench import fallback, options, pauses, tables
 from muster_bench.failures import await_whole
 from muster_bench.rounds import SIZE, load
 from muster_demo import cluster
@@ -23,6 +24,7 @@ def main() -> int:
     """Form a cluster, load it, and pause a node; fail if a busy node was declared lost."""
     parser = options.parser("false-alarms", __doc__, "benchalarm")
     parser.add_argument("--minutes", type=float, default=10.0, help="of load (default 10)")
+    parser.add_argument("--fallback", action="store_true", help="with the watchdog fallback")
     asked = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("false-alarms: stopped"))  # and end the lab
     lab = Lab(asked.name)
@@ -31,9 +33,11 @@ def main() -> int:
         lab.start(lab.prepare(package=asked.deb or newest_package(CHECKOUT)))
         allocate = ("ec2", "allocate-address", "--domain", "vpc", "--query", "PublicIp")
         elastic = lab.aws(*allocate, "--output", "text").stdout.strip()
-        data = cluster.user_data(elastic).encode()
+        data = cluster.user_data(elastic, more=fallback.SPEC if asked.fallback else "").encode()
         nodes = lab.launch(SIZE, tags={"muster:cluster": cluster.CLUSTER}, user_data=data)
         await_whole(lab, nodes)
+        if asked.fallback and not all(fallback.is_armed(lab, node) for node in nodes):
+            raise MachineError("a node's watchdog is not armed")
         since = time.time()
         with pauses.saturated(lab, nodes):
             time.sleep(60 * asked.minutes)  # the measurement itself
@@ -45,6 +49,7 @@ def main() -> int:
             if pauses.pause(lab, nodes, seconds):
                 break
             survived = seconds
+        resets = sum(len(lab.resets(node.instance_id)) for node in nodes)
     except MachineError as wrong:
         print(f"false-alarms: {wrong}", file=sys.stderr)
         return 1
@@ -56,10 +61,12 @@ def main() -> int:
         f" {busy:.1f}): Corosync lost {alarms} members, and {waited}. Then one node paused for"
         f" longer and longer: after {survived:.0f} s it was still a member."
     )
+    if asked.fallback:
+        text += f" The watchdog reset {resets} nodes."
     print(text)
     if asked.write:
         tables.write("alarms", text)
-    return 1 if alarms else 0
+    return 1 if alarms or resets else 0
 
 
 if __name__ == "__main__":

@@ -62,18 +62,21 @@ def _with_service(files: Mapping[str, str] = NO_FILES) -> str:
     return f"#cloud-config\nwrite_files:\n{parts}"
 
 
-def user_data(elastic: str, address: str = "", files: Mapping[str, str] = NO_FILES) -> str:
+def user_data(
+    elastic: str, address: str = "", files: Mapping[str, str] = NO_FILES, more: str = ""
+) -> str:
     """Return every instance's cloud-config: a service, the spec, and `muster join`.
 
     Args:
         elastic: the Elastic IP.
         address: additional spec keys for the floating address, as TOML.
         files: additional executable files, by path.
+        more: additional tables of the spec, as TOML.
     """
     spec = _SPEC.format(
         cluster=CLUSTER, size=SIZE, private=PRIVATE, elastic=elastic, address=address
     )
-    return with_spec(spec, files)
+    return with_spec(spec + more, files)
 
 
 def with_spec(spec: str, files: Mapping[str, str] = NO_FILES) -> str:

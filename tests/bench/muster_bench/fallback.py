@@ -1,0 +1,129 @@
+"""Failures of the holder while EC2 cannot stop it, so that the watchdog fallback must fence it."""
+
+import contextlib
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from math import inf
+
+from fake_ec2.ports import MachineError
+from muster_bench import tenures
+from muster_bench.failures import CASES as ALL_CASES
+from muster_bench.failures import await_whole
+from muster_bench.rounds import LIMIT
+from muster_bench.tenures import Tenure
+from muster_lab.client import Lab
+from muster_lab.views import Node
+
+SPEC = '\n[fencing]\nfallback = "watchdog"\n'
+
+_FEED = "while sleep 1; do echo; done > /dev/watchdog"
+_POLL = 0.5  # seconds
+
+
+def _cut_in(lab: Lab, holder: Node) -> None:
+    lab.partition(holder.instance_id, direction="in")
+
+
+def _cut_out(lab: Lab, holder: Node) -> None:
+    lab.partition(holder.instance_id, direction="out")
+
+
+def _fail_stop(lab: Lab, holder: Node) -> None:
+    """Have Pacemaker recover the resource, which begins with a stop."""
+    fail = ("--fail", "--resource", tenures.RESOURCE, "--node", holder.hostname)
+    lab.run(holder.instance_id, "crm_resource", *fail, check=False)
+
+
+CASES: dict[str, Callable[[Lab, Node], None]] = {
+    "crash": ALL_CASES["crash"],
+    "cut": ALL_CASES["cut"],
+    "cut-in": _cut_in,
+    "cut-out": _cut_out,
+    "failed-stop": _fail_stop,
+}
+
+EC2: dict[str, Callable[[Lab, Node], object]] = {
+    "refusing": lambda lab, _: lab.fault("StopInstances", status=503, code="Unavailable"),
+    "silent": lambda lab, _: lab.fault("StopInstances", hang=True),
+    "never-stopping": lambda lab, holder: lab.hold_stops(holder.instance_id),
+}
+
+
+@dataclass(frozen=True)
+class Takeover:
+    """What the nodes' logs show of one failure.
+
+    Attributes:
+        seconds: from the failure to the successor's start.
+        margin: seconds from the holder's reset to that start; None if its watchdog did not fire.
+        faults: descriptions of two holders at a time, and of needless resets.
+    """
+
+    seconds: float
+    margin: float | None
+    faults: list[str]
+
+
+def is_armed(lab: Lab, node: Node) -> bool:
+    """Return True if the watchdog's last event is its arming."""
+    return [each.kind for each in lab.watchdog_events(node.instance_id)][-1:] == ["armed"]
+
+
+def force_feeding(lab: Lab, node: Node) -> None:
+    """Feed the node's watchdog whatever happens, until it reboots."""
+    lab.run(node.instance_id, "systemd-run", "--unit=forced-feeding", "sh", "-c", _FEED)
+
+
+def fail(
+    lab: Lab, nodes: Sequence[Node], holder: Node, case: str, ec2: str, heal_after: float = inf
+) -> Takeover:
+    """Inject a failure, and wait for the successor. The holder cannot stop its resource.
+
+    A cut heals after `heal_after` seconds, if that is before the successor's start.
+
+    Raises:
+        MachineError: no successor starts.
+    """
+    lab.run(holder.instance_id, "crm_resource", "--wait", f"--timeout={LIMIT}", timeout=2 * LIMIT)
+    lab.run(holder.instance_id, "touch", tenures.STUCK)
+    EC2[ec2](lab, holder)
+    began = time.time()
+    CASES[case](lab, holder)
+    successor = await_successor(lab, nodes, began, began + heal_after)
+    time.sleep(2 * _POLL)  # a holder that still runs writes ten more lines
+    faults = tenures.overlaps(tenures.read(lab, nodes), began)
+    resets = {node: [at for at in lab.resets(node.instance_id) if at > began] for node in nodes}
+    own = resets.pop(holder)
+    faults += [f"{node.hostname} was reset needlessly" for node, times in resets.items() if times]
+    margin = successor.began - own[0] if own else None
+    if margin is not None and margin <= 0:
+        faults.append(f"{holder.hostname} was reset only after {successor.node} had started")
+    return Takeover(successor.began - began, margin, faults)
+
+
+def await_successor(lab: Lab, nodes: Sequence[Node], since: float, heal_at: float = inf) -> Tenure:
+    """Return the first tenure that begins after `since`. Raises MachineError if none does."""
+    while not (later := [each for each in tenures.read(lab, nodes) if each.began > since]):
+        if time.time() > since + LIMIT:
+            raise MachineError(f"no successor has started after {LIMIT} s")
+        if time.time() > heal_at:
+            lab.heal()
+            heal_at = inf
+        time.sleep(_POLL)
+    return later[0]
+
+
+def mend(lab: Lab, nodes: Sequence[Node], holder: Node, *, crashed: bool) -> None:
+    """Let the network and EC2 work again, and wait until the former holder is back."""
+    lab.heal()
+    lab.clear_faults()
+    lab.land_stops(holder.instance_id)
+    state = lab.node(holder.instance_id).state
+    # musterd may start it first, but pauses for longer each time that a node is fenced again.
+    with contextlib.suppress(MachineError):
+        if state == "stopped":
+            lab.start_node(holder.instance_id)
+        elif crashed:
+            lab.boot(holder.instance_id)
+    await_whole(lab, nodes)
