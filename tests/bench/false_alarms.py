@@ -36,8 +36,8 @@ def main() -> int:
         data = cluster.user_data(elastic, more=fallback.SPEC if asked.fallback else "").encode()
         nodes = lab.launch(SIZE, tags={"muster:cluster": cluster.CLUSTER}, user_data=data)
         await_whole(lab, nodes)
-        if asked.fallback and not all(fallback.is_armed(lab, node) for node in nodes):
-            raise MachineError("a node's watchdog is not armed")
+        if asked.fallback:
+            fallback.await_armed(lab, nodes)
         since = time.time()
         with pauses.saturated(lab, nodes):
             time.sleep(60 * asked.minutes)  # the measurement itself

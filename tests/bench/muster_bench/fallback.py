@@ -16,6 +16,7 @@ from muster_lab.client import Lab
 from muster_lab.views import Node
 
 SPEC = '\n[fencing]\nfallback = "watchdog"\n'
+RECORD = "muster-watchdog"  # the node attribute of an armed member
 
 _FEED = "while sleep 1; do echo; done > /dev/watchdog"
 _POLL = 0.5  # seconds
@@ -70,6 +71,16 @@ def is_armed(lab: Lab, node: Node) -> bool:
     return [each.kind for each in lab.watchdog_events(node.instance_id)][-1:] == ["armed"]
 
 
+def await_armed(lab: Lab, nodes: Sequence[Node]) -> None:
+    """Wait until the CIB records all nodes as armed. Raises MachineError if it does not in time."""
+    query = ("cibadmin", "--query", "--scope", "nodes")
+    deadline = time.monotonic() + LIMIT
+    while lab.run(nodes[0].instance_id, *query).stdout.count(f'name="{RECORD}"') < len(nodes):
+        if time.monotonic() > deadline:
+            raise MachineError(f"not every node is armed after {LIMIT} s")
+        time.sleep(1.0)
+
+
 def force_feeding(lab: Lab, node: Node) -> None:
     """Feed the node's watchdog whatever happens, until it reboots."""
     lab.run(node.instance_id, "systemd-run", "--unit=forced-feeding", "sh", "-c", _FEED)
@@ -85,6 +96,7 @@ def fail(
     Raises:
         MachineError: no successor starts.
     """
+    await_armed(lab, nodes)
     lab.run(holder.instance_id, "crm_resource", "--wait", f"--timeout={LIMIT}", timeout=2 * LIMIT)
     lab.run(holder.instance_id, "touch", tenures.STUCK)
     EC2[ec2](lab, holder)
