@@ -13,6 +13,7 @@ from muster_common.messages import services as messages
 
 _STARTS = 3  # requests; a re-execution of systemd can drop one
 _UPGRADE = 60.0  # seconds for a package to start its service again: Pacemaker's usual interval
+_QUEUED = 1.0  # seconds after which a stop checks whether its job has begun
 _KILL_TIME = 5.0  # seconds before the deadline at which a stop turns to SIGKILL
 
 
@@ -83,7 +84,12 @@ def stop(unit: Unit, check: Check | None) -> None:
         if time.monotonic() >= kill_at:
             is_killed = True
             unit.systemctl("kill", "--signal=SIGKILL", timeout=1)
-        ran = unit.systemctl("stop", timeout=kill_at - time.monotonic())
+        if state.is_running and state["Job"]:
+            # At a system shutdown the drop-in holds the job until Pacemaker has stopped.
+            unit.remove_drop_in()
+            unit.reload_if_needed(state)
+        limit = kill_at - time.monotonic()
+        ran = unit.systemctl("stop", timeout=min(limit, _QUEUED) if state.is_running else limit)
         state = unit.state()
         if (ran.returncode != 0 or is_killed or state["Result"] == "timeout") and not unit.pause():
             problem = messages.UNIT_NOT_STOPPED(unit=unit.name, state=state)

@@ -29,6 +29,8 @@ def test_the_node_that_ran_last_serves_again_after_a_crash(day):
     [last] = day.others(first)
     day.lab.stop(first.instance_id)
     time.sleep(LATER)
+    assert day.holder() == last
+    assert day.lab.node(first.instance_id).state == "stopped", "a clean shutdown is not fenced"
     crashed = time.time()
     day.lab.kill(last.instance_id)
     day.lab.boot(last.instance_id)

@@ -24,6 +24,7 @@ class Node:
         self.silent_until = self.healthy_at = self.upgrades_until = 0.0
         self.returns_at, self.failure, self.stop_takes, self.is_killable = None, None, 0.0, True
         self.stopped_at, self.killed_at = None, None
+        self.shutdown_at, self.loaded_drop_ins = float("inf"), ""
         monkeypatch.setattr(time, "monotonic", lambda: self.now)
         monkeypatch.setattr(time, "sleep", self.sleep)
         monkeypatch.setattr(process, "run", self.systemctl)
@@ -56,13 +57,20 @@ class Node:
             return subprocess.CompletedProcess(command, 1, "", "Connection reset by peer")
         if self.returns_at is not None and self.now >= self.returns_at:
             self.activate()
+        is_queued = self.now >= self.shutdown_at and self.state == "active"
         if verb.startswith("show"):
             shown = f"LoadState=loaded\nActiveState={self.state}\nResult={self.result}\n"
             shown += f"ActiveEnterTimestampMonotonic={int(self.since * 1e6)}\n"
+            shown += f"Job={'7' * is_queued}\nDropInPaths={self.loaded_drop_ins}\n"
         else:
             self.calls.append(verb)
+        if verb in {"start", "daemon-reload"}:
+            self.loaded_drop_ins = " ".join(map(str, systemd.RUNTIME.glob("*/*.conf")))
         if verb == "start":
             self.activate()
+        elif verb == "stop" and self.loaded_drop_ins and self.now + 0.01 >= self.shutdown_at:
+            self.now += timeout  # the job waits for Pacemaker's
+            raise TimeoutError
         elif verb == "kill --signal=SIGKILL" and self.is_killable:
             self.state, self.killed_at = "failed", self.now
         elif verb == "stop" and self.state != "failed":
@@ -190,6 +198,12 @@ def test_stop_fails_only_if_sigkill_does(started, is_killable, status):
     began, started.stop_takes, started.is_killable = started.now, 1000, is_killable
     assert started.run("stop") == status
     assert 90 < started.now - began < 102
+
+
+@pytest.mark.parametrize("begins_in", [0, 2.005], ids=["before the stop", "with the stop"])
+def test_stop_during_a_system_shutdown_does_not_wait_for_pacemaker(started, begins_in):
+    started.shutdown_at = started.now + begins_in
+    assert (started.run("stop"), started.killed_at) == (ocf.SUCCESS, None)
 
 
 def test_stop_fails_while_a_process_hangs_in_the_kernel(started):
