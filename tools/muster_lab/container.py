@@ -56,6 +56,24 @@ ExecStart=/usr/bin/python3 -IS /etc/systemd/lab-watchdog.py
 StandardInput=socket
 StandardOutput=journal
 """,
+    # Without the ioctl, muster's feeder reads the timeout from sysfs. There it finds a FIFO that
+    # answers with the timeout that the feeder wants, and sets it, as the ioctl would.
+    "system/lab-watchdog-timeout.service": """\
+[Service]
+RuntimeDirectory=lab-watchdog
+WorkingDirectory=/run/lab-watchdog
+ExecStartPre=mkfifo timeout
+ExecStart=sh -c 'while :; do \\
+    { cut -d: -f1 /run/muster-watchdog/terms | tee /dev/watchdog; } > timeout; sleep 0.2; done'
+""",
+    "system/muster-watchdog.service.d/lab.conf": """\
+[Unit]
+Wants=lab-watchdog-timeout.service
+After=lab-watchdog-timeout.service
+[Service]
+TemporaryFileSystem=/sys/class
+BindReadOnlyPaths=/run/lab-watchdog:/sys/class/watchdog/watchdog
+""",
     "system.conf.d/lab-watchdog.conf": "[Manager]\nRebootWatchdogSec=0\n",
 }
 
@@ -187,7 +205,7 @@ class Container:
 
 def _install_watchdog(systemd: Path) -> None:
     wants = systemd / "system/sysinit.target.wants"
-    for folder in (systemd, systemd / "system", systemd / "system.conf.d", wants):
+    for folder in sorted({systemd, wants, *((systemd / name).parent for name in _WATCHDOG_FILES)}):
         folder.mkdir()
         folder.chmod(0o755)
     for name, text in _WATCHDOG_FILES.items():
