@@ -38,7 +38,8 @@ class Resolver:
 
     Args:
         estate: provides the instances' names.
-        hosted: looks up a name (lower case, without its final dot) in the hosted zones.
+        hosted: looks up a name (lower case, without its final dot) in the hosted zones, and
+            among the load balancers.
     """
 
     def __init__(self, estate: Estate, hosted: Callable[[str], Answer | None]) -> None:
@@ -108,6 +109,8 @@ class Resolver:
     def address(self, name: str) -> IPv4Address | None:
         """Return the IPv4 address, if any, of a lower-case name without its final dot."""
         layout = self._estate.layout
+        if ".elb." in name:  # a load balancer has several
+            return None
         if name == "amazonaws.com" or name.endswith(".amazonaws.com"):
             public = _PUBLIC_NAME.match(name)
             if public is not None and ".compute" in name:

@@ -81,6 +81,7 @@ class Timing:
         stop: from the request to stop until `stopped`, at least.
         credentials: the lifetime of a role's keys.
         status_check: until a status check notices a start, or a guest that does not answer.
+        balancer_second: the length of a second in a load balancer's settings.
     """
 
     start: float = 1.0
@@ -89,6 +90,7 @@ class Timing:
     volumes: float = 1.0
     credentials: float = 6 * 3600.0
     status_check: float = 0.0
+    balancer_second: float = 1.0
 
     def stop_hung(self, *, skip_shutdown: bool) -> float:
         """Return the time to stop a hung guest: 12 or 250 s if `stop` is EC2's 20 s.

@@ -15,6 +15,7 @@ from aiohttp import web
 
 from .auto_scaling import AutoScaling
 from .automation import Automation
+from .balancers import Balancers
 from .calls import CallLog
 from .cloudwatch import Metrics
 from .credentials import Credentials
@@ -25,6 +26,7 @@ from .estate import Clock, Estate, Launch, utc_now
 from .faults import Faults
 from .imds import MetadataService
 from .lifecycle import Lifecycle
+from .load_balancing import LoadBalancing
 from .model import DEFAULT_TYPE, IMAGES, Instance, Layout, MetadataOptions, Timing
 from .permissions import Permissions
 from .scaling import Scaling
@@ -68,6 +70,7 @@ class Region:
         credentials: the issued keys.
         permissions: policies of roles.
         auto_scaling: groups, and the instances in them.
+        balancers: load balancers and their target groups.
         automation: runs the runbooks of EventBridge rules.
         metadata: IMDS.
         resolver: DNS.
@@ -103,8 +106,15 @@ class Region:
         self.metrics = Metrics(clock)
         self.auto_scaling = Scaling(self.estate, self.lifecycle, timing)
         groups = AutoScaling(self.estate, self.auto_scaling, self.permissions)
+        self.balancers = Balancers(self.estate, timing)
+        balancing = LoadBalancing(self.estate, self.balancers, self.permissions)
         services = Services(
-            self.permissions, self.credentials, systems_manager, self.metrics, groups
+            self.permissions,
+            self.credentials,
+            systems_manager,
+            self.metrics,
+            groups,
+            load_balancing=balancing,
         )
         self.automation = Automation(self.estate, services, self.credentials, self.endpoint)
         self.lifecycle.listeners.append(self.automation.state_changed)
@@ -119,7 +129,9 @@ class Region:
             zones=self.zones,
         )
         self.metadata = MetadataService(self.estate, self.credentials, self.faults, self.calls)
-        self.resolver = Resolver(self.estate, services.resolve)
+        self.resolver = Resolver(
+            self.estate, lambda name: self.balancers.resolve(name) or services.resolve(name)
+        )
         self._runners: list[web.AppRunner] = []
 
     async def start(self) -> None:
@@ -145,6 +157,7 @@ class Region:
         self.lifecycle.listeners.clear()
         await self.auto_scaling.close()
         await self.automation.close()
+        await self.balancers.close()
         for runner in self._runners:
             await runner.cleanup()
         self._runners.clear()

@@ -20,6 +20,7 @@ from .credentials import ADMIN, Caller, Credentials, Keys, signature
 from .errors import AwsError
 from .imds_tree import timestamp
 from .lifecycle_manager import LifecycleManager
+from .load_balancing import LoadBalancing
 from .model import ACCOUNT
 from .permissions import Permissions
 from .policy import EVERYTHING, Policy
@@ -50,6 +51,7 @@ class Services:
         systems_manager: runs commands on instances.
         metrics: CloudWatch's metrics.
         auto_scaling: the API of the groups.
+        load_balancing: the API of the load balancers.
     """
 
     def __init__(
@@ -59,10 +61,13 @@ class Services:
         systems_manager: SystemsManager,
         metrics: cloudwatch.Metrics,
         auto_scaling: AutoScaling,
+        *,
+        load_balancing: LoadBalancing,
     ) -> None:
         self._metrics = metrics
         self._systems_manager = systems_manager
         self._auto_scaling = auto_scaling
+        self._load_balancing = load_balancing
         self._lifecycle_manager = LifecycleManager()
         self._permissions = permissions
         self._credentials = credentials
@@ -94,6 +99,9 @@ class Services:
         if service == "autoscaling" and caller is not None:
             form = dict(parse_qsl(body.decode(), keep_blank_values=True))
             return self._auto_scaling.answer(action, form, caller)
+        if service == "elasticloadbalancing" and caller is not None:
+            form = dict(parse_qsl(body.decode(), keep_blank_values=True))
+            return await self._load_balancing.answer(action, form, caller)
         if service == "monitoring" and action in cloudwatch.ACTIONS and caller is not None:
             asked = dict(parse_qsl(body.decode()))
             keys = {"cloudwatch:namespace": asked.get("Namespace", "")}

@@ -197,6 +197,25 @@ def environment(region: Region) -> dict[str, str]:
     }
 
 
+async def create_balancer(aws: Aws, name: str, port: int, **settings: Any) -> tuple[str, str]:
+    """Create a load balancer in all zones; return its DNS name and its target group's ARN."""
+    subnets = (await aws.ec2("describe_subnets"))["Subnets"]
+    tcp: dict[str, Any] = {"Protocol": "TCP", "Port": port}
+    wanted = {"Name": name, "TargetType": "ip", "VpcId": subnets[0]["VpcId"], **tcp, **settings}
+    fast: dict[str, Any] = {"HealthCheckIntervalSeconds": 5, "HealthyThresholdCount": 2}
+    made = await aws.call("elbv2", "create_target_group", **fast, **wanted)
+    group = made["TargetGroups"][0]["TargetGroupArn"]
+    ids = [each["SubnetId"] for each in subnets]
+    made = await aws.call("elbv2", "create_load_balancer", Name=name, Type="network", Subnets=ids)
+    [balancer] = made["LoadBalancers"]
+    own = {"LoadBalancerArn": balancer["LoadBalancerArn"]}
+    cross_zone = [{"Key": "load_balancing.cross_zone.enabled", "Value": "true"}]
+    await aws.call("elbv2", "modify_load_balancer_attributes", Attributes=cross_zone, **own)
+    actions = [{"Type": "forward", "TargetGroupArn": group}]
+    await aws.call("elbv2", "create_listener", DefaultActions=actions, **own, **tcp)
+    return balancer["DNSName"], group
+
+
 @pytest.fixture(scope="session")
 def ca_directory(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return tmp_path_factory.mktemp("authority") / "ca"

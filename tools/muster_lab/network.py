@@ -16,6 +16,7 @@ BASTION_ADDRESS = IPv4Address("10.0.0.250")
 ROUTER = "10.0.0.1"
 # Router and resolver of the first subnet, IMDS, and the routers of the other subnets.
 AWS_ADDRESSES = (f"{ROUTER}/24", "10.0.0.2/32", "169.254.169.254/32", "10.0.1.1/24", "10.0.2.1/24")
+BALANCER_ADDRESSES = ("10.0.0.3/32", "10.0.1.3/32", "10.0.2.3/32")  # one node in each zone
 ELASTIC_POOL = "203.0.113.0/24"
 INTERNET_ROUTER = "198.51.100.1"
 INTERNET_HOST = "198.51.100.10"
@@ -49,7 +50,7 @@ class Network:
         await self._ip("vpc", f"link add {BRIDGE} type bridge stp_state 0 mcast_snooping 0")
         await self._ip("vpc", f"link set {BRIDGE} up")
         await self._plug("aws", "vpc", "aws")
-        for each in AWS_ADDRESSES:
+        for each in (*AWS_ADDRESSES, *BALANCER_ADDRESSES):
             await self._ip("aws", f"address add {each} dev vpc")
         await self._plug("bastion", "eth0", BASTION_PORT)
         await self._ip("bastion", f"address add {BASTION_ADDRESS}/24 dev eth0")
