@@ -77,7 +77,7 @@ LAYERS = {
         attempts
         ec2 monitor
         power readiness
-        actions fence service postgresql
+        actions balancer fence service postgresql
         aws_command aws_text __main__
     """,
     "muster_supervisor": """

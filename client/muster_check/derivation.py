@@ -18,7 +18,7 @@ from muster_check.statements import Scope, Statement
 from muster_common import postgresql_options
 from muster_spec import ports
 from muster_spec.spec import loader
-from muster_spec.spec.addresses import DNS, AddressKind
+from muster_spec.spec.addresses import BALANCER, DNS, AddressKind
 from muster_spec.spec.loader import Settings
 from muster_spec.spec.schema import SecretSource, Spec
 from muster_spec.spec.spelling import Respelling
@@ -105,7 +105,7 @@ def _completed(partial: Json) -> Json:
     for number, each in enumerate(_entries(tables, "address")):
         if each.get("kind") == DNS:
             each |= {"name": f"name-{number}.invalid", "hosted_zone": "Z0"}
-        else:
+        elif each.get("kind") != BALANCER:
             each.setdefault("private_ip", str(_FIRST_STAND_IN + number))
             each["route_tables"] = [f"rtb-{n}" for n in range(int(each.get("route_tables", 0)))]
     return tables
@@ -130,6 +130,13 @@ def _outline(settings: Settings) -> Json:
         "overlays": [
             str(each.private_ip) for each in spec.floating_ips if each.kind is AddressKind.OVERLAY
         ],
+        "balancers": {
+            str(each.port): {
+                "target_port": each.redirected_port,
+                "is_given": each.target_group is not None,
+            }
+            for each in spec.balancers
+        },
         "route_counts": {address: len(found) for address, found in _routes(spec).items()},
     }
 
@@ -150,6 +157,9 @@ def _details(spec: Spec, region: str, account: str, *, data_volume: bool) -> Jso
             for each in spec.floating_ips
         ],
         "dns_names": [each.name for each in spec.dns_names],
+        "target_groups": {
+            str(each.port): each.target_group_name(spec.cluster.name) for each in spec.balancers
+        },
         "shared_disks": len(spec.shared_disk),
         "routes": _routes(spec),
         "ports": [asdict(each) for each in ports.between_nodes(spec)],

@@ -24,6 +24,7 @@ from muster_spec.plan.validate import validate
 from muster_spec.spec.addresses import AddressAgent
 from muster_spec.spec.editions import FENCE_AGENT
 from muster_spec.spec.schema import Spec
+from muster_spec.tables.addresses import balancers
 from muster_spec.tables.facts import Facts, Metadata
 from muster_spec.tables.resource_ids import address_resources, fence_device
 
@@ -102,10 +103,12 @@ def _seed(host: Host, devices: Iterable[str]) -> bytes:
 
 
 def _with_stand_ins(host: Host, spec: Spec, commands: Iterable[PcsCommand]) -> Iterator[PcsCommand]:
-    """Yield the commands, with a stand-in for muster's address agent if that is not installed."""
+    """Yield the commands, with stand-ins for muster's address agents if these are missing."""
     own = [each for each in spec.floating_ips if each.agent is AddressAgent.MUSTER]
     installed = agent_metadata.installed(host.paths, _ADDRESS_AGENT)
     groups = {} if installed else {address_resources(each)[0]: each.group for each in own}
+    if not agent_metadata.installed(host.paths, balancers.AGENT):
+        groups |= {address_resources(each)[0]: each.group for each in spec.balancers}
     for command in commands:
         name = command.owner.id
         if name in groups:

@@ -91,6 +91,8 @@ def _addresses(spec: Spec, scope: Scope) -> Iterator[Statement]:
         zones.setdefault(each.hosted_zone, []).append(each.name)
     if zones:
         yield from statements.dns_names(scope, zones)
+    if groups := [each.target_group_name(scope.cluster) for each in spec.balancers]:
+        yield from statements.balancers(scope, groups)
 
 
 def _provisioning(spec: Spec, scope: Scope) -> Iterator[Statement]:
@@ -223,6 +225,7 @@ def generic() -> dict[str, list[Statement]]:
             statements.only_imds_v2(),
         ],
         "dns-policy.json": statements.dns_names(scope, {"ZONE": ["RECORD"]}),
+        "balancer-policy.json": statements.balancers(scope, ["GROUP"]),
         "postgresql-policy.json": [statements.database_secrets(scope, ["muster/NAME/*"])],
         "bucket-policy.json": [
             *statements.database_archives(scope, [Location("BUCKET", "archive/NAME/")]),

@@ -23,7 +23,7 @@ _SERVER = re.compile(
     r"|smbd?|named|[sS]quid|postfix|SAPHana(Controller)?|ag"
 )
 _STORAGE = re.compile(r"Filesystem|LVM(-activate)?|drbd|ZFS|.+\.mount")
-_ADDRESS = re.compile(r"IPaddr2?|awsvip|awseip|awsaddress|aws-vpc-(move-ip|route53)")
+_ADDRESS = re.compile(r"IPaddr2?|awsvip|awseip|awsaddress|balancer|aws-vpc-(move-ip|route53)")
 _AUXILIARY = re.compile(
     rf"{_STORAGE.pattern}|Dummy|Stateful|Delay|ping|Health\w+|SysInfo|ClusterMon|MailTo|attribute"
     r"|ethmonitor|remote|.+\.(timer|path)"

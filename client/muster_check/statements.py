@@ -262,6 +262,25 @@ def dns_names(scope: Scope, zones: dict[str, list[str]]) -> list[Statement]:
     ]
 
 
+def balancers(scope: Scope, groups: Iterable[str]) -> list[Statement]:
+    """Allow reading load balancers, and changing the targets of these target groups."""
+    service = "elasticloadbalancing"
+    read = (
+        *("LoadBalancerAttributes", "LoadBalancers"),
+        *("TargetGroupAttributes", "TargetGroups", "TargetHealth"),
+    )
+    return [
+        allow(
+            "ReadBalancers", (f"{service}:Describe{each}" for each in read), ["*"], scope.in_region
+        ),
+        allow(
+            "ChangeOwnTargets",
+            [f"{service}:DeregisterTargets", f"{service}:RegisterTargets"],
+            [scope.arn(service, f"targetgroup/{name}/*") for name in groups],
+        ),
+    ]
+
+
 def publish_alerts(topics: Iterable[str]) -> Statement:
     """Allow `muster:sns` to publish to these topics."""
     return allow("PublishAlerts", ["sns:Publish"], topics)

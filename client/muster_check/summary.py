@@ -34,7 +34,11 @@ def summary(spec: Spec, *, named: bool) -> Summary:
         token=spec.secret.source.value,
         fence_agents=(spec.fencing.agent, *(each.agent for each in spec.stonith)),
         prove=spec.fencing.prove.value,
-        addresses=(*map(_address, spec.floating_ips), *(each.name for each in spec.dns_names)),
+        addresses=(
+            *map(_address, spec.floating_ips),
+            *(each.label for each in spec.balancers),
+            *(each.name for each in spec.dns_names),
+        ),
         resources=tuple(each.id for each in spec.resource),
         constraints=len(spec.constraint),
         shared_disks=tuple(each.name or each.volume or "" for each in spec.shared_disk),
@@ -64,6 +68,8 @@ def unchecked(spec: Spec, *, built: bool, subnet_known: bool, why: str) -> Itera
         yield "the routes of overlay addresses, and the source/destination check"
     if any(each.elastic_ip for each in spec.floating_ips):
         yield "the owner, tag and quota of Elastic IPs"
+    if spec.balancers:
+        yield "the load balancer and its target groups"
     if spec.dns_names:
         yield "the hosted zones"
     if spec.shared_disk:

@@ -161,6 +161,28 @@ class NameStatus:
 
 
 @dataclass(frozen=True)
+class BalancerStatus:
+    """A port behind a load balancer, whose healthy target is the node running its group."""
+
+    port: int
+    """The service's port."""
+    target_group: str
+    """The name of the target group."""
+    node: str
+    """The node on which Pacemaker runs it."""
+    agrees: bool
+    """Whether all views name the same node."""
+    views: dict[str, str] = field(default_factory=dict)
+    """Its node according to pacemaker and, if it can be read, the balancer; "" for none."""
+    targets: dict[str, str] = field(default_factory=dict)
+    """Each node's state in the target group; a standby is `unhealthy`. Empty if unread."""
+    dns_name: str = ""
+    """The load balancer's DNS name, if known."""
+    settling: bool = False
+    """Whether the balancer is still following a move, or registering a node."""
+
+
+@dataclass(frozen=True)
 class ResourceStatus:
     """One Pacemaker resource."""
 
@@ -260,6 +282,8 @@ class Status:
     """The floating addresses."""
     names: tuple[NameStatus, ...] = ()
     """The DNS names that resolve to nodes."""
+    balancers: tuple[BalancerStatus, ...] = ()
+    """The ports behind load balancers."""
     resources: tuple[ResourceStatus, ...] = ()
     """The Pacemaker resources."""
     held: tuple[HeldStatus, ...] = ()

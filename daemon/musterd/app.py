@@ -19,6 +19,7 @@ from musterd.adapters.aws.auto_scaling import AutoScaling
 from musterd.adapters.aws.ec2 import Ec2
 from musterd.adapters.aws.ec2_provisioning import Ec2Provision
 from musterd.adapters.aws.imds import Imds
+from musterd.adapters.aws.load_balancing import LoadBalancing
 from musterd.adapters.aws.route53 import Route53
 from musterd.adapters.aws.session import Aws
 from musterd.adapters.aws.token_source import token_source
@@ -36,7 +37,15 @@ from musterd.api.peer import peer_application
 from musterd.api.refusal_log import Refusals
 from musterd.api.server import PeerListener, calm_aiohttp, serve_control
 from musterd.engine.engine import Engine
-from musterd.interfaces.ports import Cloud, HostedZones, Ports, Provision, ScalingGroups, Secrets
+from musterd.interfaces.ports import (
+    Cloud,
+    HostedZones,
+    Ports,
+    Provision,
+    ScalingGroups,
+    Secrets,
+    TargetGroups,
+)
 from musterd.security.tls import Tls, shrink_buffers
 
 _RELEASE_EVERY = 300.0  # seconds
@@ -63,6 +72,10 @@ class _AwsClients:
     def hosted_zones(self, node: Node) -> HostedZones:
         """Return Route 53 of the region's partition."""
         return Route53(self._aws(node.region))
+
+    def target_groups(self, node: Node) -> TargetGroups:
+        """Return Elastic Load Balancing in the node's region."""
+        return LoadBalancing(self._aws(node.region))
 
     def scaling_groups(self, node: Node) -> ScalingGroups:
         """Return EC2 Auto Scaling in the node's region."""
@@ -144,6 +157,7 @@ def _compose(stack: AsyncExitStack) -> Engine:
         cloud=aws.cloud,
         provision=aws.provision,
         hosted_zones=aws.hosted_zones,
+        target_groups=aws.target_groups,
         scaling_groups=aws.scaling_groups,
         disks=SysfsDisks(),
         secrets=aws.secrets,

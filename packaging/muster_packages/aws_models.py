@@ -30,13 +30,15 @@ class Service:
     name: str
     model: str
     operations: tuple[str, ...]
+    endpoint: str = ""  # its name in endpoints.json, if that differs
 
 
 def wanted(path: Path = OPERATIONS) -> tuple[Service, ...]:
     """Read the list of operations."""
     table = tomllib.loads(path.read_text(encoding="utf-8"))
     return tuple(
-        Service(name, entry["model"], tuple(entry["operations"])) for name, entry in table.items()
+        Service(name, entry["model"], tuple(entry["operations"]), entry.get("endpoint", ""))
+        for name, entry in table.items()
     )
 
 
@@ -78,7 +80,7 @@ def _write(path: Path, content: Json) -> None:
 
 
 def _endpoints(content: Json, services: tuple[Service, ...]) -> Json:
-    names = {service.name for service in services}
+    names = {service.endpoint or service.name for service in services}
     for partition in content["partitions"]:
         kept = partition["services"]
         partition["services"] = {name: kept[name] for name in kept if name in names}

@@ -16,6 +16,7 @@ from muster_packages.errors import PackagingError
 OWNED = (
     "/usr/lib/muster",
     "/usr/lib/systemd/system/corosync.service.d",
+    "/usr/lib/systemd/system/nftables.service.d",
     "/usr/lib/systemd/system/pacemaker.service.d",
     "/usr/lib/systemd/system/pacemaker_remote.service.d",
     "/usr/lib/systemd/system/pcsd.service.d",

@@ -86,6 +86,8 @@ LAUNCHERS = {
     f"{STARTED}/muster-aws-text": ("muster_agent.aws_text", [APPLICATION]),
     f"{STARTED}/muster-aws": ("muster_agent.aws_command", [APPLICATION]),
     "/usr/lib/ocf/resource.d/muster/awsaddress": ("muster_agent.__main__", [APPLICATION]),
+    "/usr/lib/ocf/resource.d/muster/balancer": ("muster_agent.balancer.__main__", [APPLICATION]),
+    f"{STARTED}/muster-balancer": ("muster_agent.balancer.__main__", [APPLICATION]),
     "/usr/lib/ocf/resource.d/muster/health": ("muster_agent.service.__main__", [APPLICATION]),
     f"{STARTED}/muster-postgresql": ("muster_agent.postgresql.__main__", [APPLICATION]),
     f"{STARTED}/muster-service": ("muster_agent.service.__main__", [APPLICATION]),

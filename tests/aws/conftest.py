@@ -18,6 +18,7 @@ from muster.cli.context import Context
 from muster.image import import_snapshot, launch, remote
 from muster.image import roll as replace_instances
 from muster_common.errors import CloudError
+from muster_common.model.balancer import Target
 from muster_helper.system import ec2_instance
 from muster_spec.spec.addresses import DnsName
 from muster_spec.spec.schema import Secret, SecretSource
@@ -25,6 +26,7 @@ from muster_spec.spec.shared_disks import NewVolume
 from musterd.adapters.aws.auto_scaling import AutoScaling
 from musterd.adapters.aws.ec2 import Ec2
 from musterd.adapters.aws.ec2_provisioning import Ec2Provision
+from musterd.adapters.aws.load_balancing import LoadBalancing
 from musterd.adapters.aws.route53 import Route53
 from musterd.adapters.aws.session import Aws
 from musterd.adapters.aws.token_source import token_source
@@ -76,6 +78,17 @@ async def _name(region: Region, zones: Route53) -> None:
     await zones.create_record(name, "127.10.0.11")
 
 
+async def _balancer(region: Region, groups: LoadBalancing) -> None:
+    assert await groups.describe("web") is None
+    await testing.create_balancer(testing.Aws(region), "web", 28_063)
+    group = await groups.describe("web")
+    assert group is not None
+    assert group.balancers[0].is_cross_zone
+    await groups.register(group, Target("127.10.0.11", 28_064))
+    [target] = await groups.targets(group)
+    await groups.deregister(group, target)
+
+
 async def _group(region: Region, groups: AutoScaling, instance_id: str, subnet: str) -> None:
     made = await testing.Aws(region).call(
         "ec2",
@@ -117,6 +130,7 @@ async def _node(region: Region, _folder: Path) -> None:
     await provision.tagged_volumes(TAGS)
     await cloud.types(("t3.small",))
     await _name(region, Route53(aws))
+    await _balancer(region, LoadBalancing(aws))
     every = await cloud.described((one,))
     await _group(region, AutoScaling(aws), one, every[0].subnet_id)
     await AutoScaling(aws).disable_source_check(every[0].interface_id)

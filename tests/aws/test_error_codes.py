@@ -78,7 +78,7 @@ def modelled() -> frozenset[str]:
     """The codes of the modelled errors, those that botocore retries, and HTTP's for HEAD."""
     shapes = [
         model(service).shape_for(name)
-        for service in ("ec2", "iam", "route53", "s3", "secretsmanager", "ssm", "sts")
+        for service in ("ec2", "elbv2", "iam", "route53", "s3", "secretsmanager", "ssm", "sts")
         for name in model(service).shape_names
     ]
     errors = {

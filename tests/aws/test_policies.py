@@ -76,6 +76,7 @@ def nodes(recorded: Recorded) -> set[str]:
     ours = {action for call in recorded["node"] for action in needed(call)}
     # Only with `route_table_role`; who writes that allows it for that one role.
     ours -= allowed(shipped("scaling-group-policy.json"))
+    ours -= allowed(shipped("balancer-policy.json"))
     return (ours - {"sts:AssumeRole"} - NAME_AGENT).union(*AGENTS.values())
 
 
@@ -83,6 +84,11 @@ def test_scaling_group_policy_allows_only_calls_of_the_daemon(recorded: Recorded
     ours = {action for call in recorded["node"] for action in needed(call)}
     of_old_script = {"autoscaling:DescribeAutoScalingInstances"}
     assert allowed(shipped("scaling-group-policy.json")) - ours == of_old_script
+
+
+def test_balancer_policy_allows_the_calls_of_the_daemon(recorded: Recorded) -> None:
+    ours = {a for call in recorded["node"] if call.service == "elbv2" for a in needed(call)}
+    assert allowed(shipped("balancer-policy.json")) == ours
 
 
 def test_node_policy_allows_the_calls_of_daemon_and_agents(recorded: Recorded) -> None:

@@ -44,6 +44,9 @@ hosted_zone = "Z1"
 kind = "dns"
 name = "b.example.org"
 hosted_zone = "Z2"
+[[address]]
+kind = "balancer"
+port = 443
 [[shared_disk]]
 name = "data"
 create = { size = 2000, iops = 20000 }

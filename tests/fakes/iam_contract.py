@@ -40,6 +40,8 @@ def needed(call: Call) -> set[str]:
     Raises:
         KeyError: the reference lists something for the action that no rule here covers.
     """
+    if call.service == "elbv2":  # both versions of the API share their actions
+        call = Call("elasticloadbalancing", call.operation, call.params)
     if call.name in image_policy.NEEDS:  # of S3 and STS, whose actions have names of their own
         return set(image_policy.NEEDS[call.name][0])
     beside = {

@@ -85,7 +85,7 @@ def test_no_other_service_is_left(unpacked: Unpacked, service: Service) -> None:
         each.name for each in SERVICES
     }
     for partition in read(data / "endpoints.json")["partitions"]:
-        assert set(partition["services"]) <= {each.name for each in SERVICES}
+        assert set(partition["services"]) <= {each.endpoint or each.name for each in SERVICES}
     assert packed(unpacked, service, "paginators-1").keys() == {"pagination"}
 
 

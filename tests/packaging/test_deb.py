@@ -51,6 +51,7 @@ PLACES = (
 PROGRAMS = {
     "usr/bin/muster",
     "usr/lib/ocf/resource.d/muster/awsaddress",
+    "usr/lib/ocf/resource.d/muster/balancer",
     "usr/lib/ocf/resource.d/muster/health",
     "usr/libexec/muster/muster-alert-eventbridge",
     "usr/libexec/muster/muster-alert-sns",

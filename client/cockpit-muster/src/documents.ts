@@ -70,6 +70,17 @@ export interface NameStatus {
   views: Record<string, string>;
 }
 
+export interface BalancerStatus {
+  port: number;
+  target_group: string;
+  node: string;
+  agrees: boolean;
+  views: Record<string, string>;
+  targets: Record<string, string>;
+  dns_name: string;
+  settling: boolean;
+}
+
 export interface ResourceStatus {
   id: string;
   agent: string;
@@ -119,6 +130,7 @@ export interface Status {
   fencing: FencingStatus;
   addresses: AddressStatus[];
   names: NameStatus[];
+  balancers: BalancerStatus[];
   resources: ResourceStatus[];
   held: HeldStatus[];
   findings: FindingStatus[];

@@ -15,7 +15,7 @@ import { History, Unseen } from "./history";
 import { FoundingTimeline, Nodes } from "./nodes";
 import { Asking, Clock, Sentence } from "./parts";
 import { Replicas } from "./replicas";
-import { Addresses, Fencing, Names, Resources } from "./services";
+import { Addresses, Balancers, Fencing, Names, Resources } from "./services";
 import { followTheme } from "./theme";
 
 const _ = cockpit.gettext;
@@ -79,6 +79,7 @@ function Cluster({ known, follower }: { known: Known; follower: Follower }) {
           {!formed && timeline}
           <Nodes status={status} follower={follower} />
           <Addresses status={status} />
+          <Balancers status={status} />
           <Names status={status} />
           <Resources status={status} />
           <Replicas replicas={status.replicas} />

@@ -46,6 +46,19 @@ export function Names({ status }: { status: Status }) {
   return <Views title={_("DNS names")} kind={_("Name")} views={VIEWS_OF_NAMES} placed={placed} />;
 }
 
+/** Each port behind a load balancer with its node, as Pacemaker and the balancer see it. */
+export function Balancers({ status }: { status: Status }) {
+  // A status file of an earlier release lacks the list.
+  const balancers = status.phase === "formed" ? (status.balancers ?? []) : [];
+  const placed = balancers.map((each) => ({
+    ...each,
+    name: each.target_group,
+    more: each.dns_name,
+  }));
+  const views = ["pacemaker", "balancer"];
+  return <Views title={_("Load balancers")} kind={_("Name")} views={views} placed={placed} />;
+}
+
 function Views(props: { title: string; kind: string; views: string[]; placed: Placed[] }) {
   const { title, kind, views, placed } = props;
   if (!placed.length) {
@@ -56,6 +69,7 @@ function Views(props: { title: string; kind: string; views: string[]; placed: Pl
     ec2: _("EC2 reports"),
     kernel: _("Kernel reports"),
     route53: _("Route 53 reports"),
+    balancer: _("Load balancer reports"),
     resolver: _("Resolver reports"),
   };
   return (

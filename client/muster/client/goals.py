@@ -34,7 +34,7 @@ def missing(goal: str, document: Document) -> list[str]:
 
     Args:
         goal: "formed": this node is a member; "healthy": and musterd finds no error, and no replica
-            lags or settles.
+            or load balancer lags or settles.
         document: the status.
     """
     phase = text(document, "phase")
@@ -47,6 +47,11 @@ def missing(goal: str, document: Document) -> list[str]:
             + (text(each, "state") if is_lagging(each) else "not confirmed yet")
             for each in rows(document, "replicas")
             if is_lagging(each) or flag(each, "settling")
+        ]
+        found += [
+            f"the target group {text(each, 'target_group')} has not caught up with the cluster"
+            for each in rows(document, "balancers")
+            if flag(each, "settling")
         ]
     return found
 

@@ -321,6 +321,24 @@ def _names(document: Document, screen: Screen, folded: bool) -> None:
     _rest(screen, len(names) - len(shown), len(names), "in place")
 
 
+def _balancers(document: Document, screen: Screen, folded: bool) -> None:
+    """Add the ports behind load balancers, with their nodes according to both sides."""
+    balancers = rows(document, "balancers")
+    shown = [each for each in balancers if not (folded and flag(each, "agrees"))]
+    if not balancers or text(document, "phase") != "formed":
+        return
+    screen.heading("Load balancers")
+    if shown:
+        pacemaker, balancer, agree = _views(shown, ("pacemaker", "balancer"))
+        for index, each in enumerate(shown):
+            if "balancer" not in part(each, "views"):
+                balancer.cells[index], agree.cells[index] = ("not read", ODD), ("-", "")
+        ports = Column("PORT", [(f"{number(each, 'port'):.0f}", "") for each in shown])
+        groups = Column("TARGET GROUP", [(text(e, "target_group"), "") for e in shown], drop=1)
+        screen.table([ports, groups, pacemaker, balancer, agree])
+    _rest(screen, len(balancers) - len(shown), len(balancers), "in place")
+
+
 def _resources(document: Document, screen: Screen, folded: bool) -> None:
     """Add the resources."""
     resources = rows(document, "resources")
@@ -395,6 +413,7 @@ SECTIONS: dict[str, Section] = {
     "replicas": _replicas,
     "resources": _resources,
     "names": _names,
+    "balancers": _balancers,
     "addresses": _addresses,
     "nodes": _nodes,
 }

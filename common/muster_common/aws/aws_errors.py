@@ -65,6 +65,7 @@ _SERVER_ERROR = 500
 _NAMES = {
     "autoscaling": "EC2 Auto Scaling",
     "ec2": "EC2",
+    "elasticloadbalancing": "Elastic Load Balancing",
     "route53": "Route 53",
     "s3": "S3",
     "secretsmanager": "Secrets Manager",

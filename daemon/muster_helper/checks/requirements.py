@@ -101,6 +101,10 @@ def _service_missing(host: Host, spec: Spec) -> Iterator[Problem]:
 
 def _for_addresses(host: Host, spec: Spec) -> Iterator[Problem]:
     """Yield a problem for each agent of an `[[address]]`, and each program that these call."""
+    if spec.balancers and not _program(host.paths, "nft"):
+        yield _package(
+            host, "nft, which the agent of a balancer calls,", Package.called("nftables")
+        )
     needed = sorted(base.aws_agents(spec))
     if "awsvip" in needed:
         needed.append("IPaddr2")

@@ -1,5 +1,7 @@
-"""`[[address]]`: an IP address or DNS name that follows the node running a group."""
+"""`[[address]]`: an IP address, DNS name or load balancer that follows a group's node."""
 
+import hashlib
+import re
 from dataclasses import dataclass
 from enum import StrEnum
 from ipaddress import IPv4Address
@@ -12,6 +14,9 @@ from muster_spec.spec.values import STRICT, CibId, Role, text
 _IAM_ROLE = r"^arn:aws[a-z-]*:iam::[0-9]{12}:role/[A-Za-z0-9+=,.@_/-]{1,576}$"
 # Requires a dot: a single label cannot be a record of a hosted zone.
 _DNS_NAME = r"^[a-z0-9_](?:[a-z0-9_-]{0,62}\.)+[a-z][a-z0-9-]{1,62}$"
+_GROUP_NAME = r"[A-Za-z0-9](?:[A-Za-z0-9-]{0,30}[A-Za-z0-9])?"
+_GROUP_ARN = r"arn:aws[a-z-]*:elasticloadbalancing:[a-z0-9-]+:[0-9]{12}:targetgroup"
+_TARGET_GROUP = rf"^(?:{_GROUP_NAME}|{_GROUP_ARN}/{_GROUP_NAME}/[0-9a-f]{{16}})$"
 
 ALLOCATE: Literal["allocate"] = "allocate"  # an Elastic IP that muster allocates
 
@@ -76,14 +81,64 @@ class DnsName:
     with_role: Annotated[Role, Field(alias="with-role")] = "Started"
 
 
+BALANCER: Literal["balancer"] = "balancer"
+TARGET_PORT_OFFSET = 10_000
+_Port = Annotated[int, Field(ge=1, le=65_535)]
+
+
+@dataclass(frozen=True)
+class Balancer:
+    """One `[[address]]` with `kind = "balancer"`: a port behind a Network Load Balancer."""
+
+    __pydantic_config__: ClassVar[ConfigDict] = STRICT
+    kind: Literal["balancer"]
+    port: _Port
+    target_port: _Port | None = None
+    target_group: (
+        Annotated[str, text(_TARGET_GROUP, "the name or ARN of a target group")] | None
+    ) = None
+    group: CibId = "networking-group"
+    with_: Annotated[CibId | None, Field(alias="with")] = None
+    with_role: Annotated[Role, Field(alias="with-role")] = "Started"
+
+    @property
+    def label(self) -> str:
+        """Return its name in events and messages."""
+        return f"{BALANCER}:{self.port}"
+
+    @property
+    def redirected_port(self) -> int:
+        """Return `target_port` or its default."""
+        higher = self.port + TARGET_PORT_OFFSET
+        return self.target_port or (higher if higher < 2**16 else self.port - TARGET_PORT_OFFSET)
+
+    def target_group_name(self, cluster: str) -> str:
+        """Return the name in `target_group`, or a default that AWS accepts."""
+        if self.target_group is not None:
+            return (
+                self.target_group.split("/")[1] if "/" in self.target_group else self.target_group
+            )
+        if re.fullmatch(_GROUP_NAME, name := f"muster-{cluster}-{self.port}"):
+            return name
+        digest = hashlib.sha256(cluster.encode()).hexdigest()[:6]
+        return f"muster-{re.sub('[^A-Za-z0-9]', '-', cluster)[:12]}-{digest}-{self.port}"
+
+
+KINDS = (*(each.value for each in AddressKind), DNS, BALANCER)
+AnyAddress = Address | DnsName | Balancer
+
+
 def _kind(table: object) -> str:
-    """Return what an `[[address]]` is: an IP address or a name."""
+    """Return what an `[[address]]` is: an IP address, a name or a balancer."""
     kind = table.get("kind") if isinstance(table, dict) else getattr(table, "kind", None)
-    return DNS if kind == DNS else "ip"
+    return str(kind) if kind in (DNS, BALANCER) else "ip"
 
 
 EitherAddress = Annotated[
-    Annotated[Address, Tag("ip")] | Annotated[DnsName, Tag(DNS)], Discriminator(_kind)
+    Annotated[Address, Tag("ip")]
+    | Annotated[DnsName, Tag(DNS)]
+    | Annotated[Balancer, Tag(BALANCER)],
+    Discriminator(_kind),
 ]
 
 
@@ -101,3 +156,8 @@ class HasAddresses:
     def dns_names(self) -> tuple[DnsName, ...]:
         """Return the addresses that are names."""
         return tuple(each for each in self.address if isinstance(each, DnsName))
+
+    @property
+    def balancers(self) -> tuple[Balancer, ...]:
+        """Return the addresses that are ports behind a load balancer."""
+        return tuple(each for each in self.address if isinstance(each, Balancer))

@@ -337,7 +337,7 @@ def _inconsistencies(spec: Spec, origins: Mapping[str, str]) -> Iterator[Problem
         yield _at("discovery.peers", messages.PEERS_TWICE(source=file, values=twice))
     private = (one.private_ip for one in spec.floating_ips)
     elastic = (one.elastic_ip for one in spec.floating_ips)
-    names = (one.name for one in spec.dns_names)
+    names = (*(one.name for one in spec.dns_names), *(one.label for one in spec.balancers))
     if twice := _repeated(each for each in (*private, *elastic, *names) if each not in _ANY_NUMBER):
         yield _at("address", messages.ADDRESS_TWICE(source=source("address"), addresses=twice))
 

@@ -15,6 +15,7 @@ from muster_common import redaction, saved_text
 from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
 from muster_common.toml_text import folded
+from muster_spec.spec.addresses import KINDS
 from muster_spec.spec.spelling import Path, known_keys
 from muster_spec.spec.values import MEANT
 
@@ -128,6 +129,8 @@ def _expected(error: ErrorDetails) -> str:
     context = error.get("ctx", {})
     if context.get("pattern") in MEANT:
         return MEANT[context["pattern"]]
+    if error["loc"][:1] + error["loc"][3:] == ("address", "kind"):  # not only those of one shape
+        return f"{', '.join(map(repr, KINDS[:-1]))} or {KINDS[-1]!r}"
     kind = error["type"]
     words = next((text for begin, text in _EXPECTED.items() if kind.startswith(begin)), None)
     return words.format(**context) if words else "as docs/configuration.md describes it"

@@ -1,7 +1,7 @@
 """All tables, in the order in which a new cluster is configured.
 
 An element must exist before another one refers to it. A group starts its members in the order of
-their creation: floating addresses, resources, DNS names.
+their creation: floating addresses, resources, balancers, DNS names.
 """
 
 from muster_spec.tables import (
@@ -21,7 +21,7 @@ from muster_spec.tables import (
     shared_disks,
     tags,
 )
-from muster_spec.tables.addresses import dns_names, floating_ips
+from muster_spec.tables.addresses import balancers, dns_names, floating_ips
 from muster_spec.tables.constraints.table import Constraints
 from muster_spec.tables.fencing import devices, levels
 from muster_spec.tables.resources import groups, primitives
@@ -40,6 +40,7 @@ TABLES: tuple[Table, ...] = (
     bundles.Bundles(),
     floating_ips.FloatingIps(),
     primitives.Resources(),
+    balancers.Balancers(),
     dns_names.DnsNames(),
     primitives.Utilization(),
     groups.Groups(),

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from muster_spec.cib.pcs import scalar
-from muster_spec.spec.addresses import Address, AddressAgent, AddressKind, DnsName
+from muster_spec.spec.addresses import AddressAgent, AddressKind, AnyAddress, Balancer, DnsName
 from muster_spec.spec.resources import Group, Resource
 from muster_spec.spec.schema import Spec
 
@@ -28,15 +28,18 @@ def wanted_ids(spec: Spec) -> tuple[str, ...]:
 
 
 def address_ids(spec: Spec) -> dict[str, str]:
-    """Return private address or DNS name -> id of the resource that assigns it to a node."""
+    """Return private address, DNS name or balancer -> id of the resource that gives it a node."""
     names = {name.name: address_resources(name)[0] for name in spec.dns_names}
+    names |= {each.label: address_resources(each)[0] for each in spec.balancers}
     return {str(a.private_ip): address_resources(a)[:2][-1] for a in spec.floating_ips} | names
 
 
-def address_resources(address: Address | DnsName) -> tuple[str, ...]:
+def address_resources(address: AnyAddress) -> tuple[str, ...]:
     """Return the ids of an address's resources: the names in Red Hat's guide, plus the address."""
     if isinstance(address, DnsName):
         return (f"dns-{address.name}",)
+    if isinstance(address, Balancer):
+        return (f"balancer-{address.port}",)
     suffix = str(address.private_ip).replace(".", "-")
     if address.kind is AddressKind.OVERLAY:
         return (f"overlay-{suffix}",)
@@ -94,7 +97,8 @@ def members_of(spec: Spec) -> dict[str, list[str]]:
     for resource in spec.resource:
         around = resource.group or resource.bundle or resource.id
         members.setdefault(around, []).append(resource.id)
-    for last in spec.dns_names:
+    closing: tuple[AnyAddress, ...] = (*spec.balancers, *spec.dns_names)
+    for last in closing:
         members.setdefault(last.group, []).extend(address_resources(last))
     # A constraint may name a clone instead of its resource.
     return members | {clone: members.get(name, []) for name, clone in clones(spec).items()}

@@ -7,10 +7,12 @@ from typing import TypeVar
 
 from muster_common.errors import MusterError, PeerError
 from muster_common.messages.aws import SHUTDOWN_TERMINATES, VOLUME_KEY_UNPROVEN
+from muster_common.messages.balancers import TARGET_GROUP_MISSING
 from muster_common.messages.message import Problem, Problems, Severity
 from muster_common.messages.peers import CALLER_NOT_MEMBER
 from muster_common.messages.phases import IDENTITY_UNKNOWN, NOT_ANSWERED, SPEC_UNKNOWN
 from muster_common.messages.spec import ELASTIC_IPS_EXHAUSTED
+from muster_common.model.balancer import TargetGroup
 from muster_common.model.cloud import (
     Attributes,
     Contact,
@@ -20,7 +22,7 @@ from muster_common.model.cloud import (
     Node,
 )
 from muster_spec.ports import TCP_PORTS
-from muster_spec.spec.addresses import ALLOCATE, AddressKind
+from muster_spec.spec.addresses import ALLOCATE, AddressKind, Balancer
 from muster_spec.spec.schema import Spec
 from muster_spec.spec.shared_disks import NewVolume
 from muster_spec.tables import shared_disks
@@ -147,6 +149,7 @@ class Examiner:
             unread=unread,
             backup=report.backup if report is not None and report.running else None,
             scaling_group=scaling_inputs.group_of(state),
+            target_groups=await self._target_groups(state, spec),
         )
 
     # --- EC2 --------------------------------------------------------------------------------
@@ -200,6 +203,22 @@ class Examiner:
             types, _ = await _tried(asking_types, "ec2:DescribeInstanceTypes")
             found += instance_checks.shutdowns(spec, instances, types or {}, agent_skips=skips)
         return (*limits, *found), unread
+
+    async def _target_groups(
+        self, state: NodeState, spec: Spec | None
+    ) -> dict[Balancer, TargetGroup | Problem]:
+        """Return each balancer's target group. A failed read proves nothing about it."""
+        found: dict[Balancer, TargetGroup | Problem] = {}
+        if state.node is None or spec is None:
+            return found
+        for each in spec.balancers:
+            name = each.target_group_name(spec.cluster.name)
+            asking = self._ports.target_groups(state.node).describe(name)
+            group, unread = await _tried(asking, "elasticloadbalancing:DescribeTargetGroups")
+            if unread is not None:
+                return found | {each: unread.having(Severity.UNPROVEN)}
+            found[each] = group or TARGET_GROUP_MISSING(group=name, port=each.port)
+        return found
 
     async def _device(self, spec: Spec | None) -> Mapping[int, Contact]:
         """Probe the ports of the quorum device."""

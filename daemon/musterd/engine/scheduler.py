@@ -4,6 +4,7 @@ from collections.abc import Collection
 from math import inf
 
 from musterd.actions.action_spec import Action, Needs
+from musterd.actions.balancers import BALANCERS
 from musterd.actions.disk_space import DISK_SPACE
 from musterd.actions.fencing import FENCE, FENCED, START
 from musterd.actions.fencing_recheck import RECHECK_FENCING
@@ -33,7 +34,7 @@ ACTIONS = (
     IDENTITY, SPEC, SURVEY, INHERIT_SPEC, VALIDATE,
     TOKEN, INSTANCES, GREET, LIMITS, PREFLIGHT, ELASTICS, DISKS, ALLOCATION,
     REACH, HOLDERS, NAMES, APPLY, STEP, TAKE_SPEC, REBOOT, FENCE, FENCED, START, NOTICES,
-    REPAIR, DISK_SPACE,
+    REPAIR, DISK_SPACE, BALANCERS,
     RECHECK_FENCING,
     SOURCE_CHECK, READ_GROUP, CALL_GROUP, SCALING_STEP,
 )  # fmt: skip

@@ -32,8 +32,8 @@ def derive_events(before: NodeState, after: NodeState, wall: float) -> Iterator[
     """Yield the events since the previous state; `wall` is the current Unix time."""
     yield from _repairs(before, after)
     yield from _address_moves(before, after)
-    earlier_ones = {**before.floating_ips, **before.dns_names}
-    for address, known in {**after.floating_ips, **after.dns_names}.items():
+    earlier_ones = before.moving
+    for address, known in after.moving.items():
         earlier = earlier_ones.get(address)
         if earlier is not None and earlier.runs_on not in {"", known.runs_on}:
             yield _moved(address, earlier, known, before, after)

@@ -7,7 +7,7 @@ from muster_common.model.cloud import Node
 from muster_common.model.cluster import Candidates
 from muster_spec.protocol.disk_space import DiskAlarm
 from muster_spec.protocol.node_facts import NodeFacts
-from muster_spec.spec.addresses import DnsName
+from muster_spec.spec.addresses import Balancer, DnsName
 from muster_spec.spec.loader import Settings
 from muster_spec.spec.schema import Spec, Tags
 from musterd.events.event import Event
@@ -17,6 +17,7 @@ from musterd.preflight.observations import Check
 from musterd.state import edition, fences, queries
 from musterd.state.evolve import evolve
 from musterd.state.node_state import (
+    BalancerView,
     FloatingIp,
     Limits,
     NameRecord,
@@ -73,6 +74,7 @@ def with_spec(state: NodeState, tags: Tags, settings: Settings, here: Set[str]) 
         conflict=readiness.conflict(spec, state.node) if state.node is not None else (),
         floating_ips=_floating_ips(state, spec, here),
         dns_names={each.name: _known_name(state, each) for each in spec.dns_names},
+        balancers={each.label: _known_balancer(state, each) for each in spec.balancers},
         disks=state.disks if same_disks else SharedDisks(),
         limits=state.limits if before == spec else Limits(),
     )
@@ -99,6 +101,11 @@ def _known_name(state: NodeState, name: DnsName) -> NameRecord:
     return known if known is not None and known.name == name else NameRecord(name)
 
 
+def _known_balancer(state: NodeState, address: Balancer) -> BalancerView:
+    known = state.balancers.get(address.label)
+    return known if known is not None and known.address == address else BalancerView(address)
+
+
 def _needless(state: NodeState, before: Spec | None, spec: Spec) -> set[Topic]:
     """Return the topics of troubles that this spec has made irrelevant."""
     old = set()
@@ -106,6 +113,11 @@ def _needless(state: NodeState, before: Spec | None, spec: Spec) -> set[Topic]:
         old.add(Topic("disks"))
     if before is None or before.address != spec.floating_ips:
         old |= {Topic("elastics"), Topic("names")}
+    old |= {
+        Topic("balancer", label)
+        for label, one in state.balancers.items()
+        if one.address not in spec.balancers
+    }
     wanted = {Topic("allocation", str(address.elastic_ip)) for address in spec.floating_ips}
     return old | {topic for topic in state.troubles if topic.kind == "allocation"} - wanted
 

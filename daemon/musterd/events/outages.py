@@ -28,7 +28,7 @@ def followed(before: NodeState, after: NodeState) -> NodeState:
         return after
     crashed = _crashed(before, after, cluster)
     outages = {}
-    for address, known in {**before.floating_ips, **before.dns_names}.items():
+    for address, known in before.moving.items():
         outage = before.outages.get(address)
         if (outage is None or outage.target) and known.runs_on in crashed:
             since = after.now if known.down_since is None else known.down_since

@@ -140,7 +140,8 @@ class ClusterSeen(Event):
             followed = self._followed(after, address, known)
             floating_ips[address] = replace(followed, here=address in self.here)
         names = {name: self._followed(after, name, one) for name, one in state.dns_names.items()}
-        after = evolve(after, floating_ips=floating_ips, dns_names=names)
+        ports = {name: self._followed(after, name, one) for name, one in state.balancers.items()}
+        after = evolve(after, floating_ips=floating_ips, dns_names=names, balancers=ports)
         after = replicas.followed(state, after)
         return fences.noted(outages.followed(state, after), state.cluster)
 

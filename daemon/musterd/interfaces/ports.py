@@ -4,6 +4,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Protocol
 
+from muster_common.model.balancer import Target, TargetGroup
 from muster_common.model.cloud import (
     Attributes,
     Contact,
@@ -207,6 +208,22 @@ class HostedZones(Protocol):
         """
 
 
+class TargetGroups(Protocol):
+    """Elastic Load Balancing. Each call has a timeout and raises CloudError."""
+
+    async def describe(self, name: str) -> TargetGroup | None:
+        """Return a target group with its load balancers, None if it does not exist."""
+
+    async def targets(self, group: TargetGroup) -> tuple[Target, ...]:
+        """Return the registered targets, with their health."""
+
+    async def register(self, group: TargetGroup, target: Target) -> None:
+        """Add a target; nothing happens if the group has it."""
+
+    async def deregister(self, group: TargetGroup, target: Target) -> None:
+        """Remove a target."""
+
+
 class ScalingGroups(Protocol):
     """EC2 Auto Scaling. Each call has a timeout and raises CloudError.
 
@@ -389,6 +406,7 @@ class Ports:
     cloud: Callable[[Node], Cloud]
     provision: Callable[[Node], Provision]
     hosted_zones: Callable[[Node], HostedZones]
+    target_groups: Callable[[Node], TargetGroups]
     scaling_groups: Callable[[Node], ScalingGroups]
     disks: Disks
     secrets: Callable[[Spec, Node], Secrets]

@@ -22,7 +22,7 @@ from muster_spec.spec.schema import ReplaceMode
 from muster_spec.tables.constraints import relations
 from musterd.lifecycle import bootstrap, membership, scaling_rules
 from musterd.lifecycle.scaling_rules import Decision, ScalingInputs, Subject
-from musterd.state import cluster_peers, fences, needed_copies, queries, repairs
+from musterd.state import balancers, cluster_peers, fences, needed_copies, queries, repairs
 from musterd.state.node_state import NodeState, Topic, once
 
 # EC2's own answers to a start. A denial, or no answer, says nothing about the instance.
@@ -196,6 +196,9 @@ def _as_newcomer(
     down = bootstrap.not_running(cluster, relations.needs(queries.spec_of(state)))
     if missing := ", ".join(_missing_clones(cluster, one.name, set(down))):
         return replace(one, fault=messages.CLONES_MISSING(resources=missing))
+    is_successor = len(state.members) > queries.spec_of(state).cluster.size
+    if is_successor and (untargeted := balancers.awaited(state, one.name)):
+        return replace(one, excuse=untargeted)  # it is about to get the service
     if not group.is_rolling:
         return one
     # A roll goes on only while the cluster is complete and its services run.

@@ -21,6 +21,7 @@ from muster_spec.spec.editions import NEWEST
 from muster_spec.spec.schema import SecretSource, Spec
 from musterd.preflight import (
     backup_checks,
+    balancer_checks,
     group_checks,
     host_checks,
     instance_checks,
@@ -240,6 +241,7 @@ _CHECKS: tuple[tuple[str, Callable[[Observations], Iterator[Problem]]], ...] = (
     ("security-groups", network_checks.security_groups),
     ("clock", network_checks.clock),
     ("placement", _placement),
+    ("balancer", balancer_checks.balancers),
     ("other-controllers", _controllers),
     ("source-dest-check", _source_dest),
     ("limits", _limits),

@@ -96,7 +96,7 @@ def security_groups(seen: Observations) -> Iterator[Problem]:
 def _lists(seen: Observations, protocol: str, port: int, *, egress: bool) -> list[str]:
     """Return the prefix lists that the rules let through."""
     rules = (rule for each in seen.rules.values() for rule in each if rule.egress is egress)
-    return sorted({name for rule in rules if _covers(rule, protocol, port) for name in rule.lists})
+    return sorted({name for rule in rules if covers(rule, protocol, port) for name in rule.lists})
 
 
 def _passes(
@@ -114,14 +114,15 @@ def _passes(
     return any(rule.egress is egress and _lets(rule, other, protocol, port) for rule in rules)
 
 
-def _covers(rule: GroupRule, protocol: str, port: int) -> bool:
+def covers(rule: GroupRule, protocol: str, port: int) -> bool:
+    """Return True if a rule is about this port, whatever the other side."""
     if rule.protocol == "-1":
         return True
     return rule.protocol == protocol and rule.ports[0] <= port <= rule.ports[1]
 
 
 def _lets(rule: GroupRule, other: Instance, protocol: str, port: int) -> bool:
-    if not _covers(rule, protocol, port):
+    if not covers(rule, protocol, port):
         return False
     if set(rule.groups) & set(other.groups):
         return True

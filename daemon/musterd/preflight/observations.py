@@ -5,9 +5,11 @@ from dataclasses import dataclass, field
 
 from muster_common.messages.message import Problem, Problems
 from muster_common.model.backup import BackupReport
+from muster_common.model.balancer import TargetGroup
 from muster_common.model.cloud import Contact, GroupRule, Instance
 from muster_common.model.scaling_group import ScalingGroup
 from muster_spec.protocol.node_facts import NodeFacts
+from muster_spec.spec.addresses import Balancer
 from muster_spec.spec.schema import Spec
 
 DEVICE_PORTS = {2224: "pcsd", 5403: "corosync-qnetd"}  # of a quorum device
@@ -80,6 +82,7 @@ class Observations:
         unread: why EC2 did not return these limits, None when it did.
         backup: the supervisor's report on backups; None where no supervisor runs.
         scaling_group: the one that this node works with, as musterd last read it.
+        target_groups: that of each balancer of the spec, or why there is none to check.
     """
 
     own_id: str
@@ -102,3 +105,4 @@ class Observations:
     unread: Problem | None = None
     backup: BackupReport | None = None
     scaling_group: ScalingGroup | None = None
+    target_groups: Mapping[Balancer, TargetGroup | Problem] = field(default_factory=dict)

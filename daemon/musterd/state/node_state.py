@@ -20,6 +20,7 @@ from muster_common.errors import (
 from muster_common.messages import phases
 from muster_common.messages.aws import ROUTE_TABLE_MISSING
 from muster_common.messages.message import Problem, Problems, Severity, sentence
+from muster_common.model.balancer import Target, TargetGroup
 from muster_common.model.cloud import Node, Volume
 from muster_common.model.cluster import Candidates, ClusterState, Phase, Read
 from muster_common.model.repair import RepairResult
@@ -29,7 +30,7 @@ from muster_common.model.supervision import Supervision
 from muster_spec.protocol.disk_space import DiskAlarm
 from muster_spec.protocol.members import Member, Membership
 from muster_spec.protocol.node_facts import NodeFacts
-from muster_spec.spec.addresses import ALLOCATE, Address, DnsName
+from muster_spec.spec.addresses import ALLOCATE, Address, Balancer, DnsName
 from muster_spec.spec.loader import Settings
 from muster_spec.spec.schema import Tags
 from musterd.election.messages import State
@@ -188,6 +189,18 @@ class NameRecord(Moving):
 
 
 @dataclass(frozen=True)
+class BalancerView(Moving):
+    """One balancer's port of the spec, and its target group as it was last read."""
+
+    address: Balancer
+    read_at: float | None = None  # when that read began (monotonic); None: not read
+    group: TargetGroup | None = None  # None after a read: it does not exist
+    group_read_at: float = 0.0
+    targets: tuple[Target, ...] = ()
+    refusals: Problems = ()  # why targets could not be changed
+
+
+@dataclass(frozen=True)
 class FloatingIp(Moving):
     """One floating address of the spec, as EC2 and this node's kernel report it."""
 
@@ -319,6 +332,7 @@ class NodeState:
     confirmed_roster: tuple[str, ...] = ()  # the roster that two reads of EC2 agreed on
     floating_ips: Mapping[str, FloatingIp] = field(default_factory=dict)  # by private address
     dns_names: Mapping[str, NameRecord] = field(default_factory=dict)  # by name
+    balancers: Mapping[str, BalancerView] = field(default_factory=dict)  # by label
     disks: SharedDisks = field(default_factory=SharedDisks)
     limits: Limits = field(default_factory=Limits)
     scaling: GroupMemory = field(default_factory=GroupMemory)
@@ -403,6 +417,11 @@ class NodeState:
     def members(self) -> tuple[Member, ...]:
         """Return the members of this node's cluster, none before there is one."""
         return self.membership.members if self.membership is not None else ()
+
+    @property
+    def moving(self) -> Mapping[str, Moving]:
+        """Return the addresses of all kinds."""
+        return {**self.floating_ips, **self.dns_names, **self.balancers}
 
     def at(self, now: float) -> "NodeState":
         """Return the same state at another time (monotonic seconds)."""

@@ -21,6 +21,7 @@ from musterd.preflight.checks import loss_noticed
 from musterd.preflight.observations import Check
 from musterd.state import fencing_proofs, queries
 from musterd.state.node_state import NodeState
+from musterd.status import balancers
 from musterd.status.addresses import addresses, names
 from musterd.status.nodes import nodes
 from musterd.status.problems import findings, unseen
@@ -50,6 +51,7 @@ def status_of(state: NodeState, wall: float) -> Status:
         fencing=_fencing(state),
         addresses=addresses(state),
         names=names(state),
+        balancers=balancers.statuses(state),
         resources=_resources(state),
         replicas=replicas(state),
         held=_held(state),

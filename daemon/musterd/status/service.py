@@ -9,7 +9,7 @@ from muster_common.model.placement import ResourceState
 from muster_spec.tables import resource_ids
 from musterd.state import queries
 from musterd.state.node_state import FloatingIp, NodeState
-from musterd.status import address_moves
+from musterd.status import address_moves, balancers
 
 
 def findings(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
@@ -24,6 +24,7 @@ def findings(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
         if len(nodes) > 1:
             yield health.RESOURCE_DUPLICATE(resource=name, nodes=", ".join(sorted(nodes)))
     yield from _unmanaged(state, cluster)
+    yield from balancers.findings(state)
     if state.supervision is not None:
         yield from address_moves.findings(state.supervision.addresses)
     for address, known in state.floating_ips.items():

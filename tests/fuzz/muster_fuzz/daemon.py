@@ -198,6 +198,7 @@ async def whole_daemon(folder: Path, around: Founder) -> AsyncIterator[Daemon]:
         cloud=lambda _node: around,
         provision=lambda _node: nothing,
         hosted_zones=lambda _node: nothing,
+        target_groups=lambda _node: nothing,
         scaling_groups=lambda _node: nothing,
         disks=nothing,
         secrets=lambda _spec, _node: around,

@@ -286,6 +286,7 @@ class SimNode(Permissions):
             cloud=lambda _node: self,
             provision=lambda _node: self.region.estate,
             hosted_zones=lambda _node: self.region.estate,
+            target_groups=lambda _node: self.region.estate,  # no simulated spec has a balancer
             scaling_groups=lambda _node: self.region.group,
             disks=self.region.estate.at(self.instance_id),
             secrets=lambda _spec, _node: self,

@@ -1,10 +1,10 @@
-"""Code shared by floating IP addresses and DNS names."""
+"""Code shared by all kinds of `[[address]]`."""
 
 from collections.abc import Iterator
 
 from muster_common.model.config_diff import Owner, PcsCommand
 from muster_spec.cib.pcs import pairs
-from muster_spec.spec.addresses import Address, AddressAgent, AddressKind, DnsName
+from muster_spec.spec.addresses import AddressAgent, AddressKind, AnyAddress, Balancer, DnsName
 from muster_spec.spec.constraints import Location
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
@@ -25,7 +25,7 @@ class AddressTable(PrimitiveTable):
 
     keys = ("address",)
     kinds = ("resource",)
-    entry: type[Address | DnsName]
+    entry: type[AnyAddress]
 
     def ids(self, spec: Spec) -> Iterator[tuple[str, str]]:
         for index, each in enumerate(spec.address):
@@ -84,6 +84,8 @@ def start_bans(spec: Spec) -> Iterator[Location]:
     if spec.edition < 2:
         return
     for address in spec.address:
+        if isinstance(address, Balancer):
+            continue
         if isinstance(address, DnsName) or address.agent is AddressAgent.DISTRIBUTION:
             for name in address_resources(address):
                 if not name.startswith("vip-"):

@@ -13,8 +13,9 @@ from muster_spec.cib.pcs import scalar
 from muster_spec.cib.resources import agent_of
 from muster_spec.cib.tracked import Fragment, Read, Reading, nonempty, read_pairs
 from muster_spec.spec import loader
-from muster_spec.spec.addresses import Address, DnsName
+from muster_spec.spec.addresses import BALANCER, Address, Balancer, DnsName
 from muster_spec.spec.resources import Resource
+from muster_spec.tables.addresses import balancers
 from muster_spec.tables.addresses.base import AWS_AGENTS, NAME_AGENT, Planned
 from muster_spec.tables.addresses.dns_names import name_resource
 from muster_spec.tables.cluster import identity
@@ -36,7 +37,9 @@ def addresses_in(
 ) -> Iterator[Read]:
     """Yield the `[[address]]` entries of a group; `planned` gives a floating IP's resources."""
     members = group.findall("primitive")
-    for entry, elements in (*_addresses(members), *_dns_names(members)):
+    names = _dns_names(members)
+    ports = _balancers(members[: len(members) - len(names)])
+    for entry, elements in (*_addresses(members), *ports, *names):
         entry["group"] = group.get("id", "")
         try:
             [address] = loader.of_tables(
@@ -46,6 +49,8 @@ def addresses_in(
             return  # the remaining members become [[resource]], which keeps their order
         if isinstance(address, DnsName):
             wanted = [name_resource(address, Facts(), source.spec.edition)[0]]
+        elif isinstance(address, Balancer):
+            wanted = [balancers.balancer_resource(address)[0]]
         else:
             elastics = {address.private_ip: (str(address.elastic_ip), "")}
             facts = Facts(subnet=IPv4Network(address.private_ip), elastics=elastics)
@@ -102,6 +107,22 @@ def _dns_names(members: list[Element]) -> list[tuple[Fragment, list[Element]]]:
         }
         table |= {"ttl": plain(given.get("ttl", "10"))}
         found.insert(0, (table, [each]))
+    return found
+
+
+def _balancers(members: list[Element]) -> list[tuple[Fragment, list[Element]]]:
+    """Return the balancers' ports with which these members end."""
+    found: list[tuple[Fragment, list[Element]]] = []
+    for each in reversed(members):
+        given = _options(each)
+        port, target_port = (plain(given.get(name, "")) for name in ("port", "target_port"))
+        is_own = agent_of(each) == balancers.AGENT and each.get("id") == f"balancer-{port}"
+        if not is_own or not isinstance(port, int):
+            break
+        table: Fragment = {"kind": BALANCER, "port": port}
+        if target_port != Balancer(BALANCER, port).redirected_port:
+            table["target_port"] = target_port
+        found.insert(0, (table | nonempty(target_group=given.get("target_group")), [each]))
     return found
 
 

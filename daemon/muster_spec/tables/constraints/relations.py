@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
-from muster_spec.spec.addresses import Address, DnsName
+from muster_spec.spec.addresses import AnyAddress
 from muster_spec.spec.constraints import Action, Colocation, Constraint, Location, Order, Ticket
 from muster_spec.spec.schema import Spec
 from muster_spec.spec.values import PATTERN
@@ -146,7 +146,7 @@ def shortened(spec: Spec) -> Spec:
     return replace(spec, constraint=kept)
 
 
-def _following(address: Address | DnsName, colocation: Colocation) -> Address | DnsName:
+def _following(address: AnyAddress, colocation: Colocation) -> AnyAddress:
     if address.group != colocation.resource:
         return address
     return replace(address, with_=colocation.with_, with_role=colocation.with_role)

@@ -48,6 +48,7 @@ class Groups(Table):
 
     def validate(self, spec: Spec, facts: Facts) -> Iterator[Problem]:
         addresses: dict[str, object] = {name.group: name.name for name in spec.dns_names}
+        addresses |= {each.group: each.label for each in spec.balancers}
         addresses |= {address.group: address.private_ip for address in spec.floating_ips}
         used, counts = resource_ids.groups(spec), Counter(group.id for group in spec.group)
 

@@ -78,7 +78,7 @@ class Aws:
         self._session.get_component("data_loader").file_loader = _LeanModels()
         clock_skew.correct(self._session)
         self._ec2: dict[str, tuple[EC2Client, float]] = {}  # by role; creation time (monotonic)
-        self._auto_scaling: BaseClient | None = None
+        self._kept: dict[str, BaseClient] = {}  # by service
         self._making = threading.Lock()  # botocore's clients are thread-safe, creating them is not
         for name, value in imds.BOTOCORE_SETTINGS.items():
             self._session.set_config_variable(name, value)
@@ -138,14 +138,21 @@ class Aws:
 
     def auto_scaling(self) -> Any:
         """Return the client of EC2 Auto Scaling. Raises NoCredentialsError, as `ec2` does."""
+        return self._client("autoscaling")
+
+    def load_balancing(self) -> Any:
+        """Return the client of Elastic Load Balancing. Raises NoCredentialsError, as `ec2` does."""
+        return self._client("elbv2")
+
+    def _client(self, service: str) -> "BaseClient":
         with self._making:
-            if self._auto_scaling is None:
+            if service not in self._kept:
                 if self._session.get_credentials() is None:
                     raise NoCredentialsError
-                self._auto_scaling = self._session.create_client(
-                    "autoscaling", region_name=self._region, config=self._config
+                self._kept[service] = self._session.create_client(
+                    service, region_name=self._region, config=self._config
                 )
-            return self._auto_scaling
+            return self._kept[service]
 
     def secrets_manager(self) -> "SecretsManagerClient":
         """Create a Secrets Manager client."""
