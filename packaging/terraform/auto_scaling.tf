@@ -90,6 +90,7 @@ resource "aws_autoscaling_group" "this" {
     aws_cloudwatch_event_target.terminated,
     aws_iam_role_policy.node,
     aws_iam_role_policy.systems_manager,
+    aws_lb_target_group.holder,
     aws_route.overlay,
     aws_secretsmanager_secret_version.token,
     aws_vpc_security_group_egress_rule.node,

@@ -9,7 +9,7 @@ locals {
 
   private_blocks  = ["10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16"]
   vpc_blocks      = data.aws_vpc.this.cidr_block_associations[*].cidr_block
-  internet_facing = local.balanced ? !var.load_balancer.internal : false
+  internet_facing = local.balanced ? !local.balancer.internal : false
 
   # Two blocks overlap if they are equal up to the shorter prefix.
   overlapping = [
@@ -112,7 +112,7 @@ check "overlay_clients" {
 
 check "internet_clients" {
   assert {
-    condition     = local.internet_facing || local.elastic || length(local.floating_ips) == 0 || length(local.internet_clients) == 0
+    condition     = local.internet_facing || local.elastic || length(local.floating_ips) + length(local.holder_ports) == 0 || length(local.internet_clients) == 0
     error_message = "Clients in ${join(", ", local.internet_clients)} are on the internet, but the cluster has only private addresses. Set load_balancer = { internal = false }, or give the address an elastic_ip."
   }
 }

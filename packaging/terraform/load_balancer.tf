@@ -1,15 +1,25 @@
-# A Network Load Balancer whose only target is the floating address, for clients that cannot use the
-# VPC's route tables. A failover changes nothing here.
+# One Network Load Balancer, with two kinds of target group. For a balancer address of the spec, the
+# nodes register themselves and only the holder is healthy. Otherwise the only target is the floating
+# address, for clients that cannot use the VPC's route tables. A failover changes nothing here.
 
 locals {
-  balanced       = var.load_balancer != null
-  balanced_ports = toset([for port in var.service_ports : tostring(port) if local.balanced])
+  # Service port -> target port. A target group that the spec names belongs to somebody else.
+  holder_ports = { for port, each in local.outline.balancers : port => each.target_port if !each.is_given }
+
+  balanced = var.load_balancer != null || length(local.holder_ports) > 0
+  balancer = var.load_balancer != null ? var.load_balancer : {
+    internal = true, subnet_ids = null, address = null, proxy_protocol = false, preserve_client_ip = false
+  }
+
+  targets_ip     = local.balanced && (length(local.holder_ports) == 0 ? true : local.balancer.address != null)
+  balanced_ports = setsubtract([for port in var.service_ports : tostring(port) if local.targets_ip], keys(local.holder_ports))
+  listener_ports = setunion(local.balanced_ports, keys(local.holder_ports))
   balanced_ip = one([
     for each in local.floating_ips : each
-    if local.balanced ? each.private_ip == coalesce(var.load_balancer.address, local.floating_ips[0].private_ip) : false
+    if local.targets_ip ? each.private_ip == coalesce(local.balancer.address, local.floating_ips[0].private_ip) : false
   ])
 
-  balancer_subnet_ids = local.balanced ? coalesce(var.load_balancer.subnet_ids, var.subnet_ids) : []
+  balancer_subnet_ids = local.balanced ? coalesce(local.balancer.subnet_ids, var.subnet_ids) : []
 }
 
 resource "aws_security_group" "load_balancer" {
@@ -22,13 +32,18 @@ resource "aws_security_group" "load_balancer" {
 
   lifecycle {
     precondition {
-      condition     = length(var.service_ports) > 0 && length(var.client_cidrs) > 0
-      error_message = "A load balancer needs service_ports and client_cidrs."
+      condition     = length(local.listener_ports) > 0 && length(var.client_cidrs) > 0
+      error_message = "A load balancer needs client_cidrs, and service_ports or a balancer address in the spec."
     }
 
     precondition {
-      condition     = local.balanced_ip != null
+      condition     = !local.targets_ip || local.balanced_ip != null
       error_message = "A load balancer needs an IP address of the spec as its target."
+    }
+
+    precondition {
+      condition     = keys(local.derived.target_groups) == keys(local.outline.balancers)
+      error_message = "The module cannot tell the balancer's ports from the input spec. Move the addresses into spec_file."
     }
 
     precondition {
@@ -42,7 +57,10 @@ resource "aws_security_group" "load_balancer" {
 }
 
 resource "aws_vpc_security_group_ingress_rule" "load_balancer" {
-  for_each = { for key, rule in local.client_rules : key => rule if local.balanced }
+  for_each = {
+    for pair in setproduct(range(length(var.client_cidrs)), tolist(local.listener_ports)) :
+    "${pair[1]}/${pair[0]}" => { block = var.client_cidrs[pair[0]], port = tonumber(pair[1]) }
+  }
 
   security_group_id = aws_security_group.load_balancer[0].id
   description       = "Clients"
@@ -83,12 +101,12 @@ resource "aws_lb" "this" {
 
   name_prefix        = "muster"
   load_balancer_type = "network"
-  internal           = var.load_balancer.internal
+  internal           = local.balancer.internal
   subnets            = local.balancer_subnet_ids
   security_groups    = [aws_security_group.load_balancer[0].id]
   tags               = local.tags
 
-  # The one target may be in any zone.
+  # The one healthy target may be in any zone.
   enable_cross_zone_load_balancing = true
 }
 
@@ -102,7 +120,7 @@ resource "aws_lb_target_group" "this" {
   port        = each.key
   tags        = local.tags
 
-  proxy_protocol_v2 = var.load_balancer.proxy_protocol
+  proxy_protocol_v2 = local.balancer.proxy_protocol
 
   health_check {
     protocol            = "TCP"
@@ -124,8 +142,63 @@ resource "aws_lb_target_group_attachment" "this" {
   availability_zone = local.balanced_ip.kind == "overlay" ? "all" : null
 }
 
+resource "aws_vpc_security_group_egress_rule" "target_port" {
+  for_each = local.holder_ports
+
+  security_group_id            = aws_security_group.load_balancer[0].id
+  referenced_security_group_id = aws_security_group.node.id
+  description                  = "Clients and health checks"
+  ip_protocol                  = "tcp"
+  from_port                    = each.value
+  to_port                      = each.value
+  tags                         = local.tags
+}
+
+resource "aws_vpc_security_group_ingress_rule" "target_port" {
+  for_each = local.holder_ports
+
+  security_group_id            = aws_security_group.node.id
+  referenced_security_group_id = aws_security_group.load_balancer[0].id
+  description                  = "Load balancer"
+  ip_protocol                  = "tcp"
+  from_port                    = each.value
+  to_port                      = each.value
+  tags                         = local.tags
+}
+
+# The nodes find it by its name. The Auto Scaling group does not know it: to that, a standby would be
+# unhealthy.
+resource "aws_lb_target_group" "holder" {
+  for_each = local.holder_ports
+
+  name        = local.derived.target_groups[each.key]
+  vpc_id      = aws_security_group.load_balancer[0].vpc_id
+  target_type = "ip"
+  protocol    = "TCP"
+  port        = each.value
+  tags        = local.tags
+
+  deregistration_delay = 30
+  preserve_client_ip   = local.balancer.preserve_client_ip
+  proxy_protocol_v2    = local.balancer.proxy_protocol
+
+  # The fastest that AWS allows.
+  health_check {
+    protocol            = "TCP"
+    interval            = 5
+    timeout             = 2
+    healthy_threshold   = 2
+    unhealthy_threshold = 2
+  }
+
+  # Each node registers with its port, and a new default would replace the group.
+  lifecycle {
+    ignore_changes = [port]
+  }
+}
+
 resource "aws_lb_listener" "this" {
-  for_each = local.balanced_ports
+  for_each = local.listener_ports
 
   load_balancer_arn = aws_lb.this[0].arn
   protocol          = "TCP"
@@ -134,6 +207,6 @@ resource "aws_lb_listener" "this" {
 
   default_action {
     type             = "forward"
-    target_group_arn = aws_lb_target_group.this[each.key].arn
+    target_group_arn = merge(aws_lb_target_group.this, aws_lb_target_group.holder)[each.key].arn
   }
 }

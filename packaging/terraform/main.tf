@@ -139,6 +139,7 @@ resource "aws_instance" "node" {
   depends_on = [
     aws_iam_role_policy.node,
     aws_iam_role_policy.systems_manager,
+    aws_lb_target_group.holder,
     aws_secretsmanager_secret_version.token,
     aws_vpc_security_group_egress_rule.node,
     aws_vpc_security_group_ingress_rule.peer,

@@ -7,8 +7,8 @@ output "nodes" {
 }
 
 output "addresses" {
-  description = "The floating addresses and DNS names of the spec."
-  value       = concat(local.floating_ips[*].private_ip, local.derived.dns_names)
+  description = "The floating addresses and DNS names of the spec, and the load balancer's name for its balancer addresses."
+  value       = concat(local.floating_ips[*].private_ip, local.derived.dns_names, [for each in aws_lb.this : each.dns_name if length(local.holder_ports) > 0])
 }
 
 output "load_balancer" {

@@ -27,7 +27,8 @@ locals {
       address = [
         for each in lookup(local.tables, "address", [])[*] : try(
           merge(
-            { for key, value in each : key => value if can(regex("^(?i)(kind|route.table.role)$", key)) },
+            { for key, value in each : key => value if can(regex("^(?i)(kind|route.table.role|port|target.port)$", key)) },
+            { for key in keys(each) : key => "given" if can(regex("^(?i)target.group$", key)) },
             [
               for key, tables in each : merge(
                 { route_tables = length(tables[*]) },

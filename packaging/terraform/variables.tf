@@ -282,12 +282,13 @@ variable "security_group_ids" {
 }
 
 variable "load_balancer" {
-  description = "Creates a Network Load Balancer that forwards `service_ports` to the spec's first IP address, or to `address`. `subnet_ids` defaults to the nodes' subnets; an overlay address needs the tables of these subnets in its `route_tables`. `proxy_protocol` passes on the clients' addresses."
+  description = "Creates a Network Load Balancer that forwards `service_ports` to the spec's first IP address, or to `address`. `subnet_ids` defaults to the nodes' subnets; an overlay address needs the tables of these subnets in its `route_tables`. `proxy_protocol` passes on the clients' addresses. A balancer address in the spec gets a load balancer without this input, which then forwards only the spec's ports unless `address` is set; `preserve_client_ip` applies to those."
   type = object({
-    internal       = optional(bool, true)
-    subnet_ids     = optional(list(string))
-    address        = optional(string)
-    proxy_protocol = optional(bool, false)
+    internal           = optional(bool, true)
+    subnet_ids         = optional(list(string))
+    address            = optional(string)
+    proxy_protocol     = optional(bool, false)
+    preserve_client_ip = optional(bool, false)
   })
   default = null
 }

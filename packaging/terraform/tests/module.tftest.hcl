@@ -101,6 +101,48 @@ run "defaults" {
   }
 }
 
+run "balancer_address_gets_a_load_balancer" {
+  command = plan
+
+  variables {
+    subnet_ids    = ["subnet-1", "subnet-2", "subnet-3"]
+    service_ports = [9187]
+    client_cidrs  = ["10.0.0.0/8"]
+
+    spec = {
+      address = [
+        { kind = "balancer", port = 5432 },
+        { kind = "balancer", port = 80, target_port = 81 },
+        { kind = "balancer", port = 443, target_group = "theirs" },
+      ]
+    }
+  }
+
+  assert {
+    condition     = { for each in aws_lb_target_group.holder : each.name => each.port } == { muster-web-5432 = 15432, muster-web-80 = 81 }
+    error_message = "Each port without a target group of its own needs the one that the nodes look for."
+  }
+
+  assert {
+    condition     = keys(aws_lb_listener.this) == ["5432", "80"] && length(aws_lb_target_group.this) == 0 && aws_lb.this[0].internal
+    error_message = "An internal load balancer must forward only those ports."
+  }
+
+  assert {
+    condition = (
+      [for each in aws_vpc_security_group_ingress_rule.target_port : each.from_port] == [15432, 81]
+      && keys(aws_vpc_security_group_ingress_rule.load_balancer) == ["5432/0", "80/0"]
+      && keys(aws_vpc_security_group_ingress_rule.client) == ["9187/0"]
+    )
+    error_message = "Clients must reach the service only through the load balancer."
+  }
+
+  assert {
+    condition     = alltrue([for name in ["muster-web-80", "theirs"] : strcontains(aws_iam_role_policy.node.policy, "targetgroup/${name}/*")])
+    error_message = "The nodes must be allowed to register."
+  }
+}
+
 run "load_balancer_in_front_of_an_overlay_address" {
   command = plan
 
