@@ -59,11 +59,11 @@ TAGGING = {"ec2:CreateTags"}
 Json = Any  # what json.loads returns
 
 
-def calls(folder: Path, *, roll: bool = False) -> set[str]:
+def calls(client: Path, *, roll: bool = False) -> set[str]:
     """Return the calls, such as "s3:HeadBucket", of `image roll` or of the other steps."""
     words = {
         node.value
-        for path in sorted(folder.rglob("*.py"))
+        for path in (*client.glob("aws.py"), *client.glob("image/**/*.py"))
         if (path.name in ROLL) == roll
         for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
         if isinstance(node, ast.Constant) and isinstance(node.value, str)
@@ -137,6 +137,6 @@ def _handed_over(sid: str, role: str, *services: str) -> Json:
 def write(root: Path) -> Path:
     """Write the policy of the checkout."""
     target = root / "packaging" / "aws" / "image-policy.json"
-    found = policy(calls(root / "client" / "muster" / "image"))
+    found = policy(calls(root / "client" / "muster"))
     target.write_text(json.dumps(found, indent=2) + "\n", encoding="utf-8")
     return target

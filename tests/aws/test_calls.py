@@ -16,9 +16,9 @@ def test_every_call_in_the_code_is_recorded(recorded: Recorded) -> None:
     """A new call belongs into a story of conftest.py."""
     listed = {f"{each.name}:{name}" for each in aws_models.wanted() for name in each.operations}
     assert {call.name for call in recorded["node"]} == listed
-    in_code = image_policy.calls(ROOT / "client" / "muster" / "image")
+    in_code = image_policy.calls(ROOT / "client" / "muster")
     assert {call.name for call in recorded["image"]} == in_code
-    rolls = image_policy.calls(ROOT / "client" / "muster" / "image", roll=True)
+    rolls = image_policy.calls(ROOT / "client" / "muster", roll=True)
     assert "ec2:TerminateInstances" in rolls
     assert {call.name for call in recorded["roll"]} >= rolls
 

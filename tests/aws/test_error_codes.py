@@ -93,7 +93,7 @@ def modelled() -> frozenset[str]:
 
 def handled() -> set[str]:
     files = [path for folder in FOLDERS for path in sorted((ROOT / folder).glob("*.py"))]
-    files.append(ROOT / "common/muster_common/aws/aws_errors.py")
+    files += [ROOT / "common/muster_common/aws/aws_errors.py", ROOT / "client/muster/aws.py"]
     return compared([path.read_text(encoding="utf-8") for path in files])
 
 

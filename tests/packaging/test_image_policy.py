@@ -9,7 +9,7 @@ from muster_packages import image_policy
 from muster_packages.errors import PackagingError
 
 ROOT = Path(__file__).resolve().parents[2]
-CODE = ROOT / "client" / "muster" / "image"
+CODE = ROOT / "client" / "muster"
 
 
 def test_the_policy_is_that_of_the_code() -> None:
@@ -23,7 +23,7 @@ def test_every_call_of_the_table_is_made() -> None:
 
 
 def test_a_call_is_found_and_one_that_nobody_listed_is_refused(tmp_path: Path) -> None:
-    (tmp_path / "x.py").write_text('aws.call("s3", "put_object", Bucket=b)\n', encoding="utf-8")
+    (tmp_path / "aws.py").write_text('aws.call("s3", "put_object", Bucket=b)\n', encoding="utf-8")
     made = image_policy.calls(tmp_path)
     assert made == {"s3:PutObject"}
     with pytest.raises(PackagingError, match="s3:PutObject"):
