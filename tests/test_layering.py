@@ -25,7 +25,7 @@ FOLDERS = (*source_tree.FOLDERS, "packaging", "tests", "tools")
 # not those in its own line; the modules of one package may import each other.
 LAYERS = {
     "muster_common": """
-        paths process polling atomic_files root_paths redaction saved_text durations nvme
+        paths process polling atomic_files root_paths redaction saved_text durations nvme lease
         aws.s3_locations
         toml_writer proxies address_options health_checks pacemaker.values pacemaker.attributes
         messages toml_text join_spec corosync pacemaker.transition
@@ -77,14 +77,14 @@ LAYERS = {
         attempts
         ec2 monitor
         power readiness
-        actions balancer fence service postgresql
+        actions balancer fence service postgresql watchdog
         aws_command aws_text __main__
     """,
     "muster_supervisor": """
         rules liveness own_fence expiry successor rejoin_delay
         readers store
         announcer backups
-        takeover addresses retry
+        takeover addresses retry watchdog
         service
     """,
     "muster_monitor": """
@@ -157,7 +157,7 @@ PURE = (
     "muster_common.saved_text", "muster_common.toml_text", "muster_common.toml_writer",
     "muster_common.durations", "muster_common.model", "muster_common.last_copy",
     "muster_common.replicas", "muster_common.aws.s3_locations", "muster_common.pacemaker",
-    "muster_common.corosync", "muster_spec", "muster_helper.repair",
+    "muster_common.corosync", "muster_spec", "muster_helper.repair", "muster_common.lease",
     "musterd.election", "musterd.preflight",
     "musterd.security.cluster_token", "musterd.security.cluster_keys",
     "musterd.security.certificates", "musterd.state", "musterd.lifecycle", "musterd.operations",

@@ -14,6 +14,7 @@ from muster_common.host.paths import Paths
 from muster_common.host.runner import ENVIRONMENT
 from muster_common.messages.message import Problems
 from muster_common.model.config_diff import PcsCommand, Scope
+from muster_common.pacemaker import fallback
 from muster_helper.bootstrap import trial_build
 from muster_helper.checks import agents
 from muster_helper.cluster import agent_metadata, cib
@@ -26,7 +27,7 @@ from muster_spec.spec.editions import FENCE_AGENT
 from muster_spec.spec.schema import Spec
 from muster_spec.tables.addresses import balancers
 from muster_spec.tables.facts import Facts, Metadata
-from muster_spec.tables.resource_ids import address_resources, fence_device
+from muster_spec.tables.resource_ids import address_resources, fence_device, watchdog_device
 
 _ADDRESS_AGENT = "ocf:muster:awsaddress"
 _STAND_IN = "ocf:pacemaker:Dummy"
@@ -89,6 +90,8 @@ def _problems(host: Host, spec: Spec, subnet: IPv4Network | None) -> Problems:
     commands = build.commands(spec, facts, Scope.FOUNDING)
     devices = {each.id for each in spec.stonith if each.agent in absent}
     devices |= {fence_device(spec)} if spec.fencing.agent in absent else set()
+    if spec.fencing.has_fallback and not _is_installed(fallback.AGENT):
+        devices.add(watchdog_device(spec))
     runnable = _with_stand_ins(host, spec, (one for one in commands if one.owner.id not in devices))
     return trial_build.refusals(host, spec, facts, _seed(host, devices), runnable)
 

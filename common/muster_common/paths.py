@@ -6,6 +6,7 @@ USER_DATA_FILE = "/run/muster/user-data.toml"
 TOKEN_FILE = "/etc/muster/token"  # noqa: S105 (the default of `[secret] path`)
 RECORD_FILE = "/var/lib/musterd/record.json"
 HELPER_STATE = "/var/lib/muster-helper"
+WATCHDOG_STATE, WATCHDOG_RUN = "/var/lib/muster-watchdog", "/run/muster-watchdog"
 REMOTE_WITHDRAWN = "remote-withdrawn"  # a mark in `HELPER_STATE`
 CRM_MON_FILE = "/run/muster-watch/crm_mon.xml"
 ALERT_PROGRAMS = "/usr/libexec/muster/muster-alert-"  # the kind follows

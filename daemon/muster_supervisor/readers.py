@@ -8,7 +8,7 @@ from xml.etree.ElementTree import Element
 from muster_common.corosync import quorumtool
 from muster_common.host.systemd import COROSYNC, PACEMAKER
 from muster_common.model.supervision import Fault
-from muster_common.pacemaker import crm_mon
+from muster_common.pacemaker import crm_mon, fallback
 from muster_common.pacemaker.values import is_true
 from muster_supervisor import successor
 from muster_supervisor.rules import Options, Placement, Ring, Signal
@@ -151,7 +151,7 @@ def options(cib: Element | None, *, recent: bool) -> Options:
         or device.find(".//nvpair[@name='provides'][@value='unfencing']") is not None
         for device in cib.iterfind("configuration/resources//primitive[@class='stonith']")
     )
-    return Options(any(maintenance), all(fencing), recent, fabric)
+    return Options(any(maintenance), all(fencing), recent, fabric, fallback.is_enabled(cib))
 
 
 def placement(status: Element, ids: Mapping[str, int], own_name: str) -> Placement:

@@ -14,7 +14,7 @@ import time
 from pathlib import Path
 
 from muster_common.corosync import timeouts
-from muster_common.corosync.corosync_conf import BrokenConfigError, nodes, parse
+from muster_common.corosync.corosync_conf import BrokenConfigError, parse
 from muster_common.host.paths import Paths
 
 _MARGIN = 1.0  # seconds for the peers to act on the new membership
@@ -74,16 +74,7 @@ def given_up_after(text: str) -> float:
     Raises:
         BrokenConfigError: the text is not a valid corosync.conf.
     """
-    conf = parse(text)
-
-    def milliseconds(key: str, default: float) -> float:
-        value = conf.get("totem", key)
-        return float(value) if value.isdecimal() else default
-
-    coefficient = milliseconds("token_coefficient", timeouts.TOKEN_COEFFICIENT)
-    given = milliseconds("token", timeouts.TOKEN)
-    token = timeouts.real_token(given, len(nodes(conf)), coefficient)
-    return (token + milliseconds("consensus", timeouts.CONSENSUS * token)) / 1000
+    return timeouts.detection(parse(text))
 
 
 def awake() -> float:

@@ -65,6 +65,7 @@ class Options:
     fencing: bool = True
     recent: bool = False  # the peers may not have announced the last change yet
     fabric_fencing: bool = False  # a fence device cuts a node off, and leaves it running
+    fallback: bool = False  # the watchdog fallback is on
 
 
 @dataclass(frozen=True)

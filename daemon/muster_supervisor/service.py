@@ -31,7 +31,7 @@ from muster_common.model.supervision import (
 )
 from muster_common.pacemaker import crm_mon
 from muster_common.paths import CRM_MON_FILE
-from muster_supervisor import expiry, liveness, own_fence, readers, rules, successor
+from muster_supervisor import expiry, liveness, own_fence, readers, rules, successor, watchdog
 from muster_supervisor.addresses.thread import AddressWatch
 from muster_supervisor.announcer import Announcer
 from muster_supervisor.backups import BackupWatch, Role
@@ -128,6 +128,7 @@ class Supervisor:
                 in_charge = self._is_dc(seen) and rules.may_refresh(seen)
                 for repair in self._retrier.turn(status, in_charge=in_charge):
                     self._record(report, repair)
+        watchdog.follow(self._paths, self._run, is_enabled=seen.options.fallback)
         self.backups.role = self._backup_role(seen)
         self._store.save(self._memory, self._repairs)
 

@@ -68,6 +68,7 @@ USER_DATA = f"{STARTED}/muster-user-data"
 LAUNCHERS = {
     "/usr/bin/muster": ("muster.__main__", [APPLICATION]),
     "/usr/sbin/fence_muster": ("muster_agent.fence", [APPLICATION]),
+    "/usr/sbin/fence_muster_watchdog": ("muster_agent.watchdog.fence", [APPLICATION]),
     "/usr/sbin/musterd": ("musterd.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-data-volume": (
         "muster_helper.data_volume.__main__",
@@ -78,6 +79,7 @@ LAUNCHERS = {
     f"{STARTED}/muster-operate": ("muster.jobs.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-rejoin": ("muster_supervisor.rejoin_delay", [APPLICATION]),
     f"{STARTED}/muster-supervisor": ("muster_supervisor.service", [APPLICATION]),
+    f"{STARTED}/muster-watchdog": ("muster_agent.watchdog.__main__", [APPLICATION]),
     USER_DATA: ("muster_user_data.__main__", [APPLICATION]),
     **{
         f"{STARTED}/muster-alert-{kind}": ("muster_monitor.alerts.__main__", [APPLICATION])

@@ -41,6 +41,7 @@ PLACES = (
     "usr/lib/tmpfiles.d/muster.conf",
     "usr/libexec/muster/",
     "usr/sbin/fence_muster",
+    "usr/sbin/fence_muster_watchdog",
     "usr/sbin/musterd",
     DISPATCHER,
     "usr/share/bash-completion/completions/muster",
@@ -67,8 +68,10 @@ PROGRAMS = {
     "usr/libexec/muster/muster-postgresql",
     "usr/libexec/muster/muster-service",
     "usr/libexec/muster/muster-supervisor",
+    "usr/libexec/muster/muster-watchdog",
     "usr/libexec/muster/muster-user-data",
     "usr/sbin/fence_muster",
+    "usr/sbin/fence_muster_watchdog",
     "usr/sbin/musterd",
 }
 # Shipped, and left to the administrator to enable.

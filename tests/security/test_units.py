@@ -25,7 +25,10 @@ CAPABILITIES = {
     "muster-helper@.service": "CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER",
     "muster-imds-guard.service": "CAP_NET_ADMIN",
     "muster-supervisor.service": "CAP_KILL CAP_DAC_OVERRIDE",
+    "muster-watchdog.service": "CAP_DAC_OVERRIDE CAP_IPC_LOCK CAP_SYS_NICE",
 }
+FEEDER = "muster-watchdog.service"
+FEEDER_LACKS = {"PrivateDevices", "ProtectClock", "RestrictRealtime"}
 EVERYWHERE = {
     "NoNewPrivileges": "yes",
     "ProtectSystem": "strict",
@@ -86,7 +89,8 @@ def test_an_unexplained_omission_would_be_found(tmp_path: Path) -> None:
 @pytest.mark.parametrize("unit", SERVICES)
 @pytest.mark.parametrize("key", EVERYWHERE)
 def test_every_service_has_the_common_directives(unit: str, key: str) -> None:
-    assert values(unit, key) == [EVERYWHERE[key]]
+    lacks = unit == FEEDER and key in FEEDER_LACKS
+    assert values(unit, key) == ([] if lacks else [EVERYWHERE[key]])
 
 
 @pytest.mark.parametrize("unit", SERVICES)
@@ -102,7 +106,8 @@ def test_only_the_helper_sees_kernel_modules_and_no_unit_loads_one(unit: str) ->
 def test_only_the_daemon_sees_a_new_host_name_and_no_unit_sets_one(unit: str) -> None:
     """It founds the cluster under the name that the host has then."""
     assert values(unit, "ProtectHostname") == ([] if unit == "musterd.service" else ["yes"])
-    assert "~@privileged @resources" in values(unit, "SystemCallFilter")
+    denied = "~@privileged" if unit == FEEDER else "~@privileged @resources"
+    assert denied in values(unit, "SystemCallFilter")
 
 
 @pytest.mark.parametrize("unit", SERVICES)

@@ -23,6 +23,7 @@ MUSTER_UNITS = (
     "muster-watch-remote",
     "muster-rejoin",
     "muster-supervisor",
+    "muster-watchdog",
     "muster-monitor",
     "muster-reboot",
     "muster-user-data",

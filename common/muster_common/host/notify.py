@@ -2,10 +2,13 @@
 
 import os
 import socket
+import struct
 
 
-def send(state: bytes) -> None:
+def send(state: bytes, descriptor: int | None = None) -> None:
     """Send a state such as `READY=1`; do nothing outside a unit that listens. Raises OSError."""
     if address := os.environ.get("NOTIFY_SOCKET", ""):
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sender:
-            sender.sendto(state, f"\0{address[1:]}" if address[0] == "@" else address)
+            passed = [] if descriptor is None else [struct.pack("i", descriptor)]
+            rights = [(socket.SOL_SOCKET, socket.SCM_RIGHTS, each) for each in passed]
+            sender.sendmsg([state], rights, 0, f"\0{address[1:]}" if address[0] == "@" else address)

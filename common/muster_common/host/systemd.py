@@ -26,6 +26,7 @@ PCSD_RUBY = "pcsd-ruby.service"  # Debian runs pcsd's Ruby part as a unit of its
 FIREWALLD = "firewalld.service"
 CLOUD_SETUP = ("nm-cloud-setup.timer", "nm-cloud-setup.service")
 IMDS_GUARD = "muster-imds-guard.service"
+WATCHDOG = "muster-watchdog.service"
 SBD = "sbd.service"
 WATCHED = (*CLUSTER, REMOTE, PCSD, PCSD_RUBY, FIREWALLD, IMDS_GUARD, *CLOUD_SETUP)
 

@@ -23,3 +23,15 @@ TAKEOVER = "muster-takeover"
 
 EDITION = "muster-edition"
 """The resource default with the cluster's edition; absent in the first edition."""
+
+FALLBACK = "muster-fallback"
+"""The resource default with `[fencing] fallback`; absent without one."""
+
+ARMED = "muster-watchdog"
+"""The permanent node attribute with the terms that a member has promised (`lease.Terms`)."""
+
+UNARMED = "muster-unarmed"
+"""The transient node attribute with the reason why a member is not armed."""
+
+ASSUMED = "muster-assumed-"
+"""With a node's name: the others' transient attribute with the times of its assumed fences."""

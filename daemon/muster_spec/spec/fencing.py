@@ -8,6 +8,7 @@ from pydantic import ConfigDict, Field
 
 from muster_spec.spec.values import HOST_NAME, STRICT, CibId, Options, Scalar, text
 
+FALLBACK_KEY = "fencing.fallback"
 # A node's name, `regexp%PATTERN` or `attrib%NAME=VALUE`.
 _TARGET = rf"{HOST_NAME}|^regexp%[^\x00-\x1f]+$|^attrib%[^=\x00-\x1f]+=[^\x00-\x1f]+$"
 
@@ -18,6 +19,13 @@ class Proof(StrEnum):
     NONE = "none"
     PERMISSIONS = "permissions"
     REAL = "real"
+
+
+class Fallback(StrEnum):
+    """How a node is fenced when EC2 does not stop it."""
+
+    NONE = "none"
+    WATCHDOG = "watchdog"
 
 
 @dataclass(frozen=True)
@@ -56,6 +64,12 @@ class Fencing:
     prove: Proof = Proof.PERMISSIONS
     options: dict[str, Scalar] = field(default_factory=dict)
     level: tuple[FencingLevel, ...] = ()
+    fallback: Fallback = Fallback.NONE
+
+    @property
+    def has_fallback(self) -> bool:
+        """Whether a reset by the watchdog may be assumed (ADR 60)."""
+        return self.fallback is Fallback.WATCHDOG
 
 
 @dataclass(frozen=True)

@@ -4,16 +4,19 @@ import re
 from collections.abc import Collection, Iterable, Iterator
 from xml.etree.ElementTree import Element
 
+from muster_common.messages.fallback import SWITCH_NOT_SETTABLE
 from muster_common.messages.message import Problem
 from muster_common.messages.tables.defaults import DEFAULT_NOT_SETTABLE
 from muster_common.model.config_diff import Owner, PcsCommand, Place
 from muster_common.pacemaker import cib_reader
+from muster_common.pacemaker.attributes import FALLBACK
 from muster_common.pacemaker.cib_reader import DEFAULT, DEFAULTS, OPERATION_DEFAULT
 from muster_common.redaction import is_secret
 from muster_spec.cib.pcs import assignments
 from muster_spec.cib.states import STATES
 from muster_spec.cib.tracked import Fragment, read_pairs
 from muster_spec.spec import editions
+from muster_spec.spec.fencing import FALLBACK_KEY
 from muster_spec.spec.schema import Spec
 from muster_spec.tables.checks import at, validate_options
 from muster_spec.tables.facts import Facts
@@ -50,7 +53,8 @@ class _Defaults(Table):
         return ("fencing.agent", f"fencing.options.{place.name}", f"{self.keys[0]}.{place.name}")
 
     def section(self, place: Place, sides: Sides) -> str:
-        return "" if is_secret(place.name) or place.name in STATES else f"[{self.keys[0]}]"
+        has_key = not is_secret(place.name) and place.name not in {*STATES, FALLBACK}
+        return f"[{self.keys[0]}]" if has_key else ""
 
     def update(self, owner: Owner, places: Collection[Place], sides: Sides) -> Iterator[PcsCommand]:
         command = cib_reader.changing_defaults(sides.cib, owner.kind)
@@ -78,8 +82,12 @@ class ResourceDefaults(_Defaults):
         for name in spec.resource_defaults:
             if name in STATES:  # with these, no resource would start or be monitored
                 yield from at(f"{self.keys[0]}.{name}", DEFAULT_NOT_SETTABLE(name=name))
+            elif name == FALLBACK:  # that would bypass the fallback's refusals
+                yield from at(f"{self.keys[0]}.{name}", SWITCH_NOT_SETTABLE(name=name))
 
     def sources(self, place: Place, sides: Sides) -> Iterable[str]:
+        if place.name == FALLBACK:
+            return (FALLBACK_KEY,)
         if place == _EXPIRY and sides.spec.edition == editions.EXPIRING:
             values = (side.get(place, "") for side in sides.of(Owner(DEFAULT)))
             if all(re.fullmatch(r"[0-9]+s", each) for each in values):  # as muster calculates it

@@ -23,7 +23,7 @@ from muster_spec.tables import (
 )
 from muster_spec.tables.addresses import balancers, dns_names, floating_ips
 from muster_spec.tables.constraints.table import Constraints
-from muster_spec.tables.fencing import devices, levels
+from muster_spec.tables.fencing import devices, levels, watchdog
 from muster_spec.tables.resources import groups, primitives
 from muster_spec.tables.table import Table
 
@@ -35,6 +35,7 @@ TABLES: tuple[Table, ...] = (
     defaults.ResourceDefaults(),
     defaults.OperationDefaults(),
     devices.MainDevice(),
+    watchdog.WatchdogDevice(),
     devices.FurtherDevices(),
     levels.Levels(),
     bundles.Bundles(),

@@ -15,9 +15,14 @@ def fence_device(spec: Spec) -> str:
     return f"fence-{spec.cluster.name}"
 
 
+def watchdog_device(spec: Spec) -> str:
+    """Return the id of the stonith device of `[fencing] fallback`."""
+    return f"{fence_device(spec)}-watchdog"
+
+
 def wanted_ids(spec: Spec) -> tuple[str, ...]:
     """Return the ids of the primitives that the spec creates, the fence device first."""
-    ids = [fence_device(spec)]
+    ids = [fence_device(spec), *([watchdog_device(spec)] if spec.fencing.has_fallback else [])]
     for address in spec.address:
         ids.extend(address_resources(address))
     ids.extend(resource.id for resource in spec.resource)

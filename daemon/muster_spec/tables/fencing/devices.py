@@ -17,7 +17,7 @@ from muster_common.redaction import is_secret
 from muster_spec.cib import resources
 from muster_spec.cib.pcs import pairs
 from muster_spec.cib.tracked import Fragment, nonempty
-from muster_spec.spec.fencing import Fencing, StonithDevice
+from muster_spec.spec.fencing import FALLBACK_KEY, Fencing, StonithDevice
 from muster_spec.spec.schema import Spec
 from muster_spec.tables.checks import at, ids_of, validate_each, validate_options
 from muster_spec.tables.facts import Facts
@@ -26,7 +26,7 @@ from muster_spec.tables.fencing.export import further_devices, main_device
 from muster_spec.tables.fencing.fence_agents import OWN_AGENT
 from muster_spec.tables.fencing.stonith import CLUSTER_OPTIONS, Setting
 from muster_spec.tables.live import Source
-from muster_spec.tables.resource_ids import fence_device
+from muster_spec.tables.resource_ids import fence_device, watchdog_device
 from muster_spec.tables.resources.base import (
     PrimitiveTable,
     align_operations,
@@ -39,7 +39,7 @@ from muster_spec.tables.sides import Configuration, Sides
 ISOLATING = "fence_aws_vpc_net"
 # The options from which muster calculates these timeouts: `fence_agents.own_timeout`.
 _TIMEOUTS = frozenset({"pcmk_reboot_timeout", "pcmk_off_timeout"})
-_TIMEOUT_INPUTS = ("fencing.options.power_timeout", "fencing.options.delay")
+_TIMEOUT_INPUTS = ("fencing.options.power_timeout", "fencing.options.delay", FALLBACK_KEY)
 
 
 class MainDevice(PrimitiveTable):
@@ -79,10 +79,12 @@ class MainDevice(PrimitiveTable):
         return align_operations("stonith", wanted, live)
 
     def owns(self, owner: Owner, sides: Sides) -> bool:
-        return owner.kind == "stonith" and all(each.id != owner.id for each in sides.spec.stonith)
+        others = {watchdog_device(sides.spec), *(each.id for each in sides.spec.stonith)}
+        return owner.kind == "stonith" and owner.id not in others
 
     def sources(self, place: Place, sides: Sides) -> tuple[str, ...]:
-        inputs = _TIMEOUT_INPUTS if place.name in _TIMEOUTS else ()
+        inputs: tuple[str, ...] = _TIMEOUT_INPUTS if place.name in _TIMEOUTS else ()
+        inputs = (FALLBACK_KEY,) if place.name == "power_timeout" else inputs
         return ("fencing.agent", f"fencing.options.{place.name}", *inputs)
 
     def section(self, place: Place, sides: Sides) -> str:

@@ -37,7 +37,8 @@ def main_device(source: Source) -> Read | None:
         redirect(source.root, device, name)
         device.set("id", name)
     reading.mark(device, "class")
-    spec = replace(source.spec, fencing=Fencing(reading.get(device, "type")))
+    agent = reading.get(device, "type")
+    spec = replace(source.spec, fencing=Fencing(agent, fallback=source.spec.fencing.fallback))
     options = _options(source, device, spec, reading, blank=own)
     if stops_instances(spec):
         for pair in device.iterfind("instance_attributes/nvpair"):
@@ -48,10 +49,15 @@ def main_device(source: Source) -> Read | None:
             reading.imply(options.pop(_LIST))
     # `[fencing]` has no keys for these: anything but the defaults is reported.
     stonith.overrides(read_pairs(device, "meta_attributes"), stonith.device_meta(spec), reading)
+    imply_usual(device, reading)
+    return reading.of(device, {"agent": spec.fencing.agent, "options": options})
+
+
+def imply_usual(device: Element, reading: Reading) -> None:
+    """Mark the operations of a device that muster or pcs would create."""
     for action, reads in by_action(device).items():
         if any(are_alike(action, reads, each.get(action, ())) for each in (_USUAL, _OF_PCS)):
             reading.imply(*reads)
-    return reading.of(device, {"agent": spec.fencing.agent, "options": options})
 
 
 def further_devices(source: Source) -> list[Read]:

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
-from muster_common import durations, fence_options
+from muster_common import durations, fence_options, lease
 from muster_common.errors import AgentError
 from muster_common.messages.message import Problem
 from muster_common.messages.tables.fencing import FENCE_LIMIT_SHORT
@@ -16,7 +16,7 @@ OWN_AGENT = editions.FENCE_AGENT
 AWS_AGENT = "fence_aws"  # the distribution's
 EC2_AGENTS = frozenset({OWN_AGENT, AWS_AGENT})
 SKIP_SHUTDOWN = "skip_os_shutdown"  # a parameter of ours, and of recent versions of fence_aws
-_MARGIN = 15  # seconds from the agent's deadline to Pacemaker's
+MARGIN = 15  # seconds from the agent's deadline to Pacemaker's
 
 
 def stops_instances(spec: Spec) -> bool:
@@ -49,7 +49,8 @@ def on_xen(spec: Spec, parameters: Collection[str]) -> Spec:
 
 def own_timeout(spec: Spec) -> int:
     """Return Pacemaker's limit for fence_muster in seconds; the agent always fails before it."""
-    return _longest_wait(spec.fencing.options) + _MARGIN
+    shortened = {"power_timeout": lease.STOP_TIMEOUT} if spec.fencing.has_fallback else {}
+    return _longest_wait({**shortened, **spec.fencing.options}) + MARGIN
 
 
 def short_limits(agent: str, options: Options) -> Iterator[tuple[str, Problem]]:

@@ -5,21 +5,23 @@ from collections import Counter
 from collections.abc import Iterator
 from xml.etree.ElementTree import Element
 
+from muster_common.messages.fallback import FOREIGN_DEVICES
 from muster_common.messages.message import Problem
 from muster_common.messages.tables.common import PATTERN_INVALID
 from muster_common.messages.tables.fencing import LEVEL_DEVICE_UNKNOWN, LEVEL_TWICE
-from muster_common.model.config_diff import Part, PcsCommand, Place, Stage
+from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Stage
 from muster_common.pacemaker.cib_reader import plain
 from muster_spec.cib.pcs import pattern_of
 from muster_spec.cib.tracked import Fragment, Read, Reading, refused
-from muster_spec.spec.fencing import FencingLevel
+from muster_spec.spec.fencing import FALLBACK_KEY, FencingLevel
 from muster_spec.spec.schema import Spec
 from muster_spec.spec.values import HOST_NAME, PATTERN
 from muster_spec.tables.checks import at
 from muster_spec.tables.facts import Facts
+from muster_spec.tables.fencing import watchdog
 from muster_spec.tables.fencing.devices import devices
 from muster_spec.tables.live import Source
-from muster_spec.tables.sides import Configuration
+from muster_spec.tables.sides import Configuration, Sides
 from muster_spec.tables.table import WholeTable
 
 EVERY_NODE = "regexp%.*"
@@ -52,13 +54,24 @@ class Levels(WholeTable):
                 yield from at(key, LEVEL_TWICE(level=each.level, target=whom))
 
     def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
-        for each in spec.fencing.level:
+        source = "[fencing] fallback: level" if spec.fencing.has_fallback else "[[fencing.level]]"
+        for each in (*spec.fencing.level, *watchdog.levels(spec)):
             yield PcsCommand(
                 ("stonith", "level", "add", str(each.level), target(each), *each.devices),
-                f"[[fencing.level]] {each.level} of the spec",
+                f"{source} {each.level} of the spec",
                 self.owner(f"{each.level} target {target(each)}"),
                 Stage.REFERENCE,
             )
+
+    def sources(self, place: Place, sides: Sides) -> tuple[str, ...]:
+        return (*self.keys, FALLBACK_KEY)
+
+    def conflict(self, owner: Owner, sides: Sides, command: str) -> Problem | None:
+        foreign = sorted(
+            one.id for one in sides.live.keys() - sides.wanted if one.kind == "stonith"
+        )
+        is_lost = sides.spec.fencing.has_fallback and foreign
+        return FOREIGN_DEVICES(devices=", ".join(foreign)) if is_lost else None
 
     def read(self, cib: Element) -> Iterator[tuple[Place, str]]:
         for each in self.elements(cib):
@@ -78,7 +91,16 @@ class Levels(WholeTable):
         return wanted, found
 
     def export(self, source: Source) -> Fragment:
-        found = self.elements(source.root)
+        implied = {
+            (f"{each.level} target {EVERY_NODE}", *each.devices)
+            for each in watchdog.levels(source.spec)
+        }
+        found = []
+        for each in self.elements(source.root):
+            if (_level(each), each.get("devices")) in implied:
+                source.implied.mark(each, "index", "target-pattern", "devices")
+            else:
+                found.append(each)
         mixed = len({"target" in each.attrib for each in found}) > 1
         return {"fencing": {"level": [_exported(each, mixed=mixed) for each in found]}}
 

@@ -13,6 +13,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
+from muster_common import lease
 from muster_common.messages.message import Problem
 from muster_common.messages.tables.common import OPTION_UNKNOWN
 from muster_common.messages.tables.fencing import SPEC_HOST_MAP_WRONG
@@ -166,6 +167,9 @@ def resource_defaults(spec: Spec, size: int) -> tuple[Setting, ...]:
     if spec.edition != editions.FIRST:
         why = "the cluster keeps the defaults that it was founded with"
         settings.append(Setting(attributes.EDITION, str(spec.edition), why))
+    if spec.fencing.has_fallback:
+        why = "the members arm their watchdogs"
+        settings.append(Setting(attributes.FALLBACK, spec.fencing.fallback.value, why))
     return _override(settings, spec.resource_defaults, "[resource-defaults]")
 
 
@@ -229,7 +233,8 @@ def _agent_options(spec: Spec, region: str) -> tuple[Setting, ...]:
         *members_filter(spec),
     )
     if spec.fencing.agent == OWN_AGENT:
-        return where
+        short = Setting("power_timeout", str(lease.STOP_TIMEOUT), "then the fallback has its turn")
+        return (*where, short) if spec.fencing.has_fallback else where
     # fence_aws counts polls, not seconds: 80 allow 0.8 s per EC2 call within Pacemaker's 150.
     polls = "80" if _is_tuned(spec) else "120"
     return (

@@ -9,6 +9,7 @@ from muster_common.model.config_diff import Owner
 from muster_spec.plan import read
 from muster_spec.plan.export import exported
 from muster_spec.spec.cluster_tables import Remote
+from muster_spec.spec.fencing import FALLBACK_KEY
 from muster_spec.spec.loader import of_tables, tables_of
 from muster_spec.tables.registry import TABLES
 from recordings import EVERY_TABLE, settings
@@ -23,7 +24,12 @@ def section(tables, key):
     return tables
 
 
-@pytest.mark.parametrize("table", TABLES, ids=lambda each: type(each).__name__)
+# The fallback excludes other tables of that spec; tables/test_fallback.py covers it.
+@pytest.mark.parametrize(
+    "table",
+    [each for each in TABLES if FALLBACK_KEY not in each.keys],
+    ids=lambda each: type(each).__name__,
+)
 def test_a_table_is_created_compared_exported_and_deleted(table):
     key = table.keys[0]
     assert section(tables_of(SPEC), key), f"add {key} to {EVERY_TABLE.name}"

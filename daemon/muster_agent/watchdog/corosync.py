@@ -1,0 +1,162 @@
+"""Probes the ring through Corosync's libraries (cpg_overview(3), quorum_overview(3)).
+
+A probe is three messages of this process to itself, each sent when the one before has returned.
+Corosync sends a message only while it has the token. The first may use a token that has waited
+here through a stall. The second needs one that has since passed every member. The third is not
+accepted while a new ring is being synchronized, so by its return any new ring has been reported.
+"""
+
+import ctypes
+import os
+import select
+import time
+from ctypes import POINTER, byref, c_size_t, c_uint32, c_uint64, c_void_p
+
+from muster_common import lease
+from muster_common.lease import Probe, Ring
+
+_OK, _TRY_AGAIN = 1, 6  # cs_error_t
+_DISPATCH_ALL, _TRACK_CURRENT_AND_CHANGES, _AGREED = 2, 3, 2
+_MESSAGES = 3
+_MOST_PROCESSES = 128  # CPG_MEMBERS_MAX; each is a node id, a process id and a reason
+_RESET = b"reset"
+_PAUSE = 0.05  # seconds, while Corosync accepts no message
+
+_OnQuorum = ctypes.CFUNCTYPE(None, c_uint64, c_uint32, c_uint64, c_uint32, POINTER(c_uint32))
+_OnMessage = ctypes.CFUNCTYPE(None, c_uint64, c_void_p, c_uint32, c_uint32, c_void_p, c_size_t)
+
+
+class _Name(ctypes.Structure):
+    _fields_ = (("length", c_uint32), ("value", ctypes.c_char * 128))
+
+
+class _Buffer(ctypes.Structure):
+    _fields_ = (("base", ctypes.c_char_p), ("length", c_size_t))
+
+
+def _group_of(node: int) -> _Name:
+    name = f"muster-watchdog-{node}".encode()
+    return _Name(len(name), name)
+
+
+class Connection:
+    """A connection that is made again whenever Corosync has restarted. Calls block while it hangs.
+
+    Args:
+        node: the node whose process group it joins; 0 for this one.
+
+    Attributes:
+        own_id: this node's id, 0 until the first connection.
+        ring: the latest, None while there is no connection.
+        since: when that ring was first reported here (monotonic seconds).
+        saw_quorum: whether a report had quorum; the caller clears it.
+        asked_to_reset: whether `ask_to_reset` was called for that node; the caller clears it.
+    """
+
+    def __init__(self, node: int = 0) -> None:
+        """Raises OSError if the libraries are not installed."""
+        self._cpg, self._quorum = ctypes.CDLL("libcpg.so.4"), ctypes.CDLL("libquorum.so.5")
+        self._node = node
+        self._group, self._tracker, self._descriptor = c_uint64(), c_uint64(), ctypes.c_int(-1)
+        # ctypes frees a callback that nothing refers to.
+        self._callbacks = _OnQuorum(self._on_quorum), _OnMessage(self._on_message)
+        self._awaited, self._count = b"", 0
+        self.own_id = 0
+        self.ring: Ring | None = None
+        self.since = 0.0
+        self.saw_quorum = self.asked_to_reset = False
+
+    def probe(self) -> Probe | None:
+        """Return a probe, or None unless it returns in time and within one ring."""
+        if self._descriptor.value < 0 and not self._connect():
+            self.close()
+            return None
+        sent = time.monotonic()
+        try:
+            self._dispatch()
+            before = self.ring
+            returned = all(self._echo(sent + lease.FRESH) for _ in range(_MESSAGES))
+            self._dispatch()
+        except ConnectionError:
+            self.close()
+            return None
+        return Probe(before, sent) if returned and before and before == self.ring else None
+
+    def ask_to_reset(self) -> None:
+        """Tell the feeder of the group's node to stop feeding. It may not arrive."""
+        self._send(_RESET)
+
+    def has_feeder(self, node: int) -> bool:
+        """Return False if no process of a node is in its group. Raises ConnectionError."""
+        listed, count = (c_uint32 * 3 * _MOST_PROCESSES)(), ctypes.c_int(_MOST_PROCESSES)
+        name = _group_of(node)
+        if self._cpg.cpg_membership_get(self._group, byref(name), listed, byref(count)) != _OK:
+            raise ConnectionError("Corosync does not list its process groups")
+        return any(each[0] == node for each in listed[: count.value])
+
+    def close(self) -> None:
+        """Disconnect."""
+        if self._group.value:
+            self._cpg.cpg_finalize(self._group)
+        if self._tracker.value:
+            self._quorum.quorum_finalize(self._tracker)
+        self._group, self._tracker, self._descriptor = c_uint64(), c_uint64(), ctypes.c_int(-1)
+        self.ring = None
+
+    def _connect(self) -> bool:
+        cpg, quorum, kind, own = self._cpg, self._quorum, c_uint32(), c_uint32()
+        on_quorum, on_message = (ctypes.cast(each, c_void_p) for each in self._callbacks)
+        tracker, group = c_uint64(), c_uint64()  # a failed call leaves a dead handle in them
+        if quorum.quorum_initialize(byref(tracker), (c_void_p * 1)(on_quorum), byref(kind)) != _OK:
+            return False
+        self._tracker = tracker
+        if cpg.cpg_initialize(byref(group), (c_void_p * 2)(on_message, None)) != _OK:
+            return False
+        self._group = group
+        if cpg.cpg_local_get(group, byref(own)) != _OK:
+            return False
+        self.own_id = own.value
+        return bool(
+            quorum.quorum_trackstart(tracker, _TRACK_CURRENT_AND_CHANGES) == _OK
+            and cpg.cpg_join(group, byref(_group_of(self._node or self.own_id))) == _OK
+            and cpg.cpg_fd_get(group, byref(self._descriptor)) == _OK
+        )
+
+    def _echo(self, deadline: float) -> bool:
+        self._count += 1
+        self._awaited = f"{self.own_id} {os.getpid()} {self._count}".encode()
+        status = _TRY_AGAIN
+        while self._awaited and (left := deadline - time.monotonic()) > 0:
+            if status == _TRY_AGAIN:
+                status = self._send(self._awaited)
+            if status not in {_OK, _TRY_AGAIN}:
+                raise ConnectionError
+            select.select([self._descriptor.value], [], [], left if status == _OK else _PAUSE)
+            self._dispatch()
+        return not self._awaited
+
+    def _send(self, message: bytes) -> int:
+        buffer = _Buffer(message, len(message))
+        return int(self._cpg.cpg_mcast_joined(self._group, _AGREED, byref(buffer), 1))
+
+    def _dispatch(self) -> None:
+        statuses = (
+            self._cpg.cpg_dispatch(self._group, _DISPATCH_ALL),
+            self._quorum.quorum_dispatch(self._tracker, _DISPATCH_ALL),
+        )
+        if statuses != (_OK, _OK):
+            raise ConnectionError
+
+    def _on_quorum(
+        self, _: int, quorate: int, number: int, count: int, ids: "ctypes._Pointer[c_uint32]"
+    ) -> None:
+        if self.ring is None or self.ring.number != number:
+            self.since = time.monotonic()
+        self.ring = Ring(number, frozenset(ids[:count]), bool(quorate))
+        self.saw_quorum |= self.ring.quorate
+
+    def _on_message(self, _: int, _name: int, _node: int, _pid: int, at: int, size: int) -> None:
+        message = ctypes.string_at(at, size)
+        self.asked_to_reset |= message == _RESET
+        if message == self._awaited:
+            self._awaited = b""

@@ -1,0 +1,152 @@
+"""The fence agent fence_muster_watchdog: succeeds once its target must have reset.
+
+Pacemaker calls it after EC2's stop has failed, with the options on standard input.
+"""
+
+import sys
+import time
+from xml.etree.ElementTree import Element
+
+from muster_agent.watchdog import tools
+from muster_agent.watchdog.corosync import Connection
+from muster_agent.watchdog.files import Files
+from muster_common import fence_options, lease, polling
+from muster_common.corosync import corosync_conf
+from muster_common.errors import AgentError, MusterError
+from muster_common.host.paths import Paths
+from muster_common.host.runner import HardenedRunner, Runner
+from muster_common.lease import Fence
+from muster_common.messages.fallback import FILE_UNUSABLE, NOT_ASSUMED
+from muster_common.pacemaker import fallback
+from muster_common.pacemaker.attributes import ASSUMED
+
+_PAUSE = 0.25  # seconds between probes
+_METADATA = f"""\
+<?xml version="1.0" ?>
+<resource-agent name="{fallback.AGENT}" shortdesc="Assumes that a watchdog has reset a node">
+  <longdesc>Succeeds once an armed member has been outside a majority for longer than its \
+watchdog's timeout. It is only for the level that muster's [fencing] fallback creates.</longdesc>
+  <vendor-url>https://www.kernel.org/doc/html/latest/watchdog/</vendor-url>
+  <parameters>
+    <parameter name="action" unique="0" required="0">
+      <getopt mixed="-o, --action=[action]"/>
+      <content type="string" default="reboot"/>
+      <shortdesc lang="en">Fencing action</shortdesc>
+    </parameter>
+  </parameters>
+  <actions>
+    <action name="off"/>
+    <action name="reboot"/>
+    <action name="monitor"/>
+    <action name="metadata"/>
+    <action name="validate-all"/>
+  </actions>
+</resource-agent>"""
+
+
+class Assumption:
+    """One attempt to fence a member.
+
+    Args:
+        files: of this node.
+        corosync: in the target's process group.
+        run: runs Pacemaker's tools.
+        target: its node id.
+    """
+
+    def __init__(self, files: Files, corosync: Connection, run: Runner, target: int) -> None:
+        self._files, self._corosync, self._run, self._target = files, corosync, run, target
+        self._conf = files.read_conf()
+        self._names = corosync_conf.names_by_id(self._conf)
+
+    def wait(self, seconds: float) -> None:
+        """Return once the reset may be assumed. Raises MusterError."""
+        unmet: tuple[str, ...] = ("ring-confirmed",)
+        cib, ring = None, None
+        for _ in polling.attempts(time.monotonic() + seconds, _PAUSE):
+            if cib is None or ring != self._corosync.ring:
+                cib, ring = self._read_cib(), self._corosync.ring
+            if cib is None or (facts := self._observe(cib)) is None:
+                continue
+            if unmet := lease.unmet(lease.ELIGIBLE, facts):
+                unmet += facts.hazards
+                break
+            if self._target in facts.probe.ring.members:
+                self._corosync.ask_to_reset()
+                cib = None  # it can still withdraw its record
+            if not (unmet := lease.unmet(lease.ASSUME, facts)):
+                if self._conclude():
+                    return
+                cib, unmet = None, ("ring-confirmed",)
+        node = self._names[self._target]
+        raise AgentError(NOT_ASSUMED(node=node, conditions=", ".join(unmet)), 1)
+
+    def _conclude(self) -> bool:
+        """Tell every node that the fence is only assumed, and decide on facts from after that."""
+        cib = self._read_cib()
+        if cib is None or self._corosync.ring is None:
+            return False
+        name = f"{ASSUMED}{self._names[self._target]}"
+        for node in self._corosync.ring.members & fallback.joined(cib) & self._names.keys():
+            times = fallback.with_time(fallback.transient(cib, node).get(name, ""), time.time())
+            where = (f"--node={self._names[node]}", f"--name={name}")
+            tools.call(self._run, "attrd_updater", *where, f"--update={times}")
+        facts = self._observe(cib)
+        return facts is not None and not lease.unmet(lease.ASSUME, facts)
+
+    def _read_cib(self) -> Element | None:
+        """Return the CIB, None until this node has joined: its own copy may be old."""
+        if not self._corosync.own_id:
+            self._corosync.probe()
+        cib = tools.read_cib(self._run)
+        return cib if self._corosync.own_id in fallback.joined(cib) else None
+
+    def _observe(self, cib: Element) -> Fence | None:
+        probe = self._corosync.probe()
+        if probe is None:
+            return None
+        # The feeder has watched the ring since before EC2's stop was tried.
+        report, watched, since = self._files.read_report(), probe.ring.number, self._corosync.since
+        if report.ring == watched:
+            since = min(since, report.since)
+        record, hazards = fallback.record(cib, self._target), fallback.hazards(cib, self._conf)
+        return Fence(self._target, record, hazards, probe, watched, since, time.monotonic())
+
+
+def main() -> int:
+    """Perform one action and return its exit status."""
+    given = {"action": sys.argv[-1].removeprefix("--action=")} if sys.argv[1:] else {}
+    given = given or fence_options.from_lines(sys.stdin)
+    action = given.get("action", "reboot").lower()
+    try:
+        if action in {"metadata", "meta-data"}:
+            print(_METADATA)
+        elif action in {"off", "reboot"}:
+            _fence(given.get("nodename", ""))
+            print("Success: Reset assumed")
+        elif action not in {"monitor", "validate-all"}:
+            raise fence_options.wrong("action", f"unrecognised action {action}")
+    except MusterError as failed:
+        problem = failed.problem
+    except (OSError, ValueError) as failed:
+        problem = FILE_UNUSABLE(why=failed)
+    else:
+        return 0
+    print(f"Failed: {problem.sentence}\n{problem.code}: {problem.fix}", file=sys.stderr)
+    return 1
+
+
+def _fence(node: str) -> None:
+    files = Files(Paths())
+    ids = {name: one for one, name in corosync_conf.names_by_id(files.read_conf()).items()}
+    if node not in ids:
+        raise AgentError(NOT_ASSUMED(node=node or "a node without a name", conditions="member"), 1)
+    corosync = Connection(ids[node])
+    try:
+        Assumption(files, corosync, HardenedRunner(), ids[node]).wait(fallback.AGENT_TIMEOUT)
+    finally:
+        corosync.close()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
