@@ -88,6 +88,8 @@ class NodeStatus:
     """Its role in the formed cluster: member, or remote (runs resources but has no vote);
     otherwise empty.
     """
+    armed: bool = False
+    """Whether it is online and its watchdog is armed, so that the fallback can fence it."""
 
 
 @dataclass(frozen=True)
@@ -128,6 +130,8 @@ class FencingStatus:
     """For each node, the latest proof that another node can fence it."""
     rules: tuple[RuleStatus, ...] = ()
     """Settings that depend on the number of nodes."""
+    fallback: str = "none"
+    """How a node is fenced when EC2 does not stop it: none or watchdog."""
 
 
 @dataclass(frozen=True)

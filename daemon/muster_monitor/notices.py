@@ -56,10 +56,13 @@ def findings(status: Document) -> dict[str, Notice]:
 
 
 def repair(event: Document) -> Notice | None:
-    """Return the notification for one of musterd's events, None if it is not a repair."""
-    if text(event, "kind") != REPAIR:
-        return None
+    """Return the notification for a repair or an assumed fence, None for any other event.
+
+    Pacemaker's own alert reports an assumed fence like any other.
+    """
     fields, message = part(event, "fields"), text(event, "message")[:_LONGEST]
+    if text(event, "kind") != REPAIR and not text(fields, "assumed"):
+        return None
     if text(fields, "relayed"):
         return None  # the node that made the repair sends it
     code, node = (text(fields, key)[:_LONGEST] for key in ("code", "node"))

@@ -276,6 +276,9 @@ def _fencing(document: Document, screen: Screen) -> None:
         words.append(f"{len(times)} of {len(targets)} proven by {how} {screen.ago(times[0])}")
     if not proofs:
         words.append(f"0 of {len(targets)} proven")
+    if text(fencing, "fallback") == "watchdog":
+        armed = sum(flag(node, "armed") for node in rows(document, "nodes"))
+        words.append(f"watchdog armed on {armed} of {len(targets)}")
     screen.line("Fencing", "; ".join(words))
 
 

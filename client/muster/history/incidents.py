@@ -42,6 +42,7 @@ class Fence:
     by: str = ""
     origin: str = ""  # the node that requested it
     reason: str = ""
+    assumed: bool = False
 
 
 @dataclass(frozen=True)
@@ -76,6 +77,7 @@ class Incident:
         back: seconds until it was online again.
         started: the resources that other nodes took over.
         detail: for a repair, the action and its reason; `cause` is the code of that message.
+        assumed: the fence was a watchdog's reset, which nobody has seen.
     """
 
     at: float
@@ -87,6 +89,7 @@ class Incident:
     back: float | None = None
     started: list[Started] = field(default_factory=list)
     detail: str = ""
+    assumed: bool = False
 
     @property
     def end(self) -> float:
@@ -204,7 +207,7 @@ class _Collector:
         # musterd learns of the loss and of the fence with different delays.
         loss.fenced = _seconds(event.fields) or event.at - loss.at
         loss.at = min(loss.at, event.at - loss.fenced)
-        loss.by = text(event.fields, "by")
+        loss.by, loss.assumed = text(event.fields, "by"), bool(text(event.fields, "assumed"))
         loss.kind = loss.kind if loss.kind == FAILOVER else FENCED
 
     def _take_over(self, event: Event, what: str) -> None:
@@ -232,11 +235,12 @@ class _Collector:
         for one in self.all:
             told = one.fenced is not None and one.node == fence.node
             if told and fence.succeeded and abs(one.at + (one.fenced or 0.0) - fence.at) < SAME:
-                one.by = one.by or fence.by
+                one.by, one.assumed = one.by or fence.by, one.assumed or fence.assumed
                 return
         kind = FENCED if fence.succeeded else FENCE_FAILED
         fenced = 0.0 if fence.succeeded else None
-        self.all.append(Incident(fence.at, kind, fence.node, fence.reason, fence.by, fenced))
+        incident = Incident(fence.at, kind, fence.node, fence.reason, fence.by, fenced)
+        self.all.append(replace(incident, assumed=fence.assumed))
 
 
 def _seconds(fields: Document, name: str = "seconds") -> float | None:

@@ -11,7 +11,7 @@ from muster.display.humanize import parse
 from muster.errors import ClientError
 from muster.history.incidents import KINDS, Event, Fence, Incident, incidents
 from muster_api.json_fields import Document, number, part, text
-from muster_common.pacemaker import crm_mon
+from muster_common.pacemaker import crm_mon, fallback
 from muster_common.redaction import redact
 
 LATEST = 1e11  # seconds since 1970: the year 5138
@@ -88,6 +88,7 @@ def of_documents(documents: Iterable[Document]) -> list[Event]:
 
 def of_pacemaker() -> list[Fence]:
     """Return the completed fence operations. Raises ClientError."""
+    status = query_status()
     return [
         Fence(
             node=each.target,
@@ -97,7 +98,8 @@ def of_pacemaker() -> list[Fence]:
             by=each.client,
             origin=each.origin,
             reason=each.exit_reason,
+            assumed=fallback.is_assumed(status, each),
         )
-        for each in crm_mon.fence_events(query_status())
+        for each in crm_mon.fence_events(status)
         if each.status in {"success", "failed"} and (at := crm_mon.parse_timestamp(each.completed))
     ]

@@ -96,6 +96,8 @@ def sentence(one: Incident) -> str:
     parts = [f"{node} {_why(one)}"]
     if one.fenced and _by_cluster(one):
         parts.append(f"fenced after {one.fenced:.1f} s")
+    if one.assumed:
+        parts.append("reset assumed (EC2 did not stop it)")
     parts += [f"{each.name} on {host(each.node)}{_after(each)}" for each in one.started]
     if one.back is not None:
         parts.append(f"back after {one.back:.0f} s")

@@ -65,6 +65,7 @@ class PastFence:
     node: str
     at: str  # completion time, as Pacemaker formats it
     by: str = ""  # requester: `pacemaker-controld` (the cluster) or `stonith_admin` (a user)
+    assumed: bool = field(default=False, compare=False)  # a watchdog's reset; EC2 did not stop it
 
 
 @dataclass(frozen=True)
@@ -125,6 +126,9 @@ class ClusterState:
     retries: Mapping[str, Retry] = field(default_factory=dict)  # by entry of `failures`
     placement: Placement = field(default_factory=Placement)  # for counting replicas
     takeovers: Mapping[str, Takeover] = field(default_factory=dict)  # by online node
+    armed: frozenset[str] = frozenset()  # online members whose watchdog is on record
+    unarmed: Mapping[str, str] = field(default_factory=dict)  # online member -> its reason, if any
+    assumed: frozenset[str] = frozenset()  # nodes whose latest fence was only assumed
 
     @property
     def standby(self) -> frozenset[str]:

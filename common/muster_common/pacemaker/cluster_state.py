@@ -25,8 +25,16 @@ from muster_common.model.placement import INFINITY, NodeCondition
 from muster_common.model.reboot_mark import RebootMark, Stage
 from muster_common.model.scaling_group import Takeover
 from muster_common.model.spec_offer import HELD, MISSED, OFFER
-from muster_common.pacemaker import crm_mon
-from muster_common.pacemaker.attributes import ACCEPTS_LOSS, ACKNOWLEDGED, LEAVES, REBOOTS, TAKEOVER
+from muster_common.pacemaker import crm_mon, fallback
+from muster_common.pacemaker.attributes import (
+    ACCEPTS_LOSS,
+    ACKNOWLEDGED,
+    ARMED,
+    LEAVES,
+    REBOOTS,
+    TAKEOVER,
+    UNARMED,
+)
 from muster_common.pacemaker.crm_mon import (
     FailedAction,
     FenceEvent,
@@ -52,7 +60,8 @@ def read(root: Element) -> ClusterState | None:
     offers = (value.split(" ") for value in attribute_values(root, OFFER).values())
     events, failures = crm_mon.fence_events(root), crm_mon.failed_actions(root)
     resources, histories = crm_mon.resources(root), crm_mon.resource_histories(root)
-    fences = tuple(_past_fences(events))
+    fences = tuple(_past_fences(root, events))
+    latest = {each.node: each for each in sorted(fences, key=completed)}
     total = [ban for ban in placement.bans if ban.is_total]
     return ClusterState(
         dc=crm_mon.current_dc(root),
@@ -95,6 +104,9 @@ def read(root: Element) -> ClusterState | None:
             for name, value in attribute_values(root, TAKEOVER).items()
             if value in set(Takeover)
         },
+        armed=frozenset(attribute_values(root, ARMED)),
+        unarmed=attribute_values(root, UNARMED),
+        assumed=frozenset(name for name, fence in latest.items() if fence.assumed),
     )
 
 
@@ -154,10 +166,11 @@ def _starts(
             yield history.resource, Start(at, int(took) / 1000)
 
 
-def _past_fences(events: list[FenceEvent]) -> Iterator[PastFence]:
+def _past_fences(root: Element, events: list[FenceEvent]) -> Iterator[PastFence]:
     for event in events:
         if event.status == "success" and event.action in {"reboot", "off"}:
-            yield PastFence(event.target, event.completed, event.client)
+            assumed = fallback.is_assumed(root, event)
+            yield PastFence(event.target, event.completed, event.client, assumed)
 
 
 def _unacknowledged(root: Element, fences: tuple[PastFence, ...]) -> tuple[PastFence, ...]:

@@ -12,10 +12,12 @@ from muster_common.messages.cluster.running import (
     FENCE_OF_STRANGER,
     FENCE_UNSAFE,
 )
+from muster_common.messages.fallback import TEST_ONLY_ASSUMED
+from muster_common.pacemaker import cluster_state
 from muster_helper.checks import last_copy, members, preconditions
 from muster_helper.checks.guards import own_spec, refuse, unless_ours, unless_running
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import stonith_device
+from muster_helper.cluster import status, stonith_device
 from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import Done, FenceParams
 from muster_spec.spec.schema import Tags
@@ -25,7 +27,7 @@ def fence(host: Host, params: FenceParams) -> Done:
     """Fence a member or a remote node, and return once Pacemaker reports success.
 
     Raises:
-        HelperError: it would be unsafe, or Pacemaker could not.
+        HelperError: it would be unsafe, Pacemaker could not, or it has only assumed a reset.
     """
     found = Snapshot(host, params.identity)
     unless_ours(found, params.identity)
@@ -46,4 +48,7 @@ def fence(host: Host, params: FenceParams) -> Done:
     host.say(f"Pacemaker is fencing {target.name}")
     host.reach("fence:middle")
     stonith_device.fence(host, target.name)
+    shown = cluster_state.read(status.query_status(host)) if spec.fencing.has_fallback else None
+    if shown is not None and target.name in shown.assumed:
+        raise HelperError(TEST_ONLY_ASSUMED(node=target.name), refused=False)
     return Done((f"{target.name} is fenced",))

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from muster_common.messages.cluster import health, retries
 from muster_common.messages.cluster import running as messages
 from muster_common.messages.cluster.address_moves import UNREACHABLE_MOVED
+from muster_common.messages.fallback import NODE_ASSUMED
 from muster_common.messages.message import Problem
 from muster_common.model.cluster import ClusterState, PastFence
 from muster_common.model.supervision import Fault, Remedy
@@ -110,6 +111,10 @@ def _of_nodes(before: NodeState, after: NodeState, wall: float) -> Iterator[Clus
         fields = {"node": fence.node, "completed": fence.at, "by": fence.by}
         if seconds := _fenced_after(after, fence, wall):
             fields["seconds"] = seconds
+        if fence.assumed:
+            fenced = NODE_ASSUMED(node=fence.node, at=fence.at)
+            fields |= {"assumed": "true", "code": fenced.code}
+            fields |= {} if after.cluster.dc == after.own_name else {"relayed": "true"}
         yield ClusterEvent("fenced", fenced, fields)
     earlier_promoted = _promoted(before.cluster)
     for resource, nodes in _promoted(after.cluster).items():

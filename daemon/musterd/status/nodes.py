@@ -29,6 +29,8 @@ def nodes(state: NodeState, wall: float) -> tuple[NodeStatus, ...]:
     roles = {node.instance_id: REMOTE for node in state.remotes}
     roles |= {member.instance_id: "member" for member in state.members}
     seen = _seen_by_pacemaker(state)
+    armed = state.cluster.armed if state.cluster is not None else ()
+    found = (evolve(node, armed=True) if node.name in armed else node for node in found)
     return tuple(
         _in_cluster(node, seen.get(node.name), roles.get(node.instance_id, "")) for node in found
     )

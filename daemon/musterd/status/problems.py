@@ -24,6 +24,7 @@ from muster_common.messages.cluster.running import (
     STATE_BEGUN,
 )
 from muster_common.messages.dns_names import NAME_SETTLES, NAME_VIEWS_DIFFER
+from muster_common.messages.fallback import FENCE_ASSUMED, RESET_ASSUMED
 from muster_common.messages.message import Problem, Severity
 from muster_common.messages.peers import PORT_NOT_SERVED
 from muster_common.model.cloud import InstanceState
@@ -49,6 +50,7 @@ from musterd.state.node_state import Moving, NodeState, Topic
 from musterd.status import (
     disk_space,
     failed_actions,
+    fallback,
     membership_findings,
     replicas,
     scaling,
@@ -135,7 +137,12 @@ def _with_its_beginning(state: NodeState, problem: Problem) -> Problem:
 def unseen(state: NodeState) -> tuple[FindingStatus, ...]:
     """Return the cluster's unacknowledged incidents, the latest first."""
     fences = state.cluster.unseen if state.cluster is not None else ()
-    found = [NODE_FENCED_UNSEEN(node=fence.node, at=fence.at) for fence in fences]
+    found = [
+        NODE_FENCED_UNSEEN(node=fence.node, at=fence.at).because(
+            RESET_ASSUMED().what if fence.assumed else ""
+        )
+        for fence in fences
+    ]
     return tuple(FindingStatus(p.severity, p.sentence, p.fix, p.code) for p in found)
 
 
@@ -220,6 +227,7 @@ def _members(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
             yield absence(state, node)
     yield from membership_findings.fences(state, cluster)
     yield from membership_findings.strangers(state, cluster)
+    yield from fallback.findings(state, cluster)
     yield from cluster.hindered
     yield from cluster.moves
 
@@ -249,6 +257,8 @@ def absence(state: NodeState, member: Member) -> Problem:
         message = _CONDITIONS[condition]
     elif any(one.hibernated for one in state.candidates.known if one.instance_id == instance):
         message = MEMBER_HIBERNATED
+    elif fallback.is_only_assumed(state, member):
+        message = FENCE_ASSUMED
     elif state.cluster is not None and fences.is_paused(state, member):
         count = restart_pause.fences_in_a_row(state.cluster, member.name)
         seconds = f"{restart_pause.seconds(state.cluster, member.name):.0f}"

@@ -133,6 +133,7 @@ def _fencing(state: NodeState) -> FencingStatus:
     return FencingStatus(
         device=next((one.id for one in shown if one.agent.endswith(agent)), ""),
         agent=agent,
+        fallback=state.settings.spec.fencing.fallback.value,
         map={member.name: member.instance_id for member in state.members},
         rules=tuple(
             RuleStatus(rule.name, rule.value, rule.why)

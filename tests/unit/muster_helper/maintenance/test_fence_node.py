@@ -15,6 +15,7 @@ from muster_common.messages.cluster.running import (
     FENCE_OF_STRANGER,
     FENCE_UNSAFE,
 )
+from muster_common.messages.fallback import TEST_ONLY_ASSUMED
 from muster_common.messages.message import Message
 from muster_helper.bootstrap.start_cluster import start
 from muster_helper.bootstrap.write_cluster_files import lay
@@ -149,3 +150,11 @@ def test_kept_metadata_that_is_broken_is_read_again(node: FakeNode) -> None:
     for words in ("", "[]", "{}", '{"key": 1', '{"key": "x", "metadata": 3}'):
         kept.write_text(words)
         assert "region" in fence_agent(node.host(), "fence_aws").parameters
+
+
+def test_assumed_fence_is_no_proof(member: FakeMember, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("muster_common.pacemaker.fallback.is_assumed", lambda *_: True)
+    member.fences[MEMBERS[1].name] = "success"
+    monkeypatch.setattr("muster_spec.spec.fencing.Fencing.has_fallback", True)
+    with failed(TEST_ONLY_ASSUMED):
+        fence(member.host(), OTHER)
