@@ -27,7 +27,9 @@ OWN_OPTIONS = frozenset(
     {"cluster-infrastructure", "cluster-name", "dc-version", "have-watchdog", "last-lrm-refresh"}
 )
 # A new cluster gets its addresses from its spec; the old ones do not exist in another region.
-_ADDRESS_AGENTS = frozenset({"IPaddr2", "awsaddress", "awsvip", "awseip", "aws-vpc-move-ip"})
+_ADDRESS_AGENTS = frozenset(
+    {"IPaddr2", "awsaddress", "awsvip", "awseip", "aws-vpc-move-ip", "balancer"}
+)
 _SETS = frozenset({"cluster_property_set", "meta_attributes"})
 _CONTAINERS = frozenset({"group", "clone", "master"})
 _REFERENCES = ("rsc", "with-rsc", "first", "then", "reference")

@@ -133,6 +133,11 @@ def _of_cluster(status: Status) -> Iterable[Family]:
         "Whether Pacemaker, EC2 and the kernels agree on the holder of the floating address.",
         [({"private_ip": a.private_ip}, a.agrees) for a in status.addresses],
     )
+    yield _gauge(
+        "muster_balancer_agrees",
+        "Whether the holder is the load balancer's only healthy target, if that can be read.",
+        [({"port": str(b.port)}, b.agrees) for b in status.balancers if "balancer" in b.views],
+    )
 
 
 def _of_members(status: Status) -> Iterable[Family]:

@@ -165,6 +165,7 @@ class _Report:
                 "metadata": part(status, "self"),
                 "ec2": [{key: text(one, key) for key in keys} for one in rows(status, "nodes")],
                 "addresses": rows(status, "addresses"),
+                "balancers": rows(status, "balancers"),
                 "fencing": part(part(status, "fencing"), "map"),
             }
         )

@@ -31,6 +31,8 @@ from musterd.state.moment import Moment
 from musterd.state.node_state import BalancerView, NodeState, ReceivedHello, Topic, Trouble
 from musterd.status import balancers as shown
 from musterd.status.hello import hello_of
+from musterd.status.metrics import metrics_of
+from musterd.status.public_status import status_of
 
 MEMBERS = tuple(Member(f"i-{n:017x}", f"ip-10-0-0-1{n}", f"10.0.0.1{n}") for n in (1, 2, 3))
 NAMES = tuple(each.name for each in MEMBERS)
@@ -121,6 +123,14 @@ def test_status_names_the_healthy_target(state):
     for each, count in ((state, 2), (unreadable(state), 1)):
         lines = status_view.status(document(each), Screen(NOW, width=100))
         assert "\n".join(lines).count(NAMES[0]) == count
+
+
+def test_metric_is_absent_while_the_balancer_cannot_be_read(state):
+    known, unknown = (
+        metrics_of(status_of(e, 0.0), 1, {}, 0, 0) for e in (state, unreadable(state))
+    )
+    assert 'muster_balancer_agrees{port="80"} 1' in known
+    assert "muster_balancer_agrees{" not in unknown
 
 
 def removed(state, *listed, group=GROUP):
