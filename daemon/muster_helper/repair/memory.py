@@ -167,10 +167,14 @@ def never_left(memory: Memory, facts: Facts) -> bool:
 
 
 def should_run(memory: Memory, facts: Facts, member: Member) -> bool:
-    """Return True if a member is off because of a fence or of EC2, not because of its owner."""
+    """Return True if a member is stopped because of a fence or of EC2, not because of its owner.
+
+    After an assumed fence it can be `stopping` for hours, and no start has been tried.
+    """
     machine = facts.machine(member)
-    by_ec2 = machine.state is InstanceState.STOPPED and machine.reason_code not in {"", *_BY_OWNER}
-    return by_ec2 or (machine.state in _OFF and member.instance_id in memory.fenced)
+    by_ec2 = machine.reason_code not in {"", *_BY_OWNER}
+    is_stopped = machine.state is InstanceState.STOPPED
+    return is_stopped and (by_ec2 or member.instance_id in memory.fenced)
 
 
 def is_hung(memory: Memory, facts: Facts, member: Member) -> bool:

@@ -25,6 +25,7 @@ from musterd.state import cluster_peers, fences, fencing_proofs, queries, repair
 from musterd.state.node_state import FencedMember, NodeState
 
 LOOK_AGAIN = 3.0  # seconds between polls of a fenced instance until it runs again
+LOOK_LATER = 30.0  # the same once its return is overdue: a lost zone can take hours
 ASK_AGAIN = 5.0  # seconds between polls after EC2 contradicts a fence: reads can be stale
 _SEEN = {"on", "off", "listed"}  # results of a fence agent that can reach a member
 
@@ -134,7 +135,10 @@ FENCED = ActionSpec("fenced", _return_due, _confirm_return)
 
 def _start_due(state: NodeState) -> Iterator[tuple[str, float]]:
     for member in fences.to_start(state) if not repairs.is_unasked(state) else ():
-        yield member, LOOK_AGAIN
+        is_overdue = fences.may_stop_late(state, member) and state.moment.passed(
+            state.fences[member].noticed, fences.RETURN
+        )
+        yield member, LOOK_LATER if is_overdue else LOOK_AGAIN
 
 
 async def _start(tools: Tools, state: NodeState, member: str, progress: Progress) -> Event:
@@ -147,7 +151,8 @@ async def _start(tools: Tools, state: NodeState, member: str, progress: Progress
     node, fence = required.node(state), state.fences[member]
     listed = await tools.cloud(node).described((member,))
     found = next(iter(listed), None)
-    started = fences.was_started(fence, found, tools.ports.clock.monotonic())
+    now, may_stop = tools.ports.clock.monotonic(), fences.may_stop_late(state, member)
+    started = fences.was_started(fence, found, now, may_stop=may_stop)
     is_stopped = found is not None and found.state is InstanceState.STOPPED and not found.hibernated
     if is_stopped and not started:
         await tools.ports.provision(node).start(member)

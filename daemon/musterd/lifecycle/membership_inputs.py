@@ -209,6 +209,8 @@ def need_proof(state: NodeState) -> bool:
     described = any(one.instance_id == state.own_id for one in state.candidates.known)
     if state.cluster is None or not described or not fencing_proofs.tries(state):
         return False
+    if fences.has_unreadable(state):  # the dry run would fail, and hold up changes of members
+        return False
     return bool(others - fencing_proofs.tried(state, state.own_id))
 
 

@@ -134,17 +134,44 @@ def _is_awaited(resource: ClusterResource) -> bool:
     return is_stopped and not of_one_node and not resource.is_held
 
 
-def was_started(fence: Fence, instance: Instance | None, now: float) -> bool:
+def may_stop_late(state: NodeState, instance_id: str) -> bool:
+    """Return True if a member's fence may have been assumed, and the member has not returned.
+
+    EC2 can then show it as running for hours, and still carry out the stop.
+    """
+    if state.settings is None or not state.settings.spec.fencing.has_fallback:
+        return False
+    online = state.cluster.online if state.cluster is not None else ()
+    return any(one.instance_id == instance_id and one.name not in online for one in state.members)
+
+
+def has_unreadable(state: NodeState) -> bool:
+    """Return True while EC2 does not describe a fenced instance, as in a lost zone.
+
+    Any other call that names the instance would fail too, perhaps only after a long wait.
+    """
+    failed = {
+        topic.target
+        for topic, trouble in state.troubles.items()
+        if topic.kind == START and trouble.problem.params.get("action") == "ec2:DescribeInstances"
+    }
+    return bool(failed) and not failed.isdisjoint(to_start(state))
+
+
+def was_started(
+    fence: Fence, instance: Instance | None, now: float, *, may_stop: bool = False
+) -> bool:
     """Return True if EC2's description shows that an instance was started after its fence.
 
     Args:
         fence: its latest.
         instance: None if EC2 does not know it any more: then nothing is left to start.
         now: monotonic seconds.
+        may_stop: see `may_stop_late`.
     """
     if instance is None or instance.started > fence.at:
         return True
-    return instance.state not in _OFF and now - fence.noticed >= ANSWERS_LAG
+    return instance.state not in _OFF and not may_stop and now - fence.noticed >= ANSWERS_LAG
 
 
 def awaited(state: NodeState, member: Member) -> Fence | None:

@@ -68,6 +68,8 @@ def interval(state: NodeState) -> float | None:
         return None  # the helper stays free to confirm a fence
     if cluster_peers.is_removed_while_away(state):
         return None
+    if cluster.quorate and fences.has_unreadable(state):
+        return WHOLE  # root would wait for the same answer, and delay other verbs
     if state.repair_asked != situation(state):
         return CHANGED
     if state.repair.is_pending:

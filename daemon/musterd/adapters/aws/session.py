@@ -46,7 +46,8 @@ Answer = TypeVar("Answer")
 
 # Raised by `work` if a required field of AWS's response is missing or has another type.
 _INCOMPLETE = (LookupError, TypeError, ValueError, AttributeError)
-_THREADS = 4  # one is free if a call hangs for the daemon and for two runs of the checks
+# Created on demand. In a lost zone many calls hang at once, and must not delay the others.
+_THREADS = 16
 ROLE_SECONDS = 3600  # AWS's maximum for role chaining
 
 

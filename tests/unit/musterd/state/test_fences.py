@@ -17,7 +17,7 @@ from muster_common.model.placement import (
     NodeCondition,
     ResourceState,
 )
-from muster_spec.spec.fencing import Fencing
+from muster_spec.spec.fencing import Fallback, Fencing
 from musterd.actions.fencing import START
 from musterd.events.peers import ClusterSeen
 from musterd.events.work import FencedSeen
@@ -219,6 +219,19 @@ def instance(state: InstanceState, started: float) -> Instance:
 )
 def test_start_is_confirmed_by_ec2(found: Instance | None, after: float, started: bool) -> None:
     assert fences.was_started(Fence(AT, 10.0), found, 10.0 + after) == started
+
+
+@pytest.mark.parametrize(
+    ("fallback", "online", "is_watched"),
+    [(Fallback.WATCHDOG, 2, True), (Fallback.WATCHDOG, 3, False), (Fallback.NONE, 2, False)],
+)
+def test_running_instance_is_watched_while_an_assumed_fence_may_still_stop_it(
+    fallback: Fallback, online: int, is_watched: bool
+) -> None:
+    state = wanting(founder(), fencing=Fencing(fallback=fallback))
+    state = replace(state, membership=decision().membership, cluster=cluster(*NAMES[:online]))
+    may_stop, running = fences.may_stop_late(state, FENCED), instance(InstanceState.RUNNING, AT - 5)
+    assert fences.was_started(Fence(AT, 10.0), running, 9000.0, may_stop=may_stop) != is_watched
 
 
 def fenced_at(*ages: float, by: str = "pacemaker-controld") -> ClusterState:

@@ -1,5 +1,7 @@
 """musterd's session with a wrong clock, an untrusted certificate and unusable proxies."""
 
+import asyncio
+import threading
 import time
 import traceback
 
@@ -27,6 +29,18 @@ async def test_calls_succeed_while_the_clock_is_wrong_and_after_its_correction(r
         await describe(aws)
         assert clock_skew.to_local(time.time() + skew) == pytest.approx(time.time(), abs=20)
     assert [call.outcome for call in region.calls.list()] == ["RequestExpired", "ok"] * 3
+
+
+async def test_calls_that_hang_delay_no_other(aws):
+    """As in a lost zone: the daemon's reads, and two examinations."""
+    released = threading.Event()
+    hanging = [asyncio.create_task(aws.run(released.wait, "ec2:Hang")) for _ in range(12)]
+    try:
+        await asyncio.sleep(0)
+        assert await asyncio.wait_for(aws.run(lambda: "answer", "ec2:Work"), 30) == "answer"
+    finally:
+        released.set()
+        await asyncio.gather(*hanging)
 
 
 async def test_an_untrusted_certificate_is_named(aws, monkeypatch):
