@@ -42,7 +42,7 @@ LAYERS = {
         cib workloads
         ports
         tables
-        plan
+        plan zone_loss
     """,
     "musterd": """
         election preflight security
@@ -106,7 +106,7 @@ LAYERS = {
         __main__ inspection
     """,
     "muster_check": """
-        statements risks serving summary local_build embedded
+        statements risks serving summary local_build embedded zones
         policy sources
         checker
         derivation

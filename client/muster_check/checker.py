@@ -7,10 +7,11 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from functools import partial
 from ipaddress import IPv4Network
+from itertools import chain
 from pathlib import Path
 from typing import Any
 
-from muster_check import risks, serving, sources
+from muster_check import risks, serving, sources, zones
 from muster_check.sources import USER_DATA_LIMIT
 from muster_check.summary import Summary, summary, unchecked
 from muster_common import saved_text
@@ -27,6 +28,7 @@ from muster_spec.spec.findings import Finding, Inspection
 from muster_spec.spec.schema import Spec, Tags
 from muster_spec.tables.checks import at
 from muster_spec.tables.facts import Facts
+from muster_spec.zone_loss import Verdict
 
 _PLACEHOLDER = "NAME"  # for a cluster that only the instance tag names
 _FENCE_DEVICE = re.compile(r"(?<![\w-])fence-(?!reaction\b)(\w[\w-]{0,31})(?![\w-])", re.ASCII)
@@ -47,11 +49,12 @@ Subnets = tuple[IPv4Network, ...]
 
 @dataclass(frozen=True)
 class Given:
-    """What is known besides the file: the instance tags, and the nodes' subnets."""
+    """What is known besides the file: the instance tags, and the nodes' subnets and zones."""
 
     cluster: str | None = None
     size: int | None = None
     subnets: Subnets = ()
+    zones: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -79,6 +82,7 @@ class Report:
         unchecked: what is left to the nodes.
         built: whether pcs has built the CIB.
         oldest: the spec for a running cluster of the first edition, unless it names its edition.
+        zones: whether the cluster would survive the loss of each; none for an invalid spec.
     """
 
     file: str
@@ -90,6 +94,7 @@ class Report:
     unchecked: tuple[str, ...] = ()
     built: bool = False
     oldest: Spec | None = None
+    zones: tuple[Verdict, ...] = ()
 
     @property
     def valid(self) -> bool:
@@ -164,19 +169,23 @@ def check_layers(loaded: Inspection, name: str) -> Report:
 def _completed(
     report: Report, found: Inspection, given: Given, *, build: bool | None, named: bool
 ) -> Report:
-    """Add the result of the build, and the summary, to the report of a valid spec."""
+    """Add the build's result, the summary and the verdicts to the report of a valid spec."""
     if report.spec is None or not report.valid:
         return report
     refused, reason = _built(report.spec, next(iter(given.subnets), None), build=build)
-    located = (_located(found.locate(each)) for each in refused)
+    verdicts = zones.verdicts(report.spec, given.zones)
+    problems = (*refused, *zones.warnings(report.spec, verdicts))
+    located = (_located(found.locate(each)) for each in problems)
     built = build is not False and not refused and not reason
     left = unchecked(report.spec, built=built, subnet_known=bool(given.subnets), why=reason)
+    left = chain(left, zones.unchecked(report.spec))
     return replace(
         report,
         problems=_ordered((*report.problems, *located)),
         summary=summary(report.spec, named=named),
         unchecked=(*(_ACCOUNT.format(each) for each in dict.fromkeys(found.accounts)), *left),
         built=built,
+        zones=verdicts,
     )
 
 

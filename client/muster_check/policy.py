@@ -53,9 +53,13 @@ def _allocates(spec: Spec) -> bool:
 # ec2:Describe... -> whether the nodes of a spec call it. `muster doctor` counts.
 _DESCRIBED: dict[str, Callable[[Spec], bool]] = {
     "Instances": lambda _: True,
-    "NetworkInterfaces": lambda spec: bool(spec.floating_ips),
+    "NetworkInterfaces": lambda _: True,
     "Addresses": lambda spec: any(each.elastic_ip for each in spec.floating_ips),
-    "RouteTables": lambda spec: _addresses_of(spec, AddressKind.OVERLAY),
+    # For the path to the API too, unless a secondary address keeps the nodes in one subnet.
+    "RouteTables": lambda spec: (
+        _addresses_of(spec, AddressKind.OVERLAY)
+        or not _addresses_of(spec, AddressKind.SECONDARY_IP)
+    ),
     "SecurityGroups": lambda _: True,
     "Volumes": lambda spec: _fences(spec) or bool(spec.shared_disk),
     "InstanceTypes": lambda spec: _fences(spec) or bool(spec.floating_ips or spec.shared_disk),

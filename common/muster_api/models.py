@@ -350,11 +350,38 @@ class CheckStatus:
 
 
 @dataclass(frozen=True)
+class ZoneGap:
+    """Something that a failover out of a lost zone needs: `outcome` is missing or unknown.
+
+    `need` is votes, data, placement, api, address or fallback.
+    """
+
+    need: str
+    outcome: str
+    code: str
+    what: str
+    fix: str = ""
+
+
+@dataclass(frozen=True)
+class ZoneVerdict:
+    """Whether the cluster survives the loss of a zone: yes, no or unknown.
+
+    `zone` is "" if the zones of the nodes are unknown.
+    """
+
+    zone: str
+    survives: str
+    gaps: tuple[ZoneGap, ...] = ()
+
+
+@dataclass(frozen=True)
 class Preflight:
     """`GET /v1/preflight`: all checks, problems first, and their duration in seconds."""
 
     checks: tuple[CheckStatus, ...] = ()
     seconds: float = 0.0
+    zones: tuple[ZoneVerdict, ...] = ()  # once the cluster is formed
     schema: int = SCHEMA
 
 

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 
 from muster_common.errors import CloudError, CloudErrorKind
 from muster_common.messages.message import Problem
+from muster_common.model.api_path import ApiPath
 from muster_common.model.cloud import Attributes, GroupRule, Instance, InstanceType
 from muster_spec.spec.shared_disks import NewVolume
 from musterd.interfaces.ports import SMALLEST
@@ -48,6 +49,9 @@ class Surroundings:
     ) -> Mapping[tuple[str, str], str]:
         assert role == ""
         return {(table, address): self.instance_id for table in tables for address in addresses}
+
+    async def api_paths(self, subnet_ids: tuple[str, ...]) -> Mapping[str, ApiPath]:
+        return dict.fromkeys(subnet_ids, ApiPath("igw-1"))
 
     async def may_fence(self, instance_ids: tuple[str, ...]) -> None:
         assert instance_ids

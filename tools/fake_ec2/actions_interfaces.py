@@ -187,6 +187,7 @@ def _fields(estate: Estate) -> dict[str, Values[Owned]]:
         "attachment.instance-id": lambda pair: [pair[0].instance_id] if pair[0] else [],
         "attachment.status": lambda pair: ["attached"] if pair[0] else [],
         "availability-zone": lambda pair: [estate.subnets[pair[1].subnet_id].zone],
+        "description": lambda pair: [pair[1].description],
         "group-id": lambda pair: pair[1].group_ids,
         "mac-address": lambda pair: [pair[1].mac],
         "network-interface-id": lambda pair: [pair[1].interface_id],

@@ -1,4 +1,4 @@
-"""EC2 actions on the ways out of the VPC: public subnets and interface endpoints."""
+"""EC2 actions on the ways out of the VPC: public subnets, NAT gateways and interface endpoints."""
 
 from .errors import AwsError
 from .estate import new_id
@@ -20,6 +20,14 @@ async def modify_subnet_attribute(request: Request) -> Answer:
         estate.internet.public_subnets.add(subnet_id)
     estate.changed()
     return {}
+
+
+async def create_nat_gateway(request: Request) -> Answer:
+    """CreateNatGateway: only its interface exists, and no packet passes through it."""
+    gateway_id, subnet_id = new_id("nat"), request.params["SubnetId"]
+    interface = request.estate.create_interface(subnet_id, ())
+    interface.description = f"Interface for NAT Gateway {gateway_id}"
+    return {"NatGateway": {"NatGatewayId": gateway_id, "SubnetId": subnet_id, "State": "available"}}
 
 
 async def create_vpc_endpoint(request: Request) -> Answer:
@@ -75,6 +83,7 @@ def _named(request: Request, every: dict[str, Shape]) -> list[Shape]:
 
 
 ACTIONS: dict[str, Action] = {
+    "CreateNatGateway": create_nat_gateway,
     "CreateVpcEndpoint": create_vpc_endpoint,
     "DeleteVpcEndpoints": delete_vpc_endpoints,
     "DescribePrefixLists": describe_service_prefix_lists,

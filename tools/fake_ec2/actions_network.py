@@ -144,8 +144,8 @@ def _route_target(estate: Estate, params: Params) -> dict[str, Any]:
         return {"interface_id": estate.interface(params["NetworkInterfaceId"])[1].interface_id}
     if "InstanceId" in params:
         return {"interface_id": estate.only_interface(params["InstanceId"]).interface_id}
-    if "GatewayId" in params:
-        return {"gateway_id": params["GatewayId"]}
+    if gateway_id := params.get("GatewayId") or params.get("NatGatewayId"):
+        return {"gateway_id": gateway_id}
     raise AwsError("MissingParameter", "The request must contain a target of the route")
 
 
@@ -206,7 +206,8 @@ def _route_shape(estate: Estate, route: Route) -> views.Shape:
         "State": "active",
     }
     if route.interface_id is None:
-        return shape | {"GatewayId": route.gateway_id}
+        is_nat = (route.gateway_id or "").startswith("nat-")
+        return shape | {"NatGatewayId" if is_nat else "GatewayId": route.gateway_id}
     shape["NetworkInterfaceId"] = route.interface_id
     for one, interface in estate.interfaces():
         if interface.interface_id == route.interface_id:

@@ -413,7 +413,8 @@ def _preflight_due(state: NodeState) -> Due:
 
 async def _preflight(tools: Tools, state: NodeState, _target: str, _: Progress) -> PreflightDone:
     listed = _just_listed(state)
-    return PreflightDone(await tools.examinations.ask(lambda: tools.examiner.checks(state, listed)))
+    found = await tools.examinations.ask(lambda: tools.examiner.examine(state, listed))
+    return PreflightDone(found.checks)
 
 
 def _just_listed(state: NodeState) -> tuple[Instance, ...]:

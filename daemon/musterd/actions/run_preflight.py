@@ -2,7 +2,9 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator, Mapping
+from contextvars import ContextVar
 from dataclasses import replace
+from math import inf
 from typing import TypeVar
 
 from muster_common.errors import MusterError, PeerError
@@ -12,6 +14,7 @@ from muster_common.messages.message import Problem, Problems, Severity
 from muster_common.messages.peers import CALLER_NOT_MEMBER
 from muster_common.messages.phases import IDENTITY_UNKNOWN, NOT_ANSWERED, SPEC_UNKNOWN
 from muster_common.messages.spec import ELASTIC_IPS_EXHAUSTED
+from muster_common.model import api_path
 from muster_common.model.balancer import TargetGroup
 from muster_common.model.cloud import (
     Attributes,
@@ -21,6 +24,7 @@ from muster_common.model.cloud import (
     InstanceType,
     Node,
 )
+from muster_spec import zone_loss
 from muster_spec.ports import TCP_PORTS
 from muster_spec.spec.addresses import ALLOCATE, AddressKind, Balancer
 from muster_spec.spec.schema import Spec
@@ -37,9 +41,10 @@ from musterd.preflight.observations import (
     DEVICE_PORTS,
     Check,
     Connectivity,
+    Examination,
     Observations,
 )
-from musterd.state import fencing_proofs, provisioned, queries
+from musterd.state import fencing_proofs, provisioned, queries, zone_layout
 from musterd.state.node_state import NodeState
 
 _LONGEST = 12.0  # timeout in seconds of each part of the checks
@@ -47,6 +52,7 @@ _ASKED = 2.0  # seconds the responder exchanges datagrams; the requester does un
 _ARRIVING = 1.0  # seconds for the last datagrams to arrive
 
 Found = TypeVar("Found")
+_deadline = ContextVar[float]("deadline")  # of the examination that this task belongs to
 
 
 def examined(state: NodeState) -> tuple[str, ...]:
@@ -70,23 +76,34 @@ class Examiner:
         self._cloud = cloud
         self._zones = zones
 
-    async def checks(
+    async def examine(
         self,
         state: NodeState,
         listed: tuple[Instance, ...] = (),
         latest: Callable[[], NodeState] | None = None,
-    ) -> tuple[Check, ...]:
+        within: float = inf,
+    ) -> Examination:
         """Run all probes and checks without changing anything.
 
         Args:
             state: the node's state.
             listed: instances that EC2 has just described; these are not requested again.
             latest: returns the state by the end, when the probed peers have surveyed themselves.
+            within: seconds after which whatever has not answered counts as unanswered.
         """
-        seen = await self._observe(state, listed)
-        hellos = (heard.hello for heard in (latest() if latest else state).hellos.values())
+        _deadline.set(asyncio.get_running_loop().time() + within)
+        seen, paths = await asyncio.gather(self._observe(state, listed), self._api_paths(state))
+        state = latest() if latest else state
+        hellos = (heard.hello for heard in state.hellos.values())
         facts = {hello.name: hello.facts for hello in hellos if hello.facts is not None}
-        return preflight.checks(replace(seen, peer_facts=facts))
+        checks = preflight.checks(replace(seen, peer_facts=facts))
+        if not state.formed or state.removed or seen.spec is None:
+            return Examination(checks)
+        doubts = any(c.name == "balancer" and c.problem.severity is not Severity.OK for c in checks)
+        layout = zone_layout.layout(state, paths, doubts_balancer=doubts)
+        zones = zone_loss.verdicts(seen.spec, layout)
+        warnings = (Check("zone-loss", each) for each in zone_loss.warnings(seen.spec, zones))
+        return Examination(preflight.ordered((*checks, *warnings)), zones)
 
     async def answer(self, state: NodeState, sender: str, probe: Probe) -> Probed:
         """Probe the ports of the requesting member.
@@ -108,12 +125,16 @@ class Examiner:
         founders = examined(state)
         spec = state.settings.spec if state.settings is not None else None
         others = {peer: at for peer, at in queries.peers(state).items() if peer in founders}
-        seen, connectivity, device, token, permissions = await asyncio.gather(
+        # Calls about an instance in a lost zone may hang; the other permissions must not wait.
+        offline = state.cluster.offline if state.formed and state.cluster is not None else ()
+        away = tuple(m.instance_id for m in state.members if m.name in offline)
+        seen, connectivity, device, token, permissions, on_absent = await asyncio.gather(
             self._instances(state, founders, listed),
             asyncio.gather(*(self._connectivity(state, peer, at) for peer, at in others.items())),
             self._device(spec),
             self._token(state, spec),
-            self._permissions(state, spec, tuple(others)),
+            self._permissions(state, spec, tuple(peer for peer in others if peer not in away)),
+            self._on_peers(state, spec, tuple(peer for peer in others if peer in away)),
         )
         instances, rules, cloud, groups = seen
         limits, unread = await self._limits(state, spec, instances)
@@ -142,7 +163,7 @@ class Examiner:
             rules=rules,
             groups=groups,
             secrets=token,
-            permissions=permissions,
+            permissions=permissions | on_absent,
             connectivity=tuple(connectivity),
             device=device,
             limits=limits or (),
@@ -153,6 +174,15 @@ class Examiner:
         )
 
     # --- EC2 --------------------------------------------------------------------------------
+
+    async def _api_paths(self, state: NodeState) -> Mapping[str, api_path.ApiPath]:
+        """Return subnet -> its path to EC2's API, for a formed cluster in several subnets."""
+        subnets = tuple(sorted(set(zone_layout.subnets(state).values())))
+        if state.node is None or not state.formed or len(subnets) < 2:
+            return {}
+        asking = self._cloud(state.node).api_paths(subnets)
+        paths, unread = await _tried(asking, "ec2:DescribeRouteTables")
+        return paths or dict.fromkeys(subnets, api_path.unknown(unread.what if unread else ""))
 
     async def _instances(
         self, state: NodeState, founders: tuple[str, ...], listed: tuple[Instance, ...]
@@ -237,6 +267,16 @@ class Examiner:
         )
         return answer
 
+    async def _on_peers(
+        self, state: NodeState, spec: Spec | None, peers: tuple[str, ...]
+    ) -> dict[str, Problem | None]:
+        """Test the permissions to stop and start these peers."""
+        found: dict[str, Problem | None] = {}
+        if state.node is not None and spec is not None and stops_instances(spec) and peers:
+            for action in ("ec2:StopInstances", "ec2:StartInstances"):
+                found |= await _of_each(self._cloud(state.node), action, peers)
+        return found
+
     async def _permissions(
         self, state: NodeState, spec: Spec | None, others: tuple[str, ...]
     ) -> dict[str, Problem | None]:
@@ -244,10 +284,8 @@ class Examiner:
         if state.node is None or spec is None:
             return {}
         cloud = self._cloud(state.node)
-        found: dict[str, Problem | None] = {}
-        if stops_instances(spec) and others:
-            for action in ("ec2:StopInstances", "ec2:StartInstances"):
-                found |= await _of_each(cloud, action, others)
+        found = await self._on_peers(state, spec, others)
+        if stops_instances(spec) and len(examined(state)) > 1:
             action = "ec2:DescribeInstanceStatus"  # only the restart of a hung majority needs it
             _, answer = await _tried(cloud.rehearse(action, ""), action)
             found[action] = answer.having(Severity.WARNING) if answer is not None else None
@@ -375,6 +413,8 @@ async def _of_each(cloud: Cloud, action: str, peers: tuple[str, ...]) -> dict[st
     """Return why an action is denied for each peer; one call suffices if all are allowed."""
     found: dict[str, Problem | None] = {f"{action} of {peer}": None for peer in peers}
     _, denied = await _tried(cloud.rehearse(action, " ".join(peers)), action)
+    if len(peers) == 1:
+        return dict.fromkeys(found, denied)
     for peer in peers if denied is not None else ():
         _, found[f"{action} of {peer}"] = await _tried(cloud.rehearse(action, peer), action)
     return found
@@ -427,11 +467,13 @@ def _largest(state: NodeState, spec: Spec) -> NewVolume | None:
 
 
 async def _tried(asking: Awaitable[Found], what: str) -> tuple[Found | None, Problem | None]:
-    """Return the result, or the reason for the failure; time out after `_LONGEST`."""
+    """Return the result, or the reason for the failure; time out after `_LONGEST` at most."""
+    now = asyncio.get_running_loop().time()
+    seconds = max(0.0, min(_LONGEST, _deadline.get(inf) - now))
     try:
-        async with asyncio.timeout(_LONGEST):
+        async with asyncio.timeout(seconds):
             return await asking, None
     except TimeoutError:
-        return None, NOT_ANSWERED(question=what, seconds=f"{_LONGEST:.0f}")
+        return None, NOT_ANSWERED(question=what, seconds=f"{seconds:.0f}")
     except MusterError as error:
         return None, error.problem

@@ -11,7 +11,7 @@ from muster_spec.spec.loader import Settings
 from muster_spec.spec.schema import Spec
 from musterd.actions.run_preflight import Examiner
 from musterd.interfaces.ports import Cloud, HostedZones, Ports
-from musterd.preflight.observations import Check
+from musterd.preflight.observations import Examination
 
 Answer = TypeVar("Answer")
 
@@ -61,7 +61,7 @@ class Tools:
     def __init__(self, ports: Ports) -> None:
         self.ports = ports
         self.comparisons = SharedRuns[tuple[Settings, Comparison]](at_once=1)
-        self.examinations = SharedRuns[tuple[Check, ...]](at_once=2)
+        self.examinations = SharedRuns[Examination](at_once=2)
         self.signing: dict[str, asyncio.Task[SharedSpec]] = {}
         self.examiner = Examiner(ports, self.cloud, self.zones)
         self._cloud: Cloud | None = None

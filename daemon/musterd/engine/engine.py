@@ -5,7 +5,7 @@ from collections.abc import AsyncIterator
 from contextlib import suppress
 from dataclasses import replace
 
-from muster_api.constants import Work
+from muster_api.constants import PREFLIGHT_SECONDS, Work
 from muster_api.models import Event, Export, MemberStatus, Operation, Plan, Preflight
 from muster_common.errors import MusterError
 from muster_common.messages.cluster.adoption import ADOPTED
@@ -126,10 +126,13 @@ class Engine(Loop):
         began = self._now()
         await self._survey()
         examiner = self._tools.examiner
-        checks = await self._tools.examinations.ask(
-            lambda: examiner.checks(self._state, latest=lambda: self._state)
+        until = began + PREFLIGHT_SECONDS
+        found = await self._tools.examinations.ask(
+            lambda: examiner.examine(
+                self._state, latest=lambda: self._state, within=until - self._now()
+            )
         )
-        return preflight_of(checks, self._now() - began)
+        return preflight_of(found, self._now() - began)
 
     async def members(self) -> tuple[MemberStatus, ...]:
         """Request the status of every other member."""

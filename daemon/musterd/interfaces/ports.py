@@ -4,6 +4,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Protocol
 
+from muster_common.model.api_path import ApiPath
 from muster_common.model.balancer import Target, TargetGroup
 from muster_common.model.cloud import (
     Attributes,
@@ -116,6 +117,9 @@ class Cloud(Protocol):
         That is an instance, an interface without one, a gateway, or `NO_TABLE`. `role` is the ARN
         of a role that reads the tables, "" for this node's own.
         """
+
+    async def api_paths(self, subnet_ids: tuple[str, ...]) -> Mapping[str, ApiPath]:
+        """Return subnet -> how its nodes reach EC2's API."""
 
     async def may_fence(self, instance_ids: tuple[str, ...]) -> None:
         """Prove by DryRun that this node may stop the instances, and start them again.

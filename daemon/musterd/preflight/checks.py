@@ -6,7 +6,7 @@ success.
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
 from muster_common.corosync import timeouts
@@ -37,7 +37,11 @@ _WORST_FIRST = (Severity.ERROR, Severity.WARNING, Severity.UNPROVEN, Severity.OK
 
 def checks(seen: Observations) -> tuple[Check, ...]:
     """Return every check, the worst first; within one severity in the order of `_CHECKS`."""
-    found = [Check(name, problem) for name, look in _CHECKS for problem in look(seen)]
+    return ordered(Check(name, problem) for name, look in _CHECKS for problem in look(seen))
+
+
+def ordered(found: Iterable[Check]) -> tuple[Check, ...]:
+    """Return the checks, the worst first."""
     return tuple(sorted(found, key=lambda check: _WORST_FIRST.index(check.problem.severity)))
 
 

@@ -11,6 +11,7 @@ from muster_common.model.scaling_group import ScalingGroup
 from muster_spec.protocol.node_facts import NodeFacts
 from muster_spec.spec.addresses import Balancer
 from muster_spec.spec.schema import Spec
+from muster_spec.zone_loss import Verdict
 
 DEVICE_PORTS = {2224: "pcsd", 5403: "corosync-qnetd"}  # of a quorum device
 
@@ -26,6 +27,14 @@ class Check:
 
     name: str
     problem: Problem
+
+
+@dataclass(frozen=True)
+class Examination:
+    """All checks, and for a formed cluster whether it survives the loss of each zone."""
+
+    checks: tuple[Check, ...]
+    zones: tuple[Verdict, ...] = ()
 
 
 @dataclass(frozen=True)

@@ -1,7 +1,5 @@
 """The state of this node as the public status shows it."""
 
-from collections.abc import Iterable
-
 from muster_api.models import (
     CheckStatus,
     ClusterStatus,
@@ -13,12 +11,14 @@ from muster_api.models import (
     RuleStatus,
     SelfStatus,
     Status,
+    ZoneVerdict,
 )
+from muster_spec.shapes import adapter
 from muster_spec.spec.loader import public
 from muster_spec.tables.fencing import stonith
 from musterd.lifecycle import next_step
 from musterd.preflight.checks import loss_noticed
-from musterd.preflight.observations import Check
+from musterd.preflight.observations import Examination
 from musterd.state import fencing_proofs, queries
 from musterd.state.node_state import NodeState
 from musterd.status import balancers
@@ -61,14 +61,15 @@ def status_of(state: NodeState, wall: float) -> Status:
     )
 
 
-def preflight_of(checks: Iterable[Check], seconds: float) -> Preflight:
+def preflight_of(examination: Examination, seconds: float) -> Preflight:
     """Return the public form of a preflight."""
     shown = (
         CheckStatus(check.name, found.severity, found.sentence, found.fix, found.code)
-        for check in checks
+        for check in examination.checks
         for found in (check.problem,)
     )
-    return Preflight(tuple(shown), round(seconds, 1))
+    zones = (adapter(ZoneVerdict).validate_python(one.as_document()) for one in examination.zones)
+    return Preflight(tuple(shown), round(seconds, 1), tuple(zones))
 
 
 def config_of(state: NodeState) -> dict[str, object]:

@@ -2,6 +2,7 @@
 
 import argparse
 import json
+import re
 from dataclasses import asdict
 from ipaddress import IPv4Network
 from typing import TYPE_CHECKING
@@ -9,6 +10,7 @@ from typing import TYPE_CHECKING
 from muster.cli import checking
 from muster.cli.commands.join import cluster_name, founders
 from muster.cli.context import Context
+from muster.display import zone_verdicts
 from muster_api.constants import SCHEMA, Exit
 
 if TYPE_CHECKING:
@@ -19,8 +21,6 @@ LISTED = 8  # names in one line of the summary
 
 EXAMPLE = """example; it needs no root, Pacemaker or AWS:
   muster check muster.toml user-data.yaml
-
-Where pcs and the agents are installed, it also builds the CIB on a file.
 Exit codes: 0 all valid, 1 a file is invalid or unreadable, 2 usage error."""
 
 
@@ -40,9 +40,16 @@ def configure(parser: argparse.ArgumentParser) -> None:
         help="a subnet of the nodes; repeatable",
     )
     parser.add_argument(
+        "--zones",
+        type=_zones,
+        default=(),
+        metavar="A,B,C",
+        help="the zones that the nodes take in turn",
+    )
+    parser.add_argument(
         "--build",
         action=argparse.BooleanOptionalAction,
-        help="require or skip the offline build with pcs",
+        help="build the CIB on a file (default: if pcs is installed)",
     )
     parser.add_argument("--strict", action="store_true", help="treat warnings as errors")
     parser.add_argument("--json", action="store_true", help="print the results as JSON")
@@ -68,6 +75,13 @@ def _subnet(text: str) -> IPv4Network:
     raise argparse.ArgumentTypeError("use an IPv4 CIDR block, such as 10.0.0.0/24")
 
 
+def _zones(text: str) -> tuple[str, ...]:
+    zones = tuple(each.strip() for each in text.split(","))
+    if not all(re.fullmatch(r"[a-z][a-z0-9-]{0,63}", each) for each in zones):
+        raise argparse.ArgumentTypeError("use names with commas, such as eu-west-1a,eu-west-1b")
+    return zones
+
+
 def run(options: argparse.Namespace, context: Context) -> int:
     """Check every file; succeed only if all are valid."""
     if bool(options.files) == options.schema:
@@ -79,7 +93,8 @@ def run(options: argparse.Namespace, context: Context) -> int:
     if options.schema:
         context.say(*checker.json_schema().splitlines())
         return Exit.OK
-    given = checker.Given(options.cluster, options.size, tuple(dict.fromkeys(options.subnet)))
+    subnets = tuple(dict.fromkeys(options.subnet))
+    given = checker.Given(options.cluster, options.size, subnets, options.zones)
     reports = []
     for file in options.files:
         report = checker.check_file(file, given, build=options.build)
@@ -102,6 +117,7 @@ def _document(report: "Report") -> dict[str, object]:
         "summary": asdict(report.summary) if report.summary else None,
         "unchecked": report.unchecked,
         "problems": [asdict(each) for each in report.problems],
+        "zones": [each.as_document() for each in report.zones],
     }
 
 
@@ -117,9 +133,17 @@ def _verdict(report: "Report") -> list[str]:
     return [
         f"{report.file}: valid{f' ({remarks})' if remarks else ''}",
         *(_summary(report.summary) if report.summary else ()),
+        *(f"  {line}" for line in _zone_lines(report)),
         "  not checked here:",
         *(f"    {each}" for each in report.unchecked),
     ]
+
+
+def _zone_lines(report: "Report") -> list[str]:
+    lines = list(zone_verdicts.lines([each.as_document() for each in report.zones]))
+    if all(each.zone for each in report.zones):
+        return lines
+    return [lines[0], "  for each zone, and the fixes: --zones A,B,C"]
 
 
 def _summary(summary: "Summary") -> list[str]:

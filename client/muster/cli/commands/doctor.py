@@ -5,6 +5,7 @@ import json
 
 from muster.cli import remote_options
 from muster.cli.context import Context
+from muster.display import zone_verdicts
 from muster.display.layout import BAD, FAINT, GOOD, ODD, STRONG, Screen
 from muster_api.constants import Exit
 from muster_api.json_fields import Document, number, rows, text
@@ -18,6 +19,7 @@ EXAMPLE = """example:
 
 It tries the ports between the nodes in both directions, rehearses calls to EC2,
 and checks the settings of EC2 and of this node. It changes nothing.
+It also says whether the cluster survives the loss of each zone.
 Exit code 0: no check failed; 4: at least one did."""
 
 
@@ -47,7 +49,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
 
 
 def draw(document: Document, screen: Screen, *, every: bool) -> list[str]:
-    """Return the lines: each problem with its fix, then the number of checks."""
+    """Return the lines: each problem with its fix, the zones' verdicts, the number of checks."""
     checks = rows(document, "checks")
     lines = []
     for check in checks:
@@ -58,6 +60,7 @@ def draw(document: Document, screen: Screen, *, every: bool) -> list[str]:
         lines.append(f"{mark}  {text(check, 'check')}: {text(check, 'what')}")
         if fix:
             lines.append(f"{'':<{WIDTH}}  {screen.paint('fix: ' + fix, FAINT)}")
+    lines += zone_verdicts.lines(rows(document, "zones"))
     counts = {
         outcome: sum(text(check, "outcome") == outcome for check in checks) for outcome in MARKS
     }

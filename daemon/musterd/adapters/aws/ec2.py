@@ -9,6 +9,7 @@ from typing_extensions import override
 from muster_common.errors import CloudError, CloudErrorKind
 from muster_common.messages.aws import INSTANCE_INCOMPLETE
 from muster_common.messages.spec import ELASTIC_IP_UNKNOWN
+from muster_common.model.api_path import ApiPath
 from muster_common.model.cloud import (
     HIBERNATED,
     NO_TABLE,
@@ -19,7 +20,7 @@ from muster_common.model.cloud import (
     InstanceType,
 )
 from muster_spec.spec.shared_disks import NewVolume
-from musterd.adapters.aws import clock_skew, ec2_limits
+from musterd.adapters.aws import api_paths, clock_skew, ec2_limits
 from musterd.adapters.aws.ec2_provisioning import tagged
 from musterd.adapters.aws.session import Aws, error_code
 from musterd.interfaces.ports import REHEARSED, SMALLEST, Cloud
@@ -216,6 +217,13 @@ class Ec2(Cloud):
             }
 
         return await self._aws.run(describe, "ec2:DescribeNetworkInterfaces")
+
+    @override
+    async def api_paths(self, subnet_ids: tuple[str, ...]) -> Mapping[str, ApiPath]:
+        return await self._aws.run(
+            lambda: api_paths.read(self._aws.ec2(), self._vpc_id, subnet_ids),
+            "ec2:DescribeRouteTables",
+        )
 
     @override
     async def may_fence(self, instance_ids: tuple[str, ...]) -> None:

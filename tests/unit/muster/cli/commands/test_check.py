@@ -253,3 +253,33 @@ def test_the_policy_names_agents_that_it_does_not_cover(muster):
     assert code == 0
     assert json.loads(out)["Statement"]
     assert "ocf:heartbeat:awseip" in err
+
+
+def verdicts(report):
+    return {one["zone"]: one["survives"] for one in report["zones"]}
+
+
+def test_verdict_on_the_loss_of_a_zone_fails_no_spec_without_the_fallback(check, muster):
+    report = check(WEB, "--strict", "--zones", "a,b")
+    assert (report["valid"], verdicts(report)) == (True, {"a": "no", "b": "no"})
+    assert [gap["need"] for gap in report["zones"][0]["gaps"]] == ["votes", "api", "fallback"]
+    assert "  loss of a zone: does not survive (missing: fallback;" in muster("check", WEB)[1]
+
+
+@pytest.mark.parametrize(
+    ("options", "wanted", "problems"),
+    [
+        ((), {"": "unknown"}, []),
+        (("--zones", "a,b,c"), dict.fromkeys("abc", "yes"), []),
+        (("--zones", "a,b"), {"a": "no", "b": "yes"}, [(4, "zone-loss-not-survived")]),
+    ],
+)
+def test_fallback_that_the_placement_defeats_is_a_warning(check, options, wanted, problems):
+    report = check(f'{WEB}[fencing]\nfallback = "watchdog"\n', *options)
+    assert (verdicts(report), found(report)) == (wanted, problems)
+
+
+@pytest.mark.parametrize("zones", ["", "a,,b", "3"])
+def test_malformed_zones_are_a_usage_error(muster, zones):
+    with pytest.raises(SystemExit, match="2"):
+        muster("check", WEB, "--zones", zones)

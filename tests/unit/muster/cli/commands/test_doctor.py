@@ -52,3 +52,23 @@ def test_without_musterd_it_ends_in_5(context: Context, musterd: Musterd) -> Non
     musterd.stop()
     assert cli.main(["doctor"], context) == Exit.UNREACHABLE
     assert "systemctl start musterd" in printed(context.err)
+
+
+def test_zones_are_shown_with_each_gap_once_and_fail_nothing(
+    musterd: Musterd, context: Context
+) -> None:
+    gap = {"need": "fallback", "outcome": "missing", "what": "none", "fix": "set it"}
+    zones = [
+        {"zone": "a", "survives": "no", "gaps": [gap]},
+        {"zone": "b", "survives": "no", "gaps": [gap]},
+        {"zone": "c", "survives": "yes", "gaps": []},
+    ]
+    musterd.raw["/v1/preflight"] = counted({"schema": 1, "checks": [FINE], "zones": zones})
+    assert cli.main(["doctor"], context) == Exit.OK
+    assert printed(context.out).splitlines()[:-1] == [
+        "loss of a: does not survive (missing: fallback)",
+        "loss of b: does not survive (missing: fallback)",
+        "loss of c: survives",
+        "  missing  fallback: none",
+        "           fix: set it",
+    ]
