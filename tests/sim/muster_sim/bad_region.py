@@ -31,11 +31,13 @@ ONE_REMOVAL = 4.0  # seconds that pcs takes
 class BadRegion(SimRegion):
     """A region with a `VotingCluster`, in which instances stop, terminate and fail to start."""
 
+    cluster_model = VotingCluster
+
     def __init__(self, seed, size, *, policy=None, **cluster):
         super().__init__(seed, size)
         self.policy = policy or Replace(start_timeout_s=WAIT)
         self.spec_changes = {"replace": self.policy}
-        self.cluster = VotingCluster(self, **cluster)
+        self.cluster = self.cluster_model(self, **cluster)
         self.watch = VotingWatch
         self.ec2.lags_by_id = True
         self.estate.power_on = self._start_by_muster

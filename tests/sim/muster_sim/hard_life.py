@@ -2,10 +2,14 @@
 
 Meanwhile EC2's responses are slow, stale or missing, disks fill up, and the network splits. Then
 the faults end, and the cluster must recover with no more help than its status asks for.
+
+Most clusters of three or more have the watchdog fallback. Their lives also lose zones, and meet an
+EC2 whose stops fail or land late.
 """
 
 import asyncio
 import random
+from functools import partial
 
 from muster_common.errors import CloudError, CloudErrorKind
 from muster_common.messages.cluster import repairs as messages
@@ -16,6 +20,8 @@ from muster_sim.bad_region import BadRegion
 from muster_sim.run import Verdict
 from muster_sim.stage import play
 from muster_sim.watchers import ViolationError
+from muster_sim.zone_days import BACK
+from muster_sim.zoned_region import READS, STOPS, ZonedRegion
 from muster_spec.spec.schema import Replace
 
 SIZES = (2, 2, 2, 3, 3, 3, 3, 4)
@@ -26,13 +32,19 @@ CALM = 900.0  # seconds until the cluster must be whole
 PAUSES = (0.0, 3.0, 30.0, 60.0)  # seconds after an event, at most
 LOSSES = ("terminate", "majority", "stop", "stop_then_crash", "crash", "capacity", "retire", "hang")
 NOISE = ("start", "launch", "kill", "cut", "lag", "stale", "unreachable", "full", "blip")
+WITH_FALLBACK = 0.8  # of the clusters that can have it
+ZONE_LOSSES = ("zone", "zone", "zone", "isolate", "one_way", "stall", "failed_stop")
+ZONE_NOISE = ("bad_stops", "unarm", "restart_feeder", "unarm_all")
 
 
 def live(seed, *, transcript=False):
     """Run the seed's life."""
 
     async def story():
-        life = _Life(seed, transcript=transcript)
+        chance = random.Random(f"hard/{seed}")
+        size = chance.choice(SIZES)
+        has_fallback = size > 2 and random.Random(f"fallback/{seed}").random() < WITH_FALLBACK
+        life = (_ZonedLife if has_fallback else _Life)(seed, chance, size, transcript=transcript)
         try:
             return await life.whole()
         finally:
@@ -42,12 +54,13 @@ def live(seed, *, transcript=False):
 
 
 class _Life:
-    def __init__(self, seed, *, transcript):
-        self._seed = seed
-        chance = self._chance = random.Random(f"hard/{seed}")
-        self.region = BadRegion(
+    region_model, kinds = BadRegion, (LOSSES, NOISE)
+
+    def __init__(self, seed, chance, size, *, transcript):
+        self._seed, self._chance = seed, chance
+        self.region = self.region_model(
             seed,
-            chance.choice(SIZES),
+            size,
             policy=Replace(start_timeout_s=WAIT, accept_data_loss=chance.random() < 0.1),
             promotable=chance.random() < 0.4,
             agent_knows_terminated=chance.random() < 0.5,
@@ -59,7 +72,7 @@ class _Life:
         try:
             await region.found()
             for _ in range(EVENTS):
-                kind = self._chance.choice(self._chance.choice((LOSSES, NOISE)))
+                kind = self._chance.choice(self._chance.choice(self.kinds))
                 if running := region.running():
                     node = self._chance.choice(running)
                     region.tell(f"event: {kind} {node.short}")
@@ -84,7 +97,11 @@ class _Life:
             messages=sum(node.counts.messages for node in region.nodes),
             transcript=tuple(region.transcript or ()),
             repairs=tuple(region.repairs),
+            assumed=self._assumed(),
         )
+
+    def _assumed(self):
+        return None
 
     # --- losses -------------------------------------------------------------------------------
 
@@ -251,3 +268,123 @@ class _Life:
         inside = self.region.cluster.partition_of(node.host)
         is_all = all(one.host in inside for one in self._members())
         return is_all and not self.region.cluster.quorate(node.host)
+
+
+class _ZonedLife(_Life):
+    region_model, kinds = ZonedRegion, (LOSSES, NOISE, ZONE_LOSSES, ZONE_LOSSES, ZONE_NOISE)
+
+    def __init__(self, seed, chance, size, *, transcript):
+        size += size == 4 and chance.random() < 0.5
+        super().__init__(seed, chance, size, transcript=transcript)
+        cluster = self.region.cluster
+        cluster.stops_hang = chance.random() < 0.7
+        if chance.random() < 0.15:
+            cluster.older.add(chance.choice(self.region.nodes).instance_id)
+
+    def _assumed(self):
+        return len(self.region.cluster.assumed)
+
+    def _holder_or(self, node):
+        return self._chance.choice((self.region.holder() or node, node))
+
+    async def _zone(self, node):
+        """If nothing else is wrong and the others are a majority, they must serve in time."""
+        region, chance = self.region, self._chance
+        if region.lost:
+            return
+        zone = region.zones[self._holder_or(node).instance_id]
+        lost, members = region.in_zone(zone), region.running()
+        is_armed = all(region.cluster.is_armed(one.host) for one in members)
+        is_promised = is_armed and region.is_whole() and self._is_calm() and not region.pending
+        is_promised = is_promised and len(lost) * 2 < len(members) and self._is_undisturbed()
+        stops, reads = chance.choice([*STOPS]), chance.choice(READS)
+        region.lose_zone(zone, is_dead=chance.random() < 0.5, stops=stops, reads=reads)
+        if is_promised:
+            await region.must(BACK, region.holder, "the other zones serve")
+        self._after(240, lambda: self._restore(zone))
+
+    def _is_undisturbed(self):
+        cluster = self.region.cluster
+        return not any(one.doomed or one.excuses for one in cluster.feeders.values())
+
+    def _restore(self, zone):
+        if zone in self.region.lost:
+            self.region.restore_zone(zone)
+            self._land_later(self.region.in_zone(zone))
+
+    def _land_later(self, nodes):
+        for node in nodes:
+            self._after(self._chance.choice((0, 200)), partial(self.region.land, node))
+
+    def _spoil_stops(self, nodes):
+        region, stops = self.region, self._chance.choice([*STOPS])
+        region.stops.update({one.instance_id: stops for one in nodes})
+
+        def end():
+            for one in nodes:
+                if region.zones[one.instance_id] not in region.lost:
+                    region.stops.pop(one.instance_id, None)
+                    self._land_later([one])
+
+        self._after(240, end)
+
+    async def _bad_stops(self, _node):
+        self._spoil_stops(self.region.running())
+
+    async def _isolate(self, node):
+        node = self._holder_or(node)
+        self._spoil_stops([node])
+        self.region.cut(node)
+        self._after(self._chance.choice((20, 120)), self.region.faults.cut.clear)
+
+    async def _one_way(self, node):
+        """One direction fails, towards one other node or all."""
+        node, others = self._holder_or(node), self.region.running()
+        self._spoil_stops(others)
+        chosen = self._chance.choice((others, [self._chance.choice(others)]))
+        direction = self._chance.choice((1, -1))
+        pairs = ((node.instance_id, one.instance_id) for one in chosen if one is not node)
+        self.region.faults.cut |= {pair[::direction] for pair in pairs}
+        self._after(self._chance.choice((20, 120)), self.region.faults.cut.clear)
+
+    async def _stall(self, node):
+        node = self._holder_or(node)
+        self._spoil_stops([node])
+        self.region.cluster.stalled.add(node.instance_id)
+        self._after(60, self.region.cluster.stalled.clear)
+
+    async def _failed_stop(self, node):
+        """Pacemaker fences a member of its own ring."""
+        cluster = self.region.cluster
+        self._spoil_stops([node])
+        if cluster.quorate(node.host) and not cluster.is_stalled(node.host):
+            others = [host for host in cluster.partition_of(node.host) if host is not node.host]
+            if len(others) > 1 and not cluster.maintained:
+                cluster.fence(others[0], node.instance_id)
+
+    async def _unarm(self, node):
+        self.region.cluster.unarmed.add(node.instance_id)
+        self._after(180, self.region.cluster.unarmed.clear)
+
+    async def _restart_feeder(self, node):
+        self.region.cluster.restart_feeder(node.host)
+
+    async def _unarm_all(self, _node):
+        """All members disarm at once, as in maintenance mode."""
+        self.region.cluster.unarmed.update(one.instance_id for one in self.region.running())
+        self._after(60, self.region.cluster.unarmed.clear)
+
+    def _troubles(self):
+        region = self.region
+        return *super()._troubles(), region.stops, region.cluster.stalled, region.cluster.unarmed
+
+    async def _recover(self):
+        region = self.region
+        for zone in list(region.lost):
+            region.restore_zone(zone)
+        for node in region.nodes:
+            self._after(30, partial(region.land, node))
+        await super()._recover()
+        if region.pending:
+            await region.within(32)
+            await super()._recover()

@@ -33,6 +33,7 @@ class Result:
     hellos: int
     messages: int
     repairs: Sequence[str] = ()
+    assumed: int | None = None
 
 
 def results(
@@ -122,4 +123,5 @@ def _result(verdict: Verdict) -> Result:
         hellos=verdict.hellos,
         messages=verdict.messages,
         repairs=verdict.repairs,
+        assumed=verdict.assumed,
     )

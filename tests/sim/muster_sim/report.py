@@ -47,9 +47,12 @@ def lives(found: Sequence[Result], commits: Iterable[str]) -> str:
     told = f"median {percentile(calm, 0.5):.1f}, max {calm[-1]:.1f}" if calm else "never"
     made = Counter(code for result in found for code in result.repairs)
     repairs = ", ".join(f"`{code}` {count:,}" for code, count in made.most_common())
+    assumed = [result.assumed for result in found if result.assumed is not None]
+    fallback = f" {len(assumed):,} had the fallback, which ended {sum(assumed):,} fences."
     return (
         f"{len(found):,} seeds: **{broken} violations**. Virtual seconds from the last event until"
-        f" the cluster had recovered: {told}.\nCommit {', '.join(commits)},"
+        f" the cluster had recovered: {told}.{fallback if assumed else ''}\n"
+        f"Commit {', '.join(commits)},"
         f" {sum(r.nodes for r in found):,} instances, {virtual / 3600:,.0f} virtual hours."
     ) + (f" Repairs: {repairs}." if repairs else "")
 

@@ -36,6 +36,7 @@ class Verdict:
     messages: int
     transcript: tuple[str, ...] = ()
     repairs: tuple[str, ...] = ()  # codes of root's repairs
+    assumed: int | None = None  # fences that the watchdog fallback ended; None without it
 
 
 def run(
