@@ -47,7 +47,7 @@ def served_after(day, since, timeout):
     def answers():
         return [at for at, _ in day.visits.answers() if at > now + 1]
 
-    day.until(answers, "the service is back", timeout - (now - since))
+    day.until(answers, "the service is back", timeout)
     return answers()[0] - since
 
 
