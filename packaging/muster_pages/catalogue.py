@@ -27,6 +27,7 @@ PAGES: dict[str, Callable[[], str]] = {
     "packaging/man/muster.1": manual.muster,
     "packaging/man/musterd.8": manual.musterd,
     "packaging/man/fence_muster.8": manual.fence_muster,
+    "packaging/man/fence_muster_watchdog.8": manual.fence_muster_watchdog,
     "packaging/man/muster.toml.5": manual.configuration,
     "docs/cli.md": reference.cli,
     "docs/api.md": reference.api,

@@ -35,6 +35,12 @@ def fence_muster() -> str:
     return _page("fence_muster", 8, "fence agent for Amazon EC2", body)
 
 
+def fence_muster_watchdog() -> str:
+    """Return the manual page of the fallback's fence agent."""
+    name = "fence_muster_watchdog"
+    return _page(name, 8, "fence agent that assumes a reset by a watchdog", _prose(name))
+
+
 def configuration() -> str:
     """Return the spec's manual page."""
     text = (ROOT / "docs" / "configuration.md").read_text(encoding="utf-8")

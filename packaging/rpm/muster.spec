@@ -107,7 +107,7 @@ if [ "$1" -eq 0 ]; then
     # Without its agent a node could not stop the address any more, and would be fenced for that.
     # The distribution's AWS agents call a program of this package.
     # Without the fence agent it could fence nobody.
-    if grep -qs -e 'provider="muster"' -e 'type="fence_muster"' -e muster/muster-aws /var/lib/pacemaker/cib/cib.xml; then
+    if grep -qs -e 'provider="muster"' -e 'type="fence_muster' -e muster/muster-aws /var/lib/pacemaker/cib/cib.xml; then
         echo "muster: the cluster fences, or moves an address or a DNS name, with a program of this package." >&2
         echo "Switch it to the agents of the distribution first: /usr/share/doc/muster/docs/upgrading.md" >&2
         exit 1

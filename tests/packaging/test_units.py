@@ -21,7 +21,7 @@ THRESHOLDS = {
     "muster-monitor.service": 16,
     "muster-rejoin.service": 16,
     "muster-supervisor.service": 23,
-    "muster-watchdog.service": 36,
+    "muster-watchdog.service": 25,
     "muster-watch.service": 16,
     "muster-watch-remote.service": 16,
     "muster-user-data.service": 16,

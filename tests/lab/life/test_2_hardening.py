@@ -41,7 +41,7 @@ EXPOSURE = {
     "muster-monitor.service": 1.6,
     "muster-rejoin.service": 1.6,
     "muster-supervisor.service": 2.3,
-    "muster-watchdog.service": 3.6,
+    "muster-watchdog.service": 2.5,
     "muster-watch.service": 1.6,
     "muster-watch-remote.service": 1.6,
     "muster-user-data.service": 1.6,

@@ -23,7 +23,7 @@ from muster_spec.tables.fencing.export import imply_usual
 from muster_spec.tables.fencing.fence_agents import MARGIN, OWN_AGENT
 from muster_spec.tables.fencing.stonith import Setting
 from muster_spec.tables.live import Source
-from muster_spec.tables.resource_ids import fence_device, watchdog_device
+from muster_spec.tables.resource_ids import cloned_entries, fence_device, watchdog_device
 from muster_spec.tables.resources.base import PrimitiveTable
 from muster_spec.tables.sides import Sides
 
@@ -123,7 +123,6 @@ def _conflicts(spec: Spec) -> Iterator[tuple[str, str]]:
 
 def _meta(spec: Spec) -> Iterator[Options]:
     yield spec.resource_defaults
-    for each in (*spec.resource, *spec.group, *spec.bundle, *spec.resource_defaults_set):
-        yield each.meta
-    for cloned in (*spec.resource, *spec.group):
-        yield cloned.clone if isinstance(cloned.clone, dict) else {}
+    for entries in (spec.resource, spec.group, spec.bundle, spec.resource_defaults_set):
+        yield from (each.meta for each in entries)
+    yield from (each.clone for each in cloned_entries(spec) if isinstance(each.clone, dict))

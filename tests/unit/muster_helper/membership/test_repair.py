@@ -332,3 +332,24 @@ def test_no_removal_without_a_list_that_has_this_node(survivor, monkeypatch, ans
     survivor.now += 3600
     assert survivor.look().waiting.code == messages.SUCCESSORS_UNKNOWN.code
     assert survivor.changes() == []
+
+
+@pytest.mark.parametrize("state", ["running", "stopping"])
+def test_a_fence_that_ec2_has_not_carried_out_gives_no_quorum(survivor, state):
+    """After an assumed reset, Pacemaker shows the member as cleanly offline."""
+    survivor.peer = Described(state, launched=100.0)
+    survivor.node.fences[OTHER.name] = "success"
+    survivor.runs_alone()
+    survivor.loses_quorum(reboots=True)
+    assert survivor.look().waiting.code == messages.PEER_NOT_STOPPED.code
+    assert survivor.changes() == []
+
+
+def test_a_survivor_with_the_fallback_may_have_been_fenced_while_it_ran(survivor):
+    device = '<primitive id="dog" class="stonith" type="fence_muster_watchdog"/>'
+    survivor.configure("configuration/resources", device)
+    survivor.look()
+    survivor.loses_quorum(reboots=False)
+    survivor.peer = TERMINATED
+    assert survivor.look().waiting.code == messages.LIST_AWAITED.code
+    assert survivor.changes() == []
