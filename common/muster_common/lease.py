@@ -94,6 +94,18 @@ def is_exposed(*, was_exposed: bool, saw_quorum: bool, restarted: bool) -> bool:
     return was_exposed or saw_quorum or restarted
 
 
+def is_doomed(exposed_in: int, fenced_before: int) -> bool:
+    """Return True if the others have fenced what this member may still be running.
+
+    That also ends a guest that was paused with its watchdog, and has returned to the ring.
+
+    Args:
+        exposed_in: the number of the ring in which it became exposed; 0 if it is not.
+        fenced_before: the fence covers everything that began in rings below this number.
+    """
+    return 0 < exposed_in < fenced_before
+
+
 @dataclass(frozen=True)
 class Feeding:
     """The facts for one feed.
@@ -102,7 +114,7 @@ class Feeding:
         terms: this member's.
         exposed: see `is_exposed`. Until then the member feeds freely, so it resets at most once.
         probe: the latest, None if it did not return.
-        doomed: a majority has asked this member to reset.
+        doomed: see `is_doomed`.
         now: the time of the feed.
     """
 

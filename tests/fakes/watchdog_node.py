@@ -57,8 +57,8 @@ class FakeCorosync:
     def __init__(self, node: "Node") -> None:
         self._node = node
         self.own_id, self.since, self.ring = 1, 0.0, None
-        self.saw_quorum = self.asked_to_reset = self.stalled = False
-        self.requests, self.feeders = 0, {1, 2, 3}
+        self.first_quorum, self.fenced, self.stalled = 0, {}, False
+        self.announced, self.feeders = [], {1, 2, 3}
         self._number = 0
         self.form(1, 2, 3)
 
@@ -66,13 +66,13 @@ class FakeCorosync:
         self._number += 4
         quorate = len(members) > 1 if quorate is None else quorate
         self.ring, self.since = Ring(self._number, frozenset(members), quorate), self._node.now
-        self.saw_quorum |= quorate
+        self.first_quorum = self.first_quorum or (self._number if quorate else 0)
 
     def probe(self) -> Probe | None:
         return None if self.stalled or not self.ring else Probe(self.ring, self._node.now)
 
-    def ask_to_reset(self) -> None:
-        self.requests += 1
+    def announce_fence(self, node: int, before: int) -> None:
+        self.announced.append((node, before))
 
     def has_feeder(self, node: int) -> bool:
         return node in self.feeders

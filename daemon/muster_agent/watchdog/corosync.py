@@ -8,6 +8,7 @@ accepted while a new ring is being synchronized, so by its return any new ring h
 
 import ctypes
 import os
+import re
 import select
 import time
 from ctypes import POINTER, byref, c_size_t, c_uint32, c_uint64, c_void_p
@@ -19,7 +20,8 @@ _OK, _TRY_AGAIN = 1, 6  # cs_error_t
 _DISPATCH_ALL, _TRACK_CURRENT_AND_CHANGES, _AGREED = 2, 3, 2
 _MESSAGES = 3
 _MOST_PROCESSES = 128  # CPG_MEMBERS_MAX; each is a node id, a process id and a reason
-_RESET = b"reset"
+_RESET = re.compile(rb"reset ([0-9]+) ([0-9]+)")
+_GROUP = b"muster-watchdog"
 _PAUSE = 0.05  # seconds, while Corosync accepts no message
 
 _OnQuorum = ctypes.CFUNCTYPE(None, c_uint64, c_uint32, c_uint64, c_uint32, POINTER(c_uint32))
@@ -34,29 +36,21 @@ class _Buffer(ctypes.Structure):
     _fields_ = (("base", ctypes.c_char_p), ("length", c_size_t))
 
 
-def _group_of(node: int) -> _Name:
-    name = f"muster-watchdog-{node}".encode()
-    return _Name(len(name), name)
-
-
 class Connection:
     """A connection that is made again whenever Corosync has restarted. Calls block while it hangs.
-
-    Args:
-        node: the node whose process group it joins; 0 for this one.
 
     Attributes:
         own_id: this node's id, 0 until the first connection.
         ring: the latest, None while there is no connection.
         since: when that ring was first reported here (monotonic seconds).
-        saw_quorum: whether a report had quorum; the caller clears it.
-        asked_to_reset: whether `ask_to_reset` was called for that node; the caller clears it.
+        first_quorum: the number of the first ring that had quorum, or 0; the caller clears it.
+        fenced: node id -> the highest number that `announce_fence` has sent for it. It has this
+            node, and those that were outside the ring then.
     """
 
-    def __init__(self, node: int = 0) -> None:
+    def __init__(self) -> None:
         """Raises OSError if the libraries are not installed."""
         self._cpg, self._quorum = ctypes.CDLL("libcpg.so.4"), ctypes.CDLL("libquorum.so.5")
-        self._node = node
         self._group, self._tracker, self._descriptor = c_uint64(), c_uint64(), ctypes.c_int(-1)
         # ctypes frees a callback that nothing refers to.
         self._callbacks = _OnQuorum(self._on_quorum), _OnMessage(self._on_message)
@@ -64,7 +58,8 @@ class Connection:
         self.own_id = 0
         self.ring: Ring | None = None
         self.since = 0.0
-        self.saw_quorum = self.asked_to_reset = False
+        self.first_quorum = 0
+        self.fenced: dict[int, int] = {}
 
     def probe(self) -> Probe | None:
         """Return a probe, or None unless it returns in time and within one ring."""
@@ -82,14 +77,14 @@ class Connection:
             return None
         return Probe(before, sent) if returned and before and before == self.ring else None
 
-    def ask_to_reset(self) -> None:
-        """Tell the feeder of the group's node to stop feeding. It may not arrive."""
-        self._send(_RESET)
+    def announce_fence(self, node: int, before: int) -> None:
+        """Tell all feeders of a fence (`lease.is_doomed`). It may not arrive."""
+        self._send(f"reset {node} {before}".encode())
 
     def has_feeder(self, node: int) -> bool:
-        """Return False if no process of a node is in its group. Raises ConnectionError."""
+        """Return False if no process of a node is in the group. Raises ConnectionError."""
         listed, count = (c_uint32 * 3 * _MOST_PROCESSES)(), ctypes.c_int(_MOST_PROCESSES)
-        name = _group_of(node)
+        name = _Name(len(_GROUP), _GROUP)
         if self._cpg.cpg_membership_get(self._group, byref(name), listed, byref(count)) != _OK:
             raise ConnectionError("Corosync does not list its process groups")
         return any(each[0] == node for each in listed[: count.value])
@@ -101,7 +96,7 @@ class Connection:
         if self._tracker.value:
             self._quorum.quorum_finalize(self._tracker)
         self._group, self._tracker, self._descriptor = c_uint64(), c_uint64(), ctypes.c_int(-1)
-        self.ring = None
+        self.ring, self.fenced = None, {}  # another cluster would count its rings anew
 
     def _connect(self) -> bool:
         cpg, quorum, kind, own = self._cpg, self._quorum, c_uint32(), c_uint32()
@@ -118,7 +113,7 @@ class Connection:
         self.own_id = own.value
         return bool(
             quorum.quorum_trackstart(tracker, _TRACK_CURRENT_AND_CHANGES) == _OK
-            and cpg.cpg_join(group, byref(_group_of(self._node or self.own_id))) == _OK
+            and cpg.cpg_join(group, byref(_Name(len(_GROUP), _GROUP))) == _OK
             and cpg.cpg_fd_get(group, byref(self._descriptor)) == _OK
         )
 
@@ -153,10 +148,13 @@ class Connection:
         if self.ring is None or self.ring.number != number:
             self.since = time.monotonic()
         self.ring = Ring(number, frozenset(ids[:count]), bool(quorate))
-        self.saw_quorum |= self.ring.quorate
+        self.first_quorum = self.first_quorum or (number if quorate else 0)
 
     def _on_message(self, _: int, _name: int, _node: int, _pid: int, at: int, size: int) -> None:
         message = ctypes.string_at(at, size)
-        self.asked_to_reset |= message == _RESET
+        if fence := _RESET.fullmatch(message):
+            node, before = int(fence[1]), int(fence[2])
+            if node == self.own_id or (self.ring is not None and node not in self.ring.members):
+                self.fenced[node] = max(before, self.fenced.get(node, 0))
         if message == self._awaited:
             self._awaited = b""

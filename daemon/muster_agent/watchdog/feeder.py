@@ -18,7 +18,7 @@ from muster_agent.watchdog.device import Device
 from muster_agent.watchdog.files import Files, Report
 from muster_common import lease, process
 from muster_common.host import notify
-from muster_common.lease import Feeding, Probe, Terms
+from muster_common.lease import Feeding, Probe, Ring, Terms
 from muster_common.pacemaker import fallback
 
 UNUSED = 3  # exit status of `reconcile`: the fallback is off, and nothing is promised
@@ -34,7 +34,7 @@ class Feeder:
     def __init__(self, files: Files, corosync: Connection, device: Device) -> None:
         self._files, self._corosync, self._device = files, corosync, device
         self._restarted = files.terms.exists()
-        self._exposed = False
+        self._exposed, self._exposed_in = False, files.read_report().exposed_in
         self._armed = self._error = ""
         self._unmet: tuple[str, ...] = ()
 
@@ -43,29 +43,37 @@ class Feeder:
         corosync, began = self._corosync, time.monotonic()
         terms = self._files.read_terms()
         probe = corosync.probe()
-        quorate = corosync.ring is not None and corosync.ring.quorate
+        ring = corosync.ring or Ring(0, frozenset(), quorate=False)
+        quorum_in = corosync.first_quorum or (ring.number if ring.quorate else 0)
         self._exposed = terms is not None and lease.is_exposed(
             was_exposed=self._exposed,
-            saw_quorum=corosync.saw_quorum or quorate,
+            saw_quorum=bool(quorum_in),
             restarted=self._restarted,
         )
-        corosync.saw_quorum = self._restarted = False
+        self._exposed_in = (self._exposed_in or quorum_in) if self._exposed else 0
+        corosync.first_quorum, self._restarted = 0, False
         try:
             if terms is None:
-                corosync.asked_to_reset = False
+                corosync.fenced.pop(corosync.own_id, None)
                 self._disarm()
             else:
                 self._feed(terms, probe, began)
             self._error = ""
         except OSError as failed:
             self._error = failed.strerror or str(failed)
-        ring = corosync.ring.number if corosync.ring is not None else 0
-        report = Report(began, self._armed, self._exposed, ring, corosync.since, self._error)
+        # A node that was assumed to have reset may return without having done so.
+        for node in ring.members & corosync.fenced.keys() - {corosync.own_id}:
+            corosync.announce_fence(node, corosync.fenced[node])
+        report = Report(
+            *(began, self._armed, self._exposed, ring.number, corosync.since, self._error),
+            exposed_in=self._exposed_in,
+        )
         with suppress(OSError):  # a full /run must not reset the node
             self._files.write_report(report)
 
     def _feed(self, terms: Terms, probe: Probe | None, began: float) -> None:
-        doomed = self._corosync.asked_to_reset
+        fenced_before = self._corosync.fenced.get(self._corosync.own_id, 0)
+        doomed = lease.is_doomed(self._exposed_in, fenced_before)
         facts = Feeding(terms, self._exposed, probe, doomed, time.monotonic())
         before, self._unmet = self._unmet, lease.unmet(lease.FEED, facts)
         if not self._unmet:

@@ -49,7 +49,7 @@ class Assumption:
 
     Args:
         files: of this node.
-        corosync: in the target's process group.
+        corosync: a connection of its own.
         run: runs Pacemaker's tools.
         target: its node id.
     """
@@ -72,7 +72,7 @@ class Assumption:
                 unmet += facts.hazards
                 break
             if self._target in facts.probe.ring.members:
-                self._corosync.ask_to_reset()
+                self._corosync.announce_fence(self._target, facts.probe.ring.number + 1)
                 cib = None  # it can still withdraw its record
             if not (unmet := lease.unmet(lease.ASSUME, facts)):
                 if self._conclude():
@@ -83,14 +83,15 @@ class Assumption:
 
     def _conclude(self) -> bool:
         """Tell every node that the fence is only assumed, and decide on facts from after that."""
-        cib = self._read_cib()
-        if cib is None or self._corosync.ring is None:
+        cib, ring = self._read_cib(), self._corosync.ring
+        if cib is None or ring is None:
             return False
         name = f"{ASSUMED}{self._names[self._target]}"
-        for node in self._corosync.ring.members & fallback.joined(cib) & self._names.keys():
+        for node in ring.members & fallback.joined(cib) & self._names.keys():
             times = fallback.with_time(fallback.transient(cib, node).get(name, ""), time.time())
             where = (f"--node={self._names[node]}", f"--name={name}")
             tools.call(self._run, "attrd_updater", *where, f"--update={times}")
+        self._corosync.announce_fence(self._target, ring.number)
         facts = self._observe(cib)
         return facts is not None and not lease.unmet(lease.ASSUME, facts)
 
@@ -141,7 +142,7 @@ def _fence(node: str) -> None:
     ids = {name: one for one, name in corosync_conf.names_by_id(files.read_conf()).items()}
     if node not in ids:
         raise AgentError(NOT_ASSUMED(node=node or "a node without a name", conditions="member"), 1)
-    corosync = Connection(ids[node])
+    corosync = Connection()
     try:
         Assumption(files, corosync, HardenedRunner(), ids[node]).wait(fallback.AGENT_TIMEOUT)
     finally:

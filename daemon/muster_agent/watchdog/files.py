@@ -25,6 +25,7 @@ class Report:
         ring: the number of the current ring, 0 without a connection to Corosync.
         since: when it first saw that ring.
         error: of the device.
+        exposed_in: the number of the ring in which it became exposed, 0 if that is not known.
     """
 
     at: float = 0.0
@@ -33,6 +34,7 @@ class Report:
     ring: int = 0
     since: float = 0.0
     error: str = ""
+    exposed_in: int = 0
 
 
 class Files:

@@ -40,6 +40,7 @@ def test_reset_is_assumed_after_the_wait_and_announced(survivor):
         node for node in (1, 2, 3) if "muster-assumed-n3" in fallback.transient(survivor.cib, node)
     ]
     assert told == [1, 2]
+    assert survivor.corosync.announced == [(3, survivor.corosync.ring.number)]
 
 
 def test_wait_runs_while_ec2_is_tried(survivor):
@@ -78,16 +79,17 @@ def test_stalled_ring_proves_nothing(survivor):
 
 def test_member_is_asked_to_reset_and_the_wait_begins_when_it_leaves(survivor):
     survivor.corosync.form(1, 2, 3)
+    with_it = survivor.corosync.ring.number
     survivor.events[survivor.now + 8] = lambda: survivor.corosync.form(1, 2)
     assert seconds_until_assumed(survivor) >= 29
-    assert survivor.corosync.requests
+    assert survivor.corosync.announced[0] == (3, with_it + 1)
 
 
 def test_unarmed_member_is_neither_asked_nor_assumed(survivor):
     survivor.corosync.form(1, 2, 3)
     survivor.set_record(3, None)
     assert unmet(survivor) == ["target-armed"]
-    assert not survivor.corosync.requests
+    assert not survivor.corosync.announced
 
 
 def test_record_is_read_again_before_the_decision(survivor):

@@ -15,7 +15,7 @@ TERMS = Terms(16, frozenset({1, 2, 3}))
 
 def boot_alone(node):
     node.corosync.form(1)
-    node.corosync.saw_quorum = False
+    node.corosync.first_quorum = 0
     node.files.arm(TERMS)
     node.sleep(2)
 
@@ -78,13 +78,43 @@ def test_late_write_does_not_extend_the_lease(armed):
 
 def test_member_resets_when_asked(armed):
     asked = armed.now
-    armed.corosync.asked_to_reset = True
+    armed.corosync.fenced[1] = armed.corosync.ring.number + 1
     armed.sleep(4)
     assert armed.reset_at <= asked + 2
 
 
+@pytest.mark.parametrize("restarts", [False, True])
+def test_member_that_returns_from_a_pause_after_its_fence_resets(armed, restarts):
+    without_it = armed.corosync.ring.number + 1
+    armed.corosync.form(1, 2, 3)
+    if restarts:
+        armed.restart_feeder()
+    armed.corosync.fenced[1] = without_it
+    armed.sleep(4)
+    assert armed.reset_at is not None
+
+
+def test_member_that_has_booted_since_its_fence_does_not_reset(node):
+    boot_alone(node)
+    without_it = node.corosync.ring.number + 1
+    node.corosync.form(1, 2, 3)
+    node.corosync.fenced[1] = without_it
+    node.sleep(20)
+    assert node.reset_at is None
+
+
+def test_survivor_tells_a_returning_node_of_its_fence(armed):
+    armed.corosync.form(1, 2)
+    armed.corosync.fenced[3] = 8
+    armed.sleep(2)
+    assert not armed.corosync.announced
+    armed.corosync.form(1, 2, 3)
+    armed.sleep(2)
+    assert set(armed.corosync.announced) == {(3, 8)}
+
+
 def test_request_to_an_unarmed_member_is_forgotten(node):
-    node.corosync.asked_to_reset = True
+    node.corosync.fenced[1] = node.corosync.ring.number + 1
     node.sleep(2)
     node.promise.reconcile()
     node.sleep(20)
