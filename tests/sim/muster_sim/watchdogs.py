@@ -29,6 +29,7 @@ class Feeder:
     is_slow: bool  # it feeds and resets as late as the rules allow
     exposed: bool = False
     restarted: bool = False
+    exposed_in: int = 0  # the number of a ring; it outlives a restart, in a file
     doomed: bool = False
     probe: lease.Probe | None = None
     watched: tuple = (0, 0.0)  # the number of the ring, and since when
@@ -54,6 +55,7 @@ class WatchdogCluster(VotingCluster):
         self.unarmed = set()  # they have no device, or are about to give it up
         self.older = set()  # of a release without feeder and agent
         self.stalled = set()  # Corosync and Pacemaker stand still there; the service does not
+        self.paused = set()  # stalled too, and their watchdog's clock stands still
         self.expected_votes = {}  # as an administrator has set them
         self.stops_hang = True  # a holder that loses quorum goes on serving
         self.agent_pause = 0.0  # seconds between the agent's probe and its decision
@@ -62,6 +64,8 @@ class WatchdogCluster(VotingCluster):
         self.fencing = {}  # (ring's DC, target) -> the task of that fence
         self._broken = {}  # stack -> when it will notice that its ring has lost a member
         self._had_quorum = set()  # stacks
+        self._fenced_before = {}  # target -> the ring number that an agent has announced
+        self._condemned = set()  # stacks that ran when it did
         self._assumed_at = set()  # times in the history of fences
         self._ticked = -math.inf
 
@@ -203,12 +207,20 @@ class WatchdogCluster(VotingCluster):
         if (feeder := self.feeders.get(host.instance_id)) is None:
             return
         now, probe = self.now(), self._probe(host)
+        if host.instance_id in self.paused:
+            feeder.fed += lease.INTERVAL
+            return
         if now - feeder.fed >= feeder.terms.timeout + LATE * feeder.is_slow:
             self._reset(host, feeder)
             return
         feeder.exposed = lease.is_exposed(
             was_exposed=feeder.exposed, saw_quorum=self.quorate(host), restarted=feeder.restarted
         )
+        if feeder.exposed and not feeder.exposed_in and self.quorate(host):
+            feeder.exposed_in = self.ring_numbers[host.instance_id]
+        if probe is not None and len(probe.ring.members) > 1:  # the others repeat it
+            fenced_before = self._fenced_before.get(host.instance_id, 0)
+            feeder.doomed |= lease.is_doomed(feeder.exposed_in, fenced_before)
         feeder.probe = probe or (feeder.probe if feeder.is_slow else None)
         if probe is not None and probe.ring.number != feeder.watched[0]:
             feeder.watched = (probe.ring.number, now)
@@ -216,11 +228,13 @@ class WatchdogCluster(VotingCluster):
         if not lease.unmet(lease.FEED, facts):
             feeder.fed = now
             feeder.excuses = feeder.excuses if probe is None else []
-        elif feeder.doomed or host.instance_id in self.stalled or not self._is_in_majority(host):
+        elif self._is_out(host):
             feeder.excuses.append("out")
 
-    def _is_in_majority(self, host):
-        return len(self.partition_of(host)) * 2 > len(host.disk.members)
+    def _is_out(self, host):
+        if self.stack(host) in self._condemned or host.instance_id in self.stalled:
+            return True
+        return len(self.partition_of(host)) * 2 <= len(host.disk.members)
 
     def _reset(self, host, feeder):
         self.region.tell(f"{host.name} resets")
@@ -289,17 +303,24 @@ class WatchdogCluster(VotingCluster):
                 if self.stack(host) is not stack or lease.unmet(lease.ELIGIBLE, facts):
                     return False
                 if not lease.unmet(lease.ASSUME, facts):
+                    self._announce(target, probe.ring.number)
                     return True
                 if probe.ring.number != watched:
                     watched, since = probe.ring.number, now
-                if facts.target in probe.ring.members and target in self.feeders:
-                    self.feeders[target].doomed = True
+                if facts.target in probe.ring.members:
+                    self._announce(target, probe.ring.number + 1)
             await asyncio.sleep(lease.INTERVAL)
         return False
 
+    def _announce(self, target, before):
+        self._fenced_before[target] = max(before, self._fenced_before.get(target, 0))
+        if (stack := self.stack(self.host(target))) in self._had_quorum:
+            self._condemned.add(stack)
+
     def _judge(self, stack, target):
         """Record the promises that an assumption breaks, judged by how things really are."""
-        if self.stack(self.host(target)) in self._had_quorum:
+        is_covered = target not in self.paused  # a pause is the known price
+        if is_covered and self.stack(self.host(target)) in self._had_quorum:
             self.violations.append("assumed the reset of a node that may run resources")
         if not self._has_quorum(stack):
             self.violations.append("assumed a reset without quorum")

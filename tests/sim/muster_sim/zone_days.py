@@ -5,6 +5,7 @@ With the real rules every day keeps the invariants; without the condition it doe
 
 from muster_sim.stage import play
 from muster_sim.watchdogs import DETECTION
+from muster_sim.watchers import ViolationError
 from muster_sim.zoned_region import HIDDEN, REFUSED, ZonedRegion
 
 BACK = 45.0  # seconds until the service is back; the balancer needs the rest of a minute
@@ -125,6 +126,23 @@ async def agent_is_paused(region, holder, _others):
     await region.within(LONG)
 
 
+async def paused_node_returns(region, _holder, others):
+    cluster, paused = region.cluster, others[0].instance_id
+    cluster.stalled.add(paused)
+    cluster.paused.add(paused)
+    await region.must(BACK, lambda: cluster.assumed, "its reset is assumed")
+    cluster.stalled.clear()
+    cluster.paused.clear()
+    if not await region.within(30, lambda: cluster.resets):
+        raise ViolationError("a node whose reset was assumed runs on")
+
+
+async def reset_node_returns(region, holder, others):
+    await holder_is_cut_off(region, holder, others)
+    region.faults.cut.clear()
+    await region.within(60)
+
+
 async def another_node_is_lost(region, _holder, others):
     for feeder in region.cluster.feeders.values():
         feeder.is_slow = False
@@ -157,6 +175,8 @@ WRONG = {
         lambda *, was_exposed, saw_quorum, **_: was_exposed or saw_quorum,
         feeder_restarts_after_the_cut,
     ),
+    "a fence is forgotten": ("is_doomed", lambda *_: False, paused_node_returns),
+    "a fence covers the next boot": ("is_doomed", lambda _, before: before > 0, reset_node_returns),
     "exposure ends with quorum": (
         "is_exposed",
         lambda *, saw_quorum, **_: saw_quorum,
