@@ -56,8 +56,8 @@ class Failure:
         writes: the number of writes acknowledged during it.
         faults: descriptions; empty if the address was on at most one node, and came back.
         ec2: with the fallback, how EC2 failed.
-        takeover: with the fallback, the seconds until the successor's start.
-        margin: the seconds from the holder's reset to that start, if its watchdog fired.
+        takeover: with the fallback, the seconds until the successor could start.
+        margin: the seconds from the holder's reset until then, if its watchdog fired.
     """
 
     case: str
@@ -139,7 +139,7 @@ def fallback_table(found: list[Failure]) -> str:
     if margins:
         summary += (
             f" In {len(margins)} the watchdog reset the holder, **at least {min(margins):.1f} s**"
-            " before the successor's start."
+            " before the successor could start."
         )
     lines = [
         summary,
@@ -160,7 +160,7 @@ def _cell(found: list[Failure]) -> str:
     takeovers = [one.takeover for one in found if one.takeover is not None]
     margins = [one.margin for one in found if one.margin is not None]
     parts = [f"{len(found)} rounds" if len(found) != 1 else "1 round"]
-    parts += [f"takeover {max(takeovers):.0f} s"] if takeovers else []
+    parts += [f"fenced within {max(takeovers):.0f} s"] if takeovers else []
     parts += [f"margin {min(margins):.1f} s"] if margins else []
     return ", ".join(parts)
 
@@ -253,10 +253,11 @@ def _fallback_failure(
     takeover = margin = None
     try:
         result = fallback.fail(lab, nodes, holder, case, ec2, heal_after)
-        takeover, margin, wrong = result.seconds, result.margin, result.faults
-        if not wrong:
+        takeover, margin = result.released - result.began, result.margin
+        if not fallback.faults(lab, nodes, holder, result):
             fallback.mend(lab, nodes, holder, crashed=case == "crash")
             _next_answer(writes)
+        wrong += fallback.faults(lab, nodes, holder, result)
     except MachineError as lost:
         wrong.append(str(lost))
     answered = writes.answered()[seen:]

@@ -155,10 +155,19 @@ def recovery_parts(
     """Return how long each part took, by the others' Pacemaker."""
     said = "\n".join(_journal(lab, each, began) for each in others)
     lost = _earliest(said, rf"Node {holder.hostname} state is now lost")
-    fenced = _earliest(said, rf"targeting {holder.hostname} by .*: OK|{holder.hostname} .*a human")
+    fenced = _fence_end(said, holder)
     if lost is None or fenced is None:
         return {}
     return {"detection": lost - began, "fence": fenced - lost, "agents": answered - fenced}
+
+
+def fenced_at(lab: Lab, others: Sequence[Node], holder: Node, since: float) -> float | None:
+    """Return when the others' Pacemaker first called the holder's fence done, if it has."""
+    return _fence_end("\n".join(_journal(lab, each, since) for each in others), holder)
+
+
+def _fence_end(said: str, holder: Node) -> float | None:
+    return _earliest(said, rf"targeting {holder.hostname} by .*: OK|{holder.hostname} .*a human")
 
 
 def _journal(lab: Lab, node: Node, since: float) -> str:

@@ -9,7 +9,7 @@ from math import inf
 from fake_ec2.ports import MachineError
 from muster_bench import tenures
 from muster_bench.failures import CASES as ALL_CASES
-from muster_bench.failures import await_whole
+from muster_bench.failures import await_whole, fenced_at
 from muster_bench.rounds import LIMIT
 from muster_bench.tenures import Tenure
 from muster_lab.client import Lab
@@ -56,14 +56,15 @@ class Takeover:
     """What the nodes' logs show of one failure.
 
     Attributes:
-        seconds: from the failure to the successor's start.
-        margin: seconds from the holder's reset to that start; None if its watchdog did not fire.
-        faults: descriptions of two holders at a time, and of needless resets.
+        began: the time of the failure.
+        released: when the successor could have started: at the end of the fence, unless it has
+            started earlier. On a busy machine the start is later, which would flatter the margin.
+        margin: seconds from the holder's reset until then; None if its watchdog did not fire.
     """
 
-    seconds: float
+    began: float
+    released: float
     margin: float | None
-    faults: list[str]
 
 
 def is_armed(lab: Lab, node: Node) -> bool:
@@ -104,14 +105,25 @@ def fail(
     CASES[case](lab, holder)
     successor = await_successor(lab, nodes, began, began + heal_after)
     time.sleep(2 * _POLL)  # a holder that still runs writes ten more lines
-    faults = tenures.overlaps(tenures.read(lab, nodes), began)
-    resets = {node: [at for at in lab.resets(node.instance_id) if at > began] for node in nodes}
-    own = resets.pop(holder)
-    faults += [f"{node.hostname} was reset needlessly" for node, times in resets.items() if times]
-    margin = successor.began - own[0] if own else None
-    if margin is not None and margin <= 0:
-        faults.append(f"{holder.hostname} was reset only after {successor.node} had started")
-    return Takeover(successor.began - began, margin, faults)
+    resets = _resets(lab, holder, began)
+    fenced = fenced_at(lab, [node for node in nodes if node != holder], holder, began)
+    released = min(successor.began, fenced or inf)
+    return Takeover(began, released, released - resets[0] if resets else None)
+
+
+def faults(lab: Lab, nodes: Sequence[Node], holder: Node, takeover: Takeover) -> list[str]:
+    """Describe what went wrong since a failure: two holders, an early fence, needless resets."""
+    found = tenures.overlaps(tenures.read(lab, nodes), takeover.began)
+    if any(one.began < takeover.released <= one.ended for one in tenures.read(lab, [holder])):
+        found.append(f"{holder.hostname} still ran the resource when its fence ended")
+    for node in nodes:
+        if len(_resets(lab, node, takeover.began)) > (1 if node == holder else 0):
+            found.append(f"{node.hostname} was reset needlessly")
+    return found
+
+
+def _resets(lab: Lab, node: Node, since: float) -> list[float]:
+    return [at for at in lab.resets(node.instance_id) if at > since]
 
 
 def await_successor(lab: Lab, nodes: Sequence[Node], since: float, heal_at: float = inf) -> Tenure:
@@ -136,6 +148,6 @@ def mend(lab: Lab, nodes: Sequence[Node], holder: Node, *, crashed: bool) -> Non
     with contextlib.suppress(MachineError):
         if state == "stopped":
             lab.start_node(holder.instance_id)
-        elif crashed:
+        elif crashed and state == "running":
             lab.boot(holder.instance_id)
     await_whole(lab, nodes)

@@ -46,8 +46,12 @@ esac
 
 FILES = {"/usr/lib/ocf/resource.d/lab/tenure": _AGENT}
 
-# Not in the group: there it would start only after the address has moved.
+# Not in the group: there it would start only after the address has moved. Nodes see the load of the
+# whole host, under which Pacemaker would run one action at a time.
 SPEC = f"""
+[property]
+load-threshold = "10000%"
+
 [[resource]]
 id = "{RESOURCE}"
 agent = "ocf:lab:tenure"
