@@ -300,10 +300,16 @@ bench-footprint: venv lab-deps deb
 	$(ON_LAB) tests/bench/footprint.py $(if $(OLDER),--older $(OLDER)) $(BENCH)
 
 # Random crashes, hangs and partitions: the address is never on two nodes. A client writes meanwhile.
-# Half a minute each; continues where it was interrupted.
+# Half a minute each; continues where it was interrupted. BENCH=--fallback: with the watchdog
+# fallback, while EC2 stops no instance.
 .PHONY: one-holder
 one-holder: venv lab-deps deb
 	$(ON_LAB) tests/bench/one_holder.py $(BENCH)
+
+# The real softdog module resets a node that has lost quorum, in a guest under QEMU.
+.PHONY: softdog
+softdog: venv softdog-deps deb
+	$(BIN)/pytest -m long -s tests/lab/zone_loss/test_softdog.py
 
 # Forms clusters and kills something at each point of each verb, a minute each. Continues where it was
 # interrupted.
@@ -410,12 +416,13 @@ $(VENV)/.ready: $(VENV)/.lab
 	touch $@
 
 # Fast if nothing is missing. Fetches the package lists only if a package is unknown.
-.PHONY: lab-deps packaging-deps test-deps cockpit-deps
+.PHONY: lab-deps packaging-deps test-deps cockpit-deps softdog-deps
 lab-deps: WANTED := $(LAB_PACKAGES)
 packaging-deps: WANTED := $(LAB_PACKAGES) $(PACKAGING_PACKAGES)
 test-deps: WANTED := $(LAB_PACKAGES) $(TEST_PACKAGES)
 cockpit-deps: WANTED := $(COCKPIT_PACKAGES)
-lab-deps packaging-deps test-deps cockpit-deps:
+softdog-deps: WANTED := $(LAB_PACKAGES) e2fsprogs qemu-system-x86
+lab-deps packaging-deps test-deps cockpit-deps softdog-deps:
 	@missing=; for name in $(WANTED); do \
 	    dpkg-query --show --showformat='$${db:Status-Status}\n' $$name 2>/dev/null \
 	        | grep -qx installed || missing="$$missing $$name"; \

@@ -32,6 +32,7 @@ SPLITS = {
     "operations-maintenance": ("lab/operations", "maintenance* reboot_* scheduled_events"),
     "postgresql-archive": ("lab/postgresql", "pgbackrest total_loss"),
     "postgresql-holds": ("lab/postgresql", "holds pair"),
+    "zone-loss-fallback": ("lab/zone_loss", "fallback"),
 }
 # Long tests that need other tools have a make target instead of a slice.
 TARGETS = {
@@ -39,6 +40,7 @@ TARGETS = {
     "lab-cockpit": ("cockpit", "lab"),
     "packages": ("packaging", "linters targets"),
     "sim-largest": ("sim", "nodes_without_a_vote"),
+    "softdog": ("lab/zone_loss", "softdog"),
     "test-cockpit": ("cockpit", "actions login packages page"),
     "test-terraform": ("terraform", "*"),
 }

@@ -8,6 +8,7 @@ from tempfile import TemporaryDirectory
 
 from muster_lab.client import Lab
 from muster_lab.image import apt_sources
+from muster_lab.recipe import Suite
 from observe import bring, said
 
 # Only the cluster may start their services.
@@ -21,7 +22,8 @@ rm -r /root/packages /usr/sbin/policy-rc.d
 
 def install(lab: Lab, nodes: Sequence[str], names: Sequence[str]) -> None:
     """Install packages and their dependencies on nodes that have identical package sets."""
-    with _downloaded(lab, nodes[0], names) as files:
+    status = said(lab, nodes[0], "cat", "/var/lib/dpkg/status")
+    with downloaded(lab.suite, status, names) as files:
         for node in nodes:
             said(lab, node, "mkdir", "/root/packages")
             for file in files:
@@ -30,14 +32,14 @@ def install(lab: Lab, nodes: Sequence[str], names: Sequence[str]) -> None:
 
 
 @contextmanager
-def _downloaded(lab: Lab, node: str, names: Sequence[str]) -> Iterator[list[Path]]:
-    """Download what a node lacks, from its own release of Debian."""
+def downloaded(suite: Suite, status: str, names: Sequence[str]) -> Iterator[list[Path]]:
+    """Download packages, and the dependencies that are not in dpkg's `status` of a node."""
     with TemporaryDirectory() as folder:
         installed, sources = Path(folder, "status"), Path(folder, "sources")
         for each in (sources, Path(folder, "partial"), Path(folder, "lists", "partial")):
             each.mkdir(parents=True)
-        installed.write_text(said(lab, node, "cat", "/var/lib/dpkg/status"))
-        apt_sources(lab.suite, sources)
+        installed.write_text(status)
+        apt_sources(suite, sources)
         options = (f"Dir::State::status={installed}", f"Dir::State::lists={folder}/lists",
                    f"Dir::Cache::archives={folder}", "Dir::Etc::sourcelist=/dev/null",
                    f"Dir::Etc::sourceparts={sources}", "Debug::NoLocking=1",
