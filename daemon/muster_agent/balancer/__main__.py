@@ -73,7 +73,7 @@ def main() -> int:
             elif action == "stop":
                 _stop(known)
             else:
-                redirects.load(known)
+                redirects.install(known)
     except OSError as error:
         return _fail(error)
     return ocf.SUCCESS
@@ -99,7 +99,7 @@ def _stop(known: Redirects) -> None:
         return
     # A start that failed for lack of nftables must not end in a fence.
     with suppress(OSError):
-        redirects.load(known)
+        redirects.install(known)
 
 
 def _monitor(known: Redirects) -> int:
@@ -107,7 +107,7 @@ def _monitor(known: Redirects) -> int:
     is_running = _closed(known) != known
     try:
         if not redirects.is_loaded(known):
-            redirects.load(known)
+            redirects.install(known)
             print(f"restored the nftables table {redirects.TABLE}", file=sys.stderr)
     except OSError:
         if is_running:

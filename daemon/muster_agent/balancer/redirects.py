@@ -48,12 +48,12 @@ def locked() -> Iterator[Redirects]:
 
 
 def change(redirects: Redirects) -> None:
-    """Load the redirects, then save them. Raises OSError."""
-    load(redirects)
+    """Install the redirects, then save them. Raises OSError."""
+    install(redirects)
     atomic_files.replace(FOLDER / _FILE, json.dumps(redirects).encode(), 0o600)
 
 
-def load(redirects: Redirects) -> None:
+def install(redirects: Redirects) -> None:
     """Replace the kernel's table in one transaction. Raises OSError."""
     done = _run_nft("--file", "-", stdin=_script(redirects))
     if done.returncode != 0:
