@@ -36,7 +36,8 @@ FENCE_ASSUMED = Message(
     "fence-assumed",
     "{member} ({instance}) is assumed to have reset",
     "EC2 did not stop it, and its watchdog's time has passed",
-    "nothing to do: it rejoins after its boot, unless EC2 is still stopping it",
+    "wait: it rejoins after its boot, unless EC2 is still stopping it. If it stays away although"
+    " EC2 works and says `running`, run `sudo pcs stonith fence {member}`; musterd then starts it",
 )
 NODE_ASSUMED = Message(
     "node-fence-assumed",
