@@ -1,11 +1,12 @@
 """Tests whether Corosync's token timeout drops a busy or paused node from the cluster."""
 
+import signal
 import subprocess
 import sys
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
-from os import cpu_count
+from os import cpu_count, killpg
 
 from muster_bench.failures import await_whole
 from muster_lab.client import Lab
@@ -21,8 +22,9 @@ def saturated(lab: Lab, nodes: Sequence[Node]) -> Iterator[None]:
     with ExitStack() as stack:
         for number in range(2 * (cpu_count() or 1)):
             node = nodes[number % len(nodes)].instance_id
-            burner = stack.enter_context(subprocess.Popen(lab.node_command(node, _LOAD)))
-            stack.callback(burner.kill)
+            burner = subprocess.Popen(lab.node_command(node, _LOAD), process_group=0)
+            stack.enter_context(burner)
+            stack.callback(killpg, burner.pid, signal.SIGKILL)  # the load is a child of nsenter
         yield
 
 
