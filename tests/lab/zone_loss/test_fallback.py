@@ -171,7 +171,7 @@ def _was_assumed(day: Day, node: Node) -> bool:
     """Return True if the history calls the node's latest fence assumed."""
     history = json.loads(said(day.lab, day.holder().instance_id, "muster", "history", "--json"))
     fences = [one for one in history["happenings"] if one["node"] == node.hostname and one["by"]]
-    return fences[-1]["assumed"]
+    return bool(fences) and fences[-1]["assumed"]
 
 
 def _stops(day: Day) -> int:
@@ -298,13 +298,13 @@ def test_a_paused_holder_overlaps_for_at_most_the_timeout(
     if cut:
         lab.partition(node, cut="all")
     fallback.await_successor(lab, day.nodes, began)
+    day.until(lambda: _was_assumed(day, holder), "the history calls the fence assumed", 60)
     resumed = time.time()
     lab.thaw(node)
     day.until(lambda: lab.node(node).leader != boot, "the resumed node ends")
     overlap = max(0.0, tenures.read(lab, [holder])[-1].ended - resumed)
     print(f"the resumed holder ran for {overlap:.1f} s; resets: {resets(day, began)}")
     fallback.mend(lab, day.nodes, holder, crashed=False)
-    assert _was_assumed(day, holder)
     assert overlap < (TIMEOUT if clock_pauses else 0) + lease.MARGIN
 
 
