@@ -253,6 +253,7 @@ export function decodeStatus(text: string): Status | undefined {
     nodes: [],
     addresses: [],
     names: [],
+    balancers: [],
     resources: [],
     replicas: [],
     held: [],

@@ -48,8 +48,7 @@ export function Names({ status }: { status: Status }) {
 
 /** Each port behind a load balancer with its node, as Pacemaker and the balancer see it. */
 export function Balancers({ status }: { status: Status }) {
-  // A status file of an earlier release lacks the list.
-  const balancers = status.phase === "formed" ? (status.balancers ?? []) : [];
+  const balancers = status.phase === "formed" ? status.balancers : [];
   const placed = balancers.map((each) => ({
     ...each,
     name: each.target_group,
