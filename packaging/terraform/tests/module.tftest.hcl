@@ -529,31 +529,6 @@ run "warning_of_muster_check" {
   expect_failures = [check.spec]
 }
 
-# The remaining runs share a state.
-run "first_routes" {
-  variables {
-    spec = { address = [{ kind = "overlay", private_ip = "192.168.100.10", route_tables = ["rtb-2", "rtb-1"] }] }
-  }
-}
-
-run "routes_follow_their_tables" {
-  command = plan
-
-  variables {
-    spec = { address = [{ kind = "overlay", private_ip = "192.168.100.10", route_tables = ["rtb-1", "rtb-3"] }] }
-  }
-
-  assert {
-    condition     = { for key, each in aws_route.overlay : key => each.route_table_id } == { "192.168.100.10/1" = "rtb-1", "192.168.100.10/rtb-3" = "rtb-3" }
-    error_message = "Adding and removing other tables must leave a route alone."
-  }
-
-  assert {
-    condition     = aws_route.overlay["192.168.100.10/rtb-3"].network_interface_id == "eni-holder"
-    error_message = "A new route must lead to the address's holder."
-  }
-}
-
 run "group_behind_a_load_balancer" {
   command = plan
 
@@ -593,4 +568,29 @@ run "group_without_room_for_a_roll" {
   }
 
   expect_failures = [aws_autoscaling_group.this]
+}
+
+# The remaining runs share a state.
+run "first_routes" {
+  variables {
+    spec = { address = [{ kind = "overlay", private_ip = "192.168.100.10", route_tables = ["rtb-2", "rtb-1"] }] }
+  }
+}
+
+run "routes_follow_their_tables" {
+  command = plan
+
+  variables {
+    spec = { address = [{ kind = "overlay", private_ip = "192.168.100.10", route_tables = ["rtb-1", "rtb-3"] }] }
+  }
+
+  assert {
+    condition     = { for key, each in aws_route.overlay : key => each.route_table_id } == { "192.168.100.10/1" = "rtb-1", "192.168.100.10/rtb-3" = "rtb-3" }
+    error_message = "Adding and removing other tables must leave a route alone."
+  }
+
+  assert {
+    condition     = aws_route.overlay["192.168.100.10/rtb-3"].network_interface_id == "eni-holder"
+    error_message = "A new route must lead to the address's holder."
+  }
 }
