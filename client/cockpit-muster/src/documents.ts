@@ -33,6 +33,7 @@ export interface NodeStatus {
   maintenance: boolean;
   tokens: string[];
   role: string;
+  armed: boolean;
 }
 
 export interface ProofStatus {
@@ -53,6 +54,7 @@ export interface FencingStatus {
   map: Record<string, string>;
   proved: ProofStatus[];
   rules: RuleStatus[];
+  fallback: string;
 }
 
 export interface AddressStatus {
@@ -149,9 +151,24 @@ export interface CheckStatus {
   code: string;
 }
 
+export interface ZoneGap {
+  need: string;
+  outcome: string;
+  code: string;
+  what: string;
+  fix: string;
+}
+
+export interface ZoneVerdict {
+  zone: string;
+  survives: string;
+  gaps: ZoneGap[];
+}
+
 export interface Preflight {
   checks: CheckStatus[];
   seconds: number;
+  zones: ZoneVerdict[];
   schema: number;
 }
 
@@ -221,7 +238,7 @@ export interface Operation {
 const EMPTY = {
   self: { instance_id: "", name: "", address: "", zone: "", conductor: false, alerts: false },
   cluster: { name: "", uuid: "", size: 0, quorate: false, dc: "", spec_digest: "" },
-  fencing: { device: "", agent: "", map: {}, proved: [], rules: [] },
+  fencing: { device: "", agent: "", map: {}, proved: [], rules: [], fallback: "none" },
 };
 
 /** Control characters, and those that reverse or hide text (Unicode's Cc, Cf, and separators). */
