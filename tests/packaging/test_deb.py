@@ -59,6 +59,7 @@ PROGRAMS = {
     "usr/libexec/muster/muster-alert-webhook",
     "usr/libexec/muster/muster-aws",
     "usr/libexec/muster/muster-aws-text",
+    "usr/libexec/muster/muster-balancer",
     "usr/libexec/muster/muster-data-volume",
     "usr/libexec/muster/muster-helper",
     "usr/libexec/muster/muster-monitor",
