@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from aiohttp.test_utils import unused_port
 from tests.unit.muster.roll.played_cluster import Cluster
 
 from aws_contract import Call, heard
@@ -80,7 +81,7 @@ async def _name(region: Region, zones: Route53) -> None:
 
 async def _balancer(region: Region, groups: LoadBalancing) -> None:
     assert await groups.describe("web") is None
-    await testing.create_balancer(testing.Aws(region), "web", 28_063)
+    await testing.create_balancer(testing.Aws(region), "web", unused_port())
     group = await groups.describe("web")
     assert group is not None
     assert group.balancers[0].is_cross_zone
