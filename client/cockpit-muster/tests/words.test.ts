@@ -26,6 +26,7 @@ const node = (phase: string, online: boolean) => ({
     maintenance: false,
     tokens: [],
     role: "",
+    armed: false,
   },
   phase,
   online,
