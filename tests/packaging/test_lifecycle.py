@@ -102,7 +102,7 @@ def test_the_life_of_the_package(lab: Lab) -> None:
     lab.run("1", "dpkg", "--purge", "muster")
     assert present(lab, *STATE, "/usr/lib/muster", "/usr/libexec/muster") == set()
     left = lab.run("1", "find", "/etc/systemd", "/run/systemd", "-name", "muster*")
-    assert left.stdout == ""
+    assert left.stdout == "/etc/systemd/system/muster-watchdog.service.d\n", "only the lab's"
 
     assert since(lab, *CLUSTER) == before
     failed = lab.run("1", "systemctl", "--failed", "--plain", "--no-legend", "--no-pager")
