@@ -186,7 +186,7 @@ def newcomer_step(
         own_id: this node.
         reported: the cluster as its members report it, without this node until they add it.
         facts: this node's latest survey.
-        given_up: whether its files have been the cluster's for too long without being listed.
+        given_up: whether a working cluster has had time to list it since it got the files.
         need_proof: whether it has yet to prove that it can fence the others.
         barred: why it could not have the shared disks.
         unattached: the shared disk that it has not detected yet.

@@ -4,10 +4,10 @@ from muster_common.errors import MusterError, PeerError
 from muster_common.last_copy import Request
 from muster_common.messages.cluster import membership as messages
 from muster_common.messages.message import Problems
-from muster_common.messages.phases import MEMBERS_AWAITED, SURVEY_AWAITED
+from muster_common.messages.phases import JOIN_CUT_OFF, MEMBERS_AWAITED, SURVEY_AWAITED
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import Phase
-from muster_common.model.steps import NextStep
+from muster_common.model.steps import NextStep, Step, Verb
 from muster_spec.protocol.members import Member, Membership
 from muster_spec.spec import editions
 from muster_spec.spec.digest import differing
@@ -28,6 +28,8 @@ def newcomer_next(state: NodeState) -> NextStep:
     if not state.joining or facts is None or state.settings is None:
         return NextStep(waiting_for=(SURVEY_AWAITED(),))
     if cluster is None:
+        if _has_orphaned_files(state):
+            return NextStep(Step(Verb.WITHDRAW, JOIN_CUT_OFF()))
         name = state.settings.spec.cluster.name
         return NextStep(waiting_for=(messages.MEMBER_ANSWER_AWAITED(cluster=name),))
     if other_spec := inheritance.obstacle(state):
@@ -39,8 +41,7 @@ def newcomer_next(state: NodeState) -> NextStep:
         state.own_id,
         cluster,
         facts,
-        given_up=state.files_since is not None
-        and state.moment.passed(state.files_since, membership.UNLISTED_PATIENCE),
+        given_up=_admission_failed(state),
         need_proof=need_proof(state),
         barred=provisioned.barred(state) or _unfit(state, cluster),
         unattached=provisioned.unattached(state),
@@ -50,6 +51,23 @@ def newcomer_next(state: NodeState) -> NextStep:
     if state.cluster is None or state.own_name not in state.cluster.online:
         return NextStep(waiting_for=(MEMBERS_AWAITED(members=state.own_name),))
     return NextStep()
+
+
+def _admission_failed(state: NodeState) -> bool:
+    """Return True if this node has long had the cluster's files, and the cluster has a conductor.
+
+    Silent members prove nothing: they may list this node, and need its vote when they return.
+    """
+    since = state.files_since
+    is_late = since is not None and state.moment.passed(since, membership.UNLISTED_PATIENCE)
+    return is_late and bool(cluster_peers.recent_conductors(state))
+
+
+def _has_orphaned_files(state: NodeState) -> bool:
+    """Return True if all members were terminated before this node could start with their files."""
+    facts, others = state.facts, {one.instance_id for one in state.members} - {state.own_id}
+    is_unused = facts is not None and facts.laid and not facts.running and not facts.cib
+    return is_unused and bool(others) and others <= state.candidates.gone
 
 
 def _unfit(state: NodeState, cluster: Membership) -> Problems:

@@ -4,6 +4,7 @@ A day raises `ViolationError` if an invariant is violated. `NEEDS` maps every co
 that fails once the condition is removed.
 """
 
+import asyncio
 from dataclasses import dataclass, field, replace
 
 from muster_common.messages.cluster import repairs as messages
@@ -107,6 +108,34 @@ async def last_crashes_twice(region):
     await region.must(180, region.holder, "the service is back")
     await region.within(LATER)
     region.crash(last)
+
+
+async def _interrupted_admission(region):
+    """Crash the conductor when both nodes have the new list, before the newcomer hears of it."""
+    conductor, [other] = _holder_and_others(region)
+    admit = region.cluster.admit
+
+    def admit_then_crash(host, params):
+        admit(host, params)
+        region.cluster.admit = admit
+        asyncio.get_running_loop().call_soon(region.crash, conductor, None)
+
+    region.cluster.admit = admit_then_crash
+    region.terminate(other)
+    region.add()
+    await region.must(300, lambda: not conductor.host.is_on, "the newcomer is added")
+    return conductor
+
+
+async def conductor_returns_after_an_admission(region):
+    conductor = await _interrupted_admission(region)
+    await region.within(LONG)
+    region.revive(conductor)
+
+
+async def conductor_ends_after_an_admission(region):
+    region.terminate(await _interrupted_admission(region))
+    region.add()
 
 
 async def last_crashes_with_a_full_disk(region):
@@ -484,6 +513,14 @@ REPAIRED = {
     "its peer ends while it reboots": (
         Day(then_whole(peer_ends_during_a_reboot), 2),
         messages.QUORUM_RESTORED,
+    ),
+    "the conductor is away after it added its peer": (
+        Day(then_whole(conductor_returns_after_an_admission), 2),
+        None,
+    ),
+    "the conductor is terminated after it added its peer": (
+        Day(then_whole(conductor_ends_after_an_admission, 600), 2),
+        None,
     ),
     "two of three end": (Day(then_whole(majority_ends)), messages.QUORUM_RESTORED),
     "three of five end": (Day(then_whole(majority_ends), 5), messages.QUORUM_RESTORED),
