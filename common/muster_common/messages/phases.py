@@ -282,7 +282,8 @@ MEMBER_OFFLINE = Message(
     "member-offline",
     "{member} ({instance}) is offline",
     fix=(
-        "run `sudo stonith_admin --history {member}` to see whether it was fenced; if it is"
+        "run `sudo stonith_admin --history {member}` to see whether it was fenced; if its"
+        " instance runs but hangs, `sudo pcs stonith fence {member}` restarts it; if it is"
         " permanently lost, run `sudo muster leave {member}`"
     ),
 )

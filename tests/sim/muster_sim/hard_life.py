@@ -13,8 +13,9 @@ from functools import partial
 
 from muster_common.errors import CloudError, CloudErrorKind
 from muster_common.messages.cluster import repairs as messages
+from muster_common.messages.fallback import FENCE_ASSUMED
 from muster_common.messages.message import Problem
-from muster_common.messages.phases import AWAITED_STOPPED
+from muster_common.messages.phases import AWAITED_STOPPED, MEMBER_OFFLINE
 from muster_common.model.cloud import InstanceState
 from muster_sim.bad_region import BadRegion
 from muster_sim.run import Verdict
@@ -228,8 +229,8 @@ class _Life:
         region = self.region
         listed = {one for node in region.nodes for one in node.host.disk.members}
         for node in region.nodes:
-            if node.instance_id in region.hung and not self._will_restart():
-                region.thaw(node)
+            if node.instance_id in region.hung:
+                self._fence_if_advised(node) if self._will_restart() else region.thaw(node)
             region.revive(node)
             is_idle = node.state is InstanceState.STOPPED and node.instance_id not in listed
             is_former = is_idle or node.instance_id in region.removed
@@ -253,6 +254,16 @@ class _Life:
         needs_spare = region.says(messages.SPARE_AWAITED) and not has_spare
         if len(region.running()) < region.size or needs_spare:
             region.add()
+
+    def _fence_if_advised(self, hung):
+        """With quorum muster restarts no offline member: it may be in the middle of an upgrade."""
+        advice = {MEMBER_OFFLINE.code, FENCE_ASSUMED.code}
+        for node in self._members():
+            findings = node.engine.status().findings if node.engine is not None else ()
+            is_advised = any(one.code in advice and hung.host.name in one.cure for one in findings)
+            if is_advised and self.region.cluster.quorate(node.host):
+                self.region.cluster.fence(node.host, hung.instance_id)
+                return
 
     def _will_restart(self):
         """Return True if a member works while others hang: the owner leaves that to muster."""
