@@ -19,7 +19,7 @@ LAB_PACKAGES := binutils dpkg iproute2 mmdebstrap nftables openssl python3-venv 
 # For packages of other distributions and processors, and to look at packages:
 PACKAGING_PACKAGES := binutils-aarch64-linux-gnu binutils-x86-64-linux-gnu lintian \
     qemu-user-static rpm rpmlint
-TEST_PACKAGES := ansible-core chromium mandoc qemu-utils rpm socat tinyproxy-bin zsh
+TEST_PACKAGES := ansible-core chromium gnupg gpgv mandoc qemu-utils rpm socat tinyproxy-bin zsh
 COCKPIT_PACKAGES := chromium cockpit-bridge cockpit-system cockpit-ws fonts-noto-cjk sudo
 
 # Lists these targets. A target appears with the first sentence of the comment above its .PHONY line.
@@ -112,14 +112,14 @@ $(FAKE_EC2_PASSED):
 # The Terraform module, with mocks and on the lab; needs OpenTofu. Without a provider beside `tofu`,
 # `tofu init` downloads one.
 .PHONY: test-terraform
-test-terraform: tofu venv lab-deps deb
+test-terraform: tofu venv test-deps deb
 	$(BIN)/pytest -m long tests/terraform
 
 .PHONY: tofu
 tofu:
 	@command -v tofu >/dev/null || { \
 	    echo 'tofu (OpenTofu 1.11 or later) is not in PATH. To get it and the other tools:'; \
-	    echo '    micromamba create -y -p build/tofu -c conda-forge opentofu terraform-provider-{aws,external} actionlint jq'; \
+	    echo '    micromamba create -y -p build/tofu -c conda-forge opentofu terraform-provider-{aws,external} packer actionlint jq'; \
 	    echo '    PATH=$$PWD/build/tofu/bin:$$PATH make test-terraform'; \
 	    exit 1; } >&2
 
@@ -172,10 +172,20 @@ lint: venv
 
 ## Packages
 
-# The .deb for the lab's nodes.
+# Only the command line sets these: the environment may have them for other purposes.
+RELEASE =
+ARCH =
+
+# One .deb and its checksum, without root: RELEASE=12 or 13, ARCH=x86_64 or aarch64. By default it is
+# the one for the lab's nodes.
 .PHONY: deb
-deb: lab-venv lab-deps
-	@$(PACKAGES) deb $(SUITE)
+deb: | $(BIN)/pip
+	@$(PACKAGES) deb $(or $(RELEASE),$(SUITE)) $(ARCH)
+
+# One .rpm and its checksum, without root: RELEASE=8, 9 or 10, ARCH=x86_64 or aarch64.
+.PHONY: rpm
+rpm: | $(BIN)/pip
+	@$(PACKAGES) rpm $(or $(RELEASE),9) $(ARCH)
 
 # All packages, linted: Debian 12 and 13, RHEL 8 to 10, x86-64 and Arm.
 .PHONY: packages
@@ -235,7 +245,7 @@ pages: venv
 recordings: venv
 	@PYTHONPATH=common:daemon:client:tests/fakes $(BIN)/python tests/fakes/recordings.py
 
-# Copies the policies of packaging/aws into the template and the Terraform module. Commit the result.
+# Copies the policies and the image's scripts into the template and the Terraform module. Commit the result.
 .PHONY: stack
 stack: venv
 	@$(PACKAGES) stack
@@ -403,6 +413,12 @@ fuzz: venv
 .PHONY: venv lab-venv
 venv: $(VENV)/.ready
 lab-venv: $(VENV)/.lab
+
+# A package needs no more than this.
+$(BIN)/pip:
+	@$(PYTHON) -c 'import tomllib' 2>/dev/null || { \
+	    echo '$(PYTHON) is older than 3.11. Name another, such as PYTHON=python3.12' >&2; exit 1; }
+	$(PYTHON) -m venv $(VENV)
 
 $(VENV)/.lab: pyproject.toml
 	@$(PYTHON) -c 'import ensurepip' 2>/dev/null || $(MAKE) --no-print-directory lab-deps

@@ -1,24 +1,26 @@
-"""`python -m muster_packages deb SUITE|all|lock|stack|policy`, run from the checkout (Makefile)."""
+"""`python -m muster_packages`, run from the checkout by the Makefile."""
 
+import hashlib
 import sys
 from collections.abc import Iterable
 from pathlib import Path
 
 from muster_packages import checkout, deb, lock, rpm, stack
 from muster_packages.checkout import Checkout
-from muster_packages.distribution import Target, debian, everything
+from muster_packages.distribution import Target, chosen, everything
 from muster_packages.errors import PackagingError
 
 ROOT = Path(__file__).resolve().parents[2]
+USAGE = "usage: python -m muster_packages deb|rpm RELEASE [ARCH] | all | lock | stack | policy"
 
 
 def main(arguments: list[str]) -> int:
-    """Build the target that the single argument names."""
+    """Build the target that the arguments name."""
     try:
         here = checkout.load(ROOT)
         match arguments:
-            case ["deb", *suites]:
-                _build(here, [debian(each) for each in suites])
+            case ["deb" | "rpm", _] | ["deb" | "rpm", _, _]:
+                _build(here, [chosen(*arguments)])
             case ["all"]:
                 _build(here, everything())
             case ["lock"]:
@@ -31,10 +33,7 @@ def main(arguments: list[str]) -> int:
                 print(image_policy.write(ROOT).relative_to(ROOT))
                 _node_policies()
             case _:
-                print(
-                    "usage: python -m muster_packages deb SUITE...|all|lock|stack|policy",
-                    file=sys.stderr,
-                )
+                print(USAGE, file=sys.stderr)
                 return 2
     except PackagingError as error:
         print(f"error: {error}", file=sys.stderr)
@@ -54,6 +53,9 @@ def _node_policies() -> None:
 def _build(here: Checkout, targets: Iterable[Target]) -> None:
     for target in targets:
         package = (deb if target.distribution.suite else rpm).build(here, target)
+        # The format of `sha256sum --check`.
+        checksum = f"{hashlib.sha256(package.read_bytes()).hexdigest()}  {package.name}\n"
+        package.with_name(f"{package.name}.sha256").write_text(checksum, encoding="ascii")
         print(f"{package.relative_to(ROOT)}  {package.stat().st_size / 1e6:.1f} MB", flush=True)
 
 

@@ -119,7 +119,7 @@ def _pack(stage: Path, package: Path, epoch: int) -> None:
         )
     except FileNotFoundError:
         raise PackagingError(
-            "cannot build a .deb without dpkg-deb: build on Debian (package dpkg)"
+            "cannot build a .deb without dpkg-deb: install the package dpkg"
         ) from None
     if done.returncode:
         raise PackagingError(f"dpkg-deb refused: {done.stderr.strip()}")

@@ -92,6 +92,11 @@ RED_HAT = (RHEL_8, RHEL_10)
 
 # The kernel's names, and dpkg's.
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
+# What `make deb` and `make rpm` accept as RELEASE.
+RELEASES = {
+    "deb": {"12": DEBIAN_12, "13": DEBIAN_13, "bookworm": DEBIAN_12, "trixie": DEBIAN_13},
+    "rpm": {"8": RHEL_8, "9": RHEL_8, "10": RHEL_10},
+}
 
 
 @dataclass(frozen=True)
@@ -115,6 +120,23 @@ class Target:
 def everything() -> tuple[Target, ...]:
     """Return every target that `make packages` builds."""
     return tuple(Target(each, machine) for each in DEBIAN + RED_HAT for machine in ARCHITECTURES)
+
+
+def chosen(kind: str, release: str, machine: str = "") -> Target:
+    """Return a target of `deb` or `rpm`; `machine` is in either spelling, by default this one.
+
+    Raises:
+        PackagingError: the release or the processor is not supported.
+    """
+    releases, machine = RELEASES[kind], machine or platform.machine()
+    if release not in releases:
+        raise PackagingError(
+            f"cannot build the .{kind} for {release!r}: RELEASE is one of {', '.join(releases)}"
+        )
+    for names in ARCHITECTURES.items():
+        if machine in names:
+            return Target(releases[release], names[0])
+    raise PackagingError(f"cannot build for {machine!r}: ARCH is {' or '.join(ARCHITECTURES)}")
 
 
 def debian(suite: str = "") -> Target:

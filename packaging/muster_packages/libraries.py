@@ -1,5 +1,6 @@
 """The bundled libraries: installed from the lock, trimmed, cached by their inputs."""
 
+import platform
 import shutil
 import subprocess
 import sys
@@ -86,6 +87,8 @@ def _trim_botocore(botocore: Path) -> None:
 def _strip(tree: Path, machine: str) -> None:
     """Drop debugging symbols, a quarter of the whole."""
     program = f"{machine}-linux-gnu-strip"  # for the target architecture, not the host's
+    if (sys.platform, platform.machine()) == ("linux", machine) and not shutil.which(program):
+        program = "strip"  # only Debian also has the long name
     modules = sorted(map(str, tree.rglob("*.so")))
     try:
         done = subprocess.run(  # noqa: S603 (files of our own build folder)

@@ -127,7 +127,10 @@ def _pack(checkout: Checkout, target: Target) -> Path:
             check=False,
         )
     except FileNotFoundError:
-        raise PackagingError("cannot build an .rpm without rpmbuild: `apt install rpm`") from None
+        raise PackagingError(
+            "cannot build an .rpm without rpmbuild: `sudo apt install rpm`,"
+            " or `sudo dnf install rpm-build`"
+        ) from None
     if done.returncode:
         raise PackagingError(f"rpmbuild refused: {done.stderr.strip()}")
     [made] = top.glob(f"{target.machine}/*.rpm")
