@@ -1,5 +1,7 @@
 """The image build files: checks their formats, and runs them with stubs for missing tools."""
 
+import hashlib
+import json
 import os
 import re
 import subprocess
@@ -16,6 +18,7 @@ import yaml  # type: ignore[import-untyped]  # it ships no types
 
 from muster.cli import main as cli
 from muster.cli.context import Context
+from muster_helper.checks import operating_system
 
 ROOT = Path(__file__).resolve().parents[2]
 IMAGE = ROOT / "packaging" / "image"
@@ -23,7 +26,8 @@ SHELLCHECK = Path(sys.executable).with_name("shellcheck")
 
 
 def test_shell_scripts_are_clean() -> None:
-    scripts = [*IMAGE.glob("*.sh"), *(ROOT / "packaging/deb/" / n for n in ("postinst", "prerm"))]
+    scripts = [*IMAGE.glob("*.sh"), ROOT / "packaging/terraform/files/install.sh"]
+    scripts += [*(ROOT / "packaging/deb/" / n for n in ("postinst", "prerm"))]
     done = subprocess.run(
         [SHELLCHECK, *scripts, ROOT / "packaging/deb/postrm"],
         capture_output=True,
@@ -64,7 +68,7 @@ def plain(value: Any) -> Any:
 def test_the_image_is_sealed_and_checked_last(template: Any) -> None:
     [build] = template["build"]
     kinds = [next(iter(plain(each))) for each in build["provisioner"]]
-    assert kinds == ["file", "shell", "shell"]
+    assert kinds[-1] == "shell"
     last = plain(build["provisioner"][-1])["shell"]["inline"]
     assert last[-2:] == ["sudo muster seal --host-keys", "sudo muster seal --host-keys --check"]
 
@@ -100,52 +104,66 @@ def test_the_image_asks_for_imdsv2_and_carries_our_tag(template: Any) -> None:
     ],
 )
 def test_a_rhel_base_has_the_high_availability_add_on(
-    base: str, with_add_on: str, plain_rhel: str, template: Any
+    base: str, with_add_on: str, plain_rhel: str
 ) -> None:
     """By names in the form that Red Hat publishes."""
-    assert fnmatchcase(with_add_on, default_filter(template, base))
-    assert not fnmatchcase(plain_rhel, default_filter(template, base))
+    assert fnmatchcase(with_add_on, default_filter(base))
+    assert not fnmatchcase(plain_rhel, default_filter(base))
 
 
-def default_filter(template: Any, base: str) -> str:
-    [values] = plain(template["locals"])
-    name = values["bases"][base]["name"]
-    return str(name.replace("${local.release}", values.get("releases", {}).get(base, "")))
+def default_filter(base: str) -> str:
+    found = json.loads((IMAGE / "base-images.json").read_text(encoding="utf-8"))[base]
+    return str(found["name"].replace("RELEASE", found["release"]))
 
 
 @pytest.mark.parametrize("release", ["8.1", "8.8", "9.2"])
-def test_provisioning_accepts_the_default_base(release: str, template: Any) -> None:
+def test_provisioning_accepts_the_default_base(release: str) -> None:
     """Red Hat keeps publishing older minor releases, so one may be the most recent image."""
     name = f"RHEL_HA-{release}.0_HVM-20260101-x86_64-0-Hourly2-GP3"
-    assert not fnmatchcase(name, default_filter(template, f"rhel-{release[0]}"))
+    assert not fnmatchcase(name, default_filter(f"rhel-{release[0]}"))
 
 
 # --- provisioning -----------------------------------------------------------------------------
 
 
-PROGRAMS = ("dnf", "apt-get", "dracut", "systemctl", "firewall-offline-cmd", "subscription-manager")
+RHEL9 = 'ID=rhel\nVERSION_ID="9.6"\nPRETTY_NAME="RHEL 9.6"\n'
+DEBIAN = 'ID=debian\nVERSION_ID="12"\nPRETTY_NAME=Debian\n'
+HA = "rhel-9-for-x86_64-highavailability-rhui-rpms"
+# Name -> what it does after it has logged its arguments.
+PROGRAMS = {
+    **dict.fromkeys(("apt-get", "cloud-init", "curl", "dracut", "firewall-offline-cmd"), ""),
+    **dict.fromkeys(("gpgv", "journalctl", "systemd-tmpfiles"), ""),
+    "dnf": 'case "$*" in *repolist*) echo "$REPOSITORIES";; esac',
+    "dpkg-query": """printf '%s\\n' 'installed "muster 1 all"' 'config-files "old 1 all"'""",
+    "rpm": """printf '%s\\n' '"pcs 1 all"' '"muster 1 all"'""",
+    "subscription-manager": '[ "$1" != identity ]',
+    "systemctl": '[ "$1" != cat ] || [ -n "${HAS_AGENT:-}" ]',
+}
 
 
-def provision(tmp_path: Path, system: str, repositories: str = "") -> tuple[int, list[str], str]:
-    """Run provision.sh on a made-up system: exit code, what was run, and what was complained."""
-    programs = tmp_path / "bin"
-    programs.mkdir(exist_ok=True)
+def provision(
+    tmp_path: Path, system: str, repositories: str = HA, **variables: str
+) -> tuple[int, list[str], str]:
+    """Run provision.sh on a made-up system; return its exit code, its commands and its errors."""
+    for folder in ("bin", "etc/dracut.conf.d"):
+        (tmp_path / folder).mkdir(parents=True, exist_ok=True)
     asked = tmp_path / "asked"
     asked.write_text("")
-    for name in PROGRAMS:
-        program = programs / name
-        says = f'case "$*" in *repolist*) echo "{repositories}";; esac\n'
-        fails = '[ "$1" != identity ]\n' if name == "subscription-manager" else "true\n"
-        program.write_text(f'#!/bin/sh\necho "{name} $*" >> {asked}\n{says}{fails}')
+    for name, body in PROGRAMS.items():
+        program = tmp_path / "bin" / name
+        program.write_text(f'#!/bin/sh\necho "{name} $*" >> {asked}\n{body}\n')
         program.chmod(0o755)
-    (tmp_path / "os-release").write_text(system)
+    (tmp_path / "etc/os-release").write_text(system)
+    package = tmp_path / ("muster.deb" if system == DEBIAN else "muster.rpm")
+    package.write_text("package")
     text = (IMAGE / "provision.sh").read_text(encoding="utf-8")
-    text = text.replace("/etc/os-release", str(tmp_path / "os-release"))
-    text = text.replace("/etc/dracut.conf.d", str(tmp_path))
-    text = text.replace("/etc/cloud/cloud.cfg.d", str(tmp_path / "cloud"))
+    (tmp_path / "provision.sh").write_text(re.sub("/(?=etc/|var/)", f"{tmp_path}/", text))
+    (tmp_path / "fetch-ssm-agent.sh").write_text('exit "${FETCH_FAILS:-0}"')
+    given = {"PACKAGE": package.name, "REPOSITORIES": repositories, **variables}
     done = subprocess.run(
-        ["sh", "-c", text],
-        env={"PATH": f"{programs}:{os.environ['PATH']}", "PACKAGE": "/tmp/muster.rpm"},
+        ["sh", "provision.sh"],
+        cwd=tmp_path,
+        env={"PATH": f"{tmp_path / 'bin'}:{os.environ['PATH']}", **given},
         capture_output=True,
         text=True,
         check=False,
@@ -153,16 +171,18 @@ def provision(tmp_path: Path, system: str, repositories: str = "") -> tuple[int,
     return done.returncode, asked.read_text().splitlines(), done.stderr
 
 
-RHEL9 = 'ID=rhel\nVERSION_ID="9.6"\nPRETTY_NAME="RHEL 9.6"\n'
-HA = "rhel-9-for-x86_64-highavailability-rhui-rpms"
+def installed(asked: list[str]) -> list[str]:
+    """Return the names of the packages and package files, in their order."""
+    lists = [each.partition(" install ")[2] for each in asked]
+    return [Path(word).name for each in lists for word in each.split() if word != "--yes"]
 
 
 def test_rhel_with_rhui_gets_packages_drivers_and_firewall(tmp_path: Path) -> None:
-    code, asked, _ = provision(tmp_path, RHEL9, HA)
+    code, asked, _ = provision(tmp_path, RHEL9)
     assert code == 0
-    assert "dnf --assumeyes install /tmp/muster.rpm cloud-init chrony" in asked
+    assert installed(asked) == ["amazon-ssm-agent.rpm", "muster.rpm", "chrony", "awscli2"]
     assert "dracut --force --regenerate-all" in asked
-    drivers = (tmp_path / "muster-ec2.conf").read_text().split('"')[1]
+    drivers = (tmp_path / "etc/dracut.conf.d/muster-ec2.conf").read_text().split('"')[1]
     assert {"nvme", "xen-blkfront"} <= set(drivers.split())
     opened = [each for each in asked if each.startswith("firewall-offline-cmd")]
     assert opened == [
@@ -172,21 +192,59 @@ def test_rhel_with_rhui_gets_packages_drivers_and_firewall(tmp_path: Path) -> No
     assert not [each for each in asked if each.startswith("subscription-manager")]
 
 
-@pytest.mark.parametrize("system", [RHEL9, 'ID=debian\nVERSION_ID="12"\n'])
-def test_cloud_init_leaves_floating_addresses_to_pacemaker(system: str, tmp_path: Path) -> None:
-    assert provision(tmp_path, system, HA)[0] == 0
-    wanted = {"datasource": {"Ec2": {"apply_full_imds_network_config": False}}}
-    provisioned = (tmp_path / "cloud/90-muster-network.cfg").read_text()
-    assert yaml.safe_load(provisioned) == wanted
+@pytest.mark.parametrize("system", [RHEL9, DEBIAN])
+def test_script_and_blueprint_prepare_the_host_alike(system: str, tmp_path: Path) -> None:
+    code, asked, _ = provision(tmp_path, system)
+    assert code == 0
     blueprint = tomllib.loads((IMAGE / "rhel9-muster.toml").read_text(encoding="utf-8"))
-    files = {each["path"]: each["data"] for each in blueprint["customizations"]["files"]}
-    assert files["/etc/cloud/cloud.cfg.d/90-muster-network.cfg"] == provisioned
+    _, network, journal = blueprint["customizations"]["files"]
+    for file in (network, journal):
+        assert (tmp_path / file["path"].lstrip("/")).read_text() == file["data"]
+    wanted = {"datasource": {"Ec2": {"apply_full_imds_network_config": False}}}
+    assert yaml.safe_load(network["data"]) == wanted
+    assert (tmp_path / "var/log/journal").is_dir()
+    assert {f"systemctl disable --now {unit}" for unit in operating_system._KDUMP} <= {*asked}
+    assert "systemctl enable --now amazon-ssm-agent.service" in asked
 
 
-def test_a_second_run_leaves_the_initramfs_alone(tmp_path: Path) -> None:
-    provision(tmp_path, RHEL9, HA)
-    _, asked, _ = provision(tmp_path, RHEL9, HA)
+@pytest.mark.parametrize("system", [RHEL9, DEBIAN])
+def test_users_script_runs_after_the_packages_and_before_units_are_disabled(system, tmp_path):
+    script = tmp_path / "setup"
+    script.write_text('#!/usr/bin/env bash\n[[ 1 ]] && echo "script" >> asked\n')
+    given = {"PACKAGES": "nginx lib*", "SERVICES": "nginx", "SCRIPT": str(script)}
+    (tmp_path / "libfile").touch()
+    code, asked, _ = provision(tmp_path, system, **given)
+    at = asked.index("script")
+    assert (code, installed(asked[at - 1 : at])) == (0, ["nginx", "lib*"])
+    assert asked[at + 1] == "systemctl disable --now nginx"
+    manifest = json.loads((tmp_path / "etc/muster-image.json").read_text())
+    assert manifest["packages"] == ["muster 1 all", *["pcs 1 all"] * (system == RHEL9)]
+    assert manifest["package_sha256"] == hashlib.sha256(b"package").hexdigest()
+    assert manifest["script_sha256"] == hashlib.sha256(script.read_bytes()).hexdigest()
+
+
+def test_failed_script_leaves_no_manifest(tmp_path: Path) -> None:
+    (tmp_path / "setup").write_text("false\ntrue\n")
+    assert provision(tmp_path, DEBIAN, SCRIPT="setup")[0] == 1
+    assert not (tmp_path / "etc/muster-image.json").exists()
+
+
+def test_unverified_agent_ends_the_provisioning(tmp_path: Path) -> None:
+    code, asked, _ = provision(tmp_path, DEBIAN, FETCH_FAILS="1")
+    assert (code, installed(asked)) == (1, [])
+
+
+@pytest.mark.parametrize("variables", [{"SSM_AGENT": "no"}, {"HAS_AGENT": "yes"}])
+def test_agent_is_not_installed_if_unwanted_or_present(variables, tmp_path):
+    code, asked, _ = provision(tmp_path, DEBIAN, FETCH_FAILS="1", **variables)
+    assert (code, installed(asked)) == (0, ["muster.deb", "chrony"])
+
+
+def test_a_second_run_leaves_the_initramfs_and_the_time_source_alone(tmp_path: Path) -> None:
+    provision(tmp_path, RHEL9)
+    _, asked, _ = provision(tmp_path, RHEL9)
     assert not [each for each in asked if each.startswith("dracut")]
+    assert (tmp_path / "etc/chrony.conf").read_text().count("server") == 1
 
 
 def test_rhel_without_the_add_on_gets_a_fix(tmp_path: Path) -> None:
@@ -194,22 +252,22 @@ def test_rhel_without_the_add_on_gets_a_fix(tmp_path: Path) -> None:
     assert code == 1
     assert "subscription-manager register" in complaint
     assert "RHEL_HA-9" in complaint
-    assert not [each for each in asked if "install" in each]
+    assert "muster.rpm" not in installed(asked)
 
 
-def test_debian_needs_its_package_alone(tmp_path: Path) -> None:
-    code, asked, _ = provision(tmp_path, 'ID=debian\nVERSION_ID="12"\nPRETTY_NAME=Debian\n')
-    assert code == 0
-    assert [each for each in asked if each.startswith("apt-get")] == [
-        "apt-get update",
-        "apt-get install --yes /tmp/muster.rpm cloud-init chrony",
-    ]
-
-
-def test_another_system_is_refused(tmp_path: Path) -> None:
-    code, asked, complaint = provision(tmp_path, 'ID=sles\nVERSION_ID="15.6"\nPRETTY_NAME=SLES\n')
-    assert (code, asked) == (1, [])
-    assert "SLES is none of" in complaint
+@pytest.mark.parametrize(
+    ("system", "variables"),
+    [
+        ('ID=sles\nVERSION_ID="15.6"\nPRETTY_NAME=SLES\n', {}),
+        (RHEL9.replace("9.6", "9.2"), {}),
+        (RHEL9, {"PACKAGE": "missing.rpm"}),
+        (RHEL9, {"PACKAGE": "provision.sh"}),
+        (DEBIAN, {"SCRIPT": "missing"}),
+    ],
+)
+def test_wrong_system_or_input_is_refused_before_any_change(system, variables, tmp_path):
+    code, asked, complaint = provision(tmp_path, system, **variables)
+    assert (code, asked, complaint[:6]) == (1, [], "error:")
 
 
 # --- registration -----------------------------------------------------------------------------

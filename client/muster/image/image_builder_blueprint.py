@@ -19,17 +19,27 @@ PACKAGES = (
     "awscli2",
     "chrony",
     "cloud-init",
+    "kexec-tools",  # only so that its unit exists, and can be disabled
     "muster",
     "pacemaker",
     "pcs",
 )
-# RHEL 8 has version 1 of the AWS command line.
-RHEL8 = {"awscli2": "awscli"}
+# By major release. RHEL 8 has version 1 of the AWS command line.
+RENAMED = {"8": {"awscli2": "awscli"}, "10": {"kexec-tools": "kdump-utils"}}
+SSM_AGENT = "amazon-ssm-agent"  # the package and its unit
+# Drivers that the build machine may not need; floating addresses are Pacemaker's, not cloud-init's.
+FILES = {
+    "/etc/dracut.conf.d/muster-ec2.conf": 'add_drivers+=" nvme xen-netfront xen-blkfront ena "\n',
+    "/etc/cloud/cloud.cfg.d/90-muster-network.cfg": (
+        "datasource:\n  Ec2:\n    apply_full_imds_network_config: false\n"
+    ),
+    "/etc/systemd/journald.conf.d/90-muster.conf": "[Journal]\nStorage=persistent\n",
+}
 OLDEST = {"8": 10, "9": 4}  # the first minor releases with Python 3.12
 ENABLED = ("chronyd", "cloud-init", "muster-user-data", "musterd", "sshd")
 # nm-cloud-setup is not listed although it removes floating addresses: composer fails for a missing
 # unit, not every image has it, and muster's helper disables it anyway.
-DISABLED = ("corosync", "pacemaker")
+DISABLED = ("corosync", "kdump", "pacemaker")
 DISTRIBUTION = re.compile(r"rhel-(8|9|10)\.\d{1,2}|centos-(9|10)")
 SEMVER = re.compile(r"\d+\.\d+\.\d+")  # composer accepts no other form
 USER = re.compile(r"[a-z_][a-z0-9_-]{0,31}")
@@ -52,6 +62,11 @@ def run(options: argparse.Namespace, context: Context) -> int:
             f"  note: {options.distro} has no package for the AWS command line (9.5 is the first);"
             " the distribution's address agents and DNS names need it: install it from AWS"
         )
+    if not options.no_ssm_agent:
+        context.say(
+            f"  note: composer's sources need {SSM_AGENT}.rpm; packaging/image/fetch-ssm-agent.sh"
+            " downloads and verifies it"
+        )
     context.say(
         f"  next: composer-cli blueprints push {options.name}.toml",
         f"        composer-cli compose start {options.name} ami {options.name}"
@@ -62,13 +77,14 @@ def run(options: argparse.Namespace, context: Context) -> int:
 
 def blueprint(options: argparse.Namespace) -> str:
     """Return the blueprint."""
-    renamed = RHEL8 if options.distro.startswith("rhel-8") else {}
-    packages = sorted(renamed.get(each, each) for each in PACKAGES)
+    renamed = RENAMED.get(re.split("[-.]", options.distro)[1], {})
+    agent = () if options.no_ssm_agent else (SSM_AGENT,)
+    packages = sorted({*(renamed.get(each, each) for each in PACKAGES), *agent, *options.package})
     if lacks_awscli(options.distro):
         packages.remove("awscli2")
     lines = [
         "# Made by `muster image blueprint`. The sources of composer need the High",
-        "# Availability add-on and a repository with muster.rpm (docs/image.md).",
+        "# Availability add-on, and a repository with muster's and AWS's RPMs (docs/image.md).",
         f"name = {_text(options.name)}",
         'description = "A node of a fenced Pacemaker cluster, founded by muster"',
         f"version = {_text(options.version)}",
@@ -79,8 +95,8 @@ def blueprint(options: argparse.Namespace) -> str:
     lines += [
         "",
         "[customizations.services]",
-        f"enabled = {_list(ENABLED)}",
-        f"disabled = {_list(DISABLED)}",
+        f"enabled = {_list((*agent, *ENABLED))}",
+        f"disabled = {_list((*DISABLED, *options.service))}",
         "",
         "[customizations.firewall]",
         'ports = ["7224:tcp"]',
@@ -96,20 +112,10 @@ def blueprint(options: argparse.Namespace) -> str:
             f"key = {_text(_key(options.ssh_key))}",
             'groups = ["wheel"]',
         ]
-    # Drivers for Nitro and Xen instances, which the build machine may not need itself.
-    lines += [
-        "",
-        "[[customizations.files]]",
-        'path = "/etc/dracut.conf.d/muster-ec2.conf"',
-        'mode = "0644"',
-        'data = "add_drivers+=\\" nvme xen-netfront xen-blkfront ena \\"\\n"',
-        "",
-        "# Floating addresses are Pacemaker's: cloud-init configures the primary address only.",
-        "[[customizations.files]]",
-        'path = "/etc/cloud/cloud.cfg.d/90-muster-network.cfg"',
-        'mode = "0644"',
-        'data = "datasource:\\n  Ec2:\\n    apply_full_imds_network_config: false\\n"',
-    ]
+    lines += ["", "[[customizations.directories]]", 'path = "/etc/systemd/journald.conf.d"']
+    for path, data in FILES.items():
+        lines += ["", "[[customizations.files]]", f"path = {_text(path)}"]
+        lines += ['mode = "0644"', f"data = {_text(data)}"]
     return "\n".join(lines) + "\n"
 
 

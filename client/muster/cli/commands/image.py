@@ -86,6 +86,9 @@ def _blueprint(step: argparse.ArgumentParser) -> None:
     step.add_argument("--bucket", required=True, metavar="NAME", help="bucket for the upload")
     step.add_argument("--user", default="ops", metavar="NAME", help="user account in the image")
     step.add_argument("--ssh-key", type=Path, metavar="FILE", help="its public key")
+    for option, text in (("--package", "a further package"), ("--service", "a unit to disable")):
+        step.add_argument(option, action="append", default=[], metavar="NAME", help=text)
+    step.add_argument("--no-ssm-agent", action="store_true", help="omit Systems Manager's agent")
     step.add_argument(
         "--output",
         type=Path,

@@ -35,7 +35,7 @@ def read(folder: Path) -> tuple[dict[str, Any], dict[str, Any]]:
 # Keys of osbuild's blueprint reference that these files may use; composer may drop others silently.
 KNOWN = {
     "": {"name", "description", "version", "distro", "packages", "customizations"},
-    "customizations": {"services", "firewall", "user", "files"},
+    "customizations": {"services", "firewall", "user", "files", "directories"},
     "customizations.services": {"enabled", "disabled"},
     "customizations.firewall": {"ports", "services"},
 }
@@ -67,9 +67,10 @@ def test_composer_knows_every_key(distro: str, context: Context, key: Path, tmp_
         "rhel-10.0": (True, False),
     }[distro]
     assert ("install it from AWS" in printed(context.out)) is (distro == "rhel-9.4")
+    assert ("kdump-utils" if distro == "rhel-10.0" else "kexec-tools") in names
     [user] = blueprint["customizations"]["user"]
     assert user["key"] == KEY
-    dracut, _ = blueprint["customizations"]["files"]
+    dracut, *_ = blueprint["customizations"]["files"]
     assert dracut["path"].startswith("/etc/")
     assert re.fullmatch("0?[0-7]{3}", dracut["mode"])
     assert {"nvme", "xen-blkfront"} <= set(dracut["data"].split())
@@ -90,9 +91,20 @@ def test_cluster_services_do_not_start_before_the_founding(
     blueprint, _ = read(tmp_path)
     services = blueprint["customizations"]["services"]
     assert {"musterd", "muster-user-data"} <= set(services["enabled"])
-    assert {"corosync", "pacemaker"} == set(services["disabled"])
+    assert {"corosync", "kdump", "pacemaker"} == set(services["disabled"])
     assert blueprint["customizations"]["firewall"]["services"]["enabled"] == ["high-availability"]
     assert blueprint["customizations"]["firewall"]["ports"] == ["7224:tcp"]
+
+
+@pytest.mark.parametrize("words", [(), ("--no-ssm-agent",)])
+def test_blueprint_has_the_service_and_the_agent(words, context, tmp_path):
+    assert ask(context, tmp_path, "--package", "nginx", "--service", "nginx", *words) == 0
+    blueprint, _ = read(tmp_path)
+    names = {package["name"] for package in blueprint["packages"]}
+    services = blueprint["customizations"]["services"]
+    assert "nginx" in names & {*services["disabled"]}
+    agent = "amazon-ssm-agent"
+    assert (agent in names, agent in services["enabled"]) == (not words, not words)
 
 
 def test_the_upload_goes_to_the_same_place_and_holds_no_key(
