@@ -1,7 +1,7 @@
 """Copies the policies and the Systems Manager document of packaging/aws into the templates.
 
 CloudFormation cannot include a file, so cluster.yaml holds each between two markers. The Terraform
-module has copies, so that its directory is self-contained.
+module has copies, also of the image's scripts, so that its directory is self-contained.
 """
 
 import json
@@ -13,7 +13,14 @@ from typing import Any
 from muster_packages.errors import PackagingError
 
 _SHARED = ("inspect-document.json", "ssm-agent-policy.json")
-MODULE_FILES = (*_SHARED, "operate-document.json", "operate-policy.json")
+# Below packaging/.
+MODULE_FILES = (
+    *(f"aws/{name}" for name in (*_SHARED, "operate-document.json", "operate-policy.json")),
+    "image/base-images.json",
+    "image/fetch-ssm-agent.sh",
+    "image/provision.sh",
+    "image/ssm-agent-key.asc",
+)
 POLICIES = (
     *(f"{each}-policy.json" for each in ("node", "volume-key", "dns", "postgresql", "bucket")),
     *_SHARED,
@@ -41,7 +48,7 @@ def write(root: Path) -> Path:
         text = filled(text, name, json.loads((folder / name).read_text(encoding="utf-8")))
     template.write_text(text, encoding="utf-8")
     for name in MODULE_FILES:
-        shutil.copyfile(folder / name, root / "packaging" / "terraform" / "files" / name)
+        shutil.copyfile(folder.parent / name, folder.parent / "terraform/files" / Path(name).name)
     return template
 
 

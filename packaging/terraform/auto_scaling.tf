@@ -7,10 +7,13 @@ locals {
   group_name   = "muster-${var.name}"
 
   # What only a new instance can get. The spec is not part of it: `muster apply` changes running nodes.
-  machine = substr(sha256(jsonencode([
-    var.image_id, var.instance_type, var.root_volume_gib, var.volume_key_arn, var.key_name, var.cloud_config, sort(var.security_group_ids),
-    [for each in local.data_volumes : [each.size_gib, each.path, each.type, each.iops, each.throughput, each.delete_on_termination]],
-  ])), 0, 12)
+  machine = substr(sha256(jsonencode(concat(
+    [
+      local.image_id, var.instance_type, var.root_volume_gib, var.volume_key_arn, var.key_name, var.cloud_config, sort(var.security_group_ids),
+      [for each in local.data_volumes : [each.size_gib, each.path, each.type, each.iops, each.throughput, each.delete_on_termination]],
+    ],
+    [for each in local.installs : [local.checksums, each.packages, each.services]],
+  ))), 0, 12)
 }
 
 # Any change of the group's tags starts a refresh, so a change of var.tags waits for the next one.

@@ -8,14 +8,21 @@ locals {
 
   # bootcmd runs at every boot, before musterd, and holds up the boot. runcmd outlasts a longer outage
   # of EC2 at the first one.
-  mount_commands = merge([
-    for each in local.data_volumes : {
-      for stage, seconds in { bootcmd = 60, runcmd = 3000 } : stage => concat(
-        [["/usr/libexec/muster/muster-data-volume", "--timeout=${seconds}", local.data_device, each.path]],
-        merge({ (stage) = [] }, var.cloud_config)[stage],
-      )
-    }
-  ]...)
+  mounts = {
+    for stage, seconds in { bootcmd = 60, runcmd = 3000 } : stage => [
+      for each in local.data_volumes : ["/usr/libexec/muster/muster-data-volume", "--timeout=${seconds}", local.data_device, each.path]
+    ]
+  }
+
+  # With `install`, the program is missing at the first boot, and install.sh runs it instead.
+  mount_guard = flatten([for _ in local.installs : ["sh", "-c", "[ ! -x \"$0\" ] || exec \"$0\" \"$@\""]])
+
+  mount_commands = {
+    for stage, commands in local.mounts : stage => concat(
+      [for command in commands : concat(local.mount_guard, command)],
+      merge({ (stage) = [] }, var.cloud_config)[stage],
+    ) if length(commands) > 0
+  }
 }
 
 resource "aws_iam_role" "snapshots" {

@@ -12,6 +12,10 @@ locals {
 
   security_group_ids = concat([aws_security_group.node.id], var.security_group_ids)
   further_links      = [for pair in setproduct(range(local.instances), range(local.links)) : { node = pair[0], link = pair[1] } if pair[1] > 0]
+
+  # EC2 accepts 16 KiB, which is 21848 characters of base64.
+  user_data_limit   = 21848
+  encoded_user_data = length(base64encode(local.user_data)) < local.user_data_limit ? base64encode(local.user_data) : base64gzip(local.user_data)
 }
 
 data "aws_ami" "node" {
@@ -19,7 +23,7 @@ data "aws_ami" "node" {
 
   filter {
     name   = "image-id"
-    values = [var.image_id]
+    values = [local.image_id]
   }
 }
 
@@ -36,13 +40,12 @@ resource "aws_launch_template" "node" {
   update_default_version = true
   tags                   = local.tags
 
-  image_id               = var.image_id
+  image_id               = local.image_id
   instance_type          = var.instance_type
   key_name               = var.key_name
   vpc_security_group_ids = local.template_links > 0 ? null : local.security_group_ids
 
-  # EC2 accepts 16 KiB, which is 21848 characters of base64.
-  user_data = length(base64encode(local.user_data)) < 21848 ? base64encode(local.user_data) : base64gzip(local.user_data)
+  user_data = local.encoded_user_data
 
   # A fenced node is started again, so it must not terminate.
   instance_initiated_shutdown_behavior = "stop"
@@ -119,6 +122,15 @@ resource "aws_launch_template" "node" {
     content {
       resource_type = tag_specifications.key
       tags          = tag_specifications.value
+    }
+  }
+
+  depends_on = [aws_iam_role_policy.install, aws_s3_object.install]
+
+  lifecycle {
+    precondition {
+      condition     = length(local.encoded_user_data) < local.user_data_limit
+      error_message = "The user data exceeds EC2's 16 KiB even when compressed. Move files from cloud_config into the image or install.script, or shorten the spec."
     }
   }
 }

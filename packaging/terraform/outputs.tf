@@ -26,6 +26,11 @@ output "role_name" {
   value       = aws_iam_role.node.name
 }
 
+output "image_id" {
+  description = "The AMI of new nodes."
+  value       = local.image_id
+}
+
 output "launch_template_id" {
   description = "The launch template of new nodes."
   value       = aws_launch_template.node.id

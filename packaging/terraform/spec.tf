@@ -94,7 +94,9 @@ locals {
       { path = "/etc/muster/muster.toml", owner = "root:musterd", permissions = "0640", encoding = "b64", content = local.query.file }
     ]) if var.spec_file != null
   }
-  user_data = "#cloud-config\n${yamlencode(merge(var.cloud_config, local.mount_commands, local.spec_files, { muster = local.mapping }))}"
+  boot         = merge(var.cloud_config, local.mount_commands, local.spec_files)
+  install_boot = { for key, steps in local.install_steps : key => concat(steps, merge({ (key) = [] }, local.boot)[key]) }
+  user_data    = "#cloud-config\n${yamlencode(merge(local.boot, local.install_boot, { muster = local.mapping }))}"
 }
 
 # With a condition or depends_on, any pending change would defer this check from plan to apply.

@@ -36,12 +36,13 @@ variable "has_vpc_endpoints" {
 }
 
 variable "image_id" {
-  description = "An AMI with muster installed. A change replaces all nodes with Auto Scaling, and applies only to new ones without."
+  description = "An AMI with muster installed; required without `install`. A change replaces all nodes with Auto Scaling, and applies only to new ones without."
   type        = string
+  default     = null
 
   validation {
-    condition     = can(regex("^ami-[0-9a-f]+$", var.image_id))
-    error_message = "Expected the id of an image, such as ami-0123456789abcdef0."
+    condition     = var.image_id == null ? var.install != null : can(regex("^ami-[0-9a-f]+$", var.image_id))
+    error_message = "Expected the id of an image, such as ami-0123456789abcdef0, or a package in install."
   }
 }
 

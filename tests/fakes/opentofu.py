@@ -21,6 +21,23 @@ def local_providers():
     return {each.parents[2].name: each.parent for each in found}
 
 
+def provider_mirror(scratch):
+    """Return the variables with which a real `tofu init` finds the providers."""
+    providers = local_providers()
+    if not providers:  # the download needs the user's proxy and settings
+        return {k: v for k, v in os.environ.items() if k.lower().endswith("_proxy") or "TF_" in k}
+    mirror, settings = scratch / "providers", scratch / "tofurc"
+    for path in providers.values():
+        folder = mirror.joinpath("registry.opentofu.org", *path.parts[-4:])
+        folder.mkdir(parents=True)
+        for file in path.iterdir():
+            (folder / file.name).symlink_to(file)
+    settings.write_text(
+        f'provider_installation {{\nfilesystem_mirror {{\npath = "{mirror}"\n}}\n}}\n'
+    )
+    return {"TF_CLI_CONFIG_FILE": str(settings)}
+
+
 @dataclass
 class Tofu:
     """One root module.
@@ -47,6 +64,11 @@ class Tofu:
         if main:
             (copy / root).mkdir()
             (copy / root / "main.tf").write_text(main)
+        return cls.initialized(copy / root, scratch)
+
+    @classmethod
+    def initialized(cls, folder, scratch):
+        """Initialize the root module in `folder`, with `scratch` as the home directory."""
         environment = {
             "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",  # the module runs muster
             "HOME": str(scratch),
@@ -54,7 +76,7 @@ class Tofu:
             "TF_INPUT": "0",
             "AWS_EC2_METADATA_DISABLED": "true",
         }
-        tofu = cls(copy / root, environment)
+        tofu = cls(folder, environment)
         if providers := local_providers():
             assert {"aws", "external"} <= providers.keys(), (
                 "install terraform-provider-external too"

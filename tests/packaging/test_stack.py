@@ -96,7 +96,8 @@ def test_the_template_holds_the_nodes_policies(name: str) -> None:
 @pytest.mark.parametrize("name", stack.MODULE_FILES)
 def test_the_terraform_module_has_current_copies(name: str) -> None:
     """After a change of one: `make stack`."""
-    assert (AWS.parent / "terraform/files" / name).read_bytes() == (AWS / name).read_bytes()
+    source = AWS.parent / name
+    assert (AWS.parent / "terraform/files" / source.name).read_bytes() == source.read_bytes()
 
 
 def test_each_workload_can_have_its_ports() -> None:

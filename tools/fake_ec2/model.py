@@ -130,6 +130,16 @@ IMAGES = (
     Image("ami-00000000000000001", "muster-node", stock=False),
     Image("ami-00000000000000002", "debian-12-stock-cluster", stock=True),
     Image("ami-00000000000000003", "muster-node-next", stock=False),
+    # Debian's own images. Like all the others, they boot whatever the lab was started with.
+    *(
+        Image(
+            f"ami-000000000000000{release}",
+            f"debian-{release}-amd64-20261201-2300",
+            stock=True,
+            attributes={"OwnerId": "136693071363", "CreationDate": "2026-12-01T00:00:00.000Z"},
+        )
+        for release in (12, 13)
+    ),
 )
 
 

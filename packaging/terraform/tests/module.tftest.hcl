@@ -570,6 +570,36 @@ run "group_without_room_for_a_roll" {
   expect_failures = [aws_autoscaling_group.this]
 }
 
+run "neither_image_nor_package" {
+  command = plan
+
+  variables {
+    image_id = null
+  }
+
+  expect_failures = [var.image_id]
+}
+
+run "file_that_is_no_package" {
+  command = plan
+
+  variables {
+    install = { package = "main.tf" }
+  }
+
+  expect_failures = [var.install]
+}
+
+run "user_data_beyond_the_limit" {
+  command = plan
+
+  variables {
+    cloud_config = { runcmd = [for index in range(600) : base64sha256(tostring(index))] }
+  }
+
+  expect_failures = [aws_launch_template.node]
+}
+
 # The remaining runs share a state.
 run "first_routes" {
   variables {

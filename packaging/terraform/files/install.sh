@@ -1,0 +1,54 @@
+#!/bin/sh
+# Installs muster on a stock image. cloud-init runs this at every boot, until it deletes itself.
+set -eu
+
+folder=/var/lib/muster-install
+held="musterd.service musterd-status.socket musterd-admin.socket muster-user-data.service muster-monitor.service"
+python=$(command -v python3 || echo /usr/libexec/platform-python)
+
+set -a
+# shellcheck source=/dev/null
+. "$folder/settings"
+set +a
+
+# The package starts these units, but the node must not join before it is complete.
+for unit in $held; do
+    mkdir -p "/etc/systemd/system/$unit.d"
+    printf '[Unit]\nConditionPathExists=!%s\n' "$0" >"/etc/systemd/system/$unit.d/muster-install.conf"
+done
+
+attempt() {
+    while read -r sum name; do
+        "$python" -I "$folder/download.py" "$REGION" "$URL/$name" "$sum" "$folder/$name" || return
+    done <"$folder/SHA256SUMS"
+    # A reboot may have interrupted dpkg.
+    ! command -v dpkg >/dev/null || DEBIAN_FRONTEND=noninteractive dpkg --configure --pending || true
+    sh "$folder/provision.sh"
+}
+
+# A new role takes seconds to work, and repositories have bad minutes.
+left=30
+until attempt; do
+    left=$((left - 1))
+    if [ "$left" -eq 0 ]; then
+        echo "error: muster is not installed; correct the cause above, then reboot or run $0" >&2
+        exit 1
+    fi
+    echo "muster: the installation failed; $left more attempts" >&2
+    sleep 20
+done
+
+# If it fails, runcmd tries again, and the workload waits for the mount point.
+sh -c "$MOUNT" || true
+
+sync
+rm "$0"
+sync
+for unit in $held; do
+    rm "/etc/systemd/system/$unit.d/muster-install.conf"
+    rmdir --ignore-fail-on-non-empty "/etc/systemd/system/$unit.d"
+done
+rm -r "$folder"
+systemctl daemon-reload
+systemctl start --no-block musterd.service
+echo "muster: installed"

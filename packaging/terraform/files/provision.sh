@@ -1,0 +1,191 @@
+#!/bin/sh
+# Turns an instance or a guest of RHEL 8 to 10 or Debian 12 or 13 into a node's image. Run it as root,
+# with fetch-ssm-agent.sh and its key in the same folder, then seal. It can be repeated, but not on a
+# member of a cluster.
+#
+# PACKAGE    muster's .rpm or .deb
+# PACKAGES   further packages of the distribution, separated by spaces
+# SCRIPT     a script of yours, which runs after they are installed
+# SERVICES   units that the cluster starts; they are stopped and disabled
+# SSM_AGENT  no: do not install the Systems Manager agent; see also fetch-ssm-agent.sh
+# DRIVERS    no: do not rebuild RHEL's initramfs with EC2's drivers
+set -euf
+
+: "${PACKAGE:?name the package: PACKAGE=/tmp/muster.rpm sh provision.sh}"
+drivers=/etc/dracut.conf.d/muster-ec2.conf
+network=/etc/cloud/cloud.cfg.d/90-muster-network.cfg
+journal=/etc/systemd/journald.conf.d/90-muster.conf
+manifest=/etc/muster-image.json
+
+fail() {
+    echo "error: $1" >&2
+    [ $# -eq 1 ] || echo "  next: $2" >&2
+    exit 1
+}
+
+add_packages() {
+    if [ "$format" = rpm ]; then
+        dnf --assumeyes install "$@"
+    else
+        # A new instance may be running its unattended upgrades.
+        apt-get --option DPkg::Lock::Timeout=600 install --yes "$@"
+    fi
+}
+
+# Installs package $2 if program $1 is missing. An upgrade could hit the cloud-init that runs this.
+require() {
+    command -v "$1" >/dev/null || add_packages "$2"
+}
+
+# First, so that an instance can be reached when a later step fails.
+ssm_agent() {
+    if ! systemctl cat amazon-ssm-agent.service >/dev/null 2>&1; then
+        require curl curl
+        if [ "$format" = rpm ]; then require gpgv gnupg2; else require gpgv gpgv; fi
+        download=$(mktemp -d)
+        trap 'rm -rf "$download"' EXIT
+        sh "$(dirname "$0")/fetch-ssm-agent.sh" "$format" "$(uname -m)" "$download"
+        chmod 755 "$download" # for apt's unprivileged user
+        add_packages "$download/amazon-ssm-agent.$format"
+    fi
+    systemctl enable --now amazon-ssm-agent.service
+}
+
+rhel() {
+    major=${VERSION_ID%%.*}
+    # The add-on comes by RHUI (images of the marketplace with it) or by subscription.
+    if ! dnf --quiet repolist --enabled | grep -q -i highavailability; then
+        subscription-manager identity >/dev/null 2>&1 ||
+            fail "no repository of the High Availability add-on is enabled" \
+                "start from Red Hat's image RHEL_HA-$major.*, or: subscription-manager register"
+        subscription-manager repos --enable="rhel-$major-for-$(uname -m)-highavailability-rpms"
+    fi
+    add_packages "$PACKAGE" chrony
+    # awsvip and awseip call the AWS command line, which RHEL 9 has from 9.5 on.
+    add_packages awscli2 || add_packages awscli ||
+        echo "remark: no package of the AWS command line; the distribution's address agents need it" >&2
+    # Kernels of an image may boot on other machines than the one that builds it.
+    if [ "${DRIVERS:-yes}" != no ] && ! [ -e "$drivers" ]; then
+        echo 'add_drivers+=" nvme xen-netfront xen-blkfront ena "' >"$drivers"
+        dracut --force --regenerate-all
+    fi
+    # It removes floating addresses, or brings back what Pacemaker has stopped.
+    systemctl disable --now nm-cloud-setup.service nm-cloud-setup.timer 2>/dev/null || true
+    if systemctl --quiet is-enabled firewalld 2>/dev/null; then
+        # One rule a call: it takes no service beside a port.
+        firewall-offline-cmd --add-service=high-availability
+        firewall-offline-cmd --add-port=7224/tcp
+    fi
+    systemctl enable chronyd.service
+    amazon_time /etc/chrony.conf chronyd.service
+}
+
+debian() {
+    add_packages "$PACKAGE" chrony
+    # Debian's images for EC2 have amazon-ec2-net-utils, which does the same each minute.
+    systemctl stop 'refresh-policy-routes@*.timer'
+    systemctl mask policy-routes@.service refresh-policy-routes@.timer
+    amazon_time /etc/chrony/conf.d/muster-ec2.conf chrony.service
+}
+
+# The Amazon Time Sync Service needs no route to the internet, unlike the distributions' pools.
+amazon_time() {
+    if ! grep -qs '^server 169\.254\.169\.123' "$1"; then
+        mkdir -p "${1%/*}"
+        echo 'server 169.254.169.123 prefer iburst minpoll 4 maxpoll 4' >>"$1"
+        systemctl try-restart "$2" || true
+    fi
+}
+
+# Floating addresses are Pacemaker's: cloud-init would give an interface all that EC2 has for it.
+primary_address_only() {
+    require cloud-init cloud-init
+    [ "$format" = deb ] || systemctl enable cloud-init.target
+    mkdir -p "${network%/*}"
+    printf 'datasource:\n  Ec2:\n    apply_full_imds_network_config: false\n' >"$network"
+}
+
+# A fenced node's journal is the only record of why it failed.
+keep_journal() {
+    mkdir -p "${journal%/*}" /var/log/journal
+    printf '[Journal]\nStorage=persistent\n' >"$journal"
+    systemd-tmpfiles --create --prefix /var/log/journal || true
+    journalctl --flush || true
+}
+
+# The fence would cut a dump off. With fence_kdump, enable it again in SCRIPT.
+disable_kdump() {
+    for unit in kdump.service kdump-tools.service; do
+        if systemctl --quiet is-enabled "$unit" 2>/dev/null; then
+            systemctl disable --now "$unit"
+        fi
+    done
+}
+
+# shellcheck disable=SC2086 # lists of words
+workload() {
+    [ -z "${PACKAGES:-}" ] || add_packages $PACKAGES
+    if [ -n "${SCRIPT:-}" ]; then
+        interpreter=$(sed -n '1s/^#!//p' "$SCRIPT") # it may be on a noexec mount
+        ${interpreter:-sh -e} "$SCRIPT" </dev/null || fail "$SCRIPT failed"
+    fi
+    for unit in ${SERVICES:-}; do
+        systemctl disable --now "$unit" || fail "cannot disable $unit" "add its package to the packages"
+    done
+}
+
+sha256() {
+    sha256sum <"$1" | cut -d ' ' -f 1
+}
+
+write_manifest() {
+    if [ "$format" = rpm ]; then
+        packages=$(rpm --query --all --queryformat '"%{NAME} %{EVR} %{ARCH}"\n')
+    else
+        packages=$(dpkg-query --show --showformat '${db:Status-Status} "${Package} ${Version} ${Architecture}"\n')
+        packages=$(echo "$packages" | sed -n 's/^installed //p')
+    fi
+    script=null
+    [ -z "${SCRIPT:-}" ] || script="\"$(sha256 "$SCRIPT")\""
+    cat >"$manifest" <<END
+{
+  "schema": 1,
+  "created": "$(date -u +%Y-%m-%dT%H:%M:%SZ)",
+  "system": "$ID $VERSION_ID",
+  "architecture": "$(uname -m)",
+  "package_sha256": "$(sha256 "$PACKAGE")",
+  "script_sha256": $script,
+  "packages": [
+$(echo "$packages" | LC_ALL=C sort | sed -e 's/^/    /' -e '$!s/$/,/')
+  ]
+}
+END
+}
+
+# shellcheck source=/dev/null # of the machine that it runs on
+. /etc/os-release
+case "$ID:${VERSION_ID:-}" in
+rhel:8.[0-9] | rhel:9.[0-3]) fail "$PRETTY_NAME has no Python 3.12; use RHEL 8.10, 9.4 or later" ;;
+rhel:8.* | rhel:9.* | rhel:10.* | centos:9 | centos:10) format=rpm ;;
+debian:12 | debian:13) format=deb ;;
+*) fail "$PRETTY_NAME is none of RHEL 8 to 10 and Debian 12 and 13" ;;
+esac
+for file in "$PACKAGE" ${SCRIPT:+"$SCRIPT"}; do
+    [ -f "$file" ] || fail "cannot find $file"
+done
+[ "${PACKAGE##*.}" = "$format" ] ||
+    fail "$PRETTY_NAME needs a .$format, not $PACKAGE" "make $format RELEASE=${VERSION_ID%%.*}"
+PACKAGE=$(realpath "$PACKAGE") # apt takes a bare file name for a package's name
+
+umask 022
+if [ "$format" = deb ]; then
+    export DEBIAN_FRONTEND=noninteractive
+    apt-get update
+fi
+[ "${SSM_AGENT:-yes}" = no ] || ssm_agent
+keep_journal
+if [ "$format" = rpm ]; then rhel; else debian; fi
+primary_address_only
+disable_kdump
+workload
+write_manifest
