@@ -122,7 +122,7 @@ LAYERS = {
         display
         spec
         cli timeline seal
-        image history rotation backup jobs
+        image history rotation backup jobs init
         report workstation
         cli.commands
         __main__

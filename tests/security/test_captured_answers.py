@@ -54,6 +54,7 @@ LINES = {
     "token": ["rotate"],
     "image": [],
     "seal": [],
+    "init": [],
     "check": [],
     "policy": [],
     "derive": [],

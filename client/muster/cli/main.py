@@ -56,6 +56,7 @@ VERBS: dict[str, tuple[str, str]] = {
         "muster.cli.commands.config",
         "show the effective spec and the source of each value",
     ),
+    "init": ("muster.cli.commands.init", "write a folder that deploys nginx or PostgreSQL"),
     "check": ("muster.cli.commands.check", "validate a muster.toml or user data offline"),
     "policy": ("muster.cli.commands.policy", "print the least IAM policy for a spec"),
     "derive": ("muster.cli.commands.derive", "derive routes, rules and permissions for Terraform"),

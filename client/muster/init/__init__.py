@@ -1,0 +1,1 @@
+"""`muster init`: a folder from which OpenTofu and Packer deploy a cluster."""

@@ -1,0 +1,186 @@
+"""The files of a new folder. All values have been validated, so none needs escaping."""
+
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from muster.init import bundle
+from muster.init.network import Network
+from muster.init.package import Package
+from muster.init.services import Service, Setup
+
+SCRIPT = "setup.sh"
+
+_SPEC = """\
+# The wanted cluster. `muster check muster.toml` validates it, and `tofu apply` passes it on.
+
+[cluster]
+name = "{name}"
+size = 3
+
+[auto-scaling]
+enabled = true # a group replaces lost nodes, and rolls new images
+
+[[address]]
+kind = "overlay"
+private_ip = "{address}" # any private address outside the VPC
+route_tables = {route_tables} # the nodes'; add those of the clients' subnets
+{service}"""
+
+_MAIN = """\
+# Cluster {name}: three nodes. muster/terraform/ is muster's module, and declares more inputs.
+
+terraform {{
+  required_version = ">= 1.11"
+
+  required_providers {{
+    aws = {{
+      source  = "hashicorp/aws"
+      version = "~> 6.0"
+    }}
+  }}
+}}
+{provider}
+data "aws_vpc" "this" {{
+  id = "{vpc}"
+}}
+
+module "cluster" {{
+  source = "./muster/terraform"
+
+  name          = "{name}"
+  vpc_id        = data.aws_vpc.this.id
+  subnet_ids    = {subnets}
+  instance_type = "{instance_type}"
+  spec_file     = "${{path.module}}/muster.toml"
+{image}{inputs}
+  service_ports = [{port}]
+  client_cidrs  = data.aws_vpc.this.cidr_block_associations[*].cidr_block
+  alarm_emails  = []
+
+  # For `muster drill --cluster` and the like. `apply` ends when the cluster is healthy.
+  remote_operations = true
+  apply_spec        = {{ timeout = "30m" }}
+}}
+
+output "address" {{
+  description = "The service's address, inside the VPC."
+  value       = one(module.cluster.addresses)
+}}
+"""
+
+_INSTALL = """
+  # Each new node installs this at its first boot. For production, build an image with
+  # image.pkrvars.hcl, and replace this block with its image_id.
+  install = {{
+{values}  }}
+"""
+
+_PACKER = """\
+# packer init muster/image
+# packer build -var-file=image.pkrvars.hcl {package}muster/image
+#
+# manifest.json then has the AMI's id. muster/image/muster.pkr.hcl declares more variables.
+
+{values}"""
+
+_IGNORED = ".terraform/\n*.tfstate\n*.tfstate.*\n"
+
+
+@dataclass(frozen=True)
+class Project:
+    """The answers to `muster init`; `image` and `region` may be empty."""
+
+    name: str
+    service: Service
+    network: Network
+    address: str
+    package: Package | None
+    image: str
+    region: str
+
+    @property
+    def base(self) -> str:
+        """The distribution, as Packer names it."""
+        return self.package.base if self.package else "debian-12"
+
+    @property
+    def architecture(self) -> str:
+        """The processor, as EC2 names it."""
+        return self.package.architecture if self.package else "x86_64"
+
+    @property
+    def setup(self) -> Setup:
+        """What the image needs for the service."""
+        return self.service.rhel if self.base.startswith("rhel") else self.service.debian
+
+
+def files(project: Project) -> dict[str, bytes]:
+    """Return the folder's files by their relative paths. Raises ClientError."""
+    texts = {
+        "muster.toml": _spec(project),
+        "main.tf": _main(project),
+        "image.pkrvars.hcl": _packer_variables(project),
+        ".gitignore": _IGNORED,
+    }
+    if project.setup.script:
+        texts[SCRIPT] = project.setup.script
+    found = {name: text.encode() for name, text in texts.items()}
+    if project.package:
+        found[project.package.name] = project.package.content
+    return found | {f"muster/{name}": path.read_bytes() for name, path in bundle.files().items()}
+
+
+def _spec(project: Project) -> str:
+    return _SPEC.format(
+        name=project.name,
+        address=project.address,
+        route_tables=json.dumps(project.network.route_tables),
+        service=project.service.spec.replace("CLUSTER", project.name),
+    )
+
+
+def _main(project: Project) -> str:
+    image = f'\n  image_id = "{project.image}"\n' if project.image else ""
+    if project.package:
+        values = _assignments(_provisioning(project, "${path.module}/"), indent=4)
+        image += _INSTALL.format(values=values)
+    return _MAIN.format(
+        name=project.name,
+        provider=f'\nprovider "aws" {{\n  region = "{project.region}"\n}}\n' * bool(project.region),
+        vpc=project.network.vpc,
+        subnets=json.dumps(project.network.subnets),
+        instance_type="t4g.small" if project.architecture == "arm64" else "t3.small",
+        image=image,
+        inputs=project.service.inputs,
+        port=project.service.port,
+    )
+
+
+def _packer_variables(project: Project) -> str:
+    values = {
+        "region": project.region,
+        "base": project.base,
+        "architecture": project.architecture,
+        "source_ami": project.image if project.package else "",
+        **_provisioning(project, ""),
+    }
+    package = "" if project.package else "-var package=FILE "
+    return _PACKER.format(package=package, values=_assignments(values))
+
+
+def _provisioning(project: Project, folder: str) -> dict[str, object]:
+    """Return the inputs that the module's `install` and Packer share."""
+    return {
+        "package": folder + project.package.name if project.package else "",
+        "packages": project.setup.packages,
+        "services": project.setup.services,
+        "script": folder + SCRIPT if project.setup.script else "",
+    }
+
+
+def _assignments(values: Mapping[str, object], indent: int = 0) -> str:
+    """Return the values that are not empty as HCL, aligned as `tofu fmt` does."""
+    given = {name: json.dumps(value) for name, value in values.items() if value}
+    width = max(map(len, given))
+    return "".join(f"{' ' * indent}{name:<{width}} = {value}\n" for name, value in given.items())

@@ -1,0 +1,153 @@
+"""`muster init`. tests/terraform gives its folders to OpenTofu and Packer."""
+
+import asyncio
+import io
+import json
+import tomllib
+from pathlib import Path
+
+import pytest
+from tests.unit.muster.image.conftest import environment as environment
+from tests.unit.muster.image.conftest import timing as timing
+
+from aws_contract import held_to_aws as held_to_aws
+from fake_ec2.testing import ca_directory as ca_directory
+from fake_ec2.testing import machines as machines
+from fake_ec2.testing import region as region
+from muster.cli import main as cli
+from muster.cli.commands import init as command
+from muster.cli.context import Context
+from muster.init import bundle
+from muster_common import atomic_files
+from named_packages import ARM_RPM, DEB, package_in
+
+PACKAGING = Path(__file__).resolve().parents[4] / "packaging"
+GIVEN = ("--vpc=vpc-1", "--subnets=subnet-1,subnet-2", "--subnets=subnet-3", "--route-tables=rtb-1")
+
+
+@pytest.fixture(autouse=True)
+def offline(request, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(atomic_files.os, "fsync", lambda _: None)
+    if "region" not in request.fixturenames:
+        monkeypatch.delattr(command, "Aws")
+
+
+def muster(*words):
+    try:
+        return cli.main([*map(str, words)], Context(out=io.StringIO(), err=io.StringIO()))
+    except SystemExit as usage:
+        return usage.code
+
+
+def tree(folder):
+    return {path: path.is_file() and path.read_bytes() for path in folder.rglob("*")}
+
+
+def spec(folder):
+    return tomllib.loads(Path(folder, "muster.toml").read_text())
+
+
+@pytest.mark.parametrize(("service", "name"), [("nginx", "web"), ("postgresql", "postgres")])
+def test_spec_passes_the_strict_check_without_any_option(service, name):
+    assert muster("init", service) == 0
+    assert spec(name)["cluster"]["name"] == name
+    assert muster("check", "--strict", "--no-build", f"{name}/muster.toml") == 0
+
+
+def test_folder_is_self_contained(tmp_path):
+    assert (
+        muster("init", "postgresql", "a/db", "--package", package_in(tmp_path, ARM_RPM), *GIVEN)
+        == 0
+    )
+    folder = tmp_path / "a/db"
+    assert not [path for path, text in tree(folder).items() if text and bytes(tmp_path) in text]
+    main = (folder / "main.tf").read_text()
+    assert '["subnet-1", "subnet-2", "subnet-3"]' in main
+    assert '"t4g.small"' in main
+    for name in (ARM_RPM, "setup.sh", "muster.toml"):
+        assert f'"${{path.module}}/{name}"' in main
+        assert (folder / name).is_file()
+
+
+def test_bundle_has_the_module_without_its_tests_and_examples():
+    module = PACKAGING / "terraform"
+    wanted = {
+        *module.glob("*.tf"),
+        *module.glob("*.py"),
+        *filter(Path.is_file, module.glob("files/*")),
+    }
+    assert {module / name for name in bundle.module_files()} == wanted
+
+
+def test_same_command_completes_the_folder_and_keeps_other_files(tmp_path):
+    assert muster("init", "nginx", "web", *GIVEN) == 0
+    Path("web/notes").write_text("mine")
+    before = tree(tmp_path)
+    Path("web/main.tf").unlink()
+    assert (muster("init", "nginx", "web", *GIVEN), tree(tmp_path)) == (0, before)
+
+
+@pytest.mark.parametrize(
+    "obstacle",
+    [
+        lambda: Path("web/main.tf").write_text("mine"),
+        lambda: Path("web/.gitignore").touch(),
+        lambda: Path("web/muster").write_text("mine"),
+        lambda: Path("web/main.tf").mkdir(),
+        lambda: Path("web/main.tf").symlink_to("../elsewhere"),
+        lambda: Path("web").rmdir() or Path("web").touch(),
+    ],
+)
+def test_nothing_is_written_if_anything_is_in_the_way(obstacle, tmp_path):
+    Path("web").mkdir()
+    obstacle()
+    before = tree(tmp_path)
+    assert (muster("init", "nginx", "web"), tree(tmp_path)) == (1, before)
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        ("redis",),
+        ("nginx", "my web"),
+        ("nginx", '--name=a"b'),
+        ("nginx", "--name=web\n"),
+        ("nginx", "--vpc=subnet-1"),
+        ("nginx", "--subnets=subnet-1,"),
+        ("nginx", "--image=${x}"),
+        ("nginx", "--region=eu-west-1a"),
+    ],
+)
+def test_malformed_option_is_a_usage_error(words, tmp_path):
+    assert (muster("init", *words), tree(tmp_path)) == (2, {})
+
+
+@pytest.mark.parametrize("fault", ["missing", "renamed", "text", "checksum", "other release"])
+def test_unusable_package_is_refused(fault, tmp_path):
+    names = {"renamed": "muster.deb", "other release": "muster_0.0.1+deb12_amd64.deb"}
+    package = package_in(tmp_path, names.get(fault, DEB))
+    match fault:
+        case "missing":
+            package.unlink()
+        case "text":
+            package.write_text("<html>")
+        case "checksum":
+            Path(f"{package}.sha256").write_text(f"{'0' * 64}  {DEB}\n")
+    assert (muster("init", "nginx", "--package", package), Path("web").exists()) == (1, False)
+
+
+@pytest.mark.usefixtures("environment")
+async def test_vpc_is_looked_up_within_the_policy(region, tmp_path):
+    estate = region.estate
+    assert await asyncio.to_thread(muster, "init", "nginx", "--vpc", "default") == 0
+    assert spec("web")["address"][0]["route_tables"] == [estate.route_table.route_table_id]
+    main = (tmp_path / "web/main.tf").read_text()
+    assert all(each in main for each in (estate.vpc_id, estate.region, *estate.subnets))
+    [allowed] = json.loads((PACKAGING / "aws/init-policy.json").read_text())["Statement"]
+    assert {f"ec2:{call.action}" for call in region.calls.list()} == {*allowed["Action"]}
+
+    await region.run_instances(1, tags={"muster:cluster": "taken"})
+    for words in (("taken", f"--vpc={estate.vpc_id}"), ("other", "--vpc=vpc-1")):
+        assert await asyncio.to_thread(muster, "init", "nginx", *words) == 1
+        assert not (tmp_path / words[0]).exists()
