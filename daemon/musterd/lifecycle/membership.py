@@ -156,13 +156,19 @@ def changed(cluster: Membership, newcomer: Member | None, leaving: str) -> Membe
 def adopted(cluster: Membership, own_id: str, facts: NodeFacts | None) -> Membership | None:
     """Return the members that this node's own files list, None if they are unchanged.
 
-    A file without this node, or with a name of an unknown instance, is not followed.
+    A file without this node, or with a name of an unknown instance, is not followed. Neither is a
+    host map that gives one member another's instance: as the new truth, it would look correct.
     """
     if facts is None or facts.corosync is not CorosyncConfig.OURS or not facts.members:
         return None
     listed = {m.instance_id: m for m in facts.members}
     if own_id not in listed or "" in listed or set(facts.members) == set(cluster.members):
         return None
+    known = {(m.name, m.address): m.instance_id for m in cluster.members}
+    for one in facts.members:
+        is_remapped = known.get((one.name, one.address), one.instance_id) != one.instance_id
+        if is_remapped and one.instance_id in cluster.roster:
+            return None
     kept = tuple(listed[m.instance_id] for m in cluster.members if m.instance_id in listed)
     added = tuple(m for m in facts.members if m.instance_id not in cluster.roster)
     return replace(cluster, members=(*kept, *added))

@@ -332,6 +332,9 @@ def test_members_follow_the_running_cluster() -> None:
         listed(B, C),  # not this node
         listed(A, B, C, Member("", "node9", "10.0.0.9")),  # no instance known for it
         replace(listed(A, B), corosync=CorosyncConfig.FOREIGN),
+        # A host map that was edited wrongly: status must keep reporting it.
+        listed(A, replace(B, instance_id=C.instance_id), replace(C, instance_id=B.instance_id)),
+        listed(A, B, replace(C, instance_id=B.instance_id)),
     ],
 )
 def test_no_list_is_followed_that_cannot_be_this_clusters(facts: NodeFacts | None) -> None:
