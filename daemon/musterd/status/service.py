@@ -18,7 +18,8 @@ def findings(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
         yield health.RESOURCE_BLOCKED(resource=name)
     places: dict[str, set[str]] = {}
     for one in cluster.resources:
-        if one.node and not one.clone:
+        # Pacemaker starts a fence device elsewhere before it has fenced the device's node.
+        if one.node and not one.clone and one.node not in cluster.unclean:
             places.setdefault(one.id, set()).add(one.node)
     for name, nodes in places.items():
         if len(nodes) > 1:

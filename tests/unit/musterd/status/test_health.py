@@ -99,6 +99,12 @@ def test_blocked_duplicate_and_abandoned_resources_are_errors(healthy):
     assert with_more(failed)["resource-unmanaged-down"] == "error"
 
 
+def test_a_copy_on_an_unclean_node_is_no_duplicate(healthy):
+    twice = tuple(replace(STOPPED, state=ResourceState.STARTED, node=node) for node in ("a", "old"))
+    lost = seeing(healthy, resources=twice, nodes=(ClusterNode("old", NodeCondition.UNCLEAN),))
+    assert "resource-multiple-active" not in findings(lost)
+
+
 def test_an_unclean_node_that_is_no_member_is_an_error(healthy):
     nodes = (ClusterNode("old", NodeCondition.UNCLEAN),)
     assert findings(seeing(healthy, nodes=nodes)) == {"node-unknown-unsettled": "error"}
