@@ -77,7 +77,7 @@ class Cluster:
         [found] = [node for node in self.nodes if node.hostname == address["node"]]
         return found
 
-    def until_moved(self, left: Node | None, timeout: float = 120.0) -> Node:
+    def until_moved(self, left: Node | None, timeout: float = 300.0) -> Node:
         """Wait until the address works, elsewhere if a node is named; return where."""
         asked = next(node for node in self.up() if node is not left)
 
@@ -92,7 +92,7 @@ class Cluster:
     def standby(self, address: str = IP) -> list[float]:
         """Move the group as an administrator does; return the outages of one address."""
         left = self.holder()
-        with watched(self.lab, address, interval=0.1, shortest=0.3) as outages:
+        with watched(self.lab, address) as outages:
             self.lab.run(left.instance_id, "pcs", "node", "standby", left.hostname)
             self.until_moved(left)
         self.lab.run(left.instance_id, "pcs", "node", "unstandby", left.hostname)

@@ -181,7 +181,7 @@ def test_impossible_fence_test_is_refused(web: Proven) -> None:
     assert own.returncode == 1
     assert "cannot test its own fencing" in own.stderr
     stranger = web.lab.run(web.ids[0], "muster", "fence-test", "nobody", check=False)
-    assert "no member" in stranger.stderr
+    assert (stranger.returncode, "nobody" in stranger.stderr) == (1, True)
     assert len(stops(web.lab, web.ids[0])) == 4
 
 

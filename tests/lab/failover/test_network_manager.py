@@ -55,6 +55,9 @@ def test_an_address_that_networkmanager_has_removed_is_back_at_once() -> None:
         names = {each["name"]: each["instance_id"] for each in found["nodes"]}
         holder = names[found["addresses"][0]["node"]]
         debian_packages.install(lab, [holder], ["network-manager"])
+        # A monitor that falls into the gap would fail, with or without the dispatcher script.
+        rarely = ("op", "monitor", "interval=1h", "--wait")
+        said(lab, holder, "pcs", "resource", "update", f"vip-{ADDRESS.replace('.', '-')}", *rarely)
         said(lab, holder, "sh", "-euc", CONNECTION)
         for change in (("connection", "up", "lab"), ("device", "reapply", "eth0")):
             with watched(lab, ADDRESS) as outages:
