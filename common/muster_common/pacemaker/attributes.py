@@ -35,3 +35,6 @@ UNARMED = "muster-unarmed"
 
 ASSUMED = "muster-assumed-"
 """With a node's name: the others' transient attribute with the times of its assumed fences."""
+
+NOT_ASSUMED_AT = "muster-not-assumed"
+"""The transient node attribute with the time of the fallback's last refusal on that node."""

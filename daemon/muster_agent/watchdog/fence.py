@@ -5,6 +5,7 @@ Pacemaker calls it after EC2's stop has failed, with the options on standard inp
 
 import sys
 import time
+from contextlib import suppress
 from xml.etree.ElementTree import Element
 
 from muster_agent.watchdog import tools
@@ -18,7 +19,7 @@ from muster_common.host.runner import HardenedRunner, Runner
 from muster_common.lease import Fence
 from muster_common.messages.fallback import FILE_UNUSABLE, NOT_ASSUMED
 from muster_common.pacemaker import fallback
-from muster_common.pacemaker.attributes import ASSUMED
+from muster_common.pacemaker.attributes import ASSUMED, NOT_ASSUMED_AT
 
 _PAUSE = 0.25  # seconds between probes
 _METADATA = f"""\
@@ -133,8 +134,20 @@ def main() -> int:
         problem = FILE_UNUSABLE(why=failed)
     else:
         return 0
+    if action in {"off", "reboot"}:
+        _request_retry(HardenedRunner())
     print(f"Failed: {problem.sentence}\n{problem.code}: {problem.fix}", file=sys.stderr)
     return 1
+
+
+def _request_retry(run: Runner) -> None:
+    """Change the CIB, so that Pacemaker repeats the fence.
+
+    If no other node is left for the last level, the result is "no fence device", after which
+    Pacemaker waits for a change or for cluster-recheck-interval (`tengine_stonith_callback`).
+    """
+    with suppress(MusterError, OSError):
+        tools.call(run, "attrd_updater", f"--name={NOT_ASSUMED_AT}", f"--update={time.time_ns()}")
 
 
 def _fence(node: str) -> None:

@@ -212,6 +212,7 @@ def test_a_replacement_resets_nobody_and_a_pair_assumes_nothing(day: Day) -> Non
         fallback.EC2["refusing"](lab, holder)
         lab.partition(holder.instance_id)  # both sides keep quorum
         await_refusal(day, [other], began)
+        await_refusal(day, [other], time.time())  # Pacemaker repeats it, with the same error
         assert starts(day, began) == []
 
         boots = {node: lab.node(node).leader for node in ids(day.nodes)}

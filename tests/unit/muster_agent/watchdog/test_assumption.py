@@ -149,3 +149,15 @@ def test_actions_that_fence_nobody(monkeypatch, action, status):
     monkeypatch.setattr("sys.argv", ["fence_muster_watchdog"])
     monkeypatch.setattr("sys.stdin", io.StringIO(f"action={action}\nnodename=n3\n"))
     assert fence.main() == status
+
+
+def test_each_refusal_changes_the_cib_so_that_pacemaker_retries(survivor, monkeypatch):
+    monkeypatch.setattr(fence, "HardenedRunner", lambda: survivor.run)
+    monkeypatch.setattr(fence, "Files", lambda _: survivor.files)
+    monkeypatch.setattr("sys.argv", ["agent"])
+    values = set()
+    for _ in range(2):
+        monkeypatch.setattr("sys.stdin", io.StringIO("action=reboot\nnodename=stranger\n"))
+        assert fence.main() == 1
+        values.add(fallback.transient(survivor.cib, 1)["muster-not-assumed"])
+    assert len(values) == 2
