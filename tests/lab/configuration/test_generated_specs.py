@@ -13,7 +13,7 @@ from typing import cast
 from xml.etree.ElementTree import Element, SubElement, tostring
 
 import pytest
-from hypothesis import HealthCheck, assume, given, settings
+from hypothesis import HealthCheck, Phase, assume, given, settings
 from hypothesis import strategies as st
 
 from generated_specs import (
@@ -47,6 +47,7 @@ ON_NODE = (CHECKOUT / "tests/stacks/on_node.py").read_text(encoding="utf-8")
 # The others name resources that a spec may not have.
 TYPED = [each for each in BY_HAND if not each.startswith("constraint")]
 few = settings(
+    phases=(Phase.generate,),  # shrinking would run pcs for minutes
     max_examples=12, deadline=None, database=None, suppress_health_check=list(HealthCheck)
 )
 
@@ -115,6 +116,7 @@ def said_by(table: Mapping[str, object], prefix: str = "") -> Iterator[tuple[str
 @few
 @given(specs())
 def test_export_returns_the_founding_spec(pcs: Pcs, spec: Spec) -> None:
+    spec = replace(spec, cluster=replace(spec.cluster, edition=spec.edition))  # export names it
     assume(not problems(spec, SUBNET))
     root = pcs.founded(spec)
     found = exported_from(root, spec, cache(pcs.recommended))
