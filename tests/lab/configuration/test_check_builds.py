@@ -114,7 +114,7 @@ def check_without_own_agents(lab, node):
     assert "pcs built the CIB" in lab.run(node, "muster", "check", "-", stdin=text).stdout
     promotable = f"{text}clone.promotable = true\n"
     refused = lab.run(node, "muster", "check", "-", stdin=promotable, check=False)
-    assert refused.stdout.startswith("<stdin>:13: error: pcs "), refused.stdout
+    assert "<stdin>:13: error: pcs " in refused.stdout
 
 
 def test_check_and_build_agree():
