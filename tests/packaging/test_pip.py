@@ -62,6 +62,14 @@ def test_schema_and_policy_are_printed(muster):
     assert "arn:aws-us-gov:ec2:us-gov-west-1:123456789012" in str(json.loads(done.stdout))
 
 
+def test_init_writes_what_it_writes_in_the_checkout(muster, tmp_path):
+    installed, checkout = tmp_path / "installed/web", tmp_path / "checkout/web"
+    assert muster("init", "nginx", installed).returncode == 0
+    subprocess.run([sys.executable, "-m", "muster", "init", "nginx", checkout], check=True)
+    subprocess.run(["diff", "--recursive", installed, checkout], check=True)
+    assert muster("check", "--strict", "--no-build", installed / "muster.toml").returncode == 0
+
+
 def test_status_reports_that_this_machine_is_not_a_node(muster):
     done = muster("status")
     assert done.returncode == 5
