@@ -8,22 +8,23 @@ A stock image has neither the AWS CLI nor muster, so this needs only Python 3.6,
 import hashlib
 import hmac
 import json
-import os
 import sys
 import time
-from http.client import HTTPException
+from http.client import HTTPConnection, HTTPException
 from urllib.parse import urlsplit
-from urllib.request import ProxyHandler, Request, build_opener
+from urllib.request import Request, urlopen
 
 
 def role_credentials() -> dict:
     """Return the role's credentials from the metadata service, never through a proxy."""
-    endpoint = os.environ.get("AWS_EC2_METADATA_SERVICE_ENDPOINT", "http://169.254.169.254")
 
     def call(path: str, headers: dict, method: str = "GET") -> str:
-        request = Request(f"{endpoint}/latest/{path}", headers=headers, method=method)  # noqa: S310
-        with build_opener(ProxyHandler({})).open(request, timeout=10) as response:
-            return response.read().decode()
+        connection = HTTPConnection("169.254.169.254", timeout=10)
+        connection.request(method, f"/latest/{path}", headers=headers)
+        response = connection.getresponse()
+        if response.status != 200:
+            raise OSError(f"the metadata service answers {path} with {response.status}")
+        return response.read().decode()
 
     token = call("api/token", {"X-aws-ec2-metadata-token-ttl-seconds": "60"}, "PUT")
     path, headers = "meta-data/iam/security-credentials/", {"X-aws-ec2-metadata-token": token}
@@ -57,7 +58,7 @@ def main(region: str, url: str, sha256: str, file: str) -> None:
     stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
     try:
         headers = signed_headers(url, region, role_credentials(), stamp)
-        with build_opener().open(Request(url, headers=headers), timeout=60) as response:  # noqa: S310
+        with urlopen(Request(url, headers=headers), timeout=60) as response:  # noqa: S310
             content = response.read()
     except (OSError, HTTPException) as error:
         sys.exit(f"error: cannot download {url}: {error}")
