@@ -52,16 +52,16 @@ def _layer(root: Path, signer: Signer) -> Path:
 
 
 def _publish_agent(lab: Lab, scratch: Path, signer: Signer) -> None:
-    package = scratch / "amazon-ssm-agent.deb"
+    package = scratch / "upload/amazon-ssm-agent.deb"
+    package.parent.mkdir()
     _write(scratch / "agent", _AGENT)
     build = ["dpkg-deb", "--root-owner-group", "--build", scratch / "agent", package]
     subprocess.run(build, check=True, capture_output=True)
     signer.sign(package)
     upload = f"""aws s3 mb s3://{AGENT_BUCKET}
-    aws s3 cp . s3://{AGENT_BUCKET}/latest/debian_amd64 --recursive --acl public-read \\
-        --exclude '*' --include '{package.name}*'"""
+    aws s3 cp . s3://{AGENT_BUCKET}/latest/debian_amd64 --recursive --acl public-read"""
     command = lab.place_command("bastion", ("sh", "-euc", upload))
-    subprocess.run(command, cwd=scratch, check=True, stdout=subprocess.DEVNULL)
+    subprocess.run(command, cwd=package.parent, check=True, stdout=subprocess.DEVNULL)
 
 
 @contextmanager
