@@ -77,6 +77,11 @@ def _is_label(label: str) -> bool:
     return len(label) < 64 and label.replace("-", "0").replace("_", "0").isalnum()
 
 
+def is_unit_name(name: str) -> bool:
+    """Return False for a path or a pattern, which systemctl would accept too."""
+    return bool(name) and all(each.isalnum() or each in ":-_.@\\" for each in name)
+
+
 def unit_name(name: str) -> str:
     """Return the full name of the unit that `systemd:NAME` means, as Pacemaker completes it."""
     unit = name if name.endswith(_UNIT_SUFFIXES) else f"{name}.service"

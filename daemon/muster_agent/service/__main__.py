@@ -53,16 +53,11 @@ def _validate_options(*, has_unit: bool) -> Check | None:
     """Return the resource's check, if it has one. Raises ValueError(option, reason)."""
     if has_unit and not ocf.parameter("unit"):
         raise ValueError("unit", "it is missing")
-    if has_unit and not _is_unit_name(ocf.parameter("unit")):
+    if has_unit and not health_checks.is_unit_name(ocf.parameter("unit")):
         raise ValueError("unit", "it is not the name of one unit")
     number("start_timeout", health_checks.START_TIMEOUT)
     number("kill_after", health_checks.KILL_AFTER)
     return Check() if ocf.parameter("health") or not has_unit else None
-
-
-def _is_unit_name(name: str) -> bool:
-    """Return False for a path or a pattern, which systemctl would accept too."""
-    return bool(name) and all(each.isalnum() or each in ":-_.@\\" for each in name)
 
 
 def _refuse(option: str, why: str) -> int:
@@ -85,7 +80,7 @@ def _perform(
     try:
         if not has_unit:
             check_actions.perform(action, check, deadline)
-        elif not _is_unit_name(ocf.parameter("unit")):  # it cannot have been started
+        elif not health_checks.is_unit_name(ocf.parameter("unit")):  # it cannot have been started
             return ocf.SUCCESS if action == "stop" else ocf.NOT_RUNNING
         elif action == "start":
             unit_actions.start(unit, check)

@@ -4,8 +4,7 @@ import os
 import time
 
 from muster_agent import grace, ocf
-from muster_agent.service import probes
-from muster_common import health_checks
+from muster_common import health_checks, health_probes
 from muster_common.health_checks import Target
 
 _PAUSE = 1.0  # seconds
@@ -100,8 +99,10 @@ class Check:
     def _run_once(self, deadline: float) -> bool:
         results = self.results
         try:
-            probes.run(self.target, max(min(self._timeout, deadline - time.monotonic()), 0.1))
-        except probes.CheckError as failure:
+            health_probes.run(
+                self.target, max(min(self._timeout, deadline - time.monotonic()), 0.1)
+            )
+        except health_probes.CheckError as failure:
             results.failures, results.timed_out = results.failures + 1, failure.timed_out
             self.why = str(failure)
             return False

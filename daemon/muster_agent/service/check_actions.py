@@ -4,8 +4,8 @@ import time
 from collections.abc import Callable
 
 from muster_agent import ocf
-from muster_agent.service import sockets
 from muster_agent.service.check import Check, Results
+from muster_common import tcp_sockets
 from muster_common.errors import AgentError
 from muster_common.messages import services as messages
 
@@ -17,7 +17,7 @@ def perform(action: str, check: Check | None, deadline: float) -> None:
     if action == "stop":
         # The checked resource is stopped next, and its agent expects a process that reacts.
         if check is not None and check.results.timed_out and check.target.port:
-            sockets.resume_listeners(check.target.port)
+            tcp_sockets.resume_listeners(check.target.port)
         Results().remove()
     elif check is not None and action == "start":
         wait(check, deadline)

@@ -9,7 +9,7 @@ from xml.etree.ElementTree import Element
 from muster_common.model.retries import Key, Outlook
 from muster_common.pacemaker import crm_mon
 from muster_common.pacemaker.crm_mon import Resource
-from muster_supervisor.retry.configuration import Configuration
+from muster_common.pacemaker.failure_options import Configuration
 
 _ATTRIBUTE = re.compile(r"(fail-count|last-failure)-(.+)#(.+)_([0-9]+)")
 _UNTIL_CLEANUP = {"block", "stop", "standby", "fence"}  # values of on-fail

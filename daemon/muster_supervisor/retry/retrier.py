@@ -14,9 +14,9 @@ from muster_common.model import retries
 from muster_common.model.retries import Outlook
 from muster_common.model.supervision import Fault, Remedy, Repair
 from muster_common.pacemaker import cib_reader, crm_mon
+from muster_common.pacemaker.failure_options import Configuration
 from muster_supervisor import readers
 from muster_supervisor.retry import cleanup, failures, objections, rules
-from muster_supervisor.retry.configuration import Configuration
 from muster_supervisor.retry.failures import Facts, Failure
 
 FIRST_EDITION = 3

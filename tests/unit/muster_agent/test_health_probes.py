@@ -8,7 +8,7 @@ from contextlib import suppress
 
 import pytest
 
-from muster_agent.service import probes
+from muster_common import health_probes
 from muster_common.health_checks import Target
 
 
@@ -41,8 +41,8 @@ def serve(listener):
 def failure(check, timeout=20.0):
     """Return None if the check passes, else whether it has timed out."""
     try:
-        probes.run(Target(check), timeout)
-    except probes.CheckError as error:
+        health_probes.run(Target(check), timeout)
+    except health_probes.CheckError as error:
         return error.timed_out
     return None
 
@@ -107,8 +107,8 @@ def test_tcp_passes_if_the_process_closes_greets_or_only_accepts(serve, handle):
 
 
 def test_command_fails_with_its_last_line():
-    with pytest.raises(probes.CheckError, match=r"3: second$"):
-        probes.run(Target("echo first; echo second >&2; exit 3"), 20)
+    with pytest.raises(health_probes.CheckError, match=r"3: second$"):
+        health_probes.run(Target("echo first; echo second >&2; exit 3"), 20)
 
 
 def test_command_that_leaves_a_process_behind_passes():

@@ -8,11 +8,14 @@ import pytest
 
 from muster_agent import grace, ocf
 from muster_agent.service import __main__ as agent
-from muster_agent.service import probes, sockets, systemd
-from muster_common import process
+from muster_agent.service import systemd
+from muster_common import health_probes, process, tcp_sockets
 from muster_common.messages import services as messages
 
-HANGS, REFUSES = probes.CheckError("silent", timed_out=True), probes.CheckError("status 503")
+HANGS, REFUSES = (
+    health_probes.CheckError("silent", timed_out=True),
+    health_probes.CheckError("status 503"),
+)
 
 
 class Node:
@@ -28,7 +31,7 @@ class Node:
         monkeypatch.setattr(time, "monotonic", lambda: self.now)
         monkeypatch.setattr(time, "sleep", self.sleep)
         monkeypatch.setattr(process, "run", self.systemctl)
-        monkeypatch.setattr(probes, "run", self.check)
+        monkeypatch.setattr(health_probes, "run", self.check)
         monkeypatch.setattr(systemd, "RUNTIME", folder / "system")
         monkeypatch.setattr(systemd, "is_upgrading", lambda: self.now < self.upgrades_until)
         monkeypatch.setattr(grace, "FOLDER", str(folder / "state"))
@@ -221,7 +224,7 @@ def test_invalid_option_fails_the_start_and_never_the_stop(node, option):
 
 def test_check_of_another_resource_resumes_its_listener_before_the_stop(node):
     resumed = []
-    node.patch.setattr(sockets, "resume_listeners", resumed.append)
+    node.patch.setattr(tcp_sockets, "resume_listeners", resumed.append)
     node.activate()
     assert [node.run(each, "health") for each in ("probe", "start", "probe")] == [7, 0, 0]
     node.failure = HANGS

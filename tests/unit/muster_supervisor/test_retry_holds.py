@@ -8,8 +8,8 @@ import pytest
 from muster_common.host.runner import RunResult
 from muster_common.model import retries
 from muster_common.model.retries import Outlook, RetryMark
+from muster_common.pacemaker.failure_options import Configuration
 from muster_supervisor.retry import cleanup, failures
-from muster_supervisor.retry.configuration import Configuration
 from muster_supervisor.retry.retrier import Retrier, read_marks
 
 STATUS = """<pacemaker-result>

@@ -98,9 +98,9 @@ def _check_tcp(connection: _socket.socket, target: Target, deadline: float) -> N
         connection.settimeout(_remaining(deadline))
         connection.recv(4096)  # a greeting, or the end of the stream
     except TimeoutError:
-        from muster_agent.service import sockets
+        from muster_common import tcp_sockets
 
-        if sockets.is_unaccepted(*ports):
+        if tcp_sockets.is_unaccepted(*ports):
             raise
     except OSError:
         return  # the service has reset the connection

@@ -1,7 +1,7 @@
 """What a CIB's configuration says about the failures of each resource.
 
 Pacemaker has no tool that prints the options in force for an operation. Where a rule cannot be
-evaluated here, its set counts as applying, which can only prevent a retry.
+evaluated here, its set counts as applying, which can only prevent a retry or a drill's kill.
 """
 
 import re
@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator
 from xml.etree.ElementTree import Element
 
 from muster_common import durations
+from muster_common.pacemaker.values import is_false
 
 _SETS = ("meta_attributes", "instance_attributes")
 _RESOURCES = {"primitive", "group", "clone", "master", "bundle"}
@@ -50,6 +51,18 @@ class Configuration:
         values = [value for each in own for value in self._option(each, "on-fail")]
         inherited = self._defaults("op_defaults", "on-fail", name, (action, interval))
         return frozenset(value.lower() for value in values or inherited)
+
+    def on_failed_monitor(self, name: str) -> frozenset[str]:
+        """Return the values of `on-fail` that may apply to its recurring monitors."""
+        intervals = filter(None, map(_interval, self._operations(name, "monitor")))
+        return frozenset[str]().union(*(self.on_fail(name, "monitor", each) for each in intervals))
+
+    def is_monitored(self, name: str) -> bool:
+        """Return True if it has a recurring monitor that is enabled."""
+        return any(
+            _interval(each) and not any(map(is_false, self._option(each, "enabled")))
+            for each in self._operations(name, "monitor")
+        )
 
     def monitor_cycle(self, name: str) -> float:
         """Return the seconds that its slowest monitor may need to detect a failure."""
