@@ -30,8 +30,8 @@ LAYERS = {
         toml_writer proxies address_options health_checks pacemaker.values pacemaker.attributes
         messages toml_text join_spec corosync pacemaker.transition
         errors interruption
-        aws fence_options postgresql_options host
-        model
+        aws fence_options postgresql_options host tcp_sockets
+        model health_probes
         replicas tcp_probe
         last_copy pacemaker
     """,
@@ -83,7 +83,7 @@ LAYERS = {
     "muster_supervisor": """
         rules liveness own_fence expiry successor rejoin_delay
         readers store
-        announcer backups
+        announcer backups drill_kill
         takeover addresses retry watchdog
         service
     """,
@@ -124,6 +124,7 @@ LAYERS = {
         cli timeline seal
         image history rotation backup jobs init
         report workstation
+        drill
         cli.commands
         __main__
     """,
@@ -162,6 +163,8 @@ PURE = (
     "musterd.security.cluster_token", "musterd.security.cluster_keys",
     "musterd.security.certificates", "musterd.state", "musterd.lifecycle", "musterd.operations",
     "musterd.events", "musterd.status", "musterd.engine.scheduler",
+    "muster.drill.services", "muster.drill.health", "muster.drill.plan", "muster.drill.outages",
+    "muster.drill.sequence", "muster.drill.document",
 )  # fmt: skip
 IMPURE_IMPORTS = {
     "asyncio", "time", "random", "subprocess", "socket", "aiohttp", "boto3", "botocore",

@@ -35,6 +35,7 @@ from muster_supervisor import expiry, liveness, own_fence, readers, rules, succe
 from muster_supervisor.addresses.thread import AddressWatch
 from muster_supervisor.announcer import Announcer
 from muster_supervisor.backups import BackupWatch, Role
+from muster_supervisor.drill_kill import DrillKill
 from muster_supervisor.rejoin_delay import given_up_after
 from muster_supervisor.retry.retrier import Retrier
 from muster_supervisor.rules import Decision, Observation, Options, Placement, Ring, Signal
@@ -64,7 +65,7 @@ class Supervisor:
         """`announcer` carries this node's state, `second` what concerns successors."""
         self._paths, self._run, self._announcer, self._second = paths, run, announcer, second
         self._store, self._takeover = Store(paths), Takeover(run)
-        self._retrier = Retrier(run)
+        self._retrier, self._drill_kill = Retrier(run), DrillKill(run)
         self._memory, self._repairs = self._store.load()
         if not readers.was_respawned(self._read_units()):
             # A node that was stopped on request has left cleanly, and nobody fences it.
@@ -128,6 +129,8 @@ class Supervisor:
                 in_charge = self._is_dc(seen) and rules.may_refresh(seen)
                 for repair in self._retrier.turn(status, in_charge=in_charge):
                     self._record(report, repair)
+                if seen.ring is not None and rules.may_refresh(seen):
+                    self._drill_kill.turn(status, self._name(seen.ring.own_id))
         watchdog.follow(self._paths, self._run, is_enabled=seen.options.fallback)
         self.backups.role = self._backup_role(seen)
         self._store.save(self._memory, self._repairs)

@@ -47,6 +47,7 @@ LINES = {
     "reboot": ["db2", "--all --run /bin/true", "--all --cancel"],
     "leave": ["i-01", "db3 --wait"],
     "fence-test": ["db2"],
+    "drill": ["--dry-run"],
     "history": ["", "--acknowledge"],
     "report": ["--output out.tar.gz"],
     "backup": ["--output out.tar.gz"],

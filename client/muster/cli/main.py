@@ -45,6 +45,7 @@ VERBS: dict[str, tuple[str, str]] = {
         "muster.cli.commands.fence_verify",
         "test fencing by fencing a node",
     ),
+    "drill": ("muster.cli.commands.drill", "move, kill and crash a service; report the outages"),
     "events": ("muster.cli.commands.events", "show this node's events"),
     "history": ("muster.cli.commands.history", "show failovers, fences and planned moves"),
     "timeline": ("muster.cli.commands.timeline", "show the founding from boot to formed"),
@@ -85,13 +86,14 @@ Exit codes: 0 done, 1 refused or failed, 2 usage error (plan: changes to apply),
 unreachable, 6 only drift (plan)."""
 
 
-def _version() -> str:
-    from importlib.metadata import PackageNotFoundError, version
+def version() -> str:
+    """Return the installed release."""
+    from importlib import metadata
 
     try:
-        return f"muster {version('muster')}"
-    except PackageNotFoundError:
-        return "muster (not installed: run from its sources)"
+        return metadata.version("muster")
+    except metadata.PackageNotFoundError:
+        return "(not installed: run from its sources)"
 
 
 def _unknown(word: str, context: Context) -> int:
@@ -110,7 +112,7 @@ def dispatch(arguments: Sequence[str], context: Context) -> int:
         context.say(overview())
         return Exit.OK if arguments else Exit.USAGE
     if arguments[0] in {"-V", "--version"}:
-        context.say(_version())
+        context.say(f"muster {version()}")
         return Exit.OK
     verb, *rest = arguments
     if verb not in VERBS:

@@ -162,6 +162,11 @@ def clear_move(constraint: Trusted) -> Command:
     return Command(["cibadmin", "--delete", "--scope", "constraints", "--xml-text", element])
 
 
+def clear_failures(resource: Trusted, node: Trusted) -> Command:
+    """Return the command that clears the failures of a resource's group or clone on one node."""
+    return Command(["crm_resource", "--cleanup", f"--resource={resource}", f"--node={node}"])
+
+
 def ask_reboot(member: Trusted, by: Trusted, since: float, program: Trusted) -> Command:
     """Return the command that marks a member for a reboot.
 

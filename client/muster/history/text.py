@@ -53,6 +53,11 @@ def draw_document(document: Document, screen: Screen) -> list[str]:
     return _lines(entries, text(document, "begins"), remarks, screen)
 
 
+def entry(one: Incident) -> dict[str, object]:
+    """Return an incident as an entry of a JSON document, with its sentence."""
+    return {**one.document(), "sentence": sentence(one)}
+
+
 def _lines(
     entries: list[tuple[str, str, str]], begins: str, gaps: list[str], screen: Screen
 ) -> list[str]:

@@ -22,7 +22,10 @@ from muster_api.constants import Exit
 from muster_common.pacemaker import cluster_state
 from muster_common.redaction import command_line, redact_output
 
-VERBS = ("plan", "apply", "standby", "unstandby", "move", "reboot", "maintenance", "backup")
+VERBS = (
+    *("plan", "apply", "standby", "unstandby", "move", "reboot", "maintenance"),
+    *("backup", "drill"),
+)
 _REBOOT_LOG = ("journalctl", "--unit=muster-reboot", "--lines=20", "--output=cat")
 
 

@@ -26,12 +26,12 @@ def write(path: Path, folder: str, files: Mapping[str, str], moment: float) -> N
     save(path, pack(folder, files, moment))
 
 
-def save(path: Path, content: bytes) -> None:
-    """Write a packed archive; see `write`."""
+def save(path: Path, content: bytes, mode: int = MODE) -> None:
+    """Write a packed archive, or another new file; see `write`."""
     begun = False
     try:
         flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC
-        with os.fdopen(os.open(path, flags, MODE), "wb") as file:
+        with os.fdopen(os.open(path, flags, mode), "wb") as file:
             begun = True
             file.write(content)
     except OSError as error:

@@ -5,9 +5,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from html import escape
 
+from muster.display.humanize import parse
 from muster.display.layout import printable
 from muster.history.incidents import FENCE_FAILED, Incident
-from muster.history.text import WORDS, glued, sentence, stamp
+from muster.history.text import WORDS, entry, glued, stamp
 from muster.report.parts import Part
 from muster_api.constants import ERROR
 from muster_api.json_fields import Document, flag, part, rows, text
@@ -80,16 +81,12 @@ def page(report: Report) -> str:
     node = text(part(report.status, "self"), "name") or "this node"
     return "\n".join(
         [
-            '<!DOCTYPE html>\n<html lang="en">\n<meta charset="utf-8">',
-            f'<meta http-equiv="Content-Security-Policy" content="{POLICY}">',
-            '<meta name="viewport" content="width=device-width, initial-scale=1">',
-            f"<title>{_safe(cluster)}: report of {_safe(node)}</title>",
-            f"<style>{STYLE}</style>",
-            f"<h1>Cluster {_safe(cluster)}</h1>",
-            f'<p class="faint">Seen by {_safe(node)}, {stamp(report.made)} UTC</p>',
+            *head(f"{cluster}: report of {node}"),
+            f"<h1>Cluster {safe(cluster)}</h1>",
+            f'<p class="faint">Seen by {safe(node)}, {stamp(report.made)} UTC</p>',
             *_state(report),
             *_findings(report.status, report.members),
-            *_happened(report.incidents),
+            *history(list(map(entry, report.incidents[-SHOWN:]))),
             *_nodes(report.status),
             *_timeline(report.picture),
             *_files(report.parts),
@@ -98,7 +95,18 @@ def page(report: Report) -> str:
     )
 
 
-def _safe(words: str) -> str:
+def head(title: str, style: str = "") -> list[str]:
+    """Return the beginning of a page; `style` adds rules to the common ones."""
+    return [
+        '<!DOCTYPE html>\n<html lang="en">\n<meta charset="utf-8">',
+        f'<meta http-equiv="Content-Security-Policy" content="{POLICY}">',
+        '<meta name="viewport" content="width=device-width, initial-scale=1">',
+        f"<title>{safe(title)}</title>",
+        f"<style>{STYLE}{style}</style>",
+    ]
+
+
+def safe(words: str) -> str:
     """Return text escaped for the page; most of it is untrusted."""
     return escape(printable(words).encode("utf-8", "replace").decode(), quote=True)
 
@@ -114,16 +122,15 @@ def _state(report: Report) -> Iterable[str]:
     yield f'<div class="state{mood}">'
     if errors:  # most do not prevent the cluster from forming
         yield f"<p><strong>{errors} error{'s' if errors > 1 else ''}</strong></p>"
-        yield f"<p>{_safe(words)}</p>"
+        yield f"<p>{safe(words)}</p>"
     else:
-        yield f"<p><strong>{_safe(words)}</strong></p>"
+        yield f"<p><strong>{safe(words)}</strong></p>"
     if report.down:
         yield (
-            f"<p>musterd does not answer: {_safe(report.down)}. This is its last written"
-            " status.</p>"
+            f"<p>musterd does not answer: {safe(report.down)}. This is its last written status.</p>"
         )
     if text(status, "next") and not rows(status, "findings"):  # otherwise the findings show it
-        yield f"<p>{_fix(text(status, 'next'))}</p>"
+        yield f"<p>{with_commands(text(status, 'next'))}</p>"
     yield "</div>"
 
 
@@ -147,31 +154,33 @@ def _findings(status: Document, members: Sequence[Document]) -> Iterable[str]:
         kind = severity if severity in {"error", "warning"} else ""
         fix = text(one, "cure")
         yield (
-            f'<li><span class="kind {kind}">{_safe(severity)}</span> {_safe(text(one, "what"))}'
-            + (f"<br>{_fix(fix)}" if fix else "")
+            f'<li><span class="kind {kind}">{safe(severity)}</span> {safe(text(one, "what"))}'
+            + (f"<br>{with_commands(fix)}" if fix else "")
         )
     yield "</ul>"
 
 
-def _fix(words: str) -> str:
+def with_commands(words: str) -> str:
     """Render a sentence that has commands in backquotes."""
-    pieces = [_safe(piece) for piece in f"{words[:1].upper()}{words[1:]}".split("`")]
+    pieces = [safe(piece) for piece in f"{words[:1].upper()}{words[1:]}".split("`")]
     pieces[1::2] = [f"<code>{piece}</code>" for piece in pieces[1::2]]
     return "".join(pieces)
 
 
-def _happened(incidents: Sequence[Incident]) -> Iterable[str]:
+def history(incidents: Sequence[Document]) -> Iterable[str]:
+    """Yield the section with these entries of `muster history --json`."""
     yield "<h2>History</h2>"
     if not incidents:
         yield "<p>This node has recorded no incidents.</p>"
         return
     yield '<p class="faint">Times in UTC, newest last.</p>\n<ul>'
-    for one in incidents[-SHOWN:]:
-        word = "not fenced" if one.kind == FENCE_FAILED else WORDS.get(one.kind, one.kind)
+    for one in incidents:
+        kind = text(one, "kind")
+        word = "not fenced" if kind == FENCE_FAILED else WORDS.get(kind, kind)
         yield (
-            f'<li class="row"><time>{stamp(one.at)}</time>'
-            f'<span class="kind {_safe(one.kind)}">{_safe(word)}</span>'
-            f"<span>{glued(_safe(sentence(one)))}</span>"
+            f'<li class="row"><time>{stamp(parse(text(one, "at")) or 0.0)}</time>'
+            f'<span class="kind {safe(kind)}">{safe(word)}</span>'
+            f"<span>{glued(safe(text(one, 'sentence')))}</span>"
         )
     yield "</ul>"
 
@@ -187,9 +196,9 @@ def _nodes(status: Document) -> Iterable[str]:
         name = text(one, "name") or text(one, "instance_id")
         about = (text(one, key) for key in ("instance_id", "address", "zone"))
         yield (
-            f'<li class="row"><strong>{_safe(name)}</strong>'
-            f'<span><span class="kind{kind}">{_safe(state)}</span> {_safe(text(one, "reason"))}'
-            f'<br><span class="faint">{_safe(" · ".join(filter(None, about)))}</span></span>'
+            f'<li class="row"><strong>{safe(name)}</strong>'
+            f'<span><span class="kind{kind}">{safe(state)}</span> {safe(text(one, "reason"))}'
+            f'<br><span class="faint">{safe(" · ".join(filter(None, about)))}</span></span>'
         )
     yield "</ul>"
 
@@ -207,17 +216,17 @@ def _files(parts: Sequence[Part]) -> Iterable[str]:
     if missing:
         yield '<h2>Missing in this report</h2>\n<ul class="files">'
         for one in missing:
-            fix = f"<br><code>{_safe(one.fix)}</code>" if one.fix else ""
+            fix = f"<br><code>{safe(one.fix)}</code>" if one.fix else ""
             yield (
-                f'<li class="row"><span class="kind missing">{_safe(one.file)}</span>'
-                f"<span>{_safe(one.what)}: {_fix(one.why)}{fix}</span>"
+                f'<li class="row"><span class="kind missing">{safe(one.file)}</span>'
+                f"<span>{safe(one.what)}: {with_commands(one.why)}{fix}</span>"
             )
         yield "</ul>"
     yield '<h2>Files</h2>\n<ul class="files">'
     for one in parts:
         if not one.why:
-            name = _safe(one.file)
-            yield f'<li class="row"><a href="{name}">{name}</a><span>{_safe(one.what)}</span>'
+            name = safe(one.file)
+            yield f'<li class="row"><a href="{name}">{name}</a><span>{safe(one.what)}</span>'
     yield "</ul>"
     yield (
         '<p class="faint">muster has replaced secrets with (hidden). Names, addresses and'

@@ -73,7 +73,7 @@ class Cluster:
             ClientError: it has not run, or its result is unknown.
         """
         context = self._context
-        job = Job(self.aws, self.name, self._candidates(on_dc=on_dc, avoid=avoid))
+        job = Job(self.aws, self.name, self.candidates(on_dc=on_dc, avoid=avoid))
         context.complain(f"muster: running on {job.instance_id}")
         try:
             return job.run(
@@ -88,9 +88,10 @@ class Cluster:
             )
             raise
 
-    def _candidates(self, *, on_dc: bool, avoid: str) -> list[str]:
+    def candidates(self, *, on_dc: bool = False, avoid: str = "", idle: bool = False) -> list[str]:
         """Return the instances to try: first the DC, which a rolling reboot takes last.
 
+        With `idle`, the members that hold no address and no promoted instance come before it.
         The status only chooses among the instances that EC2 lists; the node checks its own role.
         """
         running = instances.running(instances.of_cluster(self.aws, self.name))
@@ -107,12 +108,17 @@ class Cluster:
                 fix=f"muster status --cluster {self.name}",
             )
 
+        promoted = (one for one in rows(status, "replicas") if text(one, "state") == "promoted")
+        held = (one for key in ("addresses", "names", "balancers") for one in rows(status, key))
+        holders = {text(one, "node") for one in (*promoted, *held) if idle}
+
         def rank(instance_id: str) -> tuple[bool, ...]:
             node = nodes.get(instance_id, {})
             name = text(node, "name")
             aliases = {instance_id, name, name.partition(".")[0], text(node, "address")} - {""}
             is_member = text(node, "role") != "remote" and text(node, "state") == "online"
-            return not is_member, avoid in aliases, name != dc, instance_id in outcome.failures
+            is_avoided = avoid in aliases or name in holders
+            return not is_member, is_avoided, name != dc, instance_id in outcome.failures
 
         if on_dc:
             return [each for each in running if text(nodes.get(each, {}), "name") == dc]

@@ -38,3 +38,12 @@ ASSUMED = "muster-assumed-"
 
 NOT_ASSUMED_AT = "muster-not-assumed"
 """The transient node attribute with the time of the fallback's last refusal on that node."""
+
+DRILL = "muster-drill"
+"""The private attribute of the node that runs a drill: when its claim expires, and its name."""
+
+DRILL_STOP = "muster-drill-stop"
+"""That node's private attribute with the name of the drill that is to stop."""
+
+DRILL_KILL = "muster-drill-kill"
+"""The transient node attribute with a drill's `kill_request`, and then the supervisor's reply."""

@@ -15,7 +15,7 @@ PATIENCE = 120.0  # seconds
 
 
 class Workstation:
-    """Runs `muster image` on the host, in the bastion's network, with the account's keys.
+    """Runs muster on the host, in the bastion's network, with the account's keys.
 
     Args:
         lab: the region's lab.
@@ -29,6 +29,10 @@ class Workstation:
         self._patience = patience
 
     def _start(self, *words: str) -> "subprocess.Popen[str]":
+        return self.start("image", *words)
+
+    def start(self, *words: str) -> "subprocess.Popen[str]":
+        """Start any verb; the other methods run `muster image`."""
         credentials = self._lab.layout.run / "credentials"
         environment = {
             "PATH": os.environ["PATH"],
@@ -44,7 +48,7 @@ class Workstation:
         return subprocess.Popen(
             [
                 *("nsenter", f"--net={self._lab.layout.namespace_path('bastion')}"),
-                *(sys.executable, "-m", "muster", "image", *words),
+                *(sys.executable, "-m", "muster", *words),
             ],
             env=environment,
             stdout=subprocess.PIPE,

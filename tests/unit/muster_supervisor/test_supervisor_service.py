@@ -277,3 +277,15 @@ def test_only_a_working_dc_of_our_cluster_writes_backups(node, hold, monkeypatch
         node.silent = ("pacemakerd",)
     node.play(10)
     assert node.supervisor.backups.role.writes is (not hold)
+
+
+def test_drill_kills_nothing_beside_a_hung_peer_or_in_a_foreign_cluster(node, monkeypatch):
+    asked = []
+    monkeypatch.setattr(service.DrillKill, "turn", lambda _self, _status, name: asked.append(name))
+    node.play(10)
+    node.peer_group = "muster-hung"
+    node.play(10)
+    node.peer_group = "muster-ok"
+    node.paths.cluster_mark.unlink()
+    node.play(10)
+    assert asked == ["a"]

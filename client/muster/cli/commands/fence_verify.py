@@ -2,11 +2,11 @@
 
 import argparse
 
-from muster.cli import maintenance
+from muster.cli import failovers, maintenance
 from muster.cli.commands import wait
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
-from muster.cluster import last_copy, names, root_helper
+from muster.cluster.trusted import NOTHING
 from muster_api.constants import Exit
 
 TIMEOUT = 900.0  # seconds, the default of --timeout
@@ -43,9 +43,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
         )
         return Exit.USAGE
     require_root("fence a node")
-    if root_helper.is_installed():  # otherwise there is no musterd either, as the request reports
-        nodes = names.online() if options.all else [names.node(options.node)]
-        accepted = options.accept_data_loss
-        last_copy.authorize(last_copy.FENCE_TEST, nodes, accepted=accepted, warn=context.complain)
-    operation = context.client.fence_test(options.node or "")
+    operation = failovers.fence_test(
+        context, options.node or NOTHING, accepted=options.accept_data_loss
+    )
     return follow(operation, context, options.timeout)

@@ -75,9 +75,7 @@ def document(history: sources.History) -> dict[str, object]:
         "schema": SCHEMA,
         "begins": text.stamp(history.begins) if history.begins is not None else "",
         "gaps": history.gaps,
-        "happenings": [
-            {**one.document(), "sentence": text.sentence(one)} for one in history.incidents
-        ],
+        "happenings": list(map(text.entry, history.incidents)),
     }
 
 

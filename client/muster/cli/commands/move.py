@@ -2,10 +2,10 @@
 
 import argparse
 
-from muster.cli import maintenance, remote_options
+from muster.cli import failovers, maintenance, remote_options
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
-from muster.cluster import cluster_change, last_copy, moves, names
+from muster.cluster import names
 from muster.cluster.trusted import NOTHING
 from muster_api.constants import Work
 from muster_api.json_fields import Document, rows, text
@@ -44,10 +44,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     operation = context.client.maintain(Work.MOVE, named, options.node)
     resource, status = names.resource(named), context.client.status()
     to = names.node(options.node) if options.node else NOTHING
-    move = moves.prepare(resource, to, context.wall(), context.complain)
-    for promotion in move.promotions:
-        accepted = options.accept_data_loss
-        last_copy.check(last_copy.MOVE, promotion, accepted=accepted, warn=context.complain)
+    move = failovers.check_move(context, resource, to, accepted=options.accept_data_loss)
     before = _parts(status, resource)
     left = {text(one, "node") for one in before}
 
@@ -59,12 +56,8 @@ def run(options: argparse.Namespace, context: Context) -> int:
         started = there and all(text(one, "state") == "Started" for one in parts)
         return {**operation, "state": "done" if started else "running"}
 
-    try:
-        for words in cluster_change.commands(Work.MOVE, move.resource, to, promoted=move.promoted):
-            cluster_change.run(words, context.say)
+    with failovers.moving(move, context.say):
         return follow(operation, context, options.timeout, again if before else None)
-    finally:
-        cluster_change.run(cluster_change.clear_move(move.constraint), context.say)
 
 
 def _parts(status: Document, resource: str) -> list[Document]:

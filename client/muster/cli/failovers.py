@@ -1,0 +1,50 @@
+"""Begins a planned move or a fence test, for the commands of these names and for a drill."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from muster.cli.context import Context
+from muster.cluster import cluster_change, last_copy, moves, names, root_helper
+from muster.cluster.cluster_change import Show
+from muster.cluster.moves import Move
+from muster.cluster.trusted import Trusted
+from muster_api.constants import Work
+from muster_api.json_fields import Document
+
+
+def check_move(context: Context, resource: Trusted, to: Trusted, *, accepted: bool = False) -> Move:
+    """Return a move that works, and promotes only current replicas unless that is `accepted`.
+
+    Raises:
+        ClientError: it is refused.
+    """
+    move = moves.prepare(resource, to, context.wall(), context.complain)
+    for promotion in move.promotions:
+        last_copy.check(last_copy.MOVE, promotion, accepted=accepted, warn=context.complain)
+    return move
+
+
+@contextmanager
+def moving(move: Move, show: Show = lambda _line: None) -> Iterator[None]:
+    """Keep the constraint of a move while the block runs. Raises ClientError."""
+    try:
+        commands = cluster_change.commands(
+            Work.MOVE, move.resource, move.to, promoted=move.promoted
+        )
+        for words in commands:
+            cluster_change.run(words, show)
+        yield
+    finally:
+        cluster_change.run(cluster_change.clear_move(move.constraint), show)
+
+
+def fence_test(context: Context, node: Trusted, *, accepted: bool = False) -> Document:
+    """Begin to fence a node ("" for each in turn); return the operation.
+
+    Raises:
+        ClientError: its data is needed and the loss is not `accepted`, or musterd refuses.
+    """
+    if root_helper.is_installed():  # otherwise there is no musterd either, as the request reports
+        nodes = [names.node(node)] if node else names.online()
+        last_copy.authorize(last_copy.FENCE_TEST, nodes, accepted=accepted, warn=context.complain)
+    return context.client.fence_test(node)

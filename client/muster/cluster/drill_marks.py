@@ -1,0 +1,130 @@
+"""A drill's node attributes: its claim on the cluster, a request to stop, and one to kill.
+
+The first two are private: they reach the members, but not the CIB and the scheduler. All of them
+vanish with their node.
+"""
+
+import fcntl
+import re
+import secrets
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+from muster.cluster.programs import output
+from muster.cluster.trusted import Trusted
+from muster.errors import ClientError
+from muster_common import polling
+from muster_common.pacemaker import kill_request
+from muster_common.pacemaker.attributes import DRILL, DRILL_KILL, DRILL_STOP
+from muster_common.paths import HELPER_STATE
+
+LOCK = Path(HELPER_STATE, "drill.lock")
+VALID = 90.0  # seconds for which a claim outlives a drill that was killed
+_SECONDS = 10.0  # for attrd_updater
+_VALUE = re.compile(r'host="([^"]+)" value="([^"]*)"')
+_CLAIM = re.compile(r"([0-9]+):([0-9a-f]+)")
+
+
+class ClaimedError(Exception):
+    """Another drill runs; the argument is its node."""
+
+
+class Claim:
+    """This node's claim. Its methods raise ClientError."""
+
+    def __init__(self, node: str) -> None:
+        self._node, self.name, self._renewed = node, secrets.token_hex(8), 0.0
+
+    def renew(self) -> None:
+        """Extend it, if a third of its time has passed."""
+        if abs(time.time() - self._renewed) > VALID / 3:
+            _attrd(DRILL, "--private", f"--update={time.time() + VALID:.0f}:{self.name}")
+            self._renewed = time.time()
+
+    def is_stopped(self) -> bool:
+        """Return True once `request_stop` has been called on any member."""
+        return _values(DRILL_STOP).get(self._node) == self.name
+
+
+@contextmanager
+def claimed(node: str) -> Iterator[Claim]:
+    """Be the cluster's only drill while the block runs.
+
+    All members see the claims in one order. So of two drills that begin together, the later one
+    sees the other's claim by the time it sees its own.
+
+    Raises:
+        ClaimedError: another drill runs.
+        ClientError: Pacemaker does not answer.
+    """
+    with LOCK.open("a") as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            raise ClaimedError(node) from None
+        claim = Claim(node)
+        try:
+            claim.renew()
+            for _ in polling.attempts(time.monotonic() + _SECONDS, 0.1):
+                if (found := running()).get(Trusted(node)) == claim.name:
+                    break
+            else:
+                raise ClientError("Pacemaker does not record the drill", fix="sudo pcs status")
+            if others := found.keys() - {node}:
+                raise ClaimedError(min(others))
+            yield claim
+        finally:
+            with suppress(ClientError):  # it expires
+                _attrd(DRILL, "--private", "--delete")
+
+
+def running() -> dict[Trusted, str]:
+    """Return node -> the name of the drill that it runs. Raises ClientError."""
+    claims = {node: _CLAIM.fullmatch(value) for node, value in _values(DRILL).items()}
+    return {
+        Trusted(node): claim[2]
+        for node, claim in claims.items()
+        if claim and int(claim[1]) > time.time()
+    }
+
+
+def request_stop() -> list[Trusted]:
+    """Ask the running drill to stop; return its node, if there is one. Raises ClientError."""
+    found = running()
+    for node, name in found.items():
+        _attrd(DRILL_STOP, "--private", f"--node={node}", f"--update={name}")
+    return list(found)
+
+
+@contextmanager
+def killing(resource: Trusted, node: Trusted) -> Iterator[None]:
+    """Ask a member's supervisor to kill a resource, while the block runs. Raises ClientError."""
+    try:
+        request = kill_request.format_request(resource, time.time())
+        _attrd(DRILL_KILL, f"--node={node}", "--delete")  # the reply to a drill that was killed
+        for _ in polling.attempts(time.monotonic() + _SECONDS, 0.1):
+            if not kill_reply(node):
+                break
+        _attrd(DRILL_KILL, f"--node={node}", f"--update={request}")
+        yield
+    finally:
+        with suppress(ClientError):  # it expires
+            _attrd(DRILL_KILL, f"--node={node}", "--delete")
+
+
+def kill_reply(node: Trusted) -> str:
+    """Return the supervisor's reply, "" while there is none. Raises ClientError."""
+    value = _values(DRILL_KILL).get(node, "")
+    return value if value in {kill_request.KILLED, kill_request.MISSED} else ""
+
+
+def _values(name: str) -> dict[str, str]:
+    """Return node -> value. A query that fails finds nothing, and so confirms no claim or kill."""
+    # The exit status for an attribute that was never set differs between releases.
+    return dict(_VALUE.findall(_attrd(name, "--query", "--all", codes=frozenset(range(256)))))
+
+
+def _attrd(name: str, *words: str, codes: frozenset[int] = frozenset({0})) -> str:
+    return output("attrd_updater", f"--name={name}", *words, codes=codes, seconds=_SECONDS)

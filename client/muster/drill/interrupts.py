@@ -1,0 +1,35 @@
+"""Turns the signals that would end or suspend a drill into a request to stop."""
+
+import signal
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGTSTP)
+
+
+class Signals:
+    """Signals that are held back."""
+
+    def __init__(self) -> None:
+        # Under nohup, a lost terminal is no reason to stop.
+        self.held = {each for each in _SIGNALS if signal.getsignal(each) is not signal.SIG_IGN}
+
+    def wait(self, seconds: float) -> bool:
+        """Return True if one has arrived, or does within this time."""
+        return signal.sigtimedwait(self.held, seconds) is not None
+
+
+@contextmanager
+def deferred() -> Iterator[Signals]:
+    """Block the signals while the block runs.
+
+    Its threads and programs inherit that, so Ctrl-C does not kill a command that is under way.
+    """
+    signals = Signals()
+    before = signal.pthread_sigmask(signal.SIG_BLOCK, signals.held)
+    try:
+        yield signals
+    finally:
+        while signals.wait(0):
+            pass
+        signal.pthread_sigmask(signal.SIG_SETMASK, before)

@@ -1,0 +1,76 @@
+"""A drill's plan and verdict for the terminal, from their JSON documents."""
+
+from muster.display.layout import BAD, GOOD, ODD, Screen
+from muster.drill import document
+from muster.drill.services import ADDRESS, NONE
+from muster.history.text import GLUE, glued
+from muster_api.json_fields import Document, number, part, rows, text, texts
+
+_PAINT = {document.PASSED: GOOD, document.FAILED: BAD}
+_RISK = (
+    "each step interrupts the service. The crash erases that node's instance store, and EC2 may"
+    " lack the capacity to start it again"
+)
+
+
+def seconds(found: Document, key: str) -> str:
+    """Return a duration with its unit, "" for null."""
+    return "" if found.get(key) is None else f"{number(found, key):.1f} s"
+
+
+def target(found: Document) -> str:
+    """Return the target of a plan or report."""
+    if found.get("target_seconds") is None:
+        return "none: every recovery passes"
+    return f"at most {number(found, 'target_seconds'):g} s of outage in each step"
+
+
+def client(found: Document) -> str:
+    """Return what the client of a plan or report does."""
+    probe = part(found, "probe")
+    kind, targets = text(probe, "kind"), " or ".join(texts(probe, "targets"))
+    if kind == NONE:
+        return "none"
+    polled = f"the address {targets}" if kind == ADDRESS else targets
+    return f"{text(found, 'node')} polls {polled} every {number(probe, 'interval_seconds'):g} s"
+
+
+def plan(found: Document, screen: Screen) -> list[str]:
+    """Return the lines of a plan."""
+    service, steps = text(found, "service"), rows(found, "steps")
+    holder = text(part(part(found, "placement"), "before"), service)
+    subject = f", service {service} on {holder}" if service else ""
+    entries = [("cluster", text(found, "cluster") + subject)]
+    entries += [("client", client(found)), ("target", target(found))]
+    for step in steps:
+        name, node, words = text(step, "name"), text(step, "node"), text(step, "description")
+        if words and service and name != "move" and node != holder:
+            entries.append(("prepare", f"move {service} to {node}"))
+        entries.append((name, words or f"skipped: {text(step, 'detail')}"))
+        holder = node if words else holder
+    entries.append(("restore", "move every service back, and clear the drill's failures"))
+    entries += [("note", text(each, "detail")) for each in rows(found, "notes")]
+    crashes = any(text(one, "name") == "crash" and text(one, "description") for one in steps)
+    entries.append(("risk", _RISK if crashes else _RISK.partition(".")[0]))
+    return [line for label, words in entries for line in labelled(label, words, screen)]
+
+
+def verdict(found: Document, screen: Screen) -> list[str]:
+    """Return the last lines of a drill."""
+    word = text(found, "verdict")
+    lines = labelled("verdict", text(found, "summary"), screen, word, _PAINT.get(word, ODD))
+    failed = [step for step in rows(found, "steps") if text(step, "result") == "failed"]
+    for each in rows(found, "leftovers"):
+        lines += labelled("left", text(each, "detail"), screen)
+    for fix in dict.fromkeys(text(each, "fix") for each in (*failed, *rows(found, "leftovers"))):
+        lines += labelled("next", fix, screen) if fix else []
+    return lines
+
+
+def labelled(
+    label: str, words: str, screen: Screen, painted: str = "", paint: str = ""
+) -> list[str]:
+    """Return a labelled line, wrapped to the screen; it begins with the `painted` word."""
+    own = screen.empty()
+    own.line(label.capitalize(), painted, paint, glued(f": {words}" if painted else words))
+    return [line.replace(GLUE, " ") for line in own.lines]

@@ -1,0 +1,170 @@
+"""Messages of `muster drill`."""
+
+from muster_common.messages.message import Message, Severity
+
+# --- refusals -----------------------------------------------------------------------------------
+
+DRILL_RUNNING = Message(
+    "drill-running",
+    "another drill is running on {node}",
+    fix="wait for its end, or stop it with `sudo muster drill --stop`",
+)
+DRILL_ON_REMOTE = Message(
+    "drill-on-remote", "{node} is not a member of the cluster", fix="run the drill on a member"
+)
+DRILL_SERVICE_UNKNOWN = Message(
+    "drill-service-unknown",
+    "{name} is not a service that runs on one node",
+    "the cluster's services are: {services}",
+    "name one of them, or none",
+)
+DRILL_UNMEASURABLE = Message(
+    "drill-unmeasurable",
+    "the drill cannot measure outages, so it cannot judge them against --target",
+    "it does not know how clients reach the service",
+    "add --probe with the service's URL, such as http://ADDRESS/ or tcp://ADDRESS:PORT",
+)
+DRILL_UNREACHABLE = Message(
+    "drill-unreachable",
+    "{node} gets no answer from {probe}",
+    "{why}",
+    "admit the nodes to that port in the security group, or name another check with --probe",
+)
+DRILL_PLAN_CHANGED = Message(
+    "drill-plan-changed",
+    "the cluster has changed since the plan was shown",
+    fix="run the drill again",
+)
+DRILL_NODE_AWAY = Message(
+    "drill-node-away", "{node} is {state}", fix="run `muster status` to see why"
+)
+DRILL_FAILURES = Message(
+    "drill-failures",
+    "Pacemaker has recorded failures of {resources}",
+    fix="find their cause with `sudo pcs status`; then run `sudo pcs resource cleanup`",
+)
+DRILL_ONE_COPY = Message(
+    "drill-one-copy",
+    "{resource} runs on only one node, so its data has no second copy",
+    fix="run `muster status` to see why it has no replica",
+)
+DRILL_NOT_HEALTHY = Message("drill-not-healthy", "{reason}", fix="run `muster status`")
+
+# --- steps that do not apply --------------------------------------------------------------------
+
+DRILL_NO_SERVICE = Message(
+    "drill-no-service", "the cluster has no service that runs on one node", severity=Severity.OK
+)
+DRILL_CANNOT_MOVE = Message(
+    "drill-cannot-move", "{service} cannot be moved", "{why}", "{fix}", Severity.WARNING
+)
+DRILL_OWN_NODE = Message(
+    "drill-own-node",
+    "the drill harms only other nodes, and cannot move {service} off this one",
+    fix="run the drill on another member",
+    severity=Severity.WARNING,
+)
+DRILL_NO_OTHER_NODE = Message(
+    "drill-no-other-node", "the cluster has no other member", severity=Severity.WARNING
+)
+DRILL_PROCESSES_UNKNOWN = Message(
+    "drill-processes-unknown",
+    "muster cannot tell which processes belong to {service}",
+    "it knows those of systemd units, nginx, Apache and PostgreSQL, on members",
+    severity=Severity.WARNING,
+)
+DRILL_NO_RESTART = Message(
+    "drill-no-restart",
+    "Pacemaker would not restart {resource}",
+    "it has no monitor, or its on-fail says otherwise",
+    severity=Severity.WARNING,
+)
+
+# --- progress -----------------------------------------------------------------------------------
+
+DRILL_WAITING = Message("drill-waiting", "{activity}", severity=Severity.OK)
+
+# --- failures -----------------------------------------------------------------------------------
+
+DRILL_OVER_TARGET = Message(
+    "drill-over-target",
+    "the outage of {seconds} s exceeds the target of {target} s",
+    fix="see its parts in `sudo muster history`",
+)
+DRILL_TIMED_OUT = Message(
+    "drill-timed-out", "not finished after {time}", "{why}", "run `muster status`"
+)
+DRILL_ACTION_FAILED = Message("drill-action-failed", "{problem}", "{why}", "{fix}")
+DRILL_MOVE_FAILED = Message(
+    "drill-move-failed",
+    "{service} has failed on {node}",
+    "{why}",
+    "see `sudo journalctl -u pacemaker` on {node}",
+)
+DRILL_NOT_KILLED = Message(
+    "drill-not-killed",
+    "{resource} was not killed on {node}",
+    "{why}",
+    "see `sudo journalctl -u muster-supervisor` there; it needs release 0.3.0, and a correct clock",
+)
+DRILL_NO_ANSWER = Message(
+    "drill-no-answer",
+    "the cluster has recovered, but the client gets no answer",
+    "{why}",
+    "check the security group and the routes between the nodes and the service",
+)
+DRILL_TAKEN_OVER = Message(
+    "drill-taken-over",
+    "maintenance mode or standby was turned on during the drill",
+    "the drill changes nothing more",
+    "run `muster status`",
+)
+
+# --- what is not as it was ----------------------------------------------------------------------
+
+DRILL_MISPLACED = Message(
+    "drill-misplaced",
+    "{resource} ran on {before}, and now runs on {after}",
+    fix="once the cluster is healthy, run `sudo muster move {resource} {before}`",
+)
+DRILL_CONSTRAINTS_DIFFER = Message(
+    "drill-constraints-differ",
+    "these constraints were added or removed: {constraints}",
+    fix="run `sudo pcs constraint --full`",
+)
+
+# --- notes on the measurement -------------------------------------------------------------------
+
+DRILL_CRASH_ANNOUNCED = Message(
+    "drill-crash-announced",
+    "the crash is a fence that the drill requests",
+    "after a real crash the cluster must first notice the loss, which adds up to {seconds} s",
+    severity=Severity.OK,
+)
+DRILL_CLIENT_ON_HOLDER = Message(
+    "drill-client-on-holder",
+    "for a time the service ran on {node}, beside the client",
+    "those requests may not have crossed the network",
+    severity=Severity.OK,
+)
+DRILL_ONLY_CONNECTS = Message(
+    "drill-only-connects",
+    "the client only connects; it neither logs in nor writes",
+    severity=Severity.OK,
+)
+DRILL_ONLY_ADDRESS = Message(
+    "drill-only-address",
+    "the client tests only that the address is reachable, not a service behind it",
+    severity=Severity.WARNING,
+)
+DRILL_NO_CLIENT = Message(
+    "drill-no-client",
+    "no client polls, so the drill shows recovery but measures no outage",
+    severity=Severity.WARNING,
+)
+DRILL_OTHER_SERVICES = Message(
+    "drill-other-services",
+    "the client does not poll the other services: {services}",
+    "the crash interrupts those on its node too",
+    severity=Severity.WARNING,
+)

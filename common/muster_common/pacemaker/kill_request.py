@@ -1,0 +1,71 @@
+"""How a drill has a service killed on another member: `attributes.DRILL_KILL` (ADR 63).
+
+The request names a resource. The member finds that resource's processes in its own CIB.
+"""
+
+from typing import NamedTuple
+from xml.etree.ElementTree import Element
+
+from muster_common import health_checks
+from muster_common.pacemaker.cib_reader import pairs
+
+VALID = 40  # seconds; the supervisor looks every ten
+KILLED, MISSED = "killed", "no-process"  # the replies
+
+_POSTGRESQL = ("postgres", "postmaster")
+# Agents whose daemons stay in Pacemaker's control group -> the names of those daemons.
+_PROGRAMS = {
+    "ocf:heartbeat:apache": ("apache2", "httpd"),
+    "ocf:heartbeat:nginx": ("nginx",),
+    "ocf:heartbeat:pgsqlms": _POSTGRESQL,
+    "ocf:muster:postgresql": _POSTGRESQL,
+}
+
+
+class Processes(NamedTuple):
+    """Those of a resource: all of a systemd unit, or these programs in Pacemaker's unit."""
+
+    unit: str = ""
+    programs: tuple[str, ...] = ()
+
+
+def format_request(resource: str, now: float) -> str:
+    """Return the attribute's value; `now` is in seconds since 1970."""
+    return f"{now + VALID:.0f}:{resource}"
+
+
+def parse_request(value: str, now: float) -> str:
+    """Return the resource; "" for a reply, and for a request that has expired or is postdated."""
+    expiry, _, resource = value.partition(":")
+    is_valid = expiry.isascii() and expiry.isdecimal() and 0 <= float(expiry) - now <= 2 * VALID
+    return resource if is_valid else ""
+
+
+def agent_of(primitive: Element) -> str:
+    """Return a primitive's agent, as `CLASS[:PROVIDER]:TYPE`."""
+    return ":".join(filter(None, map(primitive.get, ("class", "provider", "type"))))
+
+
+def find_processes(cib: Element, resource: str) -> Processes | None:
+    """Return a primitive's processes; None if they are unknown, or could be another's."""
+    found = {
+        each.get("id"): _processes(each)
+        for top in cib.iterfind("configuration/resources/*")
+        if top.tag != "bundle"
+        for each in top.iter("primitive")
+    }
+    own = found.pop(resource, None)
+    return None if own in found.values() else own
+
+
+def _processes(primitive: Element) -> Processes | None:
+    agent, name = agent_of(primitive), ""
+    if agent in _PROGRAMS:
+        return Processes(programs=_PROGRAMS[agent])
+    if agent == health_checks.SERVICE_AGENT:
+        name = pairs(primitive, "instance_attributes").get("unit", "")
+    elif primitive.get("class") in {"systemd", "service"}:
+        name = primitive.get("type", "")
+    unit = health_checks.unit_name(name)
+    is_service = health_checks.is_unit_name(name) and unit.endswith(".service")
+    return Processes(unit=unit) if is_service else None

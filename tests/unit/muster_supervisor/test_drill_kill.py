@@ -1,0 +1,68 @@
+"""The supervisor kills a service for a drill: once, only that service, and only when asked now."""
+
+from xml.etree import ElementTree
+
+import pytest
+
+from muster_common.host.runner import RunResult
+from muster_common.pacemaker import kill_request
+from muster_supervisor import liveness
+from muster_supervisor.drill_kill import DrillKill
+from played_drill import DB, WEB, Played
+
+NOW = 1000.0
+KILL = ("systemctl", "kill", "--signal=SIGKILL", "--", "site.service")
+
+
+def status(resource="site", at=NOW, asked="a", runs="a", flags="", quorum="true"):
+    value = kill_request.format_request(resource, at)
+    return ElementTree.XML(f"""<r><summary><current_dc name="a" with_quorum="{quorum}"/></summary>
+    <resources><resource id="{resource}" role="Started" {flags}><node name="{runs}"/></resource>
+    </resources><node_attributes><node name="{asked}">
+    <attribute name="muster-drill-kill" value="{value}"/></node></node_attributes></r>""")
+
+
+def turns(*statuses, code=0):
+    """Return the commands that node a runs, without its reads."""
+    ran, cib = [], ElementTree.tostring(Played(WEB + DB).cib, encoding="unicode")
+
+    def run(words, **_):
+        ran.append(words[-1] if words[0] == "attrd_updater" else words)
+        return RunResult(code, cib, "")
+
+    killer = DrillKill(run, lambda: NOW)
+    for each in statuses:
+        killer.turn(each, "a")
+    return [words for words in ran if words[0] != "cibadmin"]
+
+
+def test_request_is_taken_first_and_performed_once():
+    assert turns(status(), status()) == ["--delete", KILL, "--update=killed"]
+
+
+def test_request_that_cannot_be_taken_is_not_performed():
+    assert turns(status(), code=1) == ["--delete"]
+
+
+@pytest.mark.parametrize(
+    "other", [{"at": NOW - 41}, {"at": NOW + 3600}, {"asked": "b"}, {"quorum": "false"}]
+)
+def test_request_of_another_time_or_node_is_ignored(other):
+    assert turns(status(**other)) == []
+
+
+@pytest.mark.parametrize(
+    "other",
+    [{"runs": "b"}, {"flags": 'managed="false"'}, {"flags": 'failed="true"'}, {"resource": "vip"}],
+)
+def test_nothing_but_a_working_known_service_is_killed(other):
+    assert turns(status(**other)) == ["--delete", "--update=no-process"]
+
+
+@pytest.mark.parametrize(("processes", "reply"), [([(7,)], "killed"), ([], "no-process")])
+def test_daemon_of_an_agent_is_killed_only_in_pacemakers_unit(monkeypatch, processes, reply):
+    sent = []
+    monkeypatch.setattr(liveness, "processes", lambda *_: processes)
+    monkeypatch.setattr(liveness, "send", lambda *arguments: sent.append(arguments))
+    assert turns(status("db"))[-1] == f"--update={reply}"
+    assert sent == [("pacemaker.service", ("postgres", "postmaster"), 9)]
