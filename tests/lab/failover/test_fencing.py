@@ -13,6 +13,7 @@ from dataclasses import dataclass
 import pytest
 
 from fake_ec2.ports import MachineError
+from muster_common.messages.cluster.running import HOST_MAP_WRONG
 from muster_lab.client import Lab
 from muster_lab.views import Node
 from observe import (
@@ -196,12 +197,14 @@ def test_swapped_host_map_voids_the_proof_and_is_reported(web: Proven) -> None:
     lab.run(first, "systemctl", "restart", "musterd")  # it looks by itself every five minutes
 
     def named(now: Document) -> bool:
-        found = [each["what"] for each in now["findings"] if each["severity"] == "error"]
-        return any(f"says {names[0]} is {instances[1]}" in what for what in found)
+        return any(each["code"] == HOST_MAP_WRONG.code for each in now["findings"])
 
-    now = until(lab, first, named, 90.0)
-    assert real(now) == {}
-    lab.run(first, "pcs", "stonith", "update", "fence-web", f"pcmk_host_map={good}")
+    try:
+        assert real(until(lab, first, named, 90.0)) == {}
+        lab.run(first, "systemctl", "restart", "musterd")  # the map has not become its truth
+        until(lab, first, named, 90.0)
+    finally:
+        lab.run(first, "pcs", "stonith", "update", "fence-web", f"pcmk_host_map={good}")
     lab.run(first, "systemctl", "restart", "musterd")
     until(lab, first, lambda now: bool(real(now)) and not now["findings"], 90.0)
 
