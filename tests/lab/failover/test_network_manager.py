@@ -4,6 +4,8 @@ NetworkManager removes every address that is not in its connection. Debian's Net
 installed on nodes whose address is in a connection file, as on an instance with a static address.
 """
 
+import re
+
 import pytest
 
 import debian_packages
@@ -55,9 +57,6 @@ def test_an_address_that_networkmanager_has_removed_is_back_at_once() -> None:
         names = {each["name"]: each["instance_id"] for each in found["nodes"]}
         holder = names[found["addresses"][0]["node"]]
         debian_packages.install(lab, [holder], ["network-manager"])
-        # A monitor that falls into the gap would fail, with or without the dispatcher script.
-        rarely = ("op", "monitor", "interval=1h", "--wait")
-        said(lab, holder, "pcs", "resource", "update", f"vip-{ADDRESS.replace('.', '-')}", *rarely)
         said(lab, holder, "sh", "-euc", CONNECTION)
         for change in (("connection", "up", "lab"), ("device", "reapply", "eth0")):
             with watched(lab, ADDRESS) as outages:
@@ -73,5 +72,6 @@ def test_an_address_that_networkmanager_has_removed_is_back_at_once() -> None:
             # Since 1.52 `reapply` leaves addresses alone that NetworkManager did not set.
             assert outages.recovered
             # The dispatcher script restored the address, not a recovery after a failed monitor.
-            assert "fail-count-" not in said(lab, holder, "cibadmin", "--query")
+            status = said(lab, holder, "cibadmin", "--query", "--scope=status")
+            assert re.findall(r'name="fail-count-.*', status) == []
         wait_for(lab, "healthy", nodes)

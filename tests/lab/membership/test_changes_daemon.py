@@ -60,8 +60,8 @@ def test_pcsd_takes_no_token_of_the_daemon(grown: Grown) -> None:
     before = said(grown.lab, joined, "cat", TOKENS)
     assert len(json.loads(before)) == 1, "what it was admitted by has ended"
     assert ask(grown, joined, "trust", pcsd_token="e" * 128)["refused"]
-    for answer in ask(grown, joined, "offer", pcsd_token="e" * 128), ask(grown, joined, "trust"):
-        assert answer.get("result") == {"changed": []}, answer
+    assert ask(grown, joined, "offer", pcsd_token="e" * 128)["refused"]
+    assert ask(grown, joined, "trust")["result"] == {"changed": []}
     assert said(grown.lab, joined, "cat", TOKENS) == before
 
 
