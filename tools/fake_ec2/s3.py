@@ -6,6 +6,7 @@ Source: S3 user guide, "Required permissions for Amazon S3 API operations".
 import re
 from dataclasses import dataclass, field
 from html import unescape
+from xml.etree import ElementTree
 
 from aiohttp import web
 
@@ -48,6 +49,14 @@ def required(request: web.Request, body: bytes) -> list[Access]:
         return [Access("GetBucketLocation", bucket)]
     context = {f"s3:{name}": query[name] for name in ("prefix", "delimiter") if name in query}
     return [Access(_ON_BUCKET.get(request.method, "CreateBucket"), bucket, context)]
+
+
+def initial_tags(request: web.Request, body: bytes) -> dict[str, str]:
+    """Return the tags of a CreateBucket request, which moto ignores; none for other requests."""
+    if request.method != "PUT" or request.query or locate(request)[1] or not body:
+        return {}
+    tags = ElementTree.fromstring(body).iterfind("{*}Tags/{*}Tag")
+    return {each.findtext("{*}Key", ""): each.findtext("{*}Value", "") for each in tags}
 
 
 def required_for_absence(request: web.Request) -> list[Access]:

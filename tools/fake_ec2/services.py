@@ -135,12 +135,18 @@ class Services:
             response = await asyncio.to_thread(self._moto, request, body)
             if response.status == 404 and service == "s3" and caller is not None:
                 self._permissions.check_s3(caller, s3.required_for_absence(request))
+            if response.status < 300 and service == "s3":
+                self._tag_new_bucket(request, body)
             if response.status < 300 and service == "ssm":
                 self._systems_manager.follow(action, body)
             if response.status < 300 and service == "iam":
                 self._enforce_roles()
             self._has_rules |= (service, action) == ("events", "PutRule")
             return response
+
+    def _tag_new_bucket(self, request: web.Request, body: bytes) -> None:
+        if tags := s3.initial_tags(request, body):
+            self._backend("s3").put_bucket_tagging(s3.locate(request)[0], tags)
 
     def _enforce_roles(self) -> None:
         """Put each instance profile under the inline policies of its role."""

@@ -65,3 +65,10 @@ async def test_conditions_of_a_put_are_checked(node: Aws) -> None:
 async def test_chunked_upload_keeps_its_content(node: Aws) -> None:
     await node.call("s3", "put_object", Bucket="data", Key="db/a", Body=b"12345")
     assert (await node.call("s3", "head_object", Bucket="data", Key="db/a"))["ContentLength"] == 5
+
+
+async def test_new_bucket_keeps_its_tags(aws: Aws) -> None:
+    tags = [{"Key": "owner", "Value": "a/b"}]
+    wanted = {"LocationConstraint": "eu-west-1", "Tags": tags}
+    await aws.call("s3", "create_bucket", Bucket="data", CreateBucketConfiguration=wanted)
+    assert (await aws.call("s3", "get_bucket_tagging", Bucket="data"))["TagSet"] == tags
