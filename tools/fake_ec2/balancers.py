@@ -157,7 +157,7 @@ class Balancers:
         return True
 
     async def _follow(self, group: TargetGroup, target: Target, verdict: str) -> None:
-        await asyncio.sleep(LAG * self._second)
+        await asyncio.sleep(LAG * self._second + self._estate.deviations.delay("balancer-delay"))
         if target.state == verdict:
             return
         target.state = verdict

@@ -124,6 +124,8 @@ class Endpoint:
         effect = self._faults.draw(incoming.service, incoming.action, name)
         if incoming.service == "ec2":
             effect = self._zones.disturb(incoming.action, incoming.form, effect)
+            gone = (one.instance_id for one in self._estate.instances.values() if not one.interface)
+            effect = self._estate.deviations.disturb(incoming.action, incoming.form, gone, effect)
         if not self._estate.internet.reaches(name, incoming.service):
             effect = Effect(hang=True)
         try:
@@ -132,6 +134,7 @@ class Endpoint:
         except AwsError as error:
             response = _refuse(incoming.service, error)
             outcome = error.code
+        self._estate.deviations.rewrite(response)
         if effect.hang:
             outcome = "hang"
         if self._faults.skew:

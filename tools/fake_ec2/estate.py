@@ -12,6 +12,7 @@ from ipaddress import IPv4Address
 from itertools import islice
 from typing import Any
 
+from .deviations import Deviations
 from .errors import AwsError, invalid_value, reused_token
 from .internet import Internet
 from .model import (
@@ -122,6 +123,7 @@ class Estate:
         self.unattached: dict[str, Interface] = {}
         self.exhausted_zones: set[str] = set()  # no instance can be launched or started there
         self.lost_zones: dict[str, datetime] = {}  # and since when; `zones` has the rest
+        self.deviations = Deviations()
         self.elastic: dict[str, ElasticAddress] = {}
         self.internet = Internet()
         self.volumes: dict[str, Volume] = {}

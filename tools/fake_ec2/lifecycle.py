@@ -183,6 +183,8 @@ class Lifecycle:
         self._turn(instance, State.STOPPING, self._user_initiated(), _USER_STOP)
         if hung:
             seconds = self._timing.stop_hung(skip_shutdown=skip_shutdown)
+            how = "skip" if skip_shutdown else "force"
+            seconds += self._estate.deviations.delay(f"stop-hung-{how}")
             self._follow(instance, partial(self._power_off_hung, instance, seconds))
         else:
             self._follow(instance, partial(self._power_off, instance, force=force))

@@ -192,6 +192,9 @@ def _add_zones(add: _Verbs) -> None:
     restore.set_defaults(do=verbs.restore_zone)
     restore.add_argument("zone", metavar="ZONE")
     restore.add_argument("--hold-stops", action="store_true", help="until land-stops")
+    differ = add.add_parser("differ", help="contradict these assumptions of the rehearsal")
+    differ.set_defaults(do=verbs.differ)
+    differ.add_argument("assumptions", nargs="*", metavar="NAME")
 
 
 def main(arguments: Sequence[str] | None = None) -> int:

@@ -424,6 +424,10 @@ class Lab:
         """Let exactly these zones have no capacity to launch or start an instance."""
         self._ask("PUT", "/v1/exhausted-zones", list(zones))
 
+    def differ(self, *assumptions: str) -> None:
+        """Let the region contradict exactly these assumptions (`fake_ec2.deviations.NAMES`)."""
+        self._ask("PUT", "/v1/deviations", list(assumptions))
+
     def broken_image(self, *units: str) -> str:
         """Return the id of a new image in which these systemd units cannot start."""
         return str(self._ask("POST", "/v1/images", {"masked": units})["image_id"])

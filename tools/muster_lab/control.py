@@ -78,6 +78,7 @@ class Control:
                 web.get("/v1/calls", self.calls),
                 web.put("/v1/policy", self.set_policy),
                 web.put("/v1/exhausted-zones", self.exhaust),
+                web.put("/v1/deviations", self.differ),
                 web.put("/v1/lost-zones/{zone}", self.lose_zone),
                 web.delete("/v1/lost-zones/{zone}", self.restore_zone),
                 web.post("/v1/images", self.add_image),
@@ -262,6 +263,11 @@ class Control:
     async def exhaust(self, request: web.Request) -> web.Response:
         """Set the zones without capacity."""
         self._region.estate.exhausted_zones = set(await request.json())
+        return web.json_response({})
+
+    async def differ(self, request: web.Request) -> web.Response:
+        """Set the assumptions that the region contradicts."""
+        self._region.estate.deviations.choose(await request.json())
         return web.json_response({})
 
     async def add_image(self, request: web.Request) -> web.Response:

@@ -178,6 +178,12 @@ def restore_zone(lab: Lab, options: argparse.Namespace) -> int:
     return 0
 
 
+def differ(lab: Lab, options: argparse.Namespace) -> int:
+    """Let the region contradict assumptions; none ends that."""
+    lab.differ(*options.assumptions)
+    return 0
+
+
 _FAULT_FIELDS = (
     "service",
     "status",
