@@ -26,7 +26,7 @@ _UP = frozenset({"pending", "running"})
 _GONE = frozenset({"shutting-down", "terminated"})
 _WRONG_STATE = "IncorrectInstanceState"
 # In the state's reason: "User initiated (2026-12-17 09:30:05 GMT)".
-_REQUESTED = re.compile(r"\((\d{4}-\d\d-\d\d \d\d:\d\d:\d\d) GMT\)")
+STOP_DATE = re.compile(r"\((\d{4}-\d\d-\d\d \d\d:\d\d:\d\d) GMT\)")
 
 # All in seconds.
 _POLLS = ((4.0, 0.25), (30.0, 0.6), (math.inf, 2.0))  # until, pause; most stops take 5 to 30 s
@@ -103,7 +103,7 @@ class Instances:
         self._ec2.call("StartInstances", {"InstanceId.1": instance_id}, within=self.patience)
 
     def _is_recent(self, instance: Element) -> bool:
-        requested = _REQUESTED.search(instance.findtext("reason", ""))
+        requested = STOP_DATE.search(instance.findtext("reason", ""))
         if requested is None or self.began is None:
             return False
         at, began = requested[1], f"{datetime.fromtimestamp(self.began, UTC):%Y-%m-%d %H:%M:%S}"

@@ -1,169 +1,254 @@
-"""The rehearsal for a real account: the order of its steps, failure reports and cleanup."""
+"""The rehearsal's parts that need no region: ownership, cleanup, report, options and scripts."""
 
+import json
+import os
 import re
+import select
+import shutil
 import signal
 import subprocess
-from collections.abc import Callable, Iterator
+import sys
 from pathlib import Path
-from typing import Any
+from types import SimpleNamespace
 
 import pytest
 
-from aws.rehearsal import rehearse
+import source_tree
 from muster.aws import RefusedByAwsError
-from muster.errors import ClientError
+from muster.errors import ClientError, TimedOutError
+from muster_agent import grace
+from muster_check.checker import Given, check
+from muster_common import fence_options
+from muster_rehearsal import deployment, main, nodes, options, programs, removal, with_profile
+from muster_rehearsal.assumptions import ASSUMPTIONS
+from muster_rehearsal.ownership import TAG, Owner
+from muster_rehearsal.report import FILE, Report
+from muster_rehearsal.resources import KINDS, Resource
+from muster_rehearsal.results import DIFFERS, HOLDS, UNMEASURED, Results
+from musterd.state import fences
 
-NODE = Path(rehearse.__file__).with_name("node.sh")
-STEPS = ["healthy", "doctor", "fence-test", "replaced"]
-
-
-class Account:
-    """An account whose nodes do each step as soon as they are asked."""
-
-    def __init__(
-        self, *, dry: bool = False, broken: str = "", refuses: str = "", left: int = 0
-    ) -> None:
-        self.dry = dry
-        self.made: list[str] = []
-        self.instances: dict[str, str] = {f"i-{number}": "running" for number in range(left)}
-        self.stack = ""
-        self._broken = broken
-        self._refuses = refuses
-
-    def change(self, sentence: str, _: str, operation: str, **params: Any) -> None:
-        if self.dry:
-            print(f"would {sentence}")
-            return
-        self.made.append(operation)
-        if operation == self._refuses:
-            raise ClientError(f"{operation} was refused")
-        getattr(self, f"_{operation}", lambda **_: None)(**params)
-
-    def call(self, _: str, operation: str, **params: Any) -> dict[str, Any]:
-        if operation == "describe_subnets":
-            return {"Subnets": [{"VpcId": "vpc-1"}]}
-        if operation == "describe_stacks":
-            if not self.stack:
-                raise RefusedByAwsError("no stack", code="ValidationError")
-            outputs = [{"OutputKey": "Template", "OutputValue": "lt-1"}]
-            return {"Stacks": [{"StackId": "id", "StackStatus": self.stack, "Outputs": outputs}]}
-        assert operation == "get_console_output"
-        steps = {"i-0": STEPS[:3], "i-3": STEPS[3:]}.get(params["InstanceId"], [])
-        said = [
-            f"muster-rehearsal {at} {step} "
-            + ("failed with exit code 4" if step == self._broken else "ok")
-            for at, step in enumerate(steps, 1)
-        ]
-        return {"Output": "\n".join(["[ 0.1] Linux", *said])}
-
-    def each(self, *_: str, **__: Any) -> Iterator[dict[str, Any]]:
-        listed = [
-            {"InstanceId": name, "State": {"Name": state}, "LaunchTime": name}
-            for name, state in self.instances.items()
-        ]
-        yield {"Instances": listed}
-
-    def _create_stack(self, **_: Any) -> None:
-        self.stack = "CREATE_COMPLETE"
-        self._run_instances(MaxCount=3)
-
-    def _delete_stack(self, **_: Any) -> None:
-        self.stack = "DELETE_COMPLETE"
-
-    def _run_instances(self, MaxCount: int, **__: Any) -> None:  # noqa: N803 - AWS's name
-        for _ in range(MaxCount):
-            self.instances[f"i-{len(self.instances)}"] = "running"
-
-    def _terminate_instances(self, InstanceIds: list[str]) -> None:  # noqa: N803 - AWS's name
-        self.instances |= dict.fromkeys(InstanceIds, "terminated")
+OWN = Owner("rehearsal-1", "abc")
+CODE = Path(main.__file__).parent
 
 
-Rehearse = Callable[..., tuple[int, Account]]
+class Clock:
+    time = 0.0
+
+    def now(self):
+        return self.time
+
+    def sleep(self, seconds):
+        self.time += seconds
 
 
-@pytest.fixture
-def rehearsed(monkeypatch: pytest.MonkeyPatch) -> Rehearse:
-    def run(*words: str, **account: Any) -> tuple[int, Account]:
-        made = Account(dry="--dry-run" in words, **account)
-        monkeypatch.setattr(rehearse, "Aws", lambda *_, **__: made)
-        monkeypatch.setattr(signal, "signal", lambda *_: None)
-        monkeypatch.setattr(rehearse, "POLL", 0.0)
-        return rehearse.main(["--image", "ami-1", "--timeout", "1", *words]), made
-
-    return run
-
-
-@pytest.mark.parametrize("where", [("--subnet", "subnet-1"), ("--profile", "node")])
-def test_every_step_is_done_and_timed_and_nothing_stays(
-    rehearsed: Rehearse, where: tuple[str, str], capsys: pytest.CaptureFixture[str]
-) -> None:
-    code, account = rehearsed(*where)
-    told = capsys.readouterr()
-    assert (code, told.err.strip()) == (0, "")
-    assert re.findall(r"^\| ([a-z-]+) \| \d+ \| ok", told.out, re.M) == [
-        "launch",
-        *STEPS,
-        "removed",
-    ]
-    assert set(account.instances.values()) == {"terminated"}
-    assert len(account.instances) == 4
-    assert account.stack in {"", "DELETE_COMPLETE"}
-    assert account.made[-1] == "delete_secret"
+def remove(monkeypatch, lister, clock=None):
+    monkeypatch.setitem(KINDS, "thing", lambda *_: lister())
+    sweep = removal.Removal(SimpleNamespace(dry=False), OWN, ["thing"], print)
+    sweep.run(clock or Clock(), timeout=100)
 
 
 @pytest.mark.parametrize(
-    "trouble", [{"broken": "doctor"}, {"refuses": "run_instances"}, {"broken": "replaced"}], ids=str
+    "value", [None, "", "rehearsal-1", "rehearsal-1/", "rehearsal-10/abc", "rehearsal-1/other"]
 )
-def test_failed_rehearsal_is_cleaned_up(
-    rehearsed: Rehearse, trouble: dict[str, str], capsys: pytest.CaptureFixture[str]
-) -> None:
-    code, account = rehearsed("--subnet", "subnet-1", **trouble)
-    assert code == 1
-    assert set(account.instances.values()) == {"terminated"}
-    assert account.stack == "DELETE_COMPLETE"
-    told = capsys.readouterr()
-    assert next(iter(trouble.values())) in told.err
-    assert ("| failed |" in told.out) == ("broken" in trouble)
+def test_resource_without_the_runs_tag_is_never_deleted(monkeypatch, value):
+    tags = {"muster:cluster": OWN.cluster} | ({} if value is None else {TAG: value})
+    deleted = []
+    remove(monkeypatch, lambda: [Resource("a", tags, lambda: deleted.append("a"))])
+    assert deleted == []
+    assert Owner(OWN.cluster).owns(tags) == (value == "rehearsal-1/other")
 
 
-def test_interrupted_rehearsal_is_cleaned_up(
-    rehearsed: Rehearse, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    def interrupt(*_: object) -> bool:
-        rehearse._interrupted(signal.SIGTERM, None)
+def test_resource_that_is_listed_late_is_removed(monkeypatch):
+    clock, left = Clock(), {"a"}
 
-    monkeypatch.setattr(rehearse.Rehearsal, "_heard", interrupt)
-    code, account = rehearsed("--profile", "node")
-    assert code == 1
-    assert list(account.instances.values()) == ["terminated"] * 3
+    def listed():
+        return [Resource("a", OWN.tags, left.clear)] if left and clock.now() >= 55 else []
 
-
-def test_leftovers_of_a_killed_run_can_be_removed(rehearsed: Rehearse) -> None:
-    code, account = rehearsed("--profile", "node", "--remove", "--cluster", "rehearsal-1", left=2)
-    assert code == 0
-    assert account.made == ["terminate_instances", "delete_secret"]
-    assert list(account.instances.values()) == ["terminated"] * 2
-
-
-def test_resources_of_another_run_are_kept(rehearsed: Rehearse) -> None:
-    code, account = rehearsed("--profile", "node", "--cluster", "rehearsal-1", left=2)
-    assert (code, account.made) == (1, [])
-
-
-def test_a_cluster_in_use_cannot_be_named(rehearsed: Rehearse) -> None:
-    """Everything of that name would be removed in the end."""
-    with pytest.raises(SystemExit):
-        rehearsed("--profile", "node", "--cluster", "web")
-
-
-@pytest.mark.parametrize("where", [("--subnet", "subnet-1"), ("--profile", "node")])
-def test_a_dry_run_changes_nothing(rehearsed: Rehearse, where: tuple[str, str]) -> None:
-    code, account = rehearsed("--dry-run", *where)
-    assert (code, account.made) == (0, [])
+    remove(monkeypatch, listed, clock)
+    assert not left
 
 
 @pytest.mark.parametrize(
-    ("founder", "own", "broken", "told"),
+    ("code", "waits"), [("DependencyViolation", True), ("AccessDenied", False)]
+)
+@pytest.mark.parametrize("fails", ["listing", "deletion"])
+def test_leftovers_are_an_error(monkeypatch, fails, code, waits):
+    def refuse():
+        raise RefusedByAwsError("refused", code=code)
+
+    clock, listed = Clock(), lambda: [Resource("a", OWN.tags, refuse)]
+    with pytest.raises(ClientError) as raised:
+        remove(monkeypatch, refuse if fails == "listing" else listed, clock)
+    assert raised.value.why.startswith("thing")
+    assert (clock.now() > 100) == waits
+
+
+def test_removal_knows_every_kind_of_the_module():
+    parts = """cloudwatch_event_target iam_role_policy iam_role_policy_attachment lb_listener
+        lb_target_group_attachment s3_object secretsmanager_secret_version
+        vpc_security_group_egress_rule vpc_security_group_ingress_rule"""
+    turned_off = """cloudwatch_metric_alarm dlm_lifecycle_policy network_interface
+        network_interface_attachment route sns_topic sns_topic_subscription"""
+    text = "".join(each.read_text() for each in deployment.MODULE.glob("*.tf"))
+    kinds = set(re.findall(r'^resource "(aws_\w+)"', text, re.M))
+    assert kinds == {*KINDS, *(f"aws_{each}" for each in f"{parts} {turned_off}".split())}
+
+
+@pytest.mark.parametrize("end", [None, ClientError("failed"), *main.SIGNALS], ids=str)
+def test_removal_follows_every_end_and_ignores_signals(tmp_path, end):
+    def steps():
+        if isinstance(end, Exception):
+            raise end
+        if end is not None:
+            signal.raise_signal(end)
+
+    def remove_all():
+        for each in main.SIGNALS:
+            signal.raise_signal(each)
+
+    report = Report(tmp_path, Results())
+    handlers = [signal.signal(each, lambda *_: None) for each in main.SIGNALS]  # also under nohup
+    try:
+        main.run_then_remove(steps, remove_all, report)
+    finally:
+        for each, handler in zip(main.SIGNALS, handlers, strict=True):
+            signal.signal(each, handler)
+    assert [(each["name"], each["result"]) for each in report.steps] == [("removed", "ok")]
+    assert len(report.errors) == (end is not None)
+
+
+def test_removal_follows_a_bug(tmp_path):
+    removed = []
+    with pytest.raises(ZeroDivisionError):
+        main.run_then_remove(lambda: 1 / 0, lambda: removed.append(1), Report(tmp_path, Results()))
+    assert removed
+
+
+def test_children_of_a_program_end_with_it(tmp_path):
+    os.mkfifo(fifo := tmp_path / "held")
+    reader = os.open(fifo, os.O_RDONLY | os.O_NONBLOCK)
+    done = programs.run(["sh", "-c", f"exec 3>{fifo}; sleep 600 & echo begun"], 600, print)
+    assert done.stdout == "begun\n"
+    assert select.select([reader], [], [], 60)[0]
+    assert os.read(reader, 1) == b""  # no writer is left
+    os.close(reader)
+    with pytest.raises(TimedOutError):
+        programs.run(["sleep", "600"], 0.01, print)
+
+
+def test_report_has_no_account_or_secret(tmp_path):
+    private = ["123456789012", "210987654321", "jane@example.com", "mst1_abc", "ASIA" + "B" * 16]
+    report = Report(tmp_path, Results(), drill={"notes": [{"detail": f"token {private[3]}"}]})
+    report.errors.append(
+        f"User: arn:aws:sts::{private[0]}:assumed-role/Admin/{private[2]} may not use {private[4]}"
+        f" on bucket-9{private[0]}0. Encoded authorization failure message: c2VjcmV0"
+    )
+    report.results.record("policy-allows", f"ec2:StopInstances in {private[1]}")
+    report.write(account=private[0])
+    text = (tmp_path / FILE).read_text()
+    assert [each for each in [*private, "c2VjcmV0"] if each in text] == []
+    assert "ec2:StopInstances" in text
+    assert (json.loads(text)[DIFFERS], json.loads(text)["passed"]) == (["policy-allows"], False)
+
+
+def test_limits_are_those_of_the_code():
+    [timeout] = [each.default for each in fence_options.PARAMETERS if each.name == "power_timeout"]
+    assert ASSUMPTIONS["stop-hung-skip"].expected == int(timeout)
+    assert ASSUMPTIONS["read-lag"].expected == min(fences.ANSWERS_LAG, grace.PERIOD)
+
+
+@pytest.mark.parametrize("assumption", ASSUMPTIONS.values(), ids=ASSUMPTIONS)
+def test_assumption_is_used_and_documented(assumption):
+    user = (source_tree.ROOT / assumption.used_by).read_text()
+    assert not assumption.name.startswith(("error-", "reason-")) or assumption.expected in user
+    manual = (source_tree.ROOT / "packaging/aws/rehearsal/README.md").read_text()
+    assert f"`{assumption.name}`" in manual
+
+
+@pytest.mark.parametrize(
+    ("outcomes", "verdict"), [("ok unproven", HOLDS), ("ok error", DIFFERS), ("", UNMEASURED)]
+)
+def test_policy_is_judged_by_the_doctors_dry_runs(outcomes, verdict):
+    checks = [{"check": "permissions", "outcome": each, "what": "a"} for each in outcomes.split()]
+    results = Results()
+    nodes.record_permissions({"checks": [*checks, {"check": "host", "outcome": "error"}]}, results)
+    assert results.verdict("policy-allows") == verdict
+
+
+@pytest.mark.parametrize(
+    ("devices", "differ"), [([], ["softdog"]), (["Software Watchdog", "wdat_wdt"], ["devices"])]
+)
+def test_other_watchdog_devices_differ(devices, differ):
+    answer, results = json.dumps({"has_softdog": bool(devices), "devices": devices}), Results()
+    nodes.Measurements(SimpleNamespace(run=lambda *_: answer), ["i-1"], results).list_watchdogs()
+    assert results.named(DIFFERS) == [f"watchdog-{each}" for each in differ]
+
+
+def test_spec_is_valid():
+    user_data = f"#cloud-config\n{json.dumps({'muster': deployment.SPEC})}".encode()
+    assert check(user_data, "user data", Given(OWN.cluster, deployment.SIZE), build=False).valid
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        "--image ami-1 --subnet subnet-1 --dry-run --region eu-west-1 --timeout 60",
+        "--image ami-1 --profile node --security-group sg-1 --instance-type m7i.large",
+        "--image ami-1 --subnet subnet-1 --cluster rehearsal-7 --remove",
+    ],
+)
+def test_command_lines_of_earlier_releases_are_accepted(words):
+    assert options.parse(words.split()).image == "ami-1"
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        "--vpc vpc-1",
+        "--image ami-1",
+        "--package missing.deb --vpc vpc-1",
+        f"--package {sys.executable} --vpc vpc-1",
+        "--image ami-1 --vpc vpc-1 --cluster web",
+        "--image ami-1 --vpc vpc-1 --profile node",
+        "--remove",
+    ],
+)
+def test_bad_command_line_is_refused(words):
+    with pytest.raises(SystemExit) as raised:
+        options.parse(words.split())
+    assert raised.value.code == 2
+
+
+def run_script(folder, script, programs):
+    """Run a script that finds only these stand-ins and text tools; return its console's lines."""
+    for name, does in programs.items():
+        (folder / name).write_text(f"#!/bin/sh\n{does}\n")
+        (folder / name).chmod(0o755)
+    for name in ("date", "head", "sed", "sort", "tail", "tr", "wc"):
+        (folder / name).symlink_to(shutil.which(name))
+    script = script.replace("/dev/console", f"{folder}/console").replace("/var/lib", str(folder))
+    subprocess.run(["/bin/sh", "-c", script], env={"PATH": str(folder)}, check=False)
+    return (folder / "console").read_text().splitlines()
+
+
+@pytest.mark.parametrize(
+    ("boot", "is_container", "action"),
+    [(1, False, ["halt"]), (2, False, ["halt"]), (2, True, []), (3, False, ["poweroff"])],
+)
+def test_probe_hangs_twice_and_then_powers_off(tmp_path, boot, is_container, action):
+    (tmp_path / "muster-rehearsal-boots").write_text("\n" * (boot - 1))
+    stand_ins = {
+        "systemctl": f'echo "$1" >>{tmp_path}/console',
+        "systemd-detect-virt": f"exit {int(not is_container)}",
+        "sync": "",
+        "sleep": "",
+    }
+    lines = run_script(tmp_path, (CODE / "probe.sh").read_text(), stand_ins)
+    assert lines == [f"muster-rehearsal boot {boot}", *action]
+
+
+@pytest.mark.parametrize(
+    ("founder", "own", "broken", "reports"),
     [
         (True, "a", "", ["healthy ok", "doctor ok", "fence-test ok"]),
         (True, "b", "", ["healthy ok"]),
@@ -172,22 +257,13 @@ def test_a_dry_run_changes_nothing(rehearsed: Rehearse, where: tuple[str, str]) 
     ],
     ids=["first founder", "another founder", "replacement", "failure"],
 )
-def test_a_node_reports_on_its_console(
-    tmp_path: Path, founder: bool, own: str, broken: str, told: list[str]
-) -> None:
-    console = tmp_path / "console"
-    for name, does in {
+def test_node_reports_on_its_console(tmp_path, founder, own, broken, reports):
+    stand_ins = {
         "crm_node": f'[ "$1" = -n ] && echo {own} || echo "c a b "',
         "muster": f'[ "$1" != "{broken}" ] || {{ echo no; exit 4; }}; echo "$@" >> {tmp_path}/ran',
-    }.items():
-        (tmp_path / name).write_text(f"#!/bin/sh\n{does}\n", encoding="utf-8")
-        (tmp_path / name).chmod(0o755)
-    script = rehearse.user_data(founder=founder).replace("/dev/console", str(console))
-    subprocess.run(
-        ["sh", "-c", script], env={"PATH": f"{tmp_path}:/usr/bin:/bin"}, check=False, timeout=30
-    )
-    lines = console.read_text(encoding="utf-8").splitlines()
-    assert [line.split(maxsplit=2)[2] for line in lines] == told
-    assert all(rehearse.LINE.fullmatch(line) for line in lines)
-    if "fence-test ok" in told:
-        assert "fence-test c" in (tmp_path / "ran").read_text(encoding="utf-8")
+    }
+    lines = run_script(tmp_path, with_profile.user_data(founder=founder), stand_ins)
+    assert [line.split(maxsplit=2)[2] for line in lines] == reports
+    assert all(with_profile.LINE.fullmatch(line) for line in lines)
+    if "fence-test ok" in reports:
+        assert "fence-test c" in (tmp_path / "ran").read_text()

@@ -1,63 +1,152 @@
-"""The rehearsal of packaging/aws, from a workstation, against real nodes and the fake region."""
+"""The rehearsal's command, from a workstation, against real nodes and the fake region."""
 
+import json
 import os
+import shlex
+import shutil
+import signal
 import subprocess
 import sys
-from collections.abc import Iterator
+import time
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
 
 import source_tree
-from muster_lab.client import CHECKOUT, Lab
-from muster_lab.layout import CA_CERTIFICATE
+from fake_ec2.model import ACCOUNT, IMAGES
+from fake_ec2.ports import MachineError
+from muster_lab.client import CHECKOUT
+from muster_lab.image import newest_package
 from observe import own_lab
+from opentofu import Tofu, provider_mirror
+from stock import stock_lab
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
+needs_tofu = pytest.mark.skipif(not shutil.which("tofu"), reason="see `make tofu`")
 
-STEPS = ["launch", "healthy", "doctor", "fence-test", "replaced", "removed"]
-
-
-@pytest.fixture(scope="module")
-def lab() -> Iterator[Lab]:
-    with own_lab("drill") as lab:
-        yield lab
+REHEARSE = str(CHECKOUT / "packaging/aws/rehearsal/rehearse.py")
+THREE = ["stop-hung-skip", "reason-guest-stop", "error-no-route-table"]
 
 
-def test_a_cluster_is_founded_fenced_repaired_and_removed(lab: Lab, tmp_path: Path) -> None:
-    image = lab.aws("ec2", "describe-images", "--query", "Images[0].ImageId", "--output", "text")
-    environment = {
-        "PATH": os.environ["PATH"],
-        "PYTHONPATH": source_tree.PYTHONPATH,
-        "HOME": str(tmp_path),
-        "AWS_ENDPOINT_URL": "https://10.0.0.2",  # names of AWS's hosts are the lab's resolver's
-        "AWS_CA_BUNDLE": str(CA_CERTIFICATE),
-        "AWS_SHARED_CREDENTIALS_FILE": str(lab.layout.run / "credentials"),
-        "AWS_DEFAULT_REGION": "eu-west-1",
-        "AWS_EC2_METADATA_DISABLED": "true",
-    }
-    done = subprocess.run(
-        [
-            *("nsenter", f"--net={lab.layout.namespace_path('bastion')}", sys.executable),
-            str(CHECKOUT / "packaging/aws/rehearsal/rehearse.py"),
-            *(
-                "--image",
-                image.stdout.strip(),
-                "--profile",
-                "muster-node",
-                "--cluster",
-                "rehearsal",
-            ),
-        ],
-        env=environment,
-        capture_output=True,
-        text=True,
-        check=False,
-    )
-    print(done.stdout, done.stderr)
-    assert done.returncode == 0, done.stdout + done.stderr
-    rows = [line.split(" | ") for line in done.stdout.splitlines() if line.startswith("| ")]
-    assert [row[0].removeprefix("| ") for row in rows[1:]] == STEPS
-    assert [node.state for node in lab.nodes()] == ["terminated"] * 4
-    secrets = lab.aws("secretsmanager", "list-secrets", "--query", "SecretList[].Name")
-    assert secrets.stdout.strip() == "[]"
+class Workstation:
+    """Runs Python in the lab's network, as the administrator of its region."""
+
+    def __init__(self, lab, home):
+        self.lab, self.home = lab, home
+        environment = {
+            "PATH": os.environ["PATH"],
+            "PYTHONPATH": source_tree.PYTHONPATH,
+            "HOME": str(home),
+            "AWS_DEFAULT_REGION": "eu-west-1",
+            "AWS_EC2_METADATA_DISABLED": "true",
+        }
+        self.place = Tofu(home, environment)
+        self.place.use_lab(lab)
+
+    def start(self, *words):
+        with (self.home / "output").open("w") as output:
+            return subprocess.Popen(
+                [*self.place.wrapper, sys.executable, *words],
+                cwd=self.home,
+                env=self.place.environment,
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+            )
+
+    def start_rehearsal(self):
+        self.place.environment |= provider_mirror(self.home)
+        package = newest_package(CHECKOUT, self.lab.suite)
+        return self.start(REHEARSE, f"--package={package}", "--vpc=default", "--output=results")
+
+    def finish(self, process, code):
+        assert process.wait() == code, self.output()
+        return self.output()
+
+    def output(self):
+        return (self.home / "output").read_text()
+
+    def report(self):
+        return (self.home / "results/report.json").read_text()
+
+    def inventory(self):
+        return json.loads(self.finish(self.start(CHECKOUT / "tests/fakes/inventory.py"), 0))
+
+
+def freeze_probe(lab):
+    """Do what probe.sh cannot do in a container: hang."""
+    for node in lab.nodes():
+        if node.tags.get("Name", "").endswith("-probe") and node.machine == "up":
+            with suppress(OSError, MachineError):
+                console = Path(f"/proc/{node.leader}/root/dev/console").read_text()
+                if console.rstrip().endswith(("rehearsal boot 1", "rehearsal boot 2")):
+                    lab.freeze(node.instance_id)
+
+
+def steps(report):
+    return [(each["name"], each["result"]) for each in report["steps"]]
+
+
+@needs_tofu
+def test_report_names_the_three_assumptions_that_differ_and_nothing_is_left(tmp_path):
+    with stock_lab("proof") as lab:
+        workstation = Workstation(lab, tmp_path)
+        before = workstation.inventory()
+        lab.differ(*THREE)
+        process = workstation.start_rehearsal()
+        try:
+            while process.poll() is None:
+                freeze_probe(lab)
+                time.sleep(1)
+        finally:
+            process.terminate()
+        output = workstation.finish(process, 4)
+        print(output)
+
+        assert [line.split()[0] for line in output.splitlines() if "warning" not in line][:3] == [
+            *("cluster", "duration", "cost")
+        ]
+        report = json.loads(workstation.report())
+        assert (report["differs"], report["unmeasured"]) == (THREE, [])
+        names = ("launch", "healthy", "doctor", "drill", "measured", "probe", "replaced", "removed")
+        assert steps(report) == [(name, "ok") for name in names]
+        assert report["drill"]["verdict"] == "passed"
+        assert ACCOUNT not in workstation.report()
+        assert "mst1_" not in workstation.report()
+        nodes = [node for node in lab.nodes() if "muster:cluster" in node.tags]
+        assert (len(nodes), len({node.zone for node in nodes})) == (4, 3)
+        assert workstation.inventory() == before
+
+
+@needs_tofu
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL], ids=lambda each: each.name)
+def test_nothing_is_left_of_a_run_that_ends_during_apply(tmp_path, number):
+    with own_lab("proof", with_muster=False) as lab:
+        workstation = Workstation(lab, tmp_path)
+        before = workstation.inventory()
+        process = workstation.start_rehearsal()
+        while "created aws_s3_bucket" not in workstation.output() and process.poll() is None:
+            time.sleep(0.2)
+        process.send_signal(number)
+        if number == signal.SIGKILL:
+            [command] = [e for e in workstation.finish(process, -9).splitlines() if "--remove" in e]
+            assert workstation.inventory() != before
+            workstation.finish(workstation.start(*shlex.split(command)[1:]), 0)
+        else:
+            workstation.finish(process, 1)
+            report = json.loads(workstation.report())
+            assert steps(report) == [("launch", "failed"), ("removed", "ok")]
+        assert workstation.inventory() == before
+
+
+def test_cluster_with_an_existing_profile_is_fenced_repaired_and_removed(tmp_path):
+    with own_lab("proof") as lab:
+        workstation = Workstation(lab, tmp_path)
+        before = workstation.inventory()
+        options = (f"--image={IMAGES[0].image_id}", "--profile=muster-node", "--output=results")
+        workstation.finish(workstation.start(REHEARSE, *options, "--cluster=rehearsal"), 0)
+        names = ("launch", "healthy", "doctor", "fence-test", "replaced", "removed")
+        assert steps(json.loads(workstation.report())) == [(name, "ok") for name in names]
+        assert [node.state for node in lab.nodes()] == ["terminated"] * 4
+        assert workstation.inventory() == before

@@ -1,0 +1,134 @@
+"""Creates the rehearsal's cluster with the Terraform module."""
+
+import json
+import os
+import shutil
+import sys
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from muster.errors import ClientError
+from muster_rehearsal import programs
+from muster_rehearsal.ownership import Owner
+
+MODULE = Path(__file__).resolve().parents[1] / "terraform"
+MUSTER = (sys.executable, "-m", "muster")
+SIZE, PORT, GROUP = 3, 8080, "web"
+_OUTPUTS = ("image_id", "security_group_id", "load_balancer")
+
+# A balancer address changes none of the VPC's route tables.
+SPEC = {
+    "auto-scaling": {"enabled": True},
+    "fencing": {"fallback": "watchdog"},
+    "address": [{"kind": "balancer", "port": PORT, "group": GROUP}],
+    "resource": [
+        {
+            "id": "http",
+            "agent": "systemd:muster-rehearsal",
+            "group": GROUP,
+            "health": f"http://localhost:{PORT}/",
+        }
+    ],
+}
+# Every image with cloud-init has a Python; RHEL 8 has it under another name.
+_UNIT = f"""\
+[Unit]
+Description=The service of muster's rehearsal, which lists an empty folder
+
+[Service]
+User=nobody
+RuntimeDirectory=muster-rehearsal
+WorkingDirectory=/run/muster-rehearsal
+ExecStart=/bin/sh -c 'exec "$$(command -v python3 || echo /usr/libexec/platform-python)" \\
+    -m http.server {PORT}'
+StandardError=null
+"""
+
+
+@dataclass(frozen=True)
+class Site:
+    """What the nodes are made of, and where they run.
+
+    Attributes:
+        package: installed at boot; None if the image has muster.
+        image_id: None for the stock image that suits the package.
+        blocks: the VPC's CIDR blocks.
+    """
+
+    region: str
+    vpc_id: str
+    subnet_ids: Sequence[str]
+    blocks: Sequence[str]
+    security_group_ids: Sequence[str]
+    instance_type: str
+    package: Path | None
+    image_id: str | None
+
+
+def find_program() -> str:
+    """Return the path of OpenTofu or Terraform. Raises ClientError."""
+    if found := shutil.which("tofu") or shutil.which("terraform"):
+        return found
+    raise ClientError(
+        "neither tofu nor terraform is in PATH",
+        why="the rehearsal creates its cluster with muster's Terraform module",
+        fix="install OpenTofu or Terraform, 1.11 or later",
+    )
+
+
+def root_module(site: Site, owner: Owner, folder: Path) -> dict[str, Any]:
+    """Return the root module for a folder, in Terraform's JSON syntax."""
+    unit = {"path": "/etc/systemd/system/muster-rehearsal.service", "content": _UNIT}
+    inputs = {
+        "name": owner.cluster,
+        "tags": owner.tags,
+        "vpc_id": site.vpc_id,
+        "subnet_ids": site.subnet_ids,
+        "client_cidrs": site.blocks,
+        "security_group_ids": site.security_group_ids,
+        "instance_type": site.instance_type,
+        "image_id": site.image_id,
+        "install": {"package": str(site.package.resolve())} if site.package else None,
+        "node_count": SIZE,
+        "spec": SPEC,
+        "cloud_config": {"write_files": [unit]},
+        "muster_command": MUSTER,
+        "remote_operations": True,
+        "monitoring": False,
+    }
+    # Only a path that begins with a dot is used in place.
+    source = f"./{os.path.relpath(MODULE, folder.resolve())}"
+    return {
+        "provider": {"aws": {"region": site.region}},
+        "module": {"cluster": {"source": source, **_literal(inputs)}},
+        "output": {name: {"value": f"${{module.cluster.{name}}}"} for name in _OUTPUTS},
+    }
+
+
+def _literal(inputs: dict[str, Any]) -> Any:
+    """Escape what Terraform would take for a template, as in a file's name."""
+    return json.loads(json.dumps(inputs).replace("${", "$${").replace("%{", "%%{"))
+
+
+def create(
+    site: Site, owner: Owner, folder: Path, timeout: float, follow: Callable[[str], None]
+) -> dict[str, Any]:
+    """Apply the module in an empty folder, and return its outputs. Raises ClientError."""
+    module = json.dumps(root_module(site, owner, folder), indent=2)
+    (folder / "main.tf.json").write_text(module, encoding="utf-8")
+    program = find_program()
+
+    def run(command: str, *words: str) -> str:
+        done = programs.run(
+            [program, f"-chdir={folder}", command, "-no-color", *words], timeout, follow
+        )
+        if done.returncode != 0:
+            why = " ".join(done.stderr.split())[:2000]
+            raise ClientError(f"{Path(program).name} {command} failed", why=why)
+        return done.stdout
+
+    run("init", "-input=false")
+    run("apply", "-input=false", "-auto-approve")
+    return {name: each["value"] for name, each in json.loads(run("output", "-json")).items()}

@@ -1,0 +1,166 @@
+"""The rehearsal's steps: create a cluster with the module, drill, measure, and replace a node."""
+
+import tempfile
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from muster.aws import Aws
+from muster.errors import ClientError
+from muster.image.remote import Nodes
+from muster.workstation import instances
+from muster_api.json_fields import Document, decode, rows, text
+from muster_common.process import Result
+from muster_rehearsal import deployment, nodes, programs, resources
+from muster_rehearsal.clock import Clock
+from muster_rehearsal.deployment import SIZE, Site
+from muster_rehearsal.ownership import Owner
+from muster_rehearsal.probe import Placement, Probe
+from muster_rehearsal.report import Report, say
+
+KINDS = tuple(resources.KINDS)
+
+
+class Rehearsal:
+    """One run.
+
+    Args:
+        connect: returns a new connection; each thread needs its own.
+        site: where it runs.
+        owner: its name and tag.
+        report: collects its results.
+        timeout: seconds for each step.
+    """
+
+    def __init__(
+        self, connect: Callable[[], Aws], site: Site, owner: Owner, report: Report, timeout: float
+    ) -> None:
+        self._connect, self._aws = connect, connect()
+        self._site, self._owner, self._report, self._timeout = site, owner, report, timeout
+
+    def run(self) -> None:
+        """Run every step except the removal. Raises ClientError."""
+        site, step = self._site, self._report.step
+        with step("launch"), tempfile.TemporaryDirectory(prefix="muster-rehearsal-") as folder:
+            outputs = deployment.create(
+                site, self._owner, Path(folder), self._timeout, self._follow_terraform
+            )
+        image, group = outputs["image_id"], outputs["security_group_id"]
+        self._report.facts["image_id"] = image
+        clock = Clock()
+        probe = Probe(self._connect(), self._owner, self._report.results, clock)
+        placement = Placement(image, site.instance_type, site.subnet_ids[0], group)
+        # The probe mostly waits, so it runs beside the cluster's steps. It ends before the removal.
+        with ThreadPoolExecutor(1) as pool:
+            try:
+                probing = pool.submit(probe.measure, placement)
+                self._test_cluster(outputs, probe)
+                with step("probe"):
+                    probing.result()
+            finally:
+                clock.cancel()
+        with step("replaced"):
+            self._replace_node()
+
+    def _test_cluster(self, outputs: dict[str, Any], probe: Probe) -> None:
+        step = self._report.step
+        with step("healthy"):
+            self._wait_until_healthy()
+        with step("doctor"):
+            self._run_doctor()
+        with step("drill"):
+            self._run_drill()
+        with step("measured"):
+            self._wait_until_healthy()
+            measurements = nodes.Measurements(
+                Nodes(self._aws), self._members(), self._report.results
+            )
+            measurements.list_watchdogs()
+            measurements.try_other_instance(probe.instance_id)
+            measurements.time_balancer(outputs["load_balancer"]["dns_name"])
+
+    def _wait_until_healthy(self) -> None:
+        try:
+            _check(self._muster("wait", "--for=healthy", f"--timeout={self._timeout:.0f}"))
+        except ClientError:
+            self._save_consoles()
+            raise
+
+    def _run_doctor(self) -> None:
+        done = self._muster("doctor", "--json")
+        document = _document(done)
+        nodes.record_permissions(document, self._report.results)
+        found = [each for each in rows(document, "checks") if text(each, "outcome") != "ok"]
+        self._report.facts["doctor"] = found
+        failed = [text(each, "what") for each in found if text(each, "outcome") == "error"]
+        _check(done, "; ".join(failed))
+
+    def _run_drill(self) -> None:
+        done = self._muster("drill", "--yes", "--json", f"--output={self._report.folder}")
+        document = _document(done)
+        self._report.facts["drill"] = {key: document[key] for key in document if key != "user"}
+        _check(done, text(document, "summary"))
+
+    def _replace_node(self) -> None:
+        """Terminate a node, and leave the rest to the cluster and its Auto Scaling group."""
+        self._wait_until_healthy()
+        lost = self._members()[0]
+        self._aws.change(f"terminate {lost}", "ec2", "terminate_instances", InstanceIds=[lost])
+
+        def is_replaced() -> bool:
+            members = self._members()
+            return len(members) == SIZE and lost not in members
+
+        try:
+            Clock().wait("the replacement", is_replaced, self._timeout)
+        except ClientError:
+            self._save_consoles()
+            raise
+        self._wait_until_healthy()
+
+    def _members(self) -> list[str]:
+        """Return the group's instances that have joined the cluster. Raises ClientError."""
+        name = resources.group_name(self._owner.cluster)
+
+        def in_service() -> list[str]:
+            asked = {"AutoScalingGroupNames": [name]}
+            answer = self._aws.call("autoscaling", "describe_auto_scaling_groups", **asked)
+            listed = (one for group in answer["AutoScalingGroups"] for one in group["Instances"])
+            return [one["InstanceId"] for one in listed if one["LifecycleState"] == "InService"]
+
+        return Clock().wait("an instance in service", in_service, self._timeout)
+
+    def _save_consoles(self) -> None:
+        """Keep what explains a failed boot; the instances are about to be removed."""
+        with suppress(ClientError):
+            for name in instances.running(instances.tagged(self._aws, self._owner.cluster)):
+                answer = self._aws.call("ec2", "get_console_output", InstanceId=name, Latest=True)
+                self._report.log(f"console-{name}", answer.get("Output", ""))
+
+    def _muster(self, verb: str, *words: str) -> Result:
+        where = (f"--cluster={self._owner.cluster}", f"--region={self._site.region}")
+        # A minute more, so that the command itself can say what it was waiting for.
+        return programs.run(
+            [*deployment.MUSTER, verb, *words, *where],
+            self._timeout + 60,
+            partial(self._report.log, "muster"),
+        )
+
+    def _follow_terraform(self, line: str) -> None:
+        self._report.log("terraform", line)
+        if ": Creation complete" in line:
+            say(f"  created {line.partition(':')[0].removeprefix('module.cluster.')}")
+
+
+def _document(done: Result) -> Document:
+    return decode(done.stdout.encode()) or {}
+
+
+def _check(done: Result, why: str = "") -> None:
+    if done.returncode != 0:
+        verb = done.args[len(deployment.MUSTER)]
+        why = why or " ".join(done.stderr.split())[-2000:]
+        raise ClientError(f"muster {verb} ended with exit code {done.returncode}", why=why)

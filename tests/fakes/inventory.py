@@ -1,0 +1,42 @@
+"""Prints everything in the fake region that the environment names, whatever its tags."""
+
+import json
+import os
+
+import boto3
+import jmespath
+
+LISTINGS = (
+    ("autoscaling", "describe_auto_scaling_groups", "AutoScalingGroups[].AutoScalingGroupName"),
+    ("ec2", "describe_instances", "Reservations[].Instances[?State.Code != `48`][].InstanceId"),
+    ("ec2", "describe_launch_templates", "LaunchTemplates[].LaunchTemplateId"),
+    ("ec2", "describe_network_interfaces", "NetworkInterfaces[].NetworkInterfaceId"),
+    ("ec2", "describe_placement_groups", "PlacementGroups[].GroupName"),
+    ("ec2", "describe_route_tables", "RouteTables[].Routes[].DestinationCidrBlock"),
+    ("ec2", "describe_security_group_rules", "SecurityGroupRules[].SecurityGroupRuleId"),
+    ("ec2", "describe_security_groups", "SecurityGroups[].GroupId"),
+    ("ec2", "describe_volumes", "Volumes[].VolumeId"),
+    ("elbv2", "describe_load_balancers", "LoadBalancers[].LoadBalancerName"),
+    ("elbv2", "describe_target_groups", "TargetGroups[].TargetGroupName"),
+    ("events", "list_rules", "Rules[].Name"),
+    ("iam", "list_instance_profiles", "InstanceProfiles[].InstanceProfileName"),
+    ("iam", "list_policies", "Policies[?!contains(Arn, '::aws:')].PolicyName"),
+    ("iam", "list_roles", "Roles[].RoleName"),
+    ("s3", "list_buckets", "Buckets[].Name"),
+    ("secretsmanager", "list_secrets", "SecretList[].Name"),
+    ("ssm", "list_documents", "DocumentIdentifiers[].Name"),
+)
+
+
+def inventory():
+    """Return listing -> sorted names."""
+    session, endpoint = boto3.Session(), os.environ["AWS_ENDPOINT_URL"]
+    clients = {name: session.client(name, endpoint_url=endpoint) for name, _, _ in LISTINGS}
+    return {
+        operation: sorted(jmespath.search(query, getattr(clients[service], operation)()) or [])
+        for service, operation, query in LISTINGS
+    }
+
+
+if __name__ == "__main__":
+    print(json.dumps(inventory()))
