@@ -27,6 +27,11 @@ PAGES = ("quickstart", "operations", "recovery", "journal", "upgrading", "securi
 # What is run elsewhere, by its first words.
 ELSEWHERE = {
     "make demo": "tooling/test_demo.py",
+    "make deb": "packaging/test_reproducible.py",
+    **dict.fromkeys(
+        ("pipx install .", "muster init", "tofu -chdir=db", "muster drill --cluster db"),
+        "terraform/test_first_cluster.py",
+    ),
     "sudo sh -c '(echo pacemaker": "security/test_root_distrust.py, on every member",
     "sudo muster token rotate": "operations/test_support.py, with an administrator's credentials",
     "sudo muster join --cluster web": "founding/test_user_data.py, with join.yaml",
