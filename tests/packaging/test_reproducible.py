@@ -3,7 +3,6 @@
 import os
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -26,7 +25,7 @@ def build(clone, *, user=None, umask=0o022, **variables):
     kept = {name: value for name, value in os.environ.items() if not name.startswith("MAKE")}
     kept.pop("SOURCE_DATE_EPOCH", None)
     environment = kept | {"PIP_NO_CACHE_DIR": "1"} | variables
-    python = f"PYTHON={Path(sys.executable).resolve()}"
+    python = "PYTHON=/usr/bin/python3"  # the virtualenv's own may be in root's home
     for goal in GOALS:
         command = ["make", python, *goal]
         subprocess.run(
