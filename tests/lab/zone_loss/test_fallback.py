@@ -330,7 +330,7 @@ def test_a_fence_test_fails_if_only_the_watchdog_has_fenced(day: Day) -> None:
     done = day.lab.run(holder.instance_id, "muster", "fence-test", target.hostname, check=False)
     fallback.mend(day.lab, day.nodes, target, crashed=False)
     assert done.returncode != 0
-    assert messages.TEST_ONLY_ASSUMED.code in done.stdout + done.stderr
+    assert messages.TEST_ONLY_ASSUMED(node=target.hostname).what in done.stderr
 
 
 def test_turning_the_fallback_off_disarms_every_member(day: Day) -> None:
