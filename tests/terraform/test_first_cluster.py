@@ -10,6 +10,7 @@ import shutil
 import subprocess
 import sys
 import time
+from contextlib import suppress
 
 import pytest
 
@@ -48,15 +49,15 @@ def type_in(shell, command):
     os.write(keyboard, b"yes\n")
     # Providers come from the internet, unless they lie beside `tofu`.
     wrapper = () if command.endswith(" init") else shell.wrapper
-    try:
-        done = subprocess.run(
-            [*wrapper, "sh", "-c", command], cwd=shell.folder, env=shell.environment, stdin=terminal
-        )
-    finally:
-        os.close(keyboard)
+    line, streams = [*wrapper, "sh", "-c", command], dict.fromkeys(("stdin", "stdout"), terminal)
+    with subprocess.Popen(line, cwd=shell.folder, env=shell.environment, **streams) as process:
         os.close(terminal)
-    print(f"$ {command}: exit code {done.returncode} after {time.monotonic() - began:.0f} s")
-    assert done.returncode == 0, command
+        with suppress(OSError):  # Linux reports the end of a terminal as EIO
+            while shown := os.read(keyboard, 4096):
+                print(shown.decode(errors="replace"), end="", flush=True)
+    os.close(keyboard)
+    print(f"$ {command}: exit code {process.returncode} after {time.monotonic() - began:.0f} s")
+    assert process.returncode == 0, command
 
 
 def assert_nodes_are_ready(lab):
