@@ -11,8 +11,10 @@ class Signals:
     """Signals that are held back."""
 
     def __init__(self) -> None:
-        # Under nohup, a lost terminal is no reason to stop.
-        self.held = {each for each in _SIGNALS if signal.getsignal(each) is not signal.SIG_IGN}
+        # Under nohup, a lost terminal is no reason to stop. SIGINT counts even in the background
+        # job of a script, which ignores it: Linux keeps a blocked signal pending regardless.
+        is_detached = signal.getsignal(signal.SIGHUP) is signal.SIG_IGN
+        self.held = set(_SIGNALS) - ({signal.SIGHUP} if is_detached else set())
 
     def wait(self, seconds: float) -> bool:
         """Return True if one has arrived, or does within this time."""

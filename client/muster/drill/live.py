@@ -157,7 +157,8 @@ class LiveCluster:
         state, detail = text(operation, "state"), text(operation, "detail")
         if state not in {"running", "done"}:
             raise FenceTestError("the fence test has failed", why=detail, fix="sudo muster doctor")
-        return () if state == "done" else (messages.DRILL_WAITING(activity=detail),)
+        waiting = messages.DRILL_WAITING(activity="waiting for the fence, and the node's return")
+        return () if state == "done" else (waiting.because(detail),)
 
     def clear_failures(self, resource: Trusted, node: Trusted) -> None:
         """Run crm_resource."""

@@ -122,15 +122,16 @@ class _Progress:
     def __init__(self, plan: Plan, cluster: live.LiveCluster, console: Console) -> None:
         self._plan, self._cluster, self._console = plan, cluster, console
         self._author = {"user": cluster_change.user(), "version": version()}
-        self._shown: set[tuple[str, ...]] = set()
+        self._shown: set[tuple[str, str]] = set()
 
     def begins(self, step: Step) -> None:
         self._shown.clear()
         self._console.line(step.action, document.describe(step))
 
     def waits(self, problem: Problem) -> None:
-        if (key := (problem.code, *problem.params.values())) not in self._shown:
-            self._shown.add(key)
+        subject = next(iter(problem.params.values()), "")
+        if (problem.code, subject) not in self._shown:
+            self._shown.add((problem.code, subject))
             self._console.line("", problem.what)
 
     def ends(self, outcome: Outcome, record: Record) -> None:

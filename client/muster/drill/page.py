@@ -36,9 +36,11 @@ STYLE = """
   .lane i { min-width: 3px; font-style: normal; line-height: 1.6rem; text-align: center;
     overflow: hidden; container-type: inline-size }
   @container (max-width: 3.2rem) { i span { display: none } }
-  .lane b { transform: translateX(-50%); line-height: 1.2rem }
-  .marks b { color: #b3261e } .marks b.extra { color: #59636e; font-weight: 400 }
+  .lane b { left: var(--at); transform: translateX(-50%); line-height: 1.2rem }
+  .marks b { left: clamp(1.5em, var(--at), 100% - 1.5em); color: #b3261e }
+  .marks b.extra { color: #59636e; font-weight: 400 }
   .axis b { color: #59636e; font-weight: 400; padding-top: .2rem }
+  .axis b:first-child { transform: none } .axis b:first-child::before { left: 0 }
   .axis b::before { content: ""; position: absolute; left: 50%; top: 0; height: .25rem;
     border-left: 1px solid #8c959f }
   i.test { background: #39424e; color: #fff; border-right: 1px solid #fff }
@@ -148,7 +150,7 @@ class _Timeline:
             return
         yield '<h2>Timeline</h2>\n<div class="lanes">'
         yield self._lane("Step", [self._step(step) for step in self._steps])
-        legend = {"holds": "runs the service", "off": "not in the cluster"}
+        legend = {"holds": "holds the service", "off": "not in the cluster"}
         if text(part(self._report, "probe"), "kind") != NONE:
             yield from self._client()
             legend = {"up": "answered", "down": "outage"} | legend
@@ -182,7 +184,9 @@ class _Timeline:
         for change, following in pairwise(changes):
             period = _time(change, "at"), _time(following, "at")
             if holder := text(change, "holder"):
-                lanes.setdefault(holder, []).append(self._bar("holds", *period, "runs the service"))
+                lanes.setdefault(holder, []).append(
+                    self._bar("holds", *period, "holds the service")
+                )
             for node in texts(change, "offline"):
                 lanes.setdefault(node, []).append(self._bar("off", *period, "not in the cluster"))
         yield from (self._lane(host(node), bars) for node, bars in sorted(lanes.items()))
@@ -204,7 +208,7 @@ class _Timeline:
         return f'<i class="{kind}" style="{place}" title="{safe(title)}">{label}</i>'
 
     def _mark(self, moment: float, label: str, kind: str = "") -> str:
-        return f'<b class="{kind}" style="left:{self._percent(moment):.2f}%">{safe(label)}</b>'
+        return f'<b class="{kind}" style="--at:{self._percent(moment):.2f}%">{safe(label)}</b>'
 
     def _lane(self, name: str, content: Sequence[str], kind: str = "") -> str:
         return f'<span>{safe(name)}</span><div class="lane {kind}">{"".join(content)}</div>'

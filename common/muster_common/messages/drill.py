@@ -164,7 +164,7 @@ DRILL_NO_CLIENT = Message(
 )
 DRILL_OTHER_SERVICES = Message(
     "drill-other-services",
-    "the client does not poll the other services: {services}",
+    "the client does not poll the other services ({services})",
     "the crash interrupts those on its node too",
     severity=Severity.WARNING,
 )

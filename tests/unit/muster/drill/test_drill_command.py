@@ -6,6 +6,7 @@ import socket
 import sys
 import threading
 import time
+from contextlib import suppress
 from html.parser import HTMLParser
 
 import pytest
@@ -72,8 +73,10 @@ def test_signal_ends_neither_the_drill_nor_its_programs(number):
             code = f"import os; os.kill(os.getpid(), {int(number)})"
             assert process.run([sys.executable, "-IS", "-c", code], timeout=60).returncode == 0
             signal.pthread_kill(threading.get_ident(), number)
-        signal.signal(number, signal.SIG_IGN)  # as nohup does
-        assert number not in interrupts.Signals().held
+        signal.signal(number, signal.SIG_IGN)  # as nohup does, and a script for its jobs
+        with interrupts.deferred() as signals:
+            signal.pthread_kill(threading.get_ident(), number)
+            assert signals.wait(0) == (number != signal.SIGHUP)
     finally:
         signal.signal(number, before)
 
@@ -124,10 +127,9 @@ def test_client_follows_the_service_from_one_node_to_another():
         assert any(bool(one.error) == error for _ in looks for one in client.samples()[seen:])
 
     def serve(server):
-        server.listen()
-        server.accept()[0].close()
-        server.accept()[0].close()
-        server.shutdown(socket.SHUT_RDWR)
+        with suppress(OSError):  # it was shut down
+            while True:
+                server.accept()[0].close()
 
     with socket.socket() as first, socket.socket() as second:
         for server in (first, second):
@@ -137,8 +139,11 @@ def test_client_follows_the_service_from_one_node_to_another():
         with client.running():
             for server in (first, second):
                 await_sample(error=True)
-                threading.Thread(target=serve, args=(server,), daemon=True).start()
+                server.listen()
+                (thread := threading.Thread(target=serve, args=(server,), daemon=True)).start()
                 await_sample(error=False)
+                server.shutdown(socket.SHUT_RDWR)
+                thread.join()
 
 
 class Tags(HTMLParser):
