@@ -82,7 +82,7 @@ def run_then_remove(steps: Callable[[], None], remove: Callable[[], None], repor
     try:
         try:
             for each in SIGNALS:
-                if handlers[each] != signal.SIG_IGN:  # as under nohup
+                if (each, handlers[each]) != (signal.SIGHUP, signal.SIG_IGN):  # nohup
                     signal.signal(each, _interrupt)
             steps()
         finally:

@@ -117,6 +117,16 @@ def test_removal_follows_every_end_and_ignores_signals(tmp_path, end):
     assert len(report.errors) == (end is not None)
 
 
+@pytest.mark.parametrize(("number", "errors"), [(signal.SIGINT, 1), (signal.SIGHUP, 0)])
+def test_background_run_can_be_interrupted_but_survives_under_nohup(tmp_path, number, errors):
+    report, handler = Report(tmp_path, Results()), signal.signal(number, signal.SIG_IGN)
+    try:
+        main.run_then_remove(lambda: signal.raise_signal(number), lambda: None, report)
+    finally:
+        signal.signal(number, handler)
+    assert len(report.errors) == errors
+
+
 def test_removal_follows_a_bug(tmp_path):
     removed = []
     with pytest.raises(ZeroDivisionError):
