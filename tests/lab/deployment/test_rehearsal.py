@@ -104,9 +104,8 @@ def test_report_names_the_three_assumptions_that_differ_and_nothing_is_left(tmp_
         output = workstation.finish(process, 4)
         print(output)
 
-        assert [line.split()[0] for line in output.splitlines() if "warning" not in line][:3] == [
-            *("cluster", "duration", "cost")
-        ]
+        first = [line.partition(" ")[0] for line in output.splitlines() if "warning" not in line]
+        assert first[:3] == ["cluster", "duration", "cost"]
         report = json.loads(workstation.report())
         assert (report["differs"], report["unmeasured"]) == (THREE, [])
         names = ("launch", "healthy", "doctor", "drill", "measured", "probe", "replaced", "removed")
