@@ -333,6 +333,19 @@ def test_a_fence_test_fails_if_only_the_watchdog_has_fenced(day: Day) -> None:
     assert messages.TEST_ONLY_ASSUMED(node=target.hostname).what in done.stderr
 
 
+def test_a_manual_fence_restarts_a_dead_guest_after_an_assumed_reset(day: Day) -> None:
+    lab, holder = day.lab, day.holder()
+    dead = day.others(holder)[0]
+    boots = {dead.instance_id: lab.node(dead.instance_id).leader}
+    fallback.EC2["refusing"](lab, dead)
+    lab.kill(dead.instance_id)
+    day.until(lambda: messages.FENCE_ASSUMED.code in codes(lab, holder), "status names the command")
+    lab.clear_faults()
+    lab.run(holder.instance_id, "pcs", "stonith", "fence", dead.hostname)
+    until_rebooted(lab, boots)
+    await_whole(lab, day.nodes)
+
+
 def test_turning_the_fallback_off_disarms_every_member(day: Day) -> None:
     lab, dc = day.lab, day.dc().instance_id
     lab.run(dc, "muster", "plan")  # the members' records are no drift
