@@ -172,6 +172,7 @@ def test_preset_enables_every_installable_unit(unpacked: Unpacked) -> None:
     assert set(re.findall(r"^disable (\S+)$", preset, re.MULTILINE)) == optional
 
 
+@pytest.mark.long
 def test_the_same_sources_give_the_same_package(unpacked: Unpacked, sources: Checkout) -> None:
     """In whatever folder they lie, whenever it is built."""
     root = sources.build / "rpm-reproduced"

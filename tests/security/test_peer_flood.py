@@ -62,6 +62,7 @@ class Member:
 
 
 @pytest.mark.timeout(300)
+@pytest.mark.long
 def test_hundreds_of_the_largest_hellos_cost_neither_memory_nor_journal() -> None:
     with target("peer-tls", "flooded by a member") as daemon:
         member = Member(daemon)

@@ -7,7 +7,7 @@ from muster_sim import cost
 ROUNDS = 22  # of hellos: each piece of news, and one every five seconds, whatever the size
 
 
-@pytest.mark.parametrize("nodes", [2, 3, 7, 15])
+@pytest.mark.parametrize("nodes", [2, 3, 7, pytest.param(15, marks=pytest.mark.long)])
 def test_messages_grow_with_the_number_of_nodes_only(nodes: int) -> None:
     found = cost.cost(nodes)
     print(found)

@@ -2,6 +2,8 @@
 
 import asyncio
 
+import pytest
+
 from muster_common.model.cloud import InstanceState
 from muster_sim.members import whole
 from muster_sim.stage import Simulate
@@ -10,6 +12,7 @@ from musterd.actions.observe import READ_FORMED
 HOUR = 3600.0
 
 
+@pytest.mark.long
 async def test_a_founder_that_is_started_an_evening_later_is_still_awaited(
     simulate: Simulate,
 ) -> None:

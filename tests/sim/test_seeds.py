@@ -35,6 +35,7 @@ def test_every_seed_ends_with_one_cluster_or_a_named_reason() -> None:
 
 
 @pytest.mark.timeout(900)
+@pytest.mark.long
 def test_membership_changes_may_begin_during_the_founding() -> None:
     """Instances come, leave, are replaced and lose their disk amid the troubles of a story."""
     found = tuple(many.results(partial(run, mixed=True), MIXED, many.processors()))
