@@ -5,13 +5,16 @@ and each leaves it healthy with every acknowledged row.
 """
 
 import json
+import subprocess
 import time
+from itertools import pairwise
 
 import pytest
 
 import balancer
 import postgresql
 from bad_day import record
+from muster.display.humanize import parse
 from muster_bench.commits import committing
 from observe import boot_id, said, status, stops
 from postgresql import CLUSTER, RESOURCE
@@ -22,6 +25,24 @@ SETUP = "PostgreSQL"
 SPEC = postgresql.spec(more='[fencing]\nfallback = "watchdog"').replace(
     f'private_ip = "{postgresql.ADDRESS}"', 'kind = "balancer"\nport = 5432'
 )
+# Opens ten connections a second, each with an SSLRequest; prints the time of each that fails.
+NEW_CONNECTIONS = """
+import socket, struct, sys, threading, time
+
+def connect(began):
+    try:
+        with socket.create_connection((sys.argv[1], 5432), timeout=2) as connection:
+            connection.sendall(struct.pack("!ii", 8, 80877103))
+            if connection.recv(1) in (b"S", b"N"):
+                return
+    except OSError:
+        pass
+    sys.stdout.write(f"{began}\\n")
+
+while True:
+    threading.Thread(target=connect, args=(time.time(),)).start()
+    time.sleep(0.1)
+"""
 
 
 @pytest.fixture(scope="module")
@@ -32,8 +53,12 @@ def db():
 
 
 @pytest.fixture(scope="module")
-def commits(db):
-    front = balancer.create(db.lab, CLUSTER, 5432)
+def front(db):
+    return balancer.create(db.lab, CLUSTER, 5432)
+
+
+@pytest.fixture(scope="module")
+def commits(db, front):
     db.launch(3)
     db.lab.wait_boot(timeout=600)
     db.healthy(1200)
@@ -93,6 +118,28 @@ def test_planned_move(db, commits):
     seconds = outage(commits, since)
     assert not any(db.lab.resets(node.instance_id) for node in db.nodes)
     record("muster move of a primary behind a balancer", f"commits resume after {seconds}", SETUP)
+
+
+def test_drill_agrees_with_a_client_that_opens_new_connections(db, front, commits, tmp_path):
+    lab, own, since = db.lab, db.others(db.primary())[0].instance_id, time.time()
+    client = lab.place_command("bastion", ("python3", "-uc", NEW_CONNECTIONS, front.dns_name))
+    drill = ("muster", "drill", "--yes", "--json", "--output=-")
+    output = tmp_path / "failures"
+    with output.open("w") as file, subprocess.Popen(client, stdout=file) as process:
+        try:
+            report = json.loads(lab.run(own, *drill, timeout=1200).stdout)
+        finally:
+            process.terminate()
+    failures = sorted(map(float, output.read_text().split()))
+
+    def failing(step):
+        began, ended = parse(step["began"]), parse(step["ended"])
+        return sum(b - a for a, b in pairwise(failures) if b - a < 3 and began <= a <= ended)
+
+    pairs = [(s["name"], s["outage_seconds"], failing(s)) for s in report["steps"]]
+    print("outages, by the drill and by the client:", pairs, "commits:", commits.pauses(since))
+    assert {name for name, ours, _ in pairs if ours} >= {"move", "kill", "crash"}
+    assert all(abs(ours - theirs) <= 1 for _, ours, theirs in pairs), pairs
 
 
 def test_zone_of_the_primary_goes_dark_and_returns_before_the_stop_lands(db, commits):
