@@ -3,7 +3,7 @@
 from dataclasses import asdict
 
 import pytest
-from tests.cockpit.conftest import NOBODY, Host, Open, Start, axe
+from tests.cockpit.conftest import NOBODY, ROOT, Host, Open, Start, axe
 from tests.unit.muster.conftest import counted
 
 from muster_api.models import (
@@ -21,6 +21,13 @@ from muster_api.models import (
 pytestmark = pytest.mark.long
 
 NODE = "ip-10-0-0-12"
+CLIENT = """
+from muster.__main__ import main
+from muster.cluster import root_helper
+
+root_helper.PROGRAM = "/usr/local/sbin/muster-helper"
+raise SystemExit(main())
+"""
 REFUSED = Problem(
     type="about:blank",
     title="cannot begin this now",
@@ -38,7 +45,9 @@ def operation(state: str, detail: str, verb: str = "fence-test") -> dict[str, ob
 
 @pytest.fixture
 def client(host: Host) -> Host:
-    """A host with a pcs that writes down what it is asked."""
+    """A host with a pcs that logs its arguments, and a root helper that refuses nothing."""
+    host.command("muster-helper", """echo '{"ok": true, "result": {}}'""")
+    host.command("muster", f'exec "{ROOT}/.venv/bin/python" -c \'{CLIENT}\' "$@"')
     host.command("pcs", f'echo "$*" >> "{host.commands}/asked"')
     parts = f'<nodes><node uname="{NODE}"/></nodes><resources><group id="networking-group"/>'
     cib = f"<cib><configuration>{parts}</resources></configuration></cib>"

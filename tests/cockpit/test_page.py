@@ -115,7 +115,7 @@ def test_failover_is_one_line_of_the_history(host: Host, visit: Open) -> None:
         founding.event(75, "failover", "formed", "moved") | {"fields": moved},
     )
     seen = visit(host.page)
-    seen.shows("did not answer, fenced after 12.0 s, 10.0.0.68 on ip-10-0-0-12 after 14.2 s")
+    seen.shows("did not respond, fenced after 12.0 s, 10.0.0.68 on ip-10-0-0-12 after 14.2 s")
     host.musterd.record(founding.event(110, "recovered", "formed", "back", node=lost))
     seen.shows("back after 50 s")
     seen.capture("history")

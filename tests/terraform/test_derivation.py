@@ -122,6 +122,7 @@ module "each" {
   vpc_id         = var.common.vpc
   subnet_ids     = [var.common.subnet]
   image_id       = var.common.image
+  client_cidrs   = ["10.0.0.0/8"]
   data_volume    = var.cases[each.key].name == "features" ? { size_gib = 1 } : null
   volume_key_arn = var.cases[each.key].name == "features" ? var.common.key : null
   secret_key_arn = var.cases[each.key].name == "own" ? var.common.key : null
