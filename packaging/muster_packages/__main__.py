@@ -1,6 +1,5 @@
 """`python -m muster_packages`, run from the checkout by the Makefile."""
 
-import hashlib
 import sys
 from collections.abc import Iterable
 from pathlib import Path
@@ -53,9 +52,6 @@ def _node_policies() -> None:
 def _build(here: Checkout, targets: Iterable[Target]) -> None:
     for target in targets:
         package = (deb if target.distribution.suite else rpm).build(here, target)
-        # The format of `sha256sum --check`.
-        checksum = f"{hashlib.sha256(package.read_bytes()).hexdigest()}  {package.name}\n"
-        package.with_name(f"{package.name}.sha256").write_text(checksum, encoding="ascii")
         print(f"{package.relative_to(ROOT)}  {package.stat().st_size / 1e6:.1f} MB", flush=True)
 
 

@@ -59,6 +59,13 @@ def _epoch(root: Path) -> int:
     return int((root / "pyproject.toml").stat().st_mtime)
 
 
+def publish(built: Path, package: Path) -> None:
+    """Move a package into place, and write its checksum in the format of `sha256sum --check`."""
+    checksum = f"{hashlib.sha256(built.read_bytes()).hexdigest()}  {package.name}\n"
+    built.replace(package)
+    package.with_name(f"{package.name}.sha256").write_text(checksum, encoding="ascii")
+
+
 def digest(paths: Iterable[Path], *words: str) -> str:
     """Return a digest of files (recursively for directories) and strings."""
     whole = hashlib.sha256()

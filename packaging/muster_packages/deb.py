@@ -10,7 +10,7 @@ from email.utils import format_datetime
 from pathlib import Path
 
 from muster_packages import tree
-from muster_packages.checkout import Checkout, digest
+from muster_packages.checkout import Checkout, digest, publish
 from muster_packages.distribution import Target, debian
 from muster_packages.errors import PackagingError
 
@@ -55,7 +55,7 @@ def build(checkout: Checkout, target: Target | None = None) -> Path:
     # Build under a temporary name, so that a concurrent installation gets a complete package.
     partial = checkout.build / package.name
     _pack(stage, partial, checkout.epoch)
-    partial.replace(package)
+    publish(partial, package)
     stamp.write_text(inputs, encoding="ascii")
     return package
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from muster_packages import tree
-from muster_packages.checkout import Checkout, digest
+from muster_packages.checkout import Checkout, digest, publish
 from muster_packages.deb import inputs_of
 from muster_packages.distribution import RHEL_8, Target
 from muster_packages.errors import PackagingError
@@ -49,8 +49,7 @@ def build(checkout: Checkout, target: Target | None = None) -> Path:
     files = checkout.build / f"{target.name}.files"
     files.write_text("".join(f"{line}\n" for line in _listed(stage)), encoding="utf-8")
     checkout.dist.mkdir(exist_ok=True)
-    made = _pack(checkout, target)
-    made.replace(package)
+    publish(_pack(checkout, target), package)
     stamp.write_text(inputs, encoding="ascii")
     return package
 

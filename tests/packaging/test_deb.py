@@ -281,7 +281,9 @@ def test_the_same_sources_give_the_same_package(sources: Checkout, tmp_path: Pat
         (root / "build").mkdir()
         (root / "build" / library.name).symlink_to(library)
         copy = replace(sources, root=root)
-        built.append(deb.build(copy).read_bytes())
+        package = deb.build(copy)
+        built.append(package.read_bytes())
+        subprocess.run(["sha256sum", "-c", f"{package}.sha256"], cwd=copy.dist, check=True)
         shutil.rmtree(root)
     assert built[0] == built[1]
 

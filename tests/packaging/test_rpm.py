@@ -184,7 +184,9 @@ def test_the_same_sources_give_the_same_package(unpacked: Unpacked, sources: Che
     library = libraries.build(sources, Target(RHEL_8))
     (root / "build").mkdir()
     (root / "build" / library.name).symlink_to(library)
-    again = rpm.build(replace(sources, root=root)).read_bytes()
+    package = rpm.build(replace(sources, root=root))
+    again = package.read_bytes()
+    subprocess.run(["sha256sum", "-c", f"{package}.sha256"], cwd=package.parent, check=True)
     shutil.rmtree(root)
     assert again == unpacked.package.read_bytes()
 
