@@ -102,6 +102,8 @@ def test_four_commands_end_in_a_passed_drill(source, page, service, extra, tmp_p
         [report] = home.glob("muster-drill-*.json")
         assert json.loads(report.read_text())["verdict"] == "passed"
         assert len(lab.nodes()) == 3
+        for node in members(lab):  # the crashed one has booted with muster's settings
+            lab.run(node.instance_id, "cloud-init", "status", "--wait")
 
         type_in(shell, typed[1].replace(" init", " destroy"))
         assert {node.state for node in lab.nodes()} == {"terminated"}

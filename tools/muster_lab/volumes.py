@@ -20,15 +20,15 @@ _SHOW = """
 set -eu
 base=/run/lab-volumes
 if [ ! -d $base ]; then
-    mkdir -p $base/real $base/nvme
-    mount --bind /sys/class $base/real
-    mount -t tmpfs classes /sys/class
-    for class in $base/real/*; do
-        mkdir "/sys/class/${class##*/}"
-        mount --bind "$class" "/sys/class/${class##*/}"
+    mkdir -p $base/classes $base/nvme
+    mount -t tmpfs classes $base/classes
+    for class in /sys/class/*; do
+        mkdir "$base/classes/${class##*/}"
+        mount --bind "$class" "$base/classes/${class##*/}"
     done
-    mkdir -p /sys/class/nvme
-    mount --bind $base/nvme /sys/class/nvme
+    mkdir -p $base/classes/nvme
+    mount --bind $base/nvme $base/classes/nvme
+    mount --rbind $base/classes /sys/class
 fi
 mkdir -p /dev/disk/by-id
 cat > $base/wanted
