@@ -59,11 +59,23 @@ def _epoch(root: Path) -> int:
     return int((root / "pyproject.toml").stat().st_mtime)
 
 
+def _checksum(package: Path) -> bytes:
+    """Return a package's line for `sha256sum --check`."""
+    return f"{hashlib.sha256(package.read_bytes()).hexdigest()}  {package.name}\n".encode()
+
+
 def publish(built: Path, package: Path) -> None:
-    """Move a package into place, and write its checksum in the format of `sha256sum --check`."""
-    checksum = f"{hashlib.sha256(built.read_bytes()).hexdigest()}  {package.name}\n"
+    """Move a package into place, and write its checksum."""
     built.replace(package)
-    package.with_name(f"{package.name}.sha256").write_text(checksum, encoding="ascii")
+    Path(f"{package}.sha256").write_bytes(_checksum(package))
+
+
+def is_intact(package: Path) -> bool:
+    """Return True if a package and its checksum exist, and match."""
+    try:
+        return Path(f"{package}.sha256").read_bytes() == _checksum(package)
+    except FileNotFoundError:
+        return False
 
 
 def digest(paths: Iterable[Path], *words: str) -> str:

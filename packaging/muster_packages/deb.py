@@ -10,7 +10,7 @@ from email.utils import format_datetime
 from pathlib import Path
 
 from muster_packages import tree
-from muster_packages.checkout import Checkout, digest, publish
+from muster_packages.checkout import Checkout, digest, is_intact, publish
 from muster_packages.distribution import Target, debian
 from muster_packages.errors import PackagingError
 
@@ -42,7 +42,7 @@ def build(checkout: Checkout, target: Target | None = None) -> Path:
     package = checkout.dist / f"muster_{version}_{target.architecture}.deb"
     stamp = checkout.build / f"{target.name}.inputs"
     inputs = digest(inputs_of(checkout.root), checkout.version, str(checkout.epoch))
-    if package.exists() and stamp.exists() and stamp.read_text(encoding="ascii") == inputs:
+    if is_intact(package) and stamp.exists() and stamp.read_text(encoding="ascii") == inputs:
         return package
     stage = checkout.build / target.name
     tree.stage(checkout, stage, target)

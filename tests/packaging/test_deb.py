@@ -283,6 +283,9 @@ def test_the_same_sources_give_the_same_package(sources: Checkout, tmp_path: Pat
         copy = replace(sources, root=root)
         package = deb.build(copy)
         built.append(package.read_bytes())
+        if name == "one":  # a damaged package is not up to date
+            package.write_bytes(b"damaged")
+            deb.build(copy)
         subprocess.run(["sha256sum", "-c", f"{package}.sha256"], cwd=copy.dist, check=True)
         shutil.rmtree(root)
     assert built[0] == built[1]
