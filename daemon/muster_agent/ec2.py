@@ -27,6 +27,7 @@ from muster_common.messages.message import Problem
 _Keys = tuple[str, str, str]
 _VERSION = "2016-11-15"
 _FIRST_TIMEOUT, _LAST_TIMEOUT = 4.0, 30.0  # response timeouts in seconds; most take under one
+_MIN_TIMEOUT = 1.0  # even if the deadline is nearer
 _FIRST_PAUSE, _LAST_PAUSE = 0.2, 5.0  # seconds between attempts
 _RENEWED = 8.0  # seconds to wait for instance metadata to provide keys that EC2 accepts
 _BUSY = re.compile(r"RequestLimitExceeded|.*Throttl.*|InternalError|.*Unavailable|InternalFailure")
@@ -112,8 +113,9 @@ class Ec2:
         began, pause, timeout = time.monotonic(), _FIRST_PAUSE, _FIRST_TIMEOUT
         until = min(self._until, began + within)
         while True:
+            remaining = max(until - time.monotonic(), _MIN_TIMEOUT)
             try:
-                return self._send_request(body, min(timeout, max(until - time.monotonic(), 1.0)))
+                return self._send_request(body, min(timeout, remaining))
             except _RefusedError as refused:
                 code = refused.code
                 error = aws_errors.refused(f"ec2:{action}", code, refused.text, refused.status)

@@ -3,7 +3,8 @@
 import asyncio
 import socket
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import partial
 from ipaddress import IPv4Address, IPv4Network
@@ -14,10 +15,24 @@ import pytest
 from fake_ec2 import Instance, Region, addressing
 from fake_ec2.model import Route
 from muster_agent import __main__ as agent
-from muster_agent import actions, aws_command, grace, kernel
+from muster_agent import actions, aws_command, ec2, grace, kernel
 from muster_common.aws import imds
 
 IP = "127.10.0.100"
+
+
+@contextmanager
+def lenient_timeouts(region: Region) -> Iterator[None]:
+    """Time out no request unless the test makes one hang.
+
+    The region runs in the test's process, which a busy machine can stall for seconds.
+    """
+    with pytest.MonkeyPatch.context() as patch:
+        if not any(fault.hang for fault, _ in region.faults.list().values()):
+            for name in ("_MIN_TIMEOUT", "_FIRST_TIMEOUT"):
+                patch.setattr(ec2, name, 30.0)
+            patch.setattr(imds, "_TIMEOUT", 30.0)
+        yield
 
 
 @dataclass
@@ -102,7 +117,8 @@ class Node:
         self.patch.setattr(actions, "_QUICK", self.quick)
         self.patch.setattr(grace, "FOLDER", str(self.folder / self.instance.instance_id))
         self.patch.setattr(sys, "argv", ["agent", *arguments])
-        return await asyncio.to_thread(main)
+        with lenient_timeouts(self.region):
+            return await asyncio.to_thread(main)
 
     def tool(self, name: str, script: str) -> Path:
         """Provide a program that the agent calls; return the file that logs its arguments."""

@@ -9,6 +9,7 @@ from functools import partial
 
 import pytest
 
+from agent_node import lenient_timeouts
 from fake_ec2 import Instance, Region, views
 from fake_ec2.faults import Fault
 from muster_agent import fence
@@ -32,7 +33,8 @@ class Pair:
 
     async def command(self, *arguments):
         self.patch.setattr(sys, "argv", ["fence_muster", *arguments])
-        return await asyncio.to_thread(fence.main)
+        with lenient_timeouts(self.region):
+            return await asyncio.to_thread(fence.main)
 
     def fault(self, **fields):
         self.region.faults.add(Fault(**fields))

@@ -301,12 +301,22 @@ async def test_the_routes_to_an_overlay_address_follow_it(nodes: list[Node]) -> 
 async def test_a_deleted_or_duplicate_route_table_hides_nothing(nodes, tables, capsys):
     [node, other] = nodes
     node.patch.setattr(grace, "PERIOD", 0.0)
-    node.patch.setattr(actions, "_SEEN", 1.0)
     node.options["route_tables"] = other.options["route_tables"] = tables.format(node.route())
     node.interval = other.interval = 0
     await running(node)
     assert ("rtb-dead of" in capsys.readouterr().err) == ("dead" in tables)
     assert await other.run("start") == ocf.SUCCESS
+    assert await node.run("monitor") == ocf.ERR_GENERIC
+
+
+async def test_slow_metadata_does_not_hide_a_moved_route(region, nodes):
+    [node, other] = nodes
+    node.patch.setattr(grace, "PERIOD", 0.0)
+    node.options["route_tables"] = other.options["route_tables"] = node.route()
+    node.interval = 0
+    await running(node)
+    await other.run("start")
+    region.faults.add(Fault(service="imds", action="*/placement/region", delay=1.8, count=1))
     assert await node.run("monitor") == ocf.ERR_GENERIC
 
 
