@@ -6,6 +6,7 @@ from pathlib import Path
 
 from muster.errors import ClientError
 from muster_common import atomic_files
+from muster_common.messages.message import abbreviate
 
 
 def write(folder: Path, files: Mapping[str, bytes]) -> None:
@@ -16,9 +17,8 @@ def write(folder: Path, files: Mapping[str, bytes]) -> None:
     """
     try:
         if taken := [name for name, content in files.items() if _is_taken(folder, name, content)]:
-            more = f" and {len(taken) - 3} more" if len(taken) > 3 else ""
             raise ClientError(
-                f"{folder} already has {', '.join(taken[:3])}{more}; nothing was written",
+                f"{folder} already has {abbreviate(taken, 3)}; nothing was written",
                 why="muster init never replaces a file",
                 fix="name a new folder, and compare the two with diff -r",
             )

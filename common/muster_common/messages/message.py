@@ -7,7 +7,7 @@ Code compares codes, never sentences, so the wording can be improved without cha
     if error.problem.code == SPEC_CHANGED.code:
 """
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import ClassVar
@@ -67,6 +67,12 @@ def sentence(problems: Problems) -> str:
     return "; ".join(problem.sentence for problem in problems)
 
 
+def abbreviate(names: Sequence[str], limit: int = 5) -> str:
+    """Return the first names and the number of the others, as in "a, b and 3 more"."""
+    more = f" and {len(names) - limit} more" if len(names) > limit else ""
+    return ", ".join(names[:limit]) + more
+
+
 @dataclass(frozen=True)
 class Message:
     """One entry of the catalogue; `{name}` in its texts stands for a parameter.
@@ -97,6 +103,8 @@ class Message:
         texts = {name: redact(str(value)) for name, value in params.items()}
         # A missing parameter must not hide the problem itself; a test finds it in the source.
         shown = _Shown(texts)
+        if self.severity is Severity.OK and "resources" in texts:  # a table cell; there may be 500
+            shown["resources"] = abbreviate(texts["resources"].split(", "))
         what, why, fix = (text.format_map(shown) for text in (self.what, self.why, self.fix))
         return Problem(self.code, what, why, fix, self.severity, texts)
 

@@ -8,6 +8,7 @@ from muster_common.host.runner import require_success
 from muster_common.messages.cluster.maintenance import NODE_NOT_EMPTY
 from muster_common.messages.cluster.membership import RESOURCES_STAYED, STANDBY_FAILED
 from muster_common.messages.cluster.running import COMMAND_FAILED, REBOOT_MARK_NOT_SET
+from muster_common.messages.message import abbreviate
 from muster_common.model.reboot_mark import RebootMark
 from muster_common.pacemaker import crm_mon
 from muster_common.pacemaker.attributes import REBOOTS
@@ -63,8 +64,7 @@ def unless_empty(status: Element, name: str) -> None:
     """Raise HelperError if crm_mon shows an active resource on a node."""
     active = sorted(each.id for each in crm_mon.resources(status) if name in each.nodes)
     if active:
-        more = f" and {len(active) - _NAMED} more" if len(active) > _NAMED else ""
-        problem = NODE_NOT_EMPTY(node=name, resources=", ".join(active[:_NAMED]) + more)
+        problem = NODE_NOT_EMPTY(node=name, resources=abbreviate(active, _NAMED))
         raise HelperError(problem, refused=False)
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from muster_common.messages import workloads as messages
-from muster_common.messages.message import Problem
+from muster_common.messages.message import Problem, abbreviate
 from muster_common.messages.peers import PORT_OPEN
 from muster_common.messages.services import HEALTH_CHECKED, HEALTH_UNCHECKED
 from muster_common.model.cloud import Contact
@@ -13,8 +13,6 @@ from muster_spec.spec.schema import Spec
 from muster_spec.tables.resources import services
 from muster_spec.workloads import Port
 from musterd.preflight.observations import Observations
-
-_NAMED = 5  # resources in one message
 
 
 def needed(spec: Spec | None, facts: NodeFacts | None) -> tuple[Port, ...]:
@@ -74,4 +72,4 @@ def health(seen: Observations) -> Iterator[Problem]:
     checked = [each.id for each in seen.spec.resource if each.health_check is not None]
     for message, names in ((HEALTH_UNCHECKED, unchecked), (HEALTH_CHECKED, checked)):
         if names:
-            yield message(resources=", ".join(names[:_NAMED] + ["..."] * (len(names) > _NAMED)))
+            yield message(resources=abbreviate(names))

@@ -10,6 +10,7 @@ from string import Formatter
 import pytest
 
 import source_tree
+from muster_common.messages import phases
 from muster_common.messages.message import Message, Severity
 from muster_pages.messages import catalogue
 
@@ -59,6 +60,14 @@ def test_problem_has_text_cause_and_fix() -> None:
     assert problem.sentence == "a is gone: EC2 terminated it"
     assert (problem.code, problem.fix, problem.severity) == ("test-gone", "type `x a`", "warning")
     assert problem.params == {"node": "a", "why": "EC2 terminated it"}
+
+
+def test_progress_messages_abbreviate_resources_but_keep_the_parameter():
+    names = ", ".join(f"app-{number}" for number in range(500))
+    problem = phases.RESOURCES_AWAITED(resources=names)
+    assert problem.what == "waiting for app-0, app-1, app-2, app-3, app-4 and 495 more to start"
+    assert problem.params == {"resources": names}
+    assert phases.RESOURCES_AWAITED(resources="a, b").what == "waiting for a, b to start"
 
 
 def test_two_messages_cannot_have_one_code() -> None:

@@ -12,6 +12,7 @@ from muster.cli.commands.join import cluster_name, founders
 from muster.cli.context import Context
 from muster.display import zone_verdicts
 from muster_api.constants import SCHEMA, Exit
+from muster_common.messages.message import abbreviate
 
 if TYPE_CHECKING:
     from muster_check.checker import Report
@@ -161,5 +162,4 @@ def _summary(summary: "Summary") -> list[str]:
 
 
 def _listed(names: tuple[str, ...]) -> str:
-    more = f" and {len(names) - LISTED} more" if len(names) > LISTED else ""
-    return ", ".join(names[:LISTED]) + more
+    return abbreviate(names, LISTED)
