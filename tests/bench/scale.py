@@ -19,6 +19,7 @@ from muster_lab.image import newest_package
 
 KEPT = CHECKOUT / "build" / "scale.json"
 CLUSTERS = 100  # of the largest size, in one account
+POLLING = 20.0  # seconds of the EC2 polling period per node; a shorter rest may see no call
 
 
 def main() -> int:
@@ -26,7 +27,7 @@ def main() -> int:
     parser = options.parser("scale", __doc__, "benchscale")
     parser.add_argument("--sizes", default="3,5,8,16", help="(default: 3,5,8,16)")
     parser.add_argument("--rounds", type=int, default=1, help="of each size (default 1)")
-    parser.add_argument("--rest", type=float, default=60.0, help="seconds at rest (default 60)")
+    parser.add_argument("--rest", type=float, help="seconds at rest (default: one polling period)")
     parser.add_argument("--address", default="", help="TOML for [[address]]")
     parser.add_argument("--minutes", type=float, default=inf, help="begin no cluster after these")
     parser.add_argument("--kept", type=Path, default=KEPT, help=f"what was measured ({KEPT})")
@@ -39,7 +40,8 @@ def main() -> int:
             while [one.size for one in found].count(size) < asked.rounds:
                 if time.monotonic() > ends:
                     break
-                found.append(scale.measure(lab, built, size, asked.address, asked.rest))
+                rest = asked.rest or POLLING * size
+                found.append(scale.measure(lab, built, size, asked.address, rest))
                 asked.kept.parent.mkdir(exist_ok=True)
                 kept = json.dumps([asdict(each) for each in found])
                 asked.kept.write_text(kept, encoding="utf-8")
