@@ -321,8 +321,8 @@ class Examiner:
         nonce = self._ports.random.hexadecimal(32)
         listening = asyncio.create_task(self._udp(state, nonce, address, _LONGEST))
         try:
-            there, (asked, answer) = await asyncio.gather(
-                self._tcp(state, address), _tried(self._ask(peer, address, nonce), peer)
+            there, (probed, offset, answer) = await asyncio.gather(
+                self._tcp(state, address), self._ask(peer, address, nonce)
             )
             # The peer has replied, so it has stopped sending: wait for datagrams in flight.
             await asyncio.wait({listening}, timeout=_ARRIVING)
@@ -332,12 +332,11 @@ class Examiner:
         heard = state.hellos.get(peer)
         name = heard.hello.name if heard is not None else peer
         online = state.cluster is not None and name in state.cluster.online
-        if asked is None:
+        if probed is None:
             trouble = answer.sentence if answer is not None else ""
             return Connectivity(
                 peer, name, address, trouble, there, udp_back=udp_back, online=online
             )
-        probed, offset = asked
         return Connectivity(
             instance_id=peer,
             name=name,
@@ -351,12 +350,16 @@ class Examiner:
             online=online,
         )
 
-    async def _ask(self, peer: str, address: str, nonce: str) -> tuple[Probed, float]:
-        """Return the peer's results and its clock offset (RFC 5905, section 8)."""
+    async def _ask(
+        self, peer: str, address: str, nonce: str
+    ) -> tuple[Probed | None, float, Problem | None]:
+        """Return the peer's results and its clock offset (RFC 5905, section 8), or the failure."""
         sent = self._ports.clock.wall()
-        probed = await self._ports.peers.probe(peer, address, Probe(nonce))
+        probed, failure = await _tried(self._ports.peers.probe(peer, address, Probe(nonce)), peer)
+        if probed is None:
+            return None, 0.0, failure
         came = self._ports.clock.wall()
-        return probed, ((probed.asked_at - sent) + (probed.answered_at - came)) / 2
+        return probed, ((probed.asked_at - sent) + (probed.answered_at - came)) / 2, None
 
     async def _tcp(self, state: NodeState, address: str) -> dict[int, Contact]:
         spec = state.settings.spec if state.settings is not None else None
@@ -467,7 +470,10 @@ def _largest(state: NodeState, spec: Spec) -> NewVolume | None:
 
 
 async def _tried(asking: Awaitable[Found], what: str) -> tuple[Found | None, Problem | None]:
-    """Return the result, or the reason for the failure; time out after `_LONGEST` at most."""
+    """Return the result, or the reason for the failure; time out after `_LONGEST` at most.
+
+    Await it directly: in a task that is cancelled before it starts, `asking` is never awaited.
+    """
     now = asyncio.get_running_loop().time()
     seconds = max(0.0, min(_LONGEST, _deadline.get(inf) - now))
     try:
