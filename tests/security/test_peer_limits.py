@@ -2,6 +2,7 @@
 
 import asyncio
 import gc
+import socket
 import time
 from asyncio.sslproto import _SSLProtocolTransport
 from typing import TYPE_CHECKING
@@ -9,7 +10,13 @@ from typing import TYPE_CHECKING
 import pytest
 
 from muster_common.messages.message import Problem
-from muster_common.messages.peers import HANDSHAKE_FAILED, TOO_MANY_CONNECTIONS
+from muster_common.messages.peers import (
+    HANDSHAKE_FAILED,
+    HANDSHAKE_UNFINISHED,
+    TOO_MANY_CONNECTIONS,
+)
+from muster_common.model.cloud import Contact
+from musterd.adapters.peers.reachability import Reachability
 from musterd.api import connection_limits, refusal_log
 from musterd.api.connection_limits import PEER_LIMITS
 from musterd.api.refusal_log import Refusals
@@ -117,15 +124,43 @@ async def test_a_caller_that_left_without_a_request_is_no_error(
     assert errors == []
 
 
+@pytest.mark.parametrize("sent", [b"", b"\x16\x03\x01"])
 async def test_half_a_handshake_is_ended_at_the_limit(
-    open_port: "OpenPort", monkeypatch: pytest.MonkeyPatch
+    open_port: "OpenPort", monkeypatch: pytest.MonkeyPatch, sent: bytes
 ) -> None:
     monkeypatch.setattr(connection_limits, "HANDSHAKE_SECONDS", 0.3)
     port = await open_port()
     stream = await silent(port.listener.port)
-    stream[1].write(b"\x16\x03\x01")
+    stream[1].write(sent)
     await ended(stream)
     assert port.door.asked == 0
+    assert port.refusals.logged == [HANDSHAKE_UNFINISHED(address="127.0.0.1")]
+
+
+async def test_port_probe_of_a_peer_is_not_logged_as_a_refusal(
+    open_port: "OpenPort", make_caller: "MakeCaller"
+) -> None:
+    port = await open_port()
+    assert await Reachability().connect("127.0.0.1", port.listener.port) is Contact.OPEN
+    caller = await make_caller(port.listener.port)
+    await caller.hello(SERVER, "127.0.0.1", port.door.hello_of_caller())
+    assert port.refusals.logged == []
+
+
+@pytest.mark.parametrize("steps", range(8))
+async def test_closing_the_port_closes_a_connection_that_was_just_accepted(
+    open_port: "OpenPort", steps: int
+) -> None:
+    port = await open_port()
+    site = port.listener._site
+    await asyncio.sleep(0.01)  # until it waits for a connection
+    with socket.create_connection(("127.0.0.1", port.listener.port)):
+        for _ in range(steps):
+            await asyncio.sleep(0)
+        await site.stop()
+        await asyncio.sleep(0)
+        gc.collect()  # a leaked socket warns
+        assert [each for each in site._living if each.fileno() >= 0] == []
 
 
 class Lines:

@@ -72,6 +72,7 @@ class LimitedSite(web.BaseSite):
         self._limits = limits
         self._refusals = refusals
         self._living: dict[socket.socket, str] = {}  # in arrival order -> their source
+        self._pending: set[socket.socket] = set()  # accepted, and not yet owned by a transport
         self._tasks: set[asyncio.Task[None]] = set()
 
     @property
@@ -91,7 +92,8 @@ class LimitedSite(web.BaseSite):
         for task in self._tasks:
             task.cancel()
         await asyncio.gather(*self._tasks, return_exceptions=True)
-        self._listener.close()
+        for each in (self._listener, *self._pending):
+            each.close()
         await super().stop()
 
     def _spawn(self, work: Coroutine[None, None, None]) -> None:
@@ -100,11 +102,14 @@ class LimitedSite(web.BaseSite):
         task.add_done_callback(self._tasks.discard)
 
     async def _accept(self) -> None:
-        loop = asyncio.get_running_loop()
         while True:
             await asyncio.sleep(0)  # yield, so that a flood waits in the kernel's backlog
             try:
-                connection, address = await loop.sock_accept(self._listener)
+                # A cancelled `loop.sock_accept` can leak the connection that it just accepted.
+                connection, address = self._listener.accept()
+            except BlockingIOError:
+                await _readable(self._listener)
+                continue
             except ConnectionAbortedError:
                 continue
             except OSError as error:  # such as running out of descriptors
@@ -115,6 +120,7 @@ class LimitedSite(web.BaseSite):
             source = f"uid {credentials(connection).uid}" if by_uid else str(address[0])
             if self._has_room(source):
                 self._living[connection] = source
+                self._pending.add(connection)
                 self._spawn(self._connect(connection, source))
             else:
                 connection.close()
@@ -146,13 +152,18 @@ class LimitedSite(web.BaseSite):
         loop, context = asyncio.get_running_loop(), self.context
         call = Call(source, lambda: self.context is context, loop.time())
         CALL.set(call)  # inherited by all tasks of this connection
-        tls = context is not None
+        tls, deadline = context is not None, call.since + HANDSHAKE_SECONDS
+        if tls and not await self._sends_data(connection, source, deadline):
+            self._pending.remove(connection)
+            connection.close()
+            return
+        self._pending.remove(connection)
         try:
             transport, _ = await loop.connect_accepted_socket(
                 self._protocol,
                 connection,
                 ssl=context,
-                ssl_handshake_timeout=HANDSHAKE_SECONDS if tls else None,
+                ssl_handshake_timeout=max(deadline - loop.time(), 0.001) if tls else None,
                 ssl_shutdown_timeout=1.0 if tls else None,
             )
         except OSError as error:
@@ -166,3 +177,25 @@ class LimitedSite(web.BaseSite):
             # Python 3.11.2 cannot abort one that was closed twice.
             if not (call.asked or transport.is_closing()):
                 transport.abort()
+
+    async def _sends_data(self, connection: socket.socket, source: str, deadline: float) -> bool:
+        """Wait for the first byte. A caller that closes first only probed the port, as peers do."""
+        try:
+            async with asyncio.timeout_at(deadline):
+                await _readable(connection)
+            return bool(connection.recv(1, socket.MSG_PEEK | socket.MSG_DONTWAIT))
+        except TimeoutError:
+            if self._refusals is not None:
+                self._refusals.unfinished(source)
+            return False
+        except OSError:
+            return False
+
+
+async def _readable(waited_for: socket.socket) -> None:
+    loop, ready = asyncio.get_running_loop(), asyncio.Event()
+    loop.add_reader(waited_for, ready.set)
+    try:
+        await ready.wait()
+    finally:
+        loop.remove_reader(waited_for)
