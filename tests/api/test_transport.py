@@ -1,7 +1,9 @@
 """The client against a real HTTP server on a real unix socket: aiohttp, as in the daemon."""
 
 import asyncio
+import signal
 import socket
+import threading
 from collections.abc import AsyncIterator, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from concurrent.futures import TimeoutError as FutureTimeoutError
@@ -206,6 +208,19 @@ def test_a_full_queue_is_waited_for(full: tuple[str, socket.socket]) -> None:
 def test_full_listen_queue_times_out(full: tuple[str, socket.socket]) -> None:
     with pytest.raises(UnreachableError, match="cannot reach") as caught:
         Transport(full[0], seconds=0.1).status()
+    assert caught.value.why == "the request timed out"
+
+
+def test_signal_does_not_end_the_wait_for_a_full_queue(full: tuple[str, socket.socket]) -> None:
+    handler = signal.signal(signal.SIGUSR1, lambda *_: None)
+    timer = threading.Timer(0.1, signal.pthread_kill, (threading.get_ident(), signal.SIGUSR1))
+    timer.start()
+    try:
+        with pytest.raises(UnreachableError) as caught:
+            Transport(full[0], seconds=0.5).status()
+    finally:
+        timer.join()
+        signal.signal(signal.SIGUSR1, handler)
     assert caught.value.why == "the request timed out"
 
 

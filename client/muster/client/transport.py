@@ -52,15 +52,25 @@ def _queue_up(connection: socket.socket, path: str, seconds: float) -> None:
     """
     import struct  # lazy import: a full queue is rare
 
-    whole, part = divmod(max(seconds, 0.001), 1.0)
+    deadline = time.monotonic() + seconds
     connection.setblocking(True)
-    patience = struct.pack("ll", int(whole), int(part * 1_000_000))  # struct timeval
-    connection.setsockopt(socket.SOL_SOCKET, socket.SO_SNDTIMEO, patience)
-    try:
-        connection.connect(path)
-    except BlockingIOError as error:
-        raise TimeoutError from error
+    while not _connected(connection):  # after a signal, `connect` returns without a connection
+        whole, part = divmod(max(deadline - time.monotonic(), 0.001), 1.0)
+        patience = struct.pack("ll", int(whole), int(part * 1_000_000))  # struct timeval
+        connection.setsockopt(socket.SOL_SOCKET, socket.SO_SNDTIMEO, patience)
+        try:
+            connection.connect(path)
+        except BlockingIOError as error:
+            raise TimeoutError from error
     connection.settimeout(max(seconds, 0.001))
+
+
+def _connected(connection: socket.socket) -> bool:
+    try:
+        connection.getpeername()
+    except OSError:
+        return False
+    return True
 
 
 def explain(error: OSError, path: str) -> ClientError:
