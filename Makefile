@@ -329,8 +329,11 @@ kill-matrix: venv lab-deps deb
 
 # Upgrades a running cluster from an older package (OLDER=FILE), under a client.
 .PHONY: upgrade-from
-upgrade-from: venv lab-deps deb
-	$(ON_LAB) tests/lab/support/upgrade_from.py $(OLDER)
+upgrade-from:
+	$(if $(shell test -f '$(OLDER)' && echo found),,$(error OLDER must be the file of an older package. \
+	    Run: make upgrade-from OLDER=FILE))
+	@$(MAKE) --no-print-directory venv lab-deps deb
+	$(ON_LAB) tests/lab/support/upgrade_from.py '$(OLDER)'
 
 # CPU time of a drift check for 100 and 1,000 resources; fails if it is slow or not linear.
 .PHONY: bench-drift

@@ -82,3 +82,10 @@ def test_unknown_slice_is_refused_before_anything_is_built():
     done = make("lab-long", "SLICE=membreship")
     assert (done.returncode, done.stdout) == (2, "")
     assert "membership" in done.stderr.split()
+
+
+@pytest.mark.parametrize("older", ["", "no/such.deb", "tests"])
+def test_upgrade_without_an_older_package_is_refused_before_anything_is_built(older):
+    done = make("upgrade-from", f"OLDER={older}", "--dry-run")
+    assert (done.returncode, done.stdout) == (2, "")
+    assert "make upgrade-from OLDER=FILE" in done.stderr
