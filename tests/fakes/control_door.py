@@ -86,7 +86,7 @@ class Door:
         detail = f"{plan[:4]} {restart}"
         return Operation("0033", "apply", "running", asked_by, "2026-01-01T00:00:00Z", detail)
 
-    def maintain(self, asked_by: str, work: Work, target: str, to: str) -> Operation:
+    async def maintain(self, asked_by: str, work: Work, target: str, to: str) -> Operation:
         detail = f"{target} {to}"
         return Operation("0044", work, "running", asked_by, "2026-01-01T00:00:00Z", detail)
 

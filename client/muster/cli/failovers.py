@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from muster.cli.context import Context
-from muster.cluster import cluster_change, last_copy, moves, names, root_helper
+from muster.cluster import cluster_change, last_copy, moves, names, root_helper, watch_file
 from muster.cluster.cluster_change import Show
 from muster.cluster.moves import Move
 from muster.cluster.trusted import Trusted
@@ -47,4 +47,5 @@ def fence_test(context: Context, node: Trusted, *, accepted: bool = False) -> Do
     if root_helper.is_installed():  # otherwise there is no musterd either, as the request reports
         nodes = [names.node(node)] if node else names.online()
         last_copy.authorize(last_copy.FENCE_TEST, nodes, accepted=accepted, warn=context.complain)
+    watch_file.await_current()
     return context.client.fence_test(node)

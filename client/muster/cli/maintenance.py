@@ -5,7 +5,7 @@ import argparse
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
 from muster.cli.options import seconds
-from muster.cluster import cluster_change, last_copy, names
+from muster.cluster import cluster_change, last_copy, names, watch_file
 from muster.cluster.status import idle_members, query_status
 from muster.cluster.trusted import NOTHING, Trusted
 from muster.errors import ClientError
@@ -46,6 +46,7 @@ def begin(context: Context, options: argparse.Namespace, work: Work, target: Tru
         ClientError: musterd rejects it, or a command fails.
     """
     require_root("change the cluster")
+    watch_file.await_current()
     operation = context.client.maintain(work, target)
     member = names.node(target) if target else NOTHING
     if work is Work.STANDBY:

@@ -1,6 +1,6 @@
 """Queries Pacemaker directly through crm_mon."""
 
-from muster.cluster.programs import output
+from muster.cluster.programs import SECONDS, output
 from muster.errors import ClientError
 from muster_common.pacemaker import crm_mon
 
@@ -11,12 +11,13 @@ if TYPE_CHECKING:
     from xml.etree.ElementTree import Element
 
 
-def query_status() -> "Element":
+def query_status(seconds: float = SECONDS) -> "Element":
     """Return the cluster state with the full fencing history. Raises ClientError."""
     from xml.etree import ElementTree  # lazy import: it takes 10 ms
 
+    document = output(*COMMAND, seconds=seconds)
     try:
-        return ElementTree.fromstring(output(*COMMAND))  # noqa: S314 (Pacemaker's own output)
+        return ElementTree.fromstring(document)  # noqa: S314 (Pacemaker's own output)
     except ElementTree.ParseError as error:
         raise ClientError(
             "cannot query Pacemaker", why=str(error), fix="sudo crm_mon -1"

@@ -8,7 +8,7 @@ from pathlib import Path
 from muster.cli import failovers
 from muster.cli.context import Context
 from muster.client import goals
-from muster.cluster import cluster_change, drill_marks, last_copy, names, root_helper
+from muster.cluster import cluster_change, drill_marks, last_copy, names, root_helper, watch_file
 from muster.cluster.status import query_status
 from muster.cluster.trusted import NOTHING, Trusted
 from muster.drill import health, plan, poller, services
@@ -132,6 +132,7 @@ class LiveCluster:
     @contextmanager
     def moving(self, resource: Trusted, node: Trusted) -> Iterator[None]:
         """Move as `muster move` does."""
+        watch_file.await_current()
         self._context.client.maintain(Work.MOVE, resource, node)
         with failovers.moving(failovers.check_move(self._context, resource, node)):
             yield

@@ -189,7 +189,7 @@ async def _maintenance(door: ControlDoor, request: web.Request) -> web.StreamRes
         return problem_response(400, invalid, "request")
     by = f"uid {caller_of(request).uid}"
     names = asked.get("target", ""), asked.get("to", "")
-    return _accepted(door.maintain(by, Work(asked["work"]), *names))
+    return _accepted(await door.maintain(by, Work(asked["work"]), *names))
 
 
 async def _plan(door: ControlDoor, _request: web.Request) -> web.StreamResponse:

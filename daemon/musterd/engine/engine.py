@@ -77,10 +77,12 @@ class Engine(Loop):
 
     async def leave(self, name: str, asked_by: str) -> Operation:
         """Return the operation that ends when the member, which root has to mark, has left."""
+        await self._refresh_cluster()
         return self._requests.leave(self._state, asked_by, name)
 
     async def fence_test(self, asked_by: str, node: str) -> Operation:
         """Start a fence test, or return the operation in progress."""
+        await self._refresh_cluster()
         state, wall = self._state.at(self._now()), self._wall()
         operation, test = self._requests.fence_test(state, asked_by, node, wall)
         if test is not None:
@@ -113,8 +115,9 @@ class Engine(Loop):
         await self._inbox.put(requests.ApplyChanged(request))
         return operation
 
-    def maintain(self, asked_by: str, work: Work, target: str, to: str) -> Operation:
+    async def maintain(self, asked_by: str, work: Work, target: str, to: str) -> Operation:
         """Return the operation that tracks maintenance work, which root starts in the cluster."""
+        await self._refresh_cluster()
         request = maintenance.Request(work, target, to)
         operation = self._requests.maintain(self._state.at(self._now()), asked_by, request)
         asked = WORK_ASKED(work=work, target=operation.member or "the cluster")
@@ -145,6 +148,11 @@ class Engine(Loop):
         except MusterError as error:
             return MemberStatus(member.instance_id, member.name, why=error.problem.sentence)
         return MemberStatus(member.instance_id, member.name, said)
+
+    async def _refresh_cluster(self) -> None:
+        """Read the cluster's state now: the requester may have just changed it."""
+        await self._read_cluster()
+        await self.ping()
 
     async def _survey(self) -> None:
         """Refresh the node facts, unless a helper command takes longer than `SURVEY_WITHIN`."""

@@ -204,12 +204,15 @@ class Loop:
 
     async def _watch(self) -> None:
         """Turn every change of the running cluster into an event."""
-        cluster = self._ports.cluster
         while True:
-            seen, settings = cluster.state(), self._state.settings
-            here = self._tools.addresses_here(settings.spec if settings is not None else None)
-            await self._inbox.put(ClusterSeen(seen, here, cluster.supervision()))
-            await cluster.changed()
+            await self._read_cluster()
+            await self._ports.cluster.changed()
+
+    async def _read_cluster(self) -> None:
+        cluster = self._ports.cluster
+        seen, settings = cluster.state(), self._state.settings
+        here = self._tools.addresses_here(settings.spec if settings is not None else None)
+        await self._inbox.put(ClusterSeen(seen, here, cluster.supervision()))
 
     # --- a turn -----------------------------------------------------------------------------
 

@@ -108,7 +108,7 @@ class ControlDoor(Protocol):
             MusterError: it cannot start; the error gives the cause and the fix.
         """
 
-    def maintain(self, asked_by: str, work: Work, target: str, to: str) -> Operation:
+    async def maintain(self, asked_by: str, work: Work, target: str, to: str) -> Operation:
         """Check that maintenance work is safe now, and track it; root starts it in the cluster.
 
         Args:

@@ -88,6 +88,26 @@ def test_in_maintenance_nothing_moves(grown: Grown) -> None:
     assert REBOOTS not in said(lab, node, "cibadmin", "--query", "--scope", "nodes")
 
 
+@pytest.mark.parametrize(
+    ("hold", "release"),
+    [
+        ("muster standby {to}", "muster unstandby {to}"),
+        ("muster maintenance on", "muster maintenance off"),
+        ("pcs node maintenance {to}", "pcs node unmaintenance {to}"),
+        ("pcs resource unmanage net", "pcs resource manage net"),
+    ],
+)
+def test_command_sees_the_change_just_before_it(grown: Grown, hold: str, release: str) -> None:
+    lab, node, to = grown.lab, grown.nodes[0].instance_id, other(grown)
+    # crm_mon delays only the later changes of a burst.
+    burst = "attrd_updater --name burst --update $RANDOM && sleep 0.1"
+    move = f"muster move net {to}"
+    said(lab, node, "bash", "-c", f"{hold} && sleep 4".format(to=to))
+    assert "next:" in refused(grown, *move.split())
+    said(lab, node, "bash", "-c", f"{burst} && {release} && {move}".format(to=to))
+    assert holder(grown) == to
+
+
 def test_a_node_with_an_unmanaged_resource_is_not_rebooted(grown: Grown) -> None:
     lab, node, held = grown.lab, grown.nodes[0].instance_id, holder(grown)
     said(lab, node, "pcs", "resource", "unmanage", "net")

@@ -5,7 +5,7 @@ import argparse
 from muster.cli import maintenance
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
-from muster.cluster import cluster_change, last_copy, names
+from muster.cluster import cluster_change, last_copy, names, watch_file
 from muster.cluster.trusted import Trusted
 from muster_api.constants import Exit
 
@@ -37,6 +37,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     require_root("change the cluster")
     if options.check:
         return _check(options.node, context)
+    watch_file.await_current()
     operation = context.client.leave(options.node)
     member = names.node(options.node)
     accepted = options.accept_data_loss

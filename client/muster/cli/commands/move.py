@@ -5,7 +5,7 @@ import argparse
 from muster.cli import failovers, maintenance, remote_options
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
-from muster.cluster import names
+from muster.cluster import names, watch_file
 from muster.cluster.trusted import NOTHING
 from muster_api.constants import Work
 from muster_api.json_fields import Document, rows, text
@@ -41,6 +41,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
         return operations.Cluster("move", options, context).forward(words)
     require_root("change the cluster")
     named = names.group_of_address(options.resource)
+    watch_file.await_current()
     operation = context.client.maintain(Work.MOVE, named, options.node)
     resource, status = names.resource(named), context.client.status()
     to = names.node(options.node) if options.node else NOTHING

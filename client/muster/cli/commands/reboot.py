@@ -5,7 +5,7 @@ import re
 
 from muster.cli import maintenance, remote_options
 from muster.cli.context import Context, require_root
-from muster.cluster import cluster_change, last_copy, names
+from muster.cluster import cluster_change, last_copy, names, watch_file
 from muster.cluster.trusted import Trusted
 from muster_api.constants import Exit, Work
 
@@ -49,6 +49,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
         for node in _nodes(options):
             cluster_change.run(cluster_change.cancel_reboot(node), context.say)
         return Exit.OK
+    watch_file.await_current()
     operation = context.client.maintain(Work.REBOOT, options.node)
     nodes, accepted = _nodes(options), options.accept_data_loss
     last_copy.authorize(last_copy.REBOOT, nodes, accepted=accepted, warn=context.complain)

@@ -2,16 +2,19 @@
 
 import os
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from tests.unit.muster.conftest import NOW, Musterd, counted, printed
 
 from muster.cli import main as cli
 from muster.cli.context import Context
+from muster.cluster import watch_file
 from muster_api.json_fields import Document
+from muster_common import polling
 from muster_common.model.reboot_mark import RebootMark, Stage
 from muster_common.pacemaker.attributes import ACKNOWLEDGED, REBOOTS
-from played_pacemaker import helper, pacemaker
+from played_pacemaker import SHOWN, helper, pacemaker
 
 RUNNING = {
     "id": "a1",
@@ -106,6 +109,35 @@ def test_nothing_runs_if_musterd_refuses(musterd: Musterd, context: Context, ran
     assert cli.main(["standby", "db2"], context) == 1
     assert "bring it back" in printed(context.err)
     assert not ran.exists()
+
+
+@pytest.mark.parametrize("words", ["unstandby db2", "move web db1", "reboot db2", "leave db2"])
+@pytest.mark.parametrize("outdated", [SHOWN.replace('standby="true"', 'standby="false"'), "<pace"])
+def test_musterd_is_asked_once_its_view_is_current(
+    musterd, context, ran, monkeypatch, words, outdated
+):
+    watched, asked_early = ran.with_name("crm_mon.xml"), []
+    watched.write_text(outdated)
+
+    def catch_up(_seconds):
+        asked_early.append([line for line in musterd.asked if line.startswith("POST")])
+        watched.write_text(SHOWN)
+
+    monkeypatch.setattr(watch_file, "FILE", watched)
+    monkeypatch.setattr(polling, "time", SimpleNamespace(monotonic=lambda: 0, sleep=catch_up))
+    cli.main(words.split(), context)
+    assert asked_early == [[]]
+    assert any(line.startswith("POST") for line in musterd.asked)
+
+
+def test_view_that_never_catches_up_blocks_no_command(musterd, context, ran, monkeypatch):
+    watched = ran.with_name("crm_mon.xml")
+    watched.write_text("<pace")
+    monkeypatch.setattr(watch_file, "FILE", watched)
+    monkeypatch.setattr(watch_file, "SECONDS", 0.0)
+    accept(musterd)
+    assert cli.main(["unstandby", "db2"], context) == 0
+    assert "pcs node unstandby db2" in ran.read_text()
 
 
 def test_one_of_two_concurrent_standbys_is_reverted(
