@@ -136,7 +136,8 @@ async def test_fence_test_of_all_nodes_fences_the_requester_last(region: SimRegi
     asked = region.nodes[1]
     assert asked.engine is not None
     operation = await asked.engine.fence_test("uid 0", "")
-    assert await asked.engine.fence_test("uid 0", "") == operation
+    repeated = await asked.engine.fence_test("uid 0", "")
+    assert (repeated.id, repeated.state) == (operation.id, "running")
     assert await region.until(lambda: len(region.fences) == 3, LONG)
     assert [instance for _, instance, _ in region.fences][-1] == asked.instance_id
     everybody = {node.host.name for node in region.nodes}
