@@ -48,10 +48,9 @@ def db():
         second = founded.primary()
         founded.abandoned = founded.psql(second, SYSTEM_ID)
         founded.terminate(second)
-        for node in founded.nodes:
-            sh(founded, node, "iptables -F INPUT")
-        founded.launch()
-        founded.lab.wait_boot(*ids(founded.nodes))
+        [survivor] = founded.others(first)  # `first` may still be stopped, and has lost its rule
+        sh(founded, survivor, "iptables -F INPUT")
+        founded.lab.wait_boot(*ids(founded.launch()))
         founded.healthy()
         yield founded
 
