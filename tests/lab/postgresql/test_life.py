@@ -161,7 +161,8 @@ def test_failed_server_is_replaced_without_a_fence(db, commits, signal):
 def test_standby_whose_wal_is_gone_copies_again_and_keeps_its_data(db):
     primary = db.primary()
     behind = db.others(primary)[0]
-    before = sh(db, behind, f"ls -d {DIRECTORY}/replaced-*/base || true")
+    kept = f"ls -d {DIRECTORY}/replaced-*/base || true"
+    before = sh(db, behind, kept)
     sh(db, behind, BLOCK_REPLICATION)
     db.psql(primary, "alter system set wal_keep_size = 0")
     db.psql(primary, "select pg_reload_conf()")
@@ -171,8 +172,11 @@ def test_standby_whose_wal_is_gone_copies_again_and_keeps_its_data(db):
     db.psql(primary, "alter system reset wal_keep_size")
     db.psql(primary, "select pg_reload_conf()")
     sh(db, behind, "iptables -F INPUT")
+    # Until the next monitors notice the gap, the cluster is still reported as healthy.
+    db.until(lambda: sh(db, behind, kept) != before, "the former data is kept")
     db.healthy()
-    assert sh(db, behind, f"ls -d {DIRECTORY}/replaced-*/base") != before
+    assert set(before.split()) < set(sh(db, behind, kept).split())
+    assert behind.hostname in db.psql(primary, "table pg_stat_replication")
 
 
 def test_every_row_survives_the_replacement_of_all_nodes(db, commits):
