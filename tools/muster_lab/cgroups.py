@@ -1,4 +1,4 @@
-"""A machine's control groups: the complete list of its processes, and the freezer."""
+"""A machine's control groups: the complete list of its processes, its limits and the freezer."""
 
 import contextlib
 import os
@@ -6,26 +6,53 @@ import signal
 import time
 from pathlib import Path
 
+from fake_ec2.ports import MachineError
 from muster_lab.layout import cgroup_hierarchies
 
 PATIENCE = 10.0
 """Seconds to wait for killed processes to exit."""
 
 
-def make(name: str) -> list[Path]:
+def make(name: str, memory: int) -> list[Path]:
     """Create the group in every hierarchy, and return its `cgroup.procs` files."""
     entries = []
     for hierarchy in cgroup_hierarchies():
         (hierarchy / name).mkdir(exist_ok=True)
         entries.append(hierarchy / name / "cgroup.procs")
+    _write(name, {"memory.limit_in_bytes": str(memory), "memory.max": str(memory)})
     return entries
+
+
+def throttle(name: str, device: str, operations: int, size: int) -> None:
+    """Limit the group's writes and bytes per second on `MAJOR:MINOR`; 0 removes a limit.
+
+    Raises:
+        MachineError: the host has no controller for that.
+    """
+    limits = {
+        "blkio.throttle.write_iops_device": f"{device} {operations}",
+        "blkio.throttle.write_bps_device": f"{device} {size}",
+        "io.max": f"{device} wiops={operations or 'max'} wbps={size or 'max'}",
+    }
+    if not _write(name, limits):
+        raise MachineError("cannot slow a disk: this host has no blkio or io cgroup controller")
+
+
+def _write(name: str, settings: dict[str, str]) -> bool:
+    """Write those settings that the host has, and return whether it has any."""
+    paths = [each / name / file for each in cgroup_hierarchies() for file in settings]
+    available = [path for path in paths if path.exists()]
+    for path in available:
+        path.write_text(settings[path.name], encoding="ascii")
+    return bool(available)
 
 
 def processes(name: str) -> set[int]:
     """Return every process in the group or its descendants."""
     found: set[int] = set()
     for hierarchy in cgroup_hierarchies():
-        for each in (hierarchy / name).rglob("cgroup.procs"):
+        for folder, _, _ in os.walk(hierarchy / name):  # skips groups that vanish meanwhile
+            each = Path(folder, "cgroup.procs")
             with contextlib.suppress(OSError):
                 found |= {int(word) for word in each.read_text(encoding="ascii").split()}
     return found - {0}
@@ -36,7 +63,8 @@ def kill(name: str) -> None:
     for pid in processes(name):
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, signal.SIGKILL)
-    thaw(name)
+    with contextlib.suppress(OSError):  # the group may be removed as soon as it is empty
+        thaw(name)
 
 
 def end(name: str) -> None:

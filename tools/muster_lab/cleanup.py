@@ -6,7 +6,7 @@ import shutil
 import signal
 from pathlib import Path
 
-from muster_lab import cgroups, volumes
+from muster_lab import cgroups, disks, loop_mounts, volumes
 from muster_lab.commands import run_now
 from muster_lab.layout import NETNS, Layout
 
@@ -19,11 +19,19 @@ def sweep(layout: Layout) -> None:
     Raises:
         MachineError: something could not be removed.
     """
-    for group in cgroups.named(layout.prefix):
+    groups = cgroups.named(layout.prefix)
+    # A process that waits for a stalled disk cannot be killed.
+    for pid in {os.getpid()}.union(*map(cgroups.processes, groups)):
+        for mount in loop_mounts.open_all(layout, pid):
+            with mount:
+                mount.thaw()
+    for group in groups:
         cgroups.end(group)
     for path in NETNS.glob(f"{layout.prefix}*"):
         _kill_inhabitants(path)
         run_now("ip", "netns", "delete", path.name)
+    for point in loop_mounts.mount_points(layout, os.getpid()):
+        disks.unmount(point)
     volumes.detach(layout)
     for folder in (layout.disks, layout.run):
         shutil.rmtree(folder, ignore_errors=True)

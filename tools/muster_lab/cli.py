@@ -11,6 +11,7 @@ from fake_ec2.ports import MachineError
 from fake_ec2.zones import CALLS, NODES
 from muster_lab import verbs
 from muster_lab.client import Lab
+from muster_lab.disks import DATA_DIRECTORY
 from muster_lab.firewall import Cut, Direction
 from muster_lab.recipe import SUITES
 
@@ -45,6 +46,7 @@ def parser() -> argparse.ArgumentParser:
     _add_node_verbs(add)
     _add_commands(add)
     _add_trouble(add)
+    _add_disks(add)
     _add_zones(add)
     return top
 
@@ -66,6 +68,7 @@ def _package_options(verb: argparse.ArgumentParser) -> None:
 def _launch_options(verb: argparse.ArgumentParser) -> None:
     verb.add_argument("--user-data", type=Path, metavar="FILE", help="given to IMDS as it is")
     verb.add_argument("--stock", action="store_true", help="as the distribution's image boots")
+    verb.add_argument("--data-disk", action="store_true", help=f"a disk at {DATA_DIRECTORY}")
     verb.add_argument("--tag", action="append", type=tag, default=[], metavar="K=V")
 
 
@@ -103,7 +106,7 @@ def _add_node_verbs(add: _Verbs) -> None:
     listing.set_defaults(do=verbs.list_nodes)
     listing.add_argument("--json", action="store_true")
     for verb, text in (
-        ("kill", "crash: silence, and EC2 still says running"),
+        ("kill", "power cut: unwritten data is lost, and EC2 still says running"),
         ("boot", "boot a killed node again"),
         ("freeze", "stop it where it is, as a hung kernel"),
         ("thaw", "let a frozen node run on"),
@@ -179,6 +182,27 @@ def _add_trouble(add: _Verbs) -> None:
     calls.add_argument("--service")
     calls.add_argument("--caller", metavar="NODE")
     calls.add_argument("--json", action="store_true")
+
+
+def _add_disks(add: _Verbs) -> None:
+    for verb, text in (
+        ("stall-disk", "block all writes to a disk"),
+        ("slow-disk", "throttle the writes to a disk"),
+        ("fill-disk", "take a disk's free space"),
+    ):
+        fault = add.add_parser(verb, help=text)
+        fault.set_defaults(do=verbs.disk)
+        fault.add_argument("node", metavar="NODE")
+        fault.add_argument("path", nargs="?", default="/", help="its mount point (default /)")
+        if verb == "fill-disk":
+            fault.add_argument("--leave", type=int, default=0, metavar="MIB")
+    for verb, text in (
+        ("repair-disks", "end the faults of disks"),
+        ("sync", "write everything out, so that a power cut keeps it"),
+    ):
+        action = add.add_parser(verb, help=text)
+        action.set_defaults(do=verbs.disk)
+        action.add_argument("nodes", nargs="*", metavar="NODE", help="default: all")
 
 
 def _add_zones(add: _Verbs) -> None:

@@ -16,6 +16,7 @@ from urllib.parse import urlencode
 from fake_ec2 import ADMIN_KEY, ADMIN_SECRET, ensure_ca
 from fake_ec2.ports import MachineError
 from muster_lab import cleanup, enter, image, recipe, requirements, watchdog
+from muster_lab.disks import JOURNAL, Disks
 from muster_lab.layout import CA_CERTIFICATE, DEFAULT_NAME, RUN, Layout
 from muster_lab.socket_http import request
 from muster_lab.views import Call, Node
@@ -132,6 +133,11 @@ class Lab:
         os.close(ready)
         with os.fdopen(told, "rb") as pipe:
             if pipe.readline() == b"ready\n":
+                if reason := self._ask("GET", "/v1/lab")["without_disks"]:
+                    say_on_stderr(
+                        "nodes have no real disks here, so a crash loses no data and disks cannot "
+                        f"fail. That needs loop devices, XFS and xfsprogs: {reason}"
+                    )
                 return
         server.wait()
         log_text = "nothing"
@@ -149,11 +155,14 @@ class Lab:
         tags: Mapping[str, str] | None = None,
         user_data: bytes | None = None,
         stock: bool = False,
+        data_disk: bool = False,
     ) -> list[Node]:
         """Start the lab if needed and launch `count` nodes; see `prepare` for the packages."""
         built = self.prepare(package=package, page=page)
         self.start(built)
-        return self.launch(count, tags=tags, user_data=user_data, stock=stock, built=built)
+        return self.launch(
+            count, tags=tags, user_data=user_data, stock=stock, built=built, data_disk=data_disk
+        )
 
     def down(self) -> None:
         """Tear down the lab, whatever state it is in; only the image is kept."""
@@ -193,8 +202,14 @@ class Lab:
         built: image.Image | None = None,
         subnet_id: str | None = None,
         instance_type: str | None = None,
+        data_disk: bool = False,
+        files: Mapping[str, str] | None = None,
     ) -> list[Node]:
-        """RunInstances; returns when the guests' first processes run."""
+        """RunInstances; returns when the guests' first processes run.
+
+        `data_disk` adds a disk at /var/lib/muster-data, and `files` (path -> text) are on the root
+        disk before the first boot. Instances that the API launches afterwards get both too.
+        """
         body = {
             "count": count,
             "tags": dict(tags or {}),
@@ -205,6 +220,8 @@ class Lab:
             "layers": [str(each) for each in built.layers] if built else None,
             "subnet_id": subnet_id,
             "instance_type": instance_type,
+            "data_disk": data_disk,
+            "files": dict(files or {}),
         }
         return [Node.from_json(each) for each in self._ask("POST", "/v1/nodes", body)]
 
@@ -223,7 +240,7 @@ class Lab:
         raise MachineError(f"cannot find node {wanted}: `lab list` shows ids, names and numbers")
 
     def kill(self, node: str) -> Node:
-        """Crash a node: disconnect it, then kill it. EC2 still reports it as `running`."""
+        """Cut a node's power, which loses its unwritten data. EC2 still reports it as `running`."""
         return self._act(node, "kill")
 
     def boot(self, node: str) -> Node:
@@ -274,7 +291,7 @@ class Lab:
 
     def snapshot(self, node: str, name: str) -> Path:
         """Copy a stopped node's root volume; return the copy, which is removed with the lab."""
-        kept = self._root_volume(node).with_name(name)
+        kept = self._disks(node).host / name
         subprocess.run(["cp", "-a", self._root_volume(node), kept], check=True)
         return kept
 
@@ -289,7 +306,10 @@ class Lab:
         found = self.node(node)
         if found.state != "stopped":
             raise MachineError(f"{node} is {found.state}: stop it before you touch its volume")
-        return self.layout.disks / found.instance_id / "upper"
+        return self._disks(node).upper
+
+    def _disks(self, node: str) -> Disks:
+        return Disks(self.layout, self.node(node).instance_id)
 
     def _act(self, node: str, action: str, **options: object) -> Node:
         return Node.from_json(self._ask("POST", f"/v1/nodes/{node}/{action}", options))
@@ -308,15 +328,44 @@ class Lab:
 
     def journal(self, node: str) -> Path:
         """Return the host path of the node's journal, whether or not the node is running."""
-        folder = self.layout.disks / self.node(node).instance_id / "upper/var/log/journal"
+        folder = self._disks(node).upper / JOURNAL
         if not folder.exists():
             raise MachineError(f"cannot find the journal of {node}: its disk is gone")
         return folder
 
+    def journalctl(self, node: str) -> list[str]:
+        """Return the command that prints a node's journal, with what its power cuts have lost."""
+        disks = self._disks(node)
+        folders = (disks.saved_journals, disks.upper / JOURNAL)
+        files = [file for each in folders for file in each.glob("*/*.journal")]
+        if not files:
+            raise MachineError(f"cannot find the journal of {node}: it has written none")
+        return ["journalctl", "--no-pager", *(f"--file={file}" for file in files)]
+
+    def save_logs(self, folder: Path) -> None:
+        """Write the server's log, and each node's journal and Pacemaker log, into a folder."""
+        folder.mkdir(parents=True, exist_ok=True)
+        shutil.copy(self.layout.server_log, folder)
+        for node in self.nodes():
+            name = f"{node.number}-{node.hostname}"
+            with contextlib.suppress(MachineError), (folder / f"{name}.log").open("wb") as log:
+                command = [*self.journalctl(node.instance_id), "--output=short-precise"]
+                subprocess.run(command, stdout=log, stderr=log, check=False)
+            with contextlib.suppress(OSError):
+                detail = self._disks(node.instance_id).upper / "var/log/pacemaker/pacemaker.log"
+                shutil.copy(detail, folder / f"{name}-pacemaker.log")
+
+    def witness(self, node: str) -> Path:
+        """Return the host path of the node's /var/log/lab, which no fault touches."""
+        return self._disks(node).witness
+
+    def oom_kills(self) -> list[str]:
+        """Return the processes that exceeded a unit's `MemoryMax=` or their node's memory."""
+        return list(self._ask("GET", "/v1/oom-kills"))
+
     def watchdog_events(self, node: str) -> list[watchdog.Event]:
         """Return what the node's watchdog did in all its boots, whether or not it is running."""
-        disk = self.layout.disks / self.node(node).instance_id / "upper"
-        return watchdog.events(disk / watchdog.LOG.relative_to("/"))
+        return watchdog.events(self.witness(node) / watchdog.LOG.name)
 
     def resets(self, node: str) -> list[float]:
         """Return the times (`time.time()`) at which the node's watchdog has reset it."""
@@ -377,6 +426,30 @@ class Lab:
             self.run(each, "sh", "-c", _BOOTED, timeout=left)
 
     # --- faults ---------------------------------------------------------------------------------
+
+    def sync(self, *nodes: str) -> None:
+        """Write out what the nodes (default: all) have written, so that a power cut keeps it."""
+        self._act_on_disks(nodes, "sync")
+
+    def stall_disk(self, node: str, path: str = "/") -> None:
+        """Block all writes to the disk that is mounted at `path`, until a repair or power cut."""
+        self._act_on_disks([node], "stall", path=path)
+
+    def slow_disk(self, node: str, path: str = "/") -> None:
+        """Throttle the node's units on the disk at `path`, until a repair or reboot."""
+        self._act_on_disks([node], "slow", path=path)
+
+    def fill_disk(self, node: str, path: str = "/", leave: int = 0) -> None:
+        """Take all but `leave` bytes of the disk at `path`, until a repair."""
+        self._act_on_disks([node], "fill", path=path, leave=leave)
+
+    def repair_disks(self, *nodes: str) -> None:
+        """End the disk faults of the nodes (default: all)."""
+        self._act_on_disks(nodes, "repair")
+
+    def _act_on_disks(self, nodes: Sequence[str], action: str, **options: object) -> None:
+        for node in nodes or [each.instance_id for each in self.nodes()]:
+            self._ask("POST", f"/v1/nodes/{node}/disks/{action}", options)
 
     def partition(self, *nodes: str, cut: str = "peers", direction: str = "both") -> None:
         """Cut the nodes off from `cut` (peers, api, imds, all), on top of active partitions."""

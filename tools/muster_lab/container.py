@@ -3,17 +3,17 @@
 import asyncio
 import contextlib
 import os
-import shutil
 import signal
 import socket
 from collections.abc import Iterator
-from dataclasses import dataclass
 from pathlib import Path
 
 from fake_ec2.ports import ExitKind, Machine, MachineError
-from muster_lab import cgroups, watchdog
-from muster_lab.commands import UMASK
+from muster_lab import cgroups, enter, watchdog
+from muster_lab.commands import UMASK, run
+from muster_lab.disks import DATA_DIRECTORY, Disks
 from muster_lab.image import Image
+from muster_lab.memory import NODE_MEMORY
 
 START_TIMEOUT = 60.0
 
@@ -36,101 +36,14 @@ unset ENTRIES
 exec "$@"
 """
 
-# The stand-in for softdog starts with the first byte. Like a kernel's timer, it runs on during a
-# shutdown. systemd must leave the FIFO alone: at a reboot it would use it as its own watchdog.
-_WATCHDOG_FILES = {
-    "system/lab-watchdog.socket": """\
-[Unit]
-DefaultDependencies=no
-Before=sysinit.target
-[Socket]
-ListenFIFO=/dev/watchdog
-SocketMode=0600
-Symlinks=/dev/muster-watchdog
-""",
-    "system/lab-watchdog.service": """\
-[Unit]
-DefaultDependencies=no
-[Service]
-ExecStart=/usr/bin/python3 -IS /etc/systemd/lab-watchdog.py
-StandardInput=socket
-StandardOutput=journal
-""",
-    # Without the ioctl, muster's feeder reads the timeout from sysfs. There it finds a FIFO that
-    # answers with the timeout that the feeder wants, and sets it, as the ioctl would.
-    "system/lab-watchdog-timeout.service": """\
-[Service]
-RuntimeDirectory=lab-watchdog
-WorkingDirectory=/run/lab-watchdog
-ExecStartPre=mkfifo timeout
-ExecStart=sh -c 'while :; do \\
-    { cut -d: -f1 /run/muster-watchdog/terms | tee /dev/watchdog; } > timeout; sleep 0.2; done'
-""",
-    "system/muster-watchdog.service.d/lab.conf": """\
-[Unit]
-Wants=lab-watchdog-timeout.service
-After=lab-watchdog-timeout.service
-[Service]
-TemporaryFileSystem=/sys/class
-BindReadOnlyPaths=/run/lab-watchdog:/sys/class/watchdog/watchdog
-""",
-    "system.conf.d/lab-watchdog.conf": "[Manager]\nRebootWatchdogSec=0\n",
-}
-
-
-@dataclass(frozen=True)
-class Disk:
-    """The location of a machine's writable layer."""
-
-    folder: Path
-
-    @property
-    def upper(self) -> Path:
-        """The directory with the machine's writes."""
-        return self.folder / "upper"
-
-    @property
-    def root(self) -> Path:
-        """The overlay's mount point, visible only to the machine's own processes."""
-        return self.folder / "root"
-
-    @property
-    def console(self) -> Path:
-        """The file with the output of PID 1 and nspawn."""
-        return self.folder / "console.log"
-
-    def prepare(self, machine: Machine, search_domain: str) -> None:
-        """Create a new disk, or make the old one mountable again."""
-        # overlay refuses a second mount of a `volatile` upper layer while this is there
-        # (kernel documentation, overlayfs, "Volatile mount").
-        shutil.rmtree(self.folder / "work", ignore_errors=True)
-        (self.folder / "work").mkdir(parents=True)
-        self.root.mkdir(exist_ok=True)
-        if self.upper.exists():
-            return
-        # What a DHCP client writes.
-        etc = self.upper / "etc"
-        etc.mkdir(parents=True)
-        for each in (self.upper, etc):  # the guest sees these modes as its own
-            each.chmod(0o755)
-        (etc / "resolv.conf").write_text(f"nameserver 10.0.0.2\nsearch {search_domain}\n")
-        # EC2 shows its guests this Xen property; cloud-init detects EC2 by it.
-        (self.folder / "hypervisor-uuid").write_text(f"ec2{machine.instance_id[-5:]}-lab\n")
-        _install_watchdog(etc / "systemd")
-        for unit in machine.masked:
-            (etc / "systemd/system" / unit).symlink_to("/dev/null")
-        if machine.stock:
-            wants = etc / "systemd/system/multi-user.target.wants"
-            wants.mkdir(parents=True)
-            for unit in ("corosync.service", "pacemaker.service"):
-                (wants / unit).symlink_to(f"/lib/systemd/system/{unit}")
-
-    def overlay_options(self, image: Image) -> str:
-        """Return the overlay's mount options; `volatile` because nothing outlives the host."""
-        return (
-            f"lowerdir={image.lowerdir},upperdir={self.upper},"
-            f"workdir={self.folder / 'work'},volatile"
-        )
+# Pacemaker would throttle itself on the host's load, which is that of all nodes together.
+# systemd needs the version 1 memory controller for `MemoryMax=`, and nspawn mounts it read-only.
+# That mount shows only the machine's own group.
+_AFTER_START = """
+echo '0.00 0.00 0.00 1/100 1' > /run/lab-loadavg
+mount --bind /run/lab-loadavg /proc/loadavg
+mount --options=remount,bind,rw /sys/fs/cgroup/memory
+"""
 
 
 class Container:
@@ -144,19 +57,20 @@ class Container:
 
     @classmethod
     async def start(
-        cls, name: str, machine: Machine, disk: Disk, image: Image, netns: Path
+        cls, name: str, machine: Machine, disk: Disks, image: Image, netns: Path
     ) -> "Container":
         """Boot the guest and return as soon as its PID 1 runs.
 
         Raises:
             MachineError: it exited early or timed out; the message quotes the console's tail.
         """
-        entries = await asyncio.to_thread(cgroups.make, name)
-        with _ready_socket(disk.folder / "ready") as ready, disk.console.open("ab") as console:
+        entries = await asyncio.to_thread(cgroups.make, name, NODE_MEMORY)
+        log = disk.host / "console.log"
+        with datagram_socket(disk.host / "ready") as ready, log.open("ab") as console:
             process = await asyncio.create_subprocess_exec(
                 *("unshare", "--mount", "--propagation", "private", "sh", "-c", _LAUNCH, "launch"),
-                disk.overlay_options(image),
-                str(disk.root),
+                _overlay_options(disk, image),
+                str(disk.host / "overlay"),
                 *_nspawn(name, machine, disk, image, netns),
                 stdin=asyncio.subprocess.DEVNULL,
                 stdout=console,
@@ -165,7 +79,7 @@ class Container:
                 env={
                     "PATH": "/usr/sbin:/usr/bin:/sbin:/bin",
                     "ENTRIES": " ".join(map(str, entries)),
-                    "NOTIFY_SOCKET": str(disk.folder / "ready"),
+                    "NOTIFY_SOCKET": str(disk.host / "ready"),
                     "SYSTEMD_NSPAWN_LOCK": "0",
                     # A /sys the bind mount above can add to, and sysctls of the guest's network.
                     "SYSTEMD_NSPAWN_API_VFS_WRITABLE": "network",
@@ -175,8 +89,9 @@ class Container:
         if leader is None:
             cgroups.kill(name)
             await process.wait()
-            said = disk.console.read_text(errors="replace").strip()[-1000:]
+            said = log.read_text(errors="replace").strip()[-1000:]
             raise MachineError(f"cannot boot {machine.instance_id}: {said or 'it said nothing'}")
+        await run(*enter.in_node(leader, ("sh", "-c", _AFTER_START)), check=False)
         return cls(name, process, leader)
 
     def ask_to_power_off(self) -> None:
@@ -184,12 +99,13 @@ class Container:
         with contextlib.suppress(ProcessLookupError):
             os.kill(self.leader, POWER_OFF_SIGNAL)
 
-    async def kill(self) -> None:
-        """Kill the guest, even if it is frozen, and wait until it is gone."""
+    def kill(self) -> None:
+        """Kill the guest, even if it is frozen."""
+        if self._process.returncode is not None:
+            return
         with contextlib.suppress(ProcessLookupError):
             os.kill(self.leader, signal.SIGKILL)
-        await asyncio.to_thread(cgroups.kill, self._name)
-        await asyncio.shield(self.ended)
+        cgroups.kill(self._name)
 
     async def _wait(self) -> ExitKind:
         code = await self._process.wait()
@@ -203,19 +119,13 @@ class Container:
                 return ExitKind.DIED
 
 
-def _install_watchdog(systemd: Path) -> None:
-    wants = systemd / "system/sysinit.target.wants"
-    for folder in sorted({systemd, wants, *((systemd / name).parent for name in _WATCHDOG_FILES)}):
-        folder.mkdir()
-        folder.chmod(0o755)
-    for name, text in _WATCHDOG_FILES.items():
-        (systemd / name).write_text(text, encoding="ascii")
-        (systemd / name).chmod(0o644)
-    (wants / "lab-watchdog.socket").symlink_to("../lab-watchdog.socket")
-    shutil.copy(watchdog.__file__, systemd / "lab-watchdog.py")
+def _overlay_options(disk: Disks, image: Image) -> str:
+    # Without real disks, `volatile` keeps the guest from syncing the host's file system.
+    volatile = "" if disk.mounted() else ",volatile"
+    return f"lowerdir={image.lowerdir},upperdir={disk.upper},workdir={disk.root}/work{volatile}"
 
 
-def _nspawn(name: str, machine: Machine, disk: Disk, image: Image, netns: Path) -> list[str]:
+def _nspawn(name: str, machine: Machine, disk: Disks, image: Image, netns: Path) -> list[str]:
     # The image's own nspawn, run by the image's own loader: the machine needs neither.
     loader = next(image.base.glob("lib64/ld-linux-*.so.*"))
     libraries = next((image.base / "usr/lib").glob("*-linux-gnu"))
@@ -226,7 +136,7 @@ def _nspawn(name: str, machine: Machine, disk: Disk, image: Image, netns: Path) 
         str(image.base / "usr/bin/systemd-nspawn"),
         "--boot",
         "--quiet",
-        f"--directory={disk.root}",
+        f"--directory={disk.host}/overlay",
         f"--machine={name}",
         f"--hostname={machine.hostname}",
         f"--network-namespace-path={netns}",
@@ -239,14 +149,17 @@ def _nspawn(name: str, machine: Machine, disk: Disk, image: Image, netns: Path) 
         "--resolv-conf=off",
         "--timezone=off",
         "--console=pipe",
-        f"--bind-ro={disk.folder / 'hypervisor-uuid'}:/sys/hypervisor/uuid",
+        f"--bind-ro={disk.host / 'hypervisor-uuid'}:/sys/hypervisor/uuid",
+        f"--bind={disk.witness}:{watchdog.WITNESS}",
+        *([f"--bind={disk.data}:{DATA_DIRECTORY}"] if disk.data.exists() else []),
         "--",
         "systemd.show_status=no",
     ]
 
 
 @contextlib.contextmanager
-def _ready_socket(path: Path) -> Iterator[socket.socket]:
+def datagram_socket(path: Path) -> Iterator[socket.socket]:
+    """Provide a bound, non-blocking socket."""
     path.unlink(missing_ok=True)
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as listener:
         listener.setblocking(False)

@@ -28,7 +28,9 @@ from muster_lab.forward import Forwarder
 from muster_lab.image import Image
 from muster_lab.layout import Layout
 from muster_lab.machines import Hypervisor
+from muster_lab.memory import OomKills
 from muster_lab.network import Network
+from muster_lab.provision import Equipment
 
 PROFILE = "muster-node"
 """The instance profile nodes get: without one IMDS has no credentials."""
@@ -57,6 +59,7 @@ class Control:
         self._forwarder = forwarder
         self._stop = stop
         self._zone_cuts: dict[str, Partition] = {}
+        self._oom_kills = OomKills(layout.prefix)
 
     def application(self) -> web.Application:
         """Return the application with its routes."""
@@ -67,9 +70,11 @@ class Control:
                 web.get("/v1/nodes", self.nodes),
                 web.post("/v1/nodes", self.launch),
                 web.post("/v1/nodes/{node}/forward", self.forward),
+                web.post("/v1/nodes/{node}/disks/{action}", self.act_on_disks),
                 web.put("/v1/held-stops/{node}", self.hold_stops),
                 web.delete("/v1/held-stops/{node}", self.land_stops),
                 web.post("/v1/nodes/{node}/{action}", self.act),
+                web.get("/v1/oom-kills", self.oom_kills),
                 web.post("/v1/partitions", self.partition),
                 web.delete("/v1/partitions", self.heal),
                 web.get("/v1/faults", self.faults),
@@ -94,6 +99,7 @@ class Control:
                 "name": self._layout.name,
                 "region": self._region.estate.region,
                 "layers": [str(each) for each in self._hypervisor.image.layers],
+                "without_disks": self._hypervisor.without_disks,
             }
         )
 
@@ -106,6 +112,7 @@ class Control:
         body = await request.json()
         if layers := body.get("layers"):
             self._hypervisor.image = Image(tuple(map(Path, layers)))
+        self._hypervisor.equipment = Equipment(body["data_disk"], body["files"])
         made = await self._region.run_instances(
             body["count"],
             tags=body["tags"],
@@ -159,6 +166,29 @@ class Control:
         if options.get("wait", True):
             await self._region.settled(instance_id)
         return web.json_response(self._node(instance))
+
+    async def act_on_disks(self, request: web.Request) -> web.Response:
+        """Sync a node's disks, or begin or end their faults."""
+        instance_id = self._find(request.match_info["node"]).instance_id
+        options, storage = await request.json(), self._hypervisor.storage
+        match request.match_info["action"]:
+            case "sync":
+                await self._hypervisor.sync(instance_id)
+            case "repair":
+                await self._hypervisor.repair_disks(instance_id)
+            case "stall":
+                await asyncio.to_thread(storage(instance_id).stall, **options)
+            case "slow":
+                await asyncio.to_thread(storage(instance_id).slow, **options)
+            case "fill":
+                await asyncio.to_thread(storage(instance_id).fill, **options)
+            case other:
+                raise MachineError(f"cannot {other} a disk: there is no such action")
+        return web.json_response({})
+
+    async def oom_kills(self, _request: web.Request) -> web.Response:
+        """Return the processes that were killed for lack of memory."""
+        return web.json_response(self._oom_kills.read())
 
     async def forward(self, request: web.Request) -> web.Response:
         """Forward a host port to a node's port: 9090 on node 2 gets 9092, if that is free."""

@@ -1,5 +1,6 @@
 """The paths and names used by a lab."""
 
+import os
 import re
 from dataclasses import dataclass
 from pathlib import Path
@@ -63,7 +64,7 @@ class Layout:
 
     @property
     def disks(self) -> Path:
-        """One directory per machine, with its disk's writable layer and its console."""
+        """The directory with the machines' disks, volumes and consoles."""
         return DISKS / self.name
 
     def namespace(self, what: str) -> str:
@@ -83,4 +84,12 @@ def cgroup_hierarchies() -> list[Path]:
     """
     hybrid = [CGROUPS / each for each in ("systemd", "unified", "freezer")]
     found = [each for each in hybrid if (each / "cgroup.procs").exists()]
-    return found or [CGROUPS]
+    return [*found, *_own_groups("memory", "blkio")] if found else [CGROUPS]
+
+
+def _own_groups(*controllers: str) -> list[Path]:
+    """Return this process's version 1 groups. Machines go below them, so their limits hold."""
+    lines = Path("/proc/self/cgroup").read_text(encoding="utf-8").splitlines()
+    rows = (line.split(":", 2) for line in lines)
+    groups = [CGROUPS / name / path.lstrip("/") for _, name, path in rows if name in controllers]
+    return [each for each in groups if os.access(each / "cgroup.procs", os.W_OK)]

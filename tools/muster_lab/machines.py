@@ -1,21 +1,24 @@
 """The hypervisor of a lab: machines as containers on the lab's network."""
 
 import asyncio
-import shutil
+import json
 import time
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address, IPv4Network
 from pathlib import Path
 
 import structlog
 
 from fake_ec2.ports import ExitKind, Machine, MachineError
-from muster_lab import cgroups, enter
-from muster_lab.container import Container, Disk
+from muster_lab import cgroups, disks, enter, provision, space, watchdog, writeback
+from muster_lab.container import Container, datagram_socket
+from muster_lab.disks import Disks
 from muster_lab.image import Image
 from muster_lab.layout import Layout
 from muster_lab.network import Network, port_of
+from muster_lab.provision import Equipment
+from muster_lab.storage import FILLER, Storage
 from muster_lab.volumes import Volumes
 
 GRACE = 60.0
@@ -28,9 +31,12 @@ _log = structlog.get_logger()
 class _Host:
     machine: Machine
     image: Image
+    equipment: Equipment
     lock: asyncio.Lock = field(default_factory=asyncio.Lock)
     container: Container | None = None
+    storage: Storage | None = None
     ending: bool = False
+    reset: bool = False
     frozen: bool = False
     silent_since: float | None = None
     watch: asyncio.Task[None] | None = None
@@ -42,12 +48,16 @@ class Hypervisor:
 
     Attributes:
         image: the image for a machine's first boot; the machine then keeps it permanently.
+        equipment: likewise, its further disk and files.
+        without_disks: why machines get plain directories on this host; None if disks are real.
     """
 
     def __init__(self, layout: Layout, network: Network, image: Image, *, region: str) -> None:
         self._layout = layout
         self._network = network
         self.image = image
+        self.equipment = Equipment()
+        self.without_disks = disks.why_unavailable(layout)
         self._domain = f"{region}.compute.internal"
         self._hosts: dict[str, _Host] = {}
         self._volumes = Volumes(layout)
@@ -83,17 +93,18 @@ class Hypervisor:
 
     async def boot(self, machine: Machine) -> None:
         """See `ports.Machines`."""
-        host = self._hosts.setdefault(machine.instance_id, _Host(machine, self.image))
+        new = _Host(machine, self.image, self.equipment)
+        host = self._hosts.setdefault(machine.instance_id, new)
         async with host.lock:
             if host.container is not None:
                 raise MachineError(f"cannot boot {machine.instance_id}: it is running already")
             host.machine, host.ending, host.frozen = machine, False, False
-            host.silent_since = None
+            host.silent_since, host.reset = None, False
             if machine.instance_id not in self._allowed:
                 await self.set_addresses(machine.instance_id, frozenset({machine.address}))
             await self._network.attach(machine)
             disk = self._disk(machine.instance_id)
-            await asyncio.to_thread(disk.prepare, machine, self._domain)
+            await asyncio.to_thread(self._prepare, host, disk)
             host.container = await Container.start(
                 self._layout.namespace(machine.instance_id),
                 machine,
@@ -101,9 +112,10 @@ class Hypervisor:
                 host.image,
                 self._layout.namespace_path(machine.instance_id),
             )
+            host.storage = Storage(disk, host.container.leader)
             if host.volumes:
                 await self._volumes.show(host.container.leader, host.volumes)
-            host.watch = asyncio.create_task(self._watch(host, host.container))
+            host.watch = asyncio.create_task(self._watch(host, host.container, host.storage))
         _log.info("booted", instance=machine.instance_id, leader=host.container.leader)
 
     async def power_off(self, instance_id: str, *, graceful: bool) -> None:
@@ -123,21 +135,19 @@ class Hypervisor:
         if host is None:
             return
         async with host.lock:  # wait for a boot in progress, which would not be killed
-            container = host.container
-        if container is None:
-            return
-        host.ending = True
-        await self._network.unplug(instance_id)
-        await container.kill()
+            if host.container is None:
+                return
+            host.ending = True
+            await self._cut_power(host)
         if host.watch is not None:
-            await host.watch
+            await asyncio.shield(host.watch)
 
     async def discard(self, instance_id: str) -> None:
         """See `ports.Machines`."""
         await self.crash(instance_id)
         self._hosts.pop(instance_id, None)
         await self.set_addresses(instance_id, frozenset())
-        await asyncio.to_thread(shutil.rmtree, self._disk(instance_id).folder, True)
+        await asyncio.to_thread(self._disk(instance_id).discard)
 
     async def set_addresses(self, instance_id: str, addresses: frozenset[IPv4Address]) -> None:
         """See `ports.Machines`."""
@@ -207,25 +217,80 @@ class Hypervisor:
         cgroups.thaw(self._layout.namespace(instance_id))
         host.frozen, host.silent_since = False, None
 
+    def storage(self, instance_id: str) -> Storage:
+        """Return the storage of a running machine, for a fault.
+
+        Raises:
+            MachineError: it is not running, or the host has no real disks.
+        """
+        if self.without_disks:
+            raise MachineError(f"this host gives nodes no real disks: {self.without_disks}")
+        if (running := self._host(instance_id).storage) is None:
+            raise MachineError(f"cannot do that to {instance_id}: it is not running")
+        return running
+
+    async def sync(self, instance_id: str) -> None:
+        """Write out everything that the machine has written, if it runs."""
+        if (host := self._hosts.get(instance_id)) and host.storage:
+            await asyncio.to_thread(host.storage.sync)
+
+    async def repair_disks(self, instance_id: str) -> None:
+        """End the faults of a machine's disks, whether or not it runs."""
+        if (host := self._hosts.get(instance_id)) is None:
+            return
+        async with host.lock:
+            if host.storage:
+                await asyncio.to_thread(host.storage.repair)
+                return
+            for point in self._disk(instance_id).mounted():
+                await asyncio.to_thread(space.free, point / FILLER)
+
     async def close(self) -> None:
         """Crash all running machines."""
         await asyncio.gather(*(self.crash(each) for each in list(self._hosts)))
 
-    async def _watch(self, host: _Host, container: Container) -> None:
-        kind = await asyncio.shield(container.ended)
+    def _prepare(self, host: _Host, disk: Disks) -> None:
+        if not disk.host.exists():
+            disk.create(data_disk=host.equipment.data_disk, real=not self.without_disks)
+        provision.prepare(disk, host.machine, host.image, host.equipment.files, self._domain)
+
+    async def _cut_power(self, host: _Host) -> None:
+        if host.container and host.storage:
+            await self._network.unplug(host.machine.instance_id)
+            await asyncio.to_thread(host.storage.cut_power, host.container.kill)
+
+    async def _serve_watchdog(self, host: _Host) -> None:
         instance_id = host.machine.instance_id
+        witness = self._disk(instance_id).witness
+        with datagram_socket(witness / watchdog.RESET_SOCKET.name) as requests:
+            request = await asyncio.get_running_loop().sock_recv(requests, 4096)
+        cgroups.freeze(self._layout.namespace(instance_id))  # at once; unplugging takes a moment
+        event = replace(watchdog.Event(**json.loads(request)), at=time.time())
+        watchdog.record(witness / watchdog.LOG.name, event)
         async with host.lock:
-            if host.container is not container:
-                return
+            host.reset = True
+            await self._cut_power(host)
+
+    async def _watch(self, host: _Host, container: Container, running: Storage) -> None:
+        instance_id = host.machine.instance_id
+        resets = asyncio.create_task(self._serve_watchdog(host))
+        while not (await asyncio.wait({container.ended}, timeout=writeback.INTERVAL))[0]:
+            await asyncio.to_thread(running.write_back)
+        async with host.lock:
+            resets.cancel()
+            kind = ExitKind.REBOOT if host.reset else container.ended.result()
             host.container, host.silent_since = None, host.silent_since or time.time()
+            host.storage = None
+            clean = (self._disk(instance_id).witness / provision.CLEAN_SHUTDOWN).exists()
+            await asyncio.to_thread(running.release, clean=clean)
             await self._network.detach(instance_id)
         _log.info("ended", instance=instance_id, kind=kind.value, asked=host.ending)
         if not host.ending:
             for callback in self._callbacks:
                 callback(instance_id, kind)
 
-    def _disk(self, instance_id: str) -> Disk:
-        return Disk(self._layout.disks / instance_id)
+    def _disk(self, instance_id: str) -> Disks:
+        return Disks(self._layout, instance_id)
 
     def _host(self, instance_id: str) -> _Host:
         try:

@@ -34,6 +34,7 @@ def up(lab: Lab, options: argparse.Namespace) -> int:
             tags=tags,
             user_data=given,
             stock=options.stock,
+            data_disk=options.data_disk,
         )
     )
     return 0
@@ -52,6 +53,7 @@ def launch(lab: Lab, options: argparse.Namespace) -> int:
         metadata_tags=not options.no_metadata_tags,
         subnet_id=options.subnet,
         built=built,
+        data_disk=options.data_disk,
     )
     _print_nodes(made)
     return 0
@@ -137,9 +139,8 @@ def cockpit(lab: Lab, options: argparse.Namespace) -> int:
 
 
 def logs(lab: Lab, options: argparse.Namespace) -> int:
-    """Exec journalctl on the node's journal, which stays on its disk after a crash."""
-    folder = lab.journal(options.node)
-    _become(["journalctl", f"--directory={folder}", "--no-pager", *options.command])
+    """Exec journalctl on the node's journal, also after a crash or termination."""
+    _become([*lab.journalctl(options.node), *options.command])
     return 0
 
 
@@ -152,6 +153,22 @@ def place(lab: Lab, options: argparse.Namespace) -> int:
 
 
 _PLACES = {"outside": "bastion", "internet": "internet"}
+
+
+def disk(lab: Lab, options: argparse.Namespace) -> int:
+    """Sync disks, or begin or end their faults."""
+    match options.verb:
+        case "sync":
+            lab.sync(*options.nodes)
+        case "repair-disks":
+            lab.repair_disks(*options.nodes)
+        case "stall-disk":
+            lab.stall_disk(options.node, options.path)
+        case "slow-disk":
+            lab.slow_disk(options.node, options.path)
+        case "fill-disk":
+            lab.fill_disk(options.node, options.path, options.leave * 2**20)
+    return 0
 
 
 def partition(lab: Lab, options: argparse.Namespace) -> int:

@@ -2,26 +2,24 @@
 
 The node's /dev/watchdog is a FIFO, which systemd passes to this program as standard input. A byte
 arms or feeds the timer, and `V` disarms it. A FIFO has no ioctls, so a number on a line sets the
-timeout in seconds. On expiry it calls reboot(2), which in a PID namespace ends only that namespace.
+timeout in seconds. On expiry it asks the lab's server to reset the node.
 
-It opens no device, and refuses to run anywhere but in a lab node. This file is copied into each
-node, so it needs only the standard library.
+This file is copied into each node, so it needs only the standard library.
 """
 
 import contextlib
-import ctypes
 import json
 import os
 import re
 import select
-import stat
-import sys
+import socket
 import time
-from collections.abc import Callable
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-LOG = Path("/var/log/lab-watchdog.jsonl")
+WITNESS = Path("/var/log/lab")
+"""A directory of the host, which no disk fault or power cut touches."""
+LOG, RESET_SOCKET = WITNESS / "watchdog.jsonl", WITNESS / ".reset"
 PAUSES = Path("/run/lab-watchdog-pauses")
 """If this file exists, the timer stands still while the node is frozen, as a guest's clock may."""
 
@@ -29,8 +27,6 @@ DEFAULT_TIMEOUT = 60  # softdog's
 
 _TICK = 0.25
 _PAUSE = 1.0  # a longer gap between two ticks was a freeze
-_INITIAL_PID_NAMESPACE = "pid:[4026531836]"  # PROC_PID_INIT_INO in <linux/proc_ns.h>
-_RB_AUTOBOOT = 0x01234567
 
 
 @dataclass(frozen=True)
@@ -48,55 +44,6 @@ class Event:
     at: float
     fed: float
     timeout: int
-
-
-@dataclass(frozen=True)
-class Surroundings:
-    """The facts that show whether reboot(2) would end a lab node and nothing else.
-
-    Attributes:
-        namespace: this process's PID namespace; empty if unknown.
-        namespace_of_init: that of PID 1 in the visible /proc.
-        container: the container manager that PID 1 has recorded.
-        hypervisor: the identity that the lab gives its machines.
-        can_write_sysrq: whether the shared kernel's sysrq trigger is writable.
-        reads_fifo: whether standard input is a FIFO.
-    """
-
-    namespace: str
-    namespace_of_init: str
-    container: str
-    hypervisor: str
-    can_write_sysrq: bool
-    reads_fifo: bool
-
-
-def observe() -> Surroundings:
-    """Return this process's surroundings."""
-    return Surroundings(
-        namespace=_link("/proc/self/ns/pid"),
-        namespace_of_init=_link("/proc/1/ns/pid"),
-        container=_text("/proc/1/root/run/systemd/container"),
-        hypervisor=_text("/proc/1/root/sys/hypervisor/uuid"),
-        can_write_sysrq=os.access("/proc/sysrq-trigger", os.W_OK),
-        reads_fifo=stat.S_ISFIFO(os.fstat(0).st_mode),
-    )
-
-
-def refusal(found: Surroundings) -> str | None:
-    """Return why the watchdog must not run here, or None in a lab node."""
-    if found.namespace in ("", _INITIAL_PID_NAMESPACE):
-        return "it is in the host's PID namespace, or cannot tell"
-    if found.namespace != found.namespace_of_init:
-        return "/proc belongs to another PID namespace"
-    # The host may itself be a container, so a namespace alone proves nothing.
-    if found.container != "systemd-nspawn" or not found.hypervisor.endswith("-lab"):
-        return "this is not a lab node"
-    if found.can_write_sysrq:
-        return "the kernel's sysrq trigger is writable"
-    if not found.reads_fifo:
-        return "standard input is not a FIFO"
-    return None
 
 
 class Timer:
@@ -125,12 +72,8 @@ class Timer:
         return self.left <= 0
 
 
-def run(
-    fifo: int, log: Path, surroundings: Callable[[], Surroundings], reset: Callable[[], None]
-) -> int:
-    """Watch `fifo` until the timer expires, then call `reset`. Return 1 if it refuses to."""
-    if _refuses(surroundings()):
-        return 1
+def run(fifo: int, log: Path) -> Event:
+    """Watch `fifo` until the timer expires, and return the reset that is due."""
     timer, fed, before = Timer(), 0.0, time.monotonic()
     while True:
         wait = None if timer.left is None else min(timer.left, _TICK)
@@ -143,53 +86,25 @@ def run(
         if readable:  # never at its end: systemd holds the FIFO open for writing too
             fed = time.time()
             if kind := timer.write(os.read(fifo, 4096)):
-                _record(log, Event(kind, fed, fed, timer.timeout))
-    if _refuses(surroundings()):
-        return 1
-    _record(log, Event("reset", time.time(), fed, timer.timeout))
-    reset()
-    return 0
+                record(log, Event(kind, fed, fed, timer.timeout))
+    return Event("reset", time.time(), fed, timer.timeout)
 
 
 def events(log: Path) -> list[Event]:
     """Return the events in a node's log, oldest first."""
-    return [Event(**json.loads(line)) for line in _text(str(log)).splitlines()]
+    lines = log.read_text(encoding="ascii").splitlines() if log.exists() else []
+    return [Event(**json.loads(line)) for line in lines]
 
 
-def _refuses(found: Surroundings) -> bool:
-    if reason := refusal(found):
-        print(f"lab-watchdog: refusing to run: {reason}", file=sys.stderr)
-    return reason is not None
-
-
-def _record(log: Path, event: Event) -> None:
-    # A full disk must not prevent the reset.
-    with contextlib.suppress(OSError), log.open("a", encoding="ascii") as file:
+def record(log: Path, event: Event) -> None:
+    """Append an event to a node's log."""
+    with log.open("a", encoding="ascii") as file:
         file.write(json.dumps(asdict(event)) + "\n")
-
-
-def _link(path: str) -> str:
-    try:
-        return os.readlink(path)
-    except OSError:
-        return ""
-
-
-def _text(path: str) -> str:
-    try:
-        return Path(path).read_text(encoding="ascii").strip()
-    except OSError:
-        return ""
-
-
-def _reboot() -> None:
-    libc = ctypes.CDLL(None, use_errno=True)
-    if libc.reboot(_RB_AUTOBOOT) != 0:
-        raise OSError(ctypes.get_errno(), "reboot(2) failed")
 
 
 if __name__ == "__main__":
     # A kernel's timer does not wait for a processor.
     with contextlib.suppress(OSError):
         os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(99))
-    sys.exit(run(0, LOG, observe, _reboot))
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as server:
+        server.sendto(json.dumps(asdict(run(0, LOG))).encode(), str(RESET_SOCKET))

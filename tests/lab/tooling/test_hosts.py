@@ -164,6 +164,7 @@ def test_a_second_lab_with_the_same_addresses_is_another_world(pair: Pair) -> No
 def test_nothing_is_left_after_a_killed_server() -> None:
     with own_lab("ended", with_muster=False) as lab:
         lab.launch(1)
+        lab.stall_disk("1")
         assert cleanup.leftovers(lab.layout) != []
         os.kill(int(lab.layout.pid_file.read_text(encoding="ascii")), signal.SIGKILL)
         lab.down()
