@@ -15,7 +15,8 @@ unexport PYTHONDONTWRITEBYTECODE
 ON_LAB := PYTHONPATH=tests/bench:tests/lab/support:tools $(BIN)/python
 
 # Packages for this machine; the lab's nodes have their own. For the demo, and for all lab work:
-LAB_PACKAGES := binutils dpkg iproute2 mmdebstrap nftables openssl python3-venv systemd util-linux
+LAB_PACKAGES := binutils dpkg iproute2 mmdebstrap nftables openssl python3-venv systemd util-linux \
+    xfsprogs
 # For packages of other distributions and processors, and to look at packages:
 PACKAGING_PACKAGES := binutils-aarch64-linux-gnu binutils-x86-64-linux-gnu lintian \
     qemu-user-static rpm rpmlint

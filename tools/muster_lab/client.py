@@ -55,6 +55,7 @@ class Lab:
     def __init__(self, name: str | None = None, suite: str | None = None) -> None:
         self.layout = Layout(name or os.environ.get("MUSTER_LAB") or DEFAULT_NAME)
         self.suite = recipe.suite(suite)
+        self.policy: Mapping[str, Any] | None = None  # the last one that this object enforced
         self._process: subprocess.Popen[bytes] | None = None  # the server, if started from here
 
     # --- lifecycle ------------------------------------------------------------------------------
@@ -508,6 +509,7 @@ class Lab:
     def enforce(self, policy: Mapping[str, Any]) -> None:
         """Enforce a policy document on the nodes' role (`fake_ec2.policy.fill`)."""
         self._ask("PUT", "/v1/policy", dict(policy))
+        self.policy = policy
 
     def calls(
         self, *, action: str | None = None, caller: str | None = None, service: str | None = None

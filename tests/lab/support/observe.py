@@ -21,11 +21,13 @@ from typing import IO, Any
 
 import pytest
 
+from fake_ec2.ports import MachineError
+from lab_plugin import LABS
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.image import newest_package, newest_page
 from muster_lab.views import Call, Node
 
-PATIENCE = 600.0
+PATIENCE = 180.0
 """The founding timeout in seconds; it takes 30 s when idle, but the two cores may be busy."""
 
 RECHECK = 5.0
@@ -76,6 +78,7 @@ def own_lab(
     suffix: str,
     *,
     with_muster: bool = True,
+    package: Path | None = None,
     suite: str | None = None,
     cockpit: bool = False,
     extra: Sequence[str] = (),
@@ -87,6 +90,7 @@ def own_lab(
     Args:
         suffix: the end of its name, unique per test file.
         with_muster: whether nodes get the package (the newest that `make deb` built).
+        package: another package than that.
         suite: their Debian release, overriding $MUSTER_SUITE.
         cockpit: whether they run Cockpit with muster's page.
         extra: further Debian packages in their image.
@@ -95,12 +99,13 @@ def own_lab(
     """
     lab = Lab(lab_name(suffix), suite)
     lab.down()
-    package = newest_package(CHECKOUT, lab.suite) if with_muster else None
+    package = (package or newest_package(CHECKOUT, lab.suite)) if with_muster else None
     page = newest_page(CHECKOUT) if cockpit else None
     built = lab.prepare(package=package, page=page, extra=extra)
     lab.start(built, region=region, stop=pace[0], start=pace[1])
     try:
-        yield lab
+        with LABS.watching(lab):
+            yield lab
     finally:
         if "MUSTER_LAB_KEEP" in os.environ:
             _KEPT.append(lab)
@@ -187,7 +192,7 @@ def _answered(lab: Lab, goal: str, node: str, deadline: float) -> bool:
     if lab.node(node).machine != "up" and left > 1.0:
         return False
     done = lab.run(
-        node, "sh", "-c", _AFTER_SOCKET, "wait", *command, check=False, timeout=left + 330
+        node, "sh", "-c", _AFTER_SOCKET, "wait", *command, check=False, timeout=left + 30
     )
     # The kernel kills the waiting command with its node, shortly before the lab notices.
     died = done.returncode == -signal.SIGKILL or done.stderr.startswith("nsenter: ")
@@ -206,13 +211,16 @@ def wait_until(
             up = (node for node in lab.nodes() if node.machine == "up")
             stories = "\n".join(f"{node.hostname}:\n{story(lab, node.instance_id)}" for node in up)
             raise AssertionError(f"not within {timeout:.0f} s: {what}\n{stories}")
-        time.sleep(1.0)
+        time.sleep(min(1.0, 0.2 + (time.monotonic() - began) / 2))
     return time.monotonic() - began
 
 
 def story(lab: Lab, node: str) -> str:
     """Return a node's diagnostics, for the message of a failed test."""
-    told = [lab.run(node, "muster", verb, check=False) for verb in ("status", "events")]
+    try:
+        told = [lab.run(node, "muster", v, check=False, timeout=15) for v in ("status", "events")]
+    except MachineError as error:
+        return str(error)
     return "\n".join(done.stdout + done.stderr for done in told)
 
 

@@ -1,0 +1,1 @@
+"""The kinds of shared clusters; see `clusters.Kind`."""
