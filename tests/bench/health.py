@@ -7,7 +7,7 @@ Pacemaker's executor, systemd and the service's own answer.
 import sys
 import time
 
-from bad_day import SERVICE, spec
+from kinds.web import SERVICE, spec
 from muster_bench import options, tables
 from muster_bench.rest import node_cpu
 from muster_demo import cluster

@@ -1,18 +1,20 @@
 """A resource that logs on its own node when it runs, and the comparison of the nodes' logs.
 
-A client cannot see a holder that is cut off from it, but the holder's disk can. All nodes share
+A client cannot see a holder that is cut off from it, but the holder's log can. All nodes share
 the host's clock, so their logs are comparable.
 """
 
 import itertools
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 
 from muster_lab.client import Lab
 from muster_lab.views import Node
+from muster_lab.watchdog import WITNESS
 
 RESOURCE = "tenure"
-LOG = "/var/log/tenures"
+LOG = f"{WITNESS}/tenures"
 STUCK = "/run/tenure-stuck"
 """While this file exists the resource fails to stop, so only the end of its node ends it."""
 
@@ -46,12 +48,8 @@ esac
 
 FILES = {"/usr/lib/ocf/resource.d/lab/tenure": _AGENT}
 
-# Not in the group: there it would start only after the address has moved. Nodes see the load of the
-# whole host, under which Pacemaker would run one action at a time.
+# Not in the group: there it would start only after the address has moved.
 SPEC = f"""
-[property]
-load-threshold = "10000%"
-
 [[resource]]
 id = "{RESOURCE}"
 agent = "ocf:lab:tenure"
@@ -82,7 +80,7 @@ def read(lab: Lab, nodes: Sequence[Node], path: str = LOG) -> list[Tenure]:
     """Return the tenures on all nodes in the order of their starts, also of nodes that are down."""
     found = []
     for node in nodes:
-        log = lab.layout.disks / node.instance_id / "upper" / path.lstrip("/")
+        log = lab.witness(node.instance_id) / Path(path).relative_to(WITNESS)
         if log.exists():
             found += parse(node.hostname, log.read_text(encoding="ascii"))
     return sorted(found)
