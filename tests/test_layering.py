@@ -26,7 +26,7 @@ FOLDERS = (*source_tree.FOLDERS, "packaging", "tests", "tools")
 LAYERS = {
     "muster_common": """
         paths process polling atomic_files root_paths redaction saved_text durations nvme lease
-        aws.s3_locations shell
+        aws.s3_locations shell patience
         toml_writer proxies address_options health_checks pacemaker.values pacemaker.attributes
         messages toml_text join_spec corosync pacemaker.transition
         errors interruption
@@ -159,7 +159,7 @@ PURE = (
     "muster_common.durations", "muster_common.model", "muster_common.last_copy",
     "muster_common.replicas", "muster_common.aws.s3_locations", "muster_common.pacemaker",
     "muster_common.corosync", "muster_spec", "muster_helper.repair", "muster_common.lease",
-    "musterd.election", "musterd.preflight",
+    "muster_common.patience", "musterd.election", "musterd.preflight",
     "musterd.security.cluster_token", "musterd.security.cluster_keys",
     "musterd.security.certificates", "musterd.state", "musterd.lifecycle", "musterd.operations",
     "musterd.events", "musterd.status", "musterd.engine.scheduler",

@@ -4,6 +4,7 @@ SPEC_FILE = "/etc/muster/muster.toml"
 INHERITED_FILE = "/etc/muster/inherited.json"  # the members' tags and user data, if they differed
 USER_DATA_FILE = "/run/muster/user-data.toml"
 TOKEN_FILE = "/etc/muster/token"  # noqa: S105 (the default of `[secret] path`)
+TIME_SCALE_FILE = "/etc/muster/time-scale"  # only on test clusters
 RECORD_FILE = "/var/lib/musterd/record.json"
 HELPER_STATE = "/var/lib/muster-helper"
 WATCHDOG_STATE, WATCHDOG_RUN = "/var/lib/muster-watchdog", "/run/muster-watchdog"

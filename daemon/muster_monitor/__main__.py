@@ -2,6 +2,7 @@
 
 import time
 
+from muster_common.host import time_scale
 from muster_monitor.settings import Source
 
 _EVERY = 5.0  # seconds between checks of the spec
@@ -14,4 +15,5 @@ def main() -> None:
         time.sleep(_EVERY)
     from muster_monitor import service
 
+    time_scale.apply()
     service.run(source)

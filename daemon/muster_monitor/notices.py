@@ -6,12 +6,12 @@ from typing import NamedTuple
 
 from muster_api.constants import ERROR
 from muster_api.json_fields import Document, flag, part, rows, text
+from muster_common import patience
 from muster_common.messages.cluster.retries import FAILURE_CLEARED, RESOURCE_RETRIED
 from muster_common.messages.monitoring import DAEMON_SILENT, NODE_NOT_FORMED
 
 FINDING, RESOLVED, REPAIR = "finding", "resolved", "repair"
 ERROR_AFTER = 30.0  # seconds; a restart of a resource or of musterd is over by then
-WARNING_AFTER = 300.0
 RESOLVED_AFTER = 30.0
 RECHECK = 60.0  # seconds between checks that another node still reports a finding
 _LONGEST = 1000  # characters of a sentence
@@ -146,6 +146,6 @@ class Tracker:
             key
             for key, since in self._seen.items()
             if key not in self.sent and key not in self._deferred
-            if now - since >= (ERROR_AFTER if key in errors else WARNING_AFTER)
+            if now - since >= (ERROR_AFTER if key in errors else patience.WARNING_NOTICE.seconds)
             or (overdue and key in errors)
         ]

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 
+from muster_common import patience
 from muster_common.model.supervision import Fault, Hold, Remedy
 
 # All times are in seconds.
@@ -18,7 +19,6 @@ PATIENCE = {
 VERDICTS_DUE = 35.0  # the peers have had time to judge a hung node; earlier than any kill
 NEXT_REMEDY = 20.0  # time for a milder remedy to work
 FIRST_PAUSE, LONGEST_PAUSE = 20.0, 900.0  # after any restart; it doubles each time
-FORGET_AFTER = 600.0  # time without a fault that resets the pauses
 SETTLING = 60.0  # after a restart; the DC has decided by then whether to fence this node
 PEER_RETURN = 120.0  # for a peer that may have been fenced for its restart
 
@@ -218,10 +218,11 @@ def _reboot(memory: Memory, seen: Observation) -> Decision:
 def _updated(memory: Memory, seen: Observation) -> Memory:
     if seen.fault is not memory.fault:
         memory = replace(memory, fault=seen.fault, since=seen.at, tried=frozenset())
+    kept = patience.RESTARTS_FORGOTTEN.seconds
     if seen.fault is None:
-        recent = {k: one for k, one in memory.pauses.items() if seen.now < one.until + FORGET_AFTER}
+        recent = {k: one for k, one in memory.pauses.items() if seen.now < one.until + kept}
         memory = replace(memory, pauses=recent)
-    if seen.fault is None and seen.now - memory.since >= FORGET_AFTER:
+    if seen.fault is None and seen.now - memory.since >= kept:
         memory = replace(memory, attempts=0, not_before=0.0)
     ahead = {peer: at for peer, at in memory.ahead.items() if seen.now - at < PEER_RETURN}
     own_id = seen.ring.own_id if seen.ring is not None else 0

@@ -13,10 +13,10 @@ from contextlib import suppress
 from dataclasses import asdict, replace
 from xml.etree.ElementTree import Element
 
-from muster_common import atomic_files
+from muster_common import atomic_files, patience
 from muster_common.corosync import corosync_conf
 from muster_common.errors import HelperError
-from muster_common.host import cluster_mark, notify
+from muster_common.host import cluster_mark, notify, time_scale
 from muster_common.host.paths import Paths
 from muster_common.host.runner import HardenedRunner, Runner
 from muster_common.host.systemd import CLUSTER, COROSYNC, PACEMAKER
@@ -43,8 +43,7 @@ from muster_supervisor.store import Store
 from muster_supervisor.takeover import Takeover
 from muster_supervisor.units.watch import UnitWatch
 
-EVERY = 10.0  # seconds from one observation to the next
-ALERT = 3.0  # the same while a peer hangs, whose kill depends on this node's verdict
+ALERT = 3.0  # seconds between turns while a peer hangs: its kill depends on this node's verdict
 ANSWER = 5.0  # seconds for a daemon or a tool to respond
 RECENT = 30.0  # seconds until every peer has announced a change of the CIB
 LAG = 15.0  # seconds; crm_mon itself delays a change by two
@@ -72,7 +71,7 @@ class Supervisor:
             # A node that was stopped on request has left cleanly, and nobody fences it.
             standing = replace(self._memory.standing, joined=False)
             self._memory = replace(self._memory, standing=standing)
-        self.interval = EVERY
+        self.interval = patience.SUPERVISOR_TURN.seconds
         self.addresses = AddressWatch(paths, run, paths.below(CRM_MON_FILE))
         self.backups = BackupWatch(paths, run)
         self._units = UnitWatch(paths, run)
@@ -159,7 +158,7 @@ class Supervisor:
                     verdicts[node] = found
         held = readers.HELD if decision.lacks_successor else ""
         self._second.group = held or readers.verdicts_group(verdicts)
-        self.interval = ALERT if hung else EVERY
+        self.interval = ALERT if hung else patience.SUPERVISOR_TURN.seconds
 
     def _relieves(self, held: frozenset[int], ring: Ring) -> bool:
         """Return True if the configuration lets the other members take over from these peers."""
@@ -389,6 +388,7 @@ def main() -> None:
     if sys.argv[1:] == ["--migrate"]:
         cluster_mark.migrate(Paths(), os.uname().nodename)
         return
+    time_scale.apply()
     announcer, second = Announcer(), Announcer()
     announcer.start()
     second.start()

@@ -11,6 +11,7 @@ import structlog
 
 from muster_api.models import Status
 from muster_common.errors import MusterError
+from muster_common.host import time_scale
 from muster_common.messages.phases import SOCKETS_MISSING
 from muster_common.model.cloud import Node
 from muster_spec.spec import loader
@@ -235,4 +236,5 @@ async def _watchdog(engine: Engine) -> None:
 
 def run() -> None:
     """Run `serve` on a new event loop."""
+    time_scale.apply()
     asyncio.run(serve())

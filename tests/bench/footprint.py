@@ -12,8 +12,8 @@ from muster_bench import options, side_by_side, tables
 from muster_bench.rest import HELPERS, SERVICES, Usage
 from muster_bench.rounds import SIZE
 from muster_bench.side_by_side import CURRENT, OLDER
+from muster_common.patience import SURVEY
 from muster_lab.client import Lab
-from musterd.actions.observe import SURVEY_FORMED
 
 # The budget of an idle member, for all of its muster processes together.
 MAX_RESIDENT = 120.0  # MiB
@@ -89,7 +89,7 @@ def _measure_idle(labs: dict[str, Lab], seconds: float) -> dict[str, list[Member
     last = {label: _snapshot(lab) for label, lab in labs.items()}
     elapsed = time.monotonic() - begun
     # A shorter run may happen to contain the helper's periodic survey.
-    periods = dict.fromkeys(SERVICES, elapsed) | {HELPERS: max(elapsed, SURVEY_FORMED)}
+    periods = dict.fromkeys(SERVICES, elapsed) | {HELPERS: max(elapsed, SURVEY.usual)}
     return {
         label: [
             {

@@ -18,6 +18,7 @@ import aiohttp
 import pytest
 
 from fake_host import Disk
+from muster_common import patience
 from muster_common.errors import PeerError
 from muster_common.messages.peers import CALLER_NOT_MEMBER
 from muster_common.messages.phases import USURPER_IGNORED
@@ -264,7 +265,7 @@ async def test_tokens_are_exchanged_on_a_formed_cluster_without_a_restart(
         around.secret = secret(TOKEN, TOKEN, NEWER)
         await refused(newer)
         assert around.secret_reads == 1  # not within the minute
-        await daemon.later(observe.TOKEN_DOUBTED)
+        await daemon.later(patience.TOKEN_REREAD.seconds)
         await taken_up(daemon, 2)
         await greet(daemon, newer, FIRST)
         await greet(daemon, older, FIRST)

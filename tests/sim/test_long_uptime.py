@@ -4,10 +4,10 @@ import asyncio
 
 import pytest
 
+from muster_common import patience
 from muster_common.model.cloud import InstanceState
 from muster_sim.members import whole
 from muster_sim.stage import Simulate
-from musterd.actions.observe import READ_FORMED
 
 HOUR = 3600.0
 
@@ -34,7 +34,7 @@ async def test_instance_terminated_while_joining_is_forgotten(boot: Simulate) ->
     assert await region.until(lambda: region.phases()[-1] == "joining", 60.0)
     await asyncio.sleep(0.25)  # until the members have heard that
     newcomer.terminate()
-    await asyncio.sleep(READ_FORMED)
+    await asyncio.sleep(patience.INSTANCES_READ.seconds)
     before = [member.counts.reads for member in members]
-    await asyncio.sleep(2 * READ_FORMED)
+    await asyncio.sleep(2 * patience.INSTANCES_READ.seconds)
     assert all(one.counts.reads - reads <= 2 for one, reads in zip(members, before, strict=True))

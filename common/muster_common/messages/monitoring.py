@@ -65,6 +65,13 @@ TIME_UNPROVEN = Message(
 TIME_SYNCHRONIZED = Message(
     "host-time-synchronized", "{service} synchronizes the clock{source}", severity=Severity.OK
 )
+TIME_SCALED = Message(
+    "time-scaled",
+    "{path} multiplies muster's pauses and polling periods by {factor}",
+    why="the file is meant for tests: this node retries sooner, and calls AWS more often",
+    fix="sudo rm {path}; sudo systemctl try-restart musterd muster-supervisor muster-monitor",
+    severity=Severity.WARNING,
+)
 JOURNAL_VOLATILE = Message(
     "host-journal-volatile",
     "the journal is not persistent",

@@ -5,11 +5,12 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 
 from muster_common.errors import HelperError
-from muster_common.host import systemd
+from muster_common.host import systemd, time_scale
 from muster_common.host.systemd import Unit
 from muster_common.messages import monitoring as messages
 from muster_common.messages.message import Problem, Problems
 from muster_common.model.monitoring import REPORT_FILE, MonitorReport
+from muster_common.paths import TIME_SCALE_FILE
 from muster_helper.system.node import Host
 from muster_spec.shapes import adapter
 from muster_spec.spec.schema import Spec
@@ -31,6 +32,8 @@ def examine(host: Host, spec: Spec | None) -> tuple[Problems, Problems, bool]:
     except HelperError as error:
         return (messages.TIME_UNPROVEN(why=error.problem.sentence), _journal(host)), (), False
     checks = _time(host, units), _journal(host), _kdump(units, spec), *_upgrades(host, units)
+    if (factor := time_scale.read(host.paths.below("/"))) < 1:
+        checks = *checks, messages.TIME_SCALED(path=TIME_SCALE_FILE, factor=f"{factor:g}")
     if spec is None or not (spec.monitoring.cloudwatch or spec.alert):
         return checks, (), False
     if units[_MONITOR].stopped:

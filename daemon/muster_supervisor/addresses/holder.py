@@ -3,15 +3,15 @@
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 
+from muster_common import patience
 from muster_common.model.address_watch import AddressHold
 from muster_supervisor.addresses.attributes import Inquiry, Series, Testimony, Verdict
 from muster_supervisor.addresses.clients import Sockets
 
 WATCH = 20.0  # seconds for which a complaint must last before the peers are asked
 ANSWER = 25.0  # seconds for their answers
-REST = 40.0  # seconds from a hold to the next inquiry
 FREE_MOVES = 5  # of one series; any further one waits
-FIRST_PAUSE, LONGEST_PAUSE = 600.0, 86_400.0  # seconds
+LONGEST_PAUSE = 86_400.0  # seconds
 FORGET = 3600.0  # seconds after the pause, without a move
 
 
@@ -86,7 +86,7 @@ def doubt(
 
 def pause(series: Series) -> float:
     """Return the seconds after its last move for which a series that is used up waits."""
-    return min(FIRST_PAUSE * 2.0 ** min(series.pauses, 16), LONGEST_PAUSE)
+    return min(patience.MOVE_PAUSE.seconds * 2.0 ** min(series.pauses, 16), LONGEST_PAUSE)
 
 
 def latest(stored: Iterable[Series], wall: float) -> Series | None:

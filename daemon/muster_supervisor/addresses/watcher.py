@@ -4,6 +4,7 @@ import secrets
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
+from muster_common import patience
 from muster_common.errors import HelperError
 from muster_common.model.address_watch import (
     AddressHold,
@@ -28,7 +29,6 @@ from muster_supervisor.addresses.holder import Case
 from muster_supervisor.addresses.tools import Tools
 from muster_supervisor.addresses.witness import EVERY, SOON, Witness
 
-REVIEW = 60.0  # seconds between reviews of a ban while the cluster does not change
 _KEPT = 16  # moves in the report
 _SETTLED = 60.0  # seconds after a move from which a ban counts as kept
 
@@ -187,7 +187,7 @@ class Watcher:
             hold = AddressHold.BUSY
         if hold is not None and hold is not case.hold:
             print(f"{address.ip} stays here: {hold}", flush=True)
-        rest = holder.REST if hold is not AddressHold.BUSY else SOON
+        rest = patience.INQUIRY_PAUSE.seconds if hold is not AddressHold.BUSY else SOON
         return replace(case, due=self._now() + rest, inquiry=None, hold=hold)
 
     def _move(self, address: Address, case: Case, inquiry: Inquiry) -> AddressHold | None:
@@ -262,7 +262,7 @@ class Watcher:
                 self._tools.change_constraint("delete", ban)
             elif (renewed := bans.renewal(ban, self._wall())) is not None:
                 self._tools.change_constraint("replace", renewed)
-        self._reviewed = view, self._now() + (0.0 if is_busy else REVIEW)
+        self._reviewed = view, self._now() + (0.0 if is_busy else patience.BAN_REVIEW.seconds)
 
 
 def _stored(group: str, view: View) -> Iterator[Series]:

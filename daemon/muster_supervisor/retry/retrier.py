@@ -7,6 +7,7 @@ from functools import partial
 from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
 
+from muster_common import patience
 from muster_common.errors import HelperError
 from muster_common.host import simulation
 from muster_common.host.runner import Runner
@@ -22,8 +23,7 @@ from muster_supervisor.retry.failures import Entry, Facts, Failure
 FIRST_EDITION = 3
 TIMEOUT = 30.0  # seconds for a tool
 ROUNDS = 4  # batches that the scheduler may refuse in one step
-# A refusal is valid for so many seconds, and longer where the scheduler is slow.
-RECHECK, RECHECK_PER_SECOND = 60.0, 30.0
+RECHECK_PER_SECOND = 30.0  # a refusal is valid for longer where the scheduler is slow
 
 
 class Retrier:
@@ -82,7 +82,7 @@ class Retrier:
                 break
             if not (found := objections.find(batch, facts, cib, predict)):
                 return batch if self._read_unchanged(status) is not None else ()
-            pause = RECHECK + RECHECK_PER_SECOND * (self._clock() - began)
+            pause = patience.RETRY_RECHECK.seconds + RECHECK_PER_SECOND * (self._clock() - began)
             self._memory = rules.refused(self._memory, found, self._clock() + pause)
         return ()
 

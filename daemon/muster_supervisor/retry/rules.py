@@ -7,15 +7,11 @@ shortens them.
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
+from muster_common import patience
 from muster_common.model.retries import Key, Outlook, RetryMark
 from muster_supervisor.retry.failures import Entry, Facts, Failure
 
-# Seconds before a resource that is down is started again. It grows slowly, because a retry
-# disturbs nothing and each second of the pause may be one of an outage.
-FIRST_PAUSE, PAUSE_STEP, LONGEST_PAUSE = 20.0, 15.0, 600.0
-# Seconds without a failure after which a resource is stable. Failures that are closer together add
-# up to a move. The time doubles with each release of a node, which lets the resource move again.
-STABLE, LONGEST_STABLE = 120.0, 86_400.0
+LONGEST_PAUSE, LONGEST_STABLE = 600.0, 86_400.0  # seconds; the limits of the growing periods
 MONITOR_MARGIN = 30.0
 FORGIVEN = 3_600.0  # seconds without a failure, at least, after which releases no longer count
 BATCH = 25  # failures that are cleared together
@@ -89,17 +85,19 @@ def with_restored(facts: Facts, deleted: Mapping[Key, tuple[Entry, ...]]) -> Fac
 
 def retry_pause(mark: RetryMark) -> float:
     """Return the seconds from a failure to the next attempt on its node."""
-    return min(FIRST_PAUSE + PAUSE_STEP * mark.retries, LONGEST_PAUSE)
+    return min(
+        patience.RETRY_PAUSE.seconds + patience.RETRY_STEP.seconds * mark.retries, LONGEST_PAUSE
+    )
 
 
 def stable_after(failure: Failure, mark: RetryMark) -> float:
     """Return the seconds for which a resource must be undisturbed before a failure is cleared."""
-    usual = max(STABLE, failure.monitor_cycle + MONITOR_MARGIN)
+    usual = max(patience.RESOURCE_STABLE.seconds, failure.monitor_cycle + MONITOR_MARGIN)
     return max(usual, _doubled(mark)) if failure.is_ban else usual
 
 
 def _doubled(mark: RetryMark) -> float:
-    return min(STABLE * (1 << min(mark.releases, 16)), LONGEST_STABLE)
+    return min(patience.RESOURCE_STABLE.seconds * (1 << min(mark.releases, 16)), LONGEST_STABLE)
 
 
 def due(memory: Memory, marks: Marks, now: float) -> tuple[Failure, ...]:
@@ -160,7 +158,8 @@ def updated(memory: Memory, marks: Marks, now: float) -> Marks:
     for key in {*marks, *outlooks}:
         mark = replace(marks.get(key, RetryMark()), outlook=outlooks.get(key, Outlook.NONE))
         quiet = now - memory.changed.get(key[0], now)
-        if quiet >= STABLE and mark.outlook in {Outlook.NONE, Outlook.CLEAR, Outlook.CLEARED}:
+        is_stable = quiet >= patience.RESOURCE_STABLE.seconds
+        if is_stable and mark.outlook in {Outlook.NONE, Outlook.CLEAR, Outlook.CLEARED}:
             mark = replace(mark, retries=0)
         if quiet >= max(FORGIVEN, 4 * _doubled(mark)):
             mark = replace(mark, releases=0)

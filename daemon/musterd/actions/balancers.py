@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from muster_common import patience
 from muster_common.errors import CloudError
 from muster_common.messages.balancers import TARGET_DEREGISTERED, TARGET_REGISTERED
 from muster_common.messages.message import Severity
@@ -13,7 +14,6 @@ from musterd.state.node_state import BalancerView, NodeState
 from musterd.status import balancers as shown
 
 # All in seconds.
-READ_QUIET = 60.0
 READ_DOUBTED = 10.0  # while the balancer differs from the cluster, or was not read
 SETTINGS_EVERY = 600.0  # a group's settings take up to four calls
 
@@ -21,7 +21,7 @@ SETTINGS_EVERY = 600.0  # a group's settings take up to four calls
 def _due(state: NodeState) -> Iterator[tuple[str, float]]:
     for label, view in state.balancers.items():
         if state.membership is not None or state.joining or state.own_id in state.candidates.roster:
-            every = READ_DOUBTED if _is_doubted(state, view) else READ_QUIET
+            every = READ_DOUBTED if _is_doubted(state, view) else patience.BALANCERS_READ.seconds
             yield label, every * queries.sharing(state)
 
 

@@ -2,18 +2,17 @@
 
 from collections.abc import Iterator
 
+from muster_common import patience
 from muster_spec.protocol import disk_space
 from musterd.actions.action_spec import ActionSpec, Progress
 from musterd.actions.tools import Tools
 from musterd.events.node import DiskSpaceRead
 from musterd.state.node_state import NodeState
 
-EVERY = 30.0  # seconds
-
 
 def _due(state: NodeState) -> Iterator[tuple[str, float]]:
     if state.formed:
-        yield "", EVERY
+        yield "", patience.DISK_SPACE_READ.seconds
 
 
 async def _read(tools: Tools, _state: NodeState, _target: str, _: Progress) -> DiskSpaceRead:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Set
 
+from muster_common import patience
 from muster_common.errors import MusterError
 from muster_common.messages.cluster.running import (
     FENCE_WRONG_INSTANCE,
@@ -25,7 +26,6 @@ from musterd.state import cluster_peers, fences, fencing_proofs, queries, repair
 from musterd.state.node_state import FencedMember, NodeState
 
 LOOK_AGAIN = 3.0  # seconds between polls of a fenced instance until it runs again
-LOOK_LATER = 30.0  # the same once its return is overdue: a lost zone can take hours
 ASK_AGAIN = 5.0  # seconds between polls after EC2 contradicts a fence: reads can be stale
 _SEEN = {"on", "off", "listed"}  # results of a fence agent that can reach a member
 
@@ -138,7 +138,7 @@ def _start_due(state: NodeState) -> Iterator[tuple[str, float]]:
         is_overdue = fences.may_stop_late(state, member) and state.moment.passed(
             state.fences[member].noticed, fences.RETURN
         )
-        yield member, LOOK_LATER if is_overdue else LOOK_AGAIN
+        yield member, patience.OVERDUE_READ.seconds if is_overdue else LOOK_AGAIN
 
 
 async def _start(tools: Tools, state: NodeState, member: str, progress: Progress) -> Event:

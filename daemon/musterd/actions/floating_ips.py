@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from muster_api.models import NameStatus
+from muster_common import patience
 from muster_common.errors import PeerError
 from muster_common.messages.dns_names import RECORD_CREATED
 from muster_common.messages.phases import ELASTIC_IP_FOUND
@@ -24,7 +25,6 @@ from musterd.status.addresses import names
 Due = Iterator[tuple[str, float]]
 
 HOLDERS_BEFORE = 15.0  # seconds between reads of the holders while they block the founding
-HOLDERS_EVERY = 60.0  # and otherwise
 HOLDERS_DOUBTED = 10.0  # while EC2 and Pacemaker disagree on the holder: the address has moved
 REACH_EVERY = 20.0  # seconds between probes of a reachable address
 REACH_MISSED = 5.0  # and of an unreachable one
@@ -94,11 +94,14 @@ def _holders_due(state: NodeState) -> Due:
         return
     if state.membership is None:
         if provisioned.reads_for_all(state):
-            well = HOLDERS_EVERY * queries.sharing(state)
+            well = patience.HOLDERS_READ.seconds * queries.sharing(state)
             yield "", HOLDERS_BEFORE if readiness.obstacle(state) else well
     elif state.cluster is not None and (state.formed or _shows_resources(state)):
         moved = any(_has_moved(state, known) for known in addresses)
-        yield "", HOLDERS_DOUBTED if moved else HOLDERS_EVERY * queries.sharing(state)
+        yield (
+            "",
+            HOLDERS_DOUBTED if moved else patience.HOLDERS_READ.seconds * queries.sharing(state),
+        )
     elif state.formed and any(known.here for known in addresses):
         # crm_mon ends before a stopping Pacemaker has removed the address, so no event shows that.
         yield "", HOLDERS_DOUBTED
@@ -157,7 +160,7 @@ def _has_moved(state: NodeState, known: FloatingIp) -> bool:
 
 def _names_due(state: NodeState) -> Iterator[tuple[str, float]]:
     """Yield a long interval: Route 53 allows five requests a second per account."""
-    well = HOLDERS_EVERY * queries.sharing(state)
+    well = patience.HOLDERS_READ.seconds * queries.sharing(state)
     if not state.dns_names:
         return
     if state.membership is None:

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from math import inf
 
-from muster_common import interruption
+from muster_common import interruption, patience
 from muster_common.errors import (
     MetadataError,
     MusterError,
@@ -43,7 +43,7 @@ from musterd.lifecycle import (
 from musterd.operations import applied_spec
 from musterd.preflight import instance_checks
 from musterd.state import cluster_peers, provisioned, queries, required
-from musterd.state.node_state import GREET_FORMED, Limits, NodeState, Topic
+from musterd.state.node_state import Limits, NodeState, Topic
 from musterd.status.hello import hello_of
 
 Due = Iterator[tuple[str, float]]
@@ -52,16 +52,10 @@ Due = Iterator[tuple[str, float]]
 GREET_FORMING = 5.0
 PASSIVE = 1.3  # interval factor for the second of two nodes, so that the first sends the hello
 GREET_FAILED = 2.0  # minimum after an unanswered hello, while forming
-READ_FORMED = 300.0  # EC2 poll interval for a healthy, formed cluster
 READ_ENDING = 2.0  # while resources wait for an instance to finish terminating
 SPEC_RETRY = 15.0  # seconds between reads of a spec that cannot be used
 SURVEY_EVERY = 30.0  # seconds between surveys of this node while forming
-SURVEY_DEVICE = 60.0  # with a quorum device: only the helper sees whether it votes
-SURVEY_FORMED = 300.0  # once formed: the stonith device may have been changed
 TOKEN_EVERY = 3600.0  # seconds between reads of the token's source
-TOKEN_FORMED = 120.0  # the same in a formed cluster, which must notice the source's loss
-TOKEN_DOUBTED = 60.0  # the same when the token may have changed
-NOTICES_EVERY = 30.0  # seconds; a Spot Instance has two minutes after its notice
 LIMITS_EVERY = 15.0  # seconds between checks of the founders' EC2 limits
 LIMITS_WELL = 300.0  # the same if there are none
 PREFLIGHT_AFTER = 20.0  # seconds with the token; without problems the founders agree by then
@@ -149,7 +143,9 @@ def _survey_due(state: NodeState) -> Due:
         whole = state.cluster is not None and not state.cluster.offline
         settled = state.formed and whole and not cluster_peers.is_behind(state)
         settled = settled and not state.facts.moves  # their removal causes no other visible change
-        seldom = SURVEY_DEVICE if state.facts.device.algorithm else SURVEY_FORMED
+        seldom = (
+            patience.DEVICE_SURVEY if state.facts.device.algorithm else patience.SURVEY
+        ).seconds
         often = SURVEY_EVERY * (queries.sharing(state) if _founds_well(state) else 1.0)
         yield "", seldom if settled else often
 
@@ -199,14 +195,14 @@ SURVEY = ActionSpec(
 
 
 def _token_due(state: NodeState) -> Due:
-    every = TOKEN_FORMED if state.formed else TOKEN_EVERY
+    every = patience.TOKEN_READ.seconds if state.formed else TOKEN_EVERY
     if state.token is None:
         yield "", 0.0
     # While the cluster's files are written, its keys are derived from one token.
     elif not queries.founding(state) and (
         state.token.doubted or state.moment.passed(state.token.read_at, every)
     ):
-        yield "", TOKEN_DOUBTED
+        yield "", patience.TOKEN_REREAD.seconds
 
 
 async def _read_token(tools: Tools, state: NodeState, _target: str, _: Progress) -> Event:
@@ -246,7 +242,7 @@ def _instances_due(state: NodeState) -> Due:
     elif membership_inputs.needs_frequent_reads(state) or scaling_inputs.awaits_termination(state):
         yield "", _read_every(state)
     else:
-        yield "", READ_FORMED
+        yield "", patience.INSTANCES_READ.seconds
 
 
 def _read_every(state: NodeState) -> float:
@@ -330,7 +326,7 @@ def _as_instance(node: Node) -> Instance:
 
 def _notices_due(state: NodeState) -> Due:
     if state.formed:
-        yield "", NOTICES_EVERY
+        yield "", patience.NOTICES_READ.seconds
 
 
 async def _read_notices(
@@ -364,12 +360,13 @@ INSTANCES = ActionSpec(
 def _greetings_due(state: NodeState) -> Due:
     """Yield the peers to greet. The response is a hello too, so one node of each pair sends."""
     for peer in queries.greeted(state):
-        topic, every = Topic("greet", peer), GREET_FORMED if state.formed else GREET_FORMING
+        topic = Topic("greet", peer)
+        every = patience.HELLO.seconds if state.formed else GREET_FORMING
         if topic in state.troubles:
             yield peer, every if state.formed else GREET_FAILED
         else:
-            patience = PASSIVE if state.own_id > peer else 1.0
-            yield peer, every * patience + _since_greeted(state, peer, topic)
+            factor = PASSIVE if state.own_id > peer else 1.0
+            yield peer, every * factor + _since_greeted(state, peer, topic)
 
 
 def _since_greeted(state: NodeState, peer: str, topic: Topic) -> float:

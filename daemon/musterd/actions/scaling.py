@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from muster_common import patience
 from muster_common.messages.auto_scaling import SOURCE_CHECK_DISABLED
 from muster_common.model.scaling_group import HEALTH_CHECK, Lifecycle, ScalingGroup
 from muster_common.model.steps import Verb
@@ -21,7 +22,7 @@ from musterd.state.node_state import NodeState, Topic
 Due = Iterator[tuple[str, float]]
 
 # All in seconds. The conductor's reads; the other nodes' are `FOLLOWER` times less frequent.
-READ_BUSY, READ_QUIET = 5.0, 30.0
+READ_BUSY = 5.0
 FOLLOWER = 2.0
 REPEAT = 20.0  # before a call or step is repeated; by then a read shows its effect
 EXTEND_EVERY = 300.0
@@ -33,7 +34,7 @@ _REPAIRS = frozenset({Act.ABANDON, Act.CANCEL, Act.REPORT, Act.SUSPEND})  # kept
 def _read_due(state: NodeState) -> Due:
     if not scaling_inputs.group_name(state):
         return
-    every = READ_QUIET if _is_quiet(state) else READ_BUSY
+    every = patience.GROUP_READ.seconds if _is_quiet(state) else READ_BUSY
     yield "", every if cluster_peers.conducts(state) else every * FOLLOWER * queries.sharing(state)
 
 

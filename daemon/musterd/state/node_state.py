@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from functools import wraps
 from typing import Any, NamedTuple, TypeVar
 
+from muster_common import patience
 from muster_common.errors import (
     HelperError,
     MusterError,
@@ -39,7 +40,7 @@ from musterd.preflight.observations import Check
 from musterd.state.evolve import evolve
 from musterd.state.moment import Moment
 
-GREET_FORMED = 30.0  # seconds between hellos to a peer, once formed
+GREET_FORMED = patience.HELLO.usual  # most seconds between hellos to a peer, once formed
 RECENT = 15.0  # seconds for which a hello counts as recent while forming
 STRANGER_FOR = 60.0  # seconds for which a call by an instance that EC2 does not list is reported
 

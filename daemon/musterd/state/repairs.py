@@ -4,6 +4,7 @@ The helper decides. musterd only requests a check after each relevant change, an
 failover.
 """
 
+from muster_common import patience
 from muster_common.messages.cluster.repairs import SPARE_AWAITED
 from muster_common.messages.message import Problems
 from muster_common.model.cluster import Phase
@@ -13,9 +14,8 @@ from musterd.state.node_state import NodeState, once
 
 KIND = "repair"  # of the action
 CHANGED = 1.0  # seconds between checks while the state is changing
-PENDING = 15.0  # while time alone may change root's decision
-ABSENT = 60.0  # while a member is absent
-WHOLE = 900.0  # otherwise
+WHOLE = 900.0  # while no member is absent
+_REPORT = 60.0  # seconds for root's first report
 
 
 @once
@@ -73,14 +73,16 @@ def interval(state: NodeState) -> float | None:
     if state.repair_asked != situation(state):
         return CHANGED
     if state.repair.is_pending:
-        return PENDING
-    return ABSENT if cluster.offline else WHOLE
+        return patience.REPAIR_PENDING.seconds
+    return patience.REPAIR_ABSENT.seconds if cluster.offline else WHOLE
 
 
 def is_unasked(state: NodeState) -> bool:
     """Return True briefly after startup, until root has reported which nodes not to start."""
     is_due = not state.repair_asked and interval(state) is not None
-    return is_due and not all(state.moment.passed(f.noticed, ABSENT) for f in state.fences.values())
+    return is_due and not all(
+        state.moment.passed(f.noticed, _REPORT) for f in state.fences.values()
+    )
 
 
 def waiting(state: NodeState) -> Problems:

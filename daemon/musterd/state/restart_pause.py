@@ -4,13 +4,13 @@ It follows from Pacemaker's fence history, so all members agree on it, and `pcs 
 cleanup` ends it.
 """
 
+from muster_common import patience
 from muster_common.model.cluster import ClusterState
 from muster_common.pacemaker import cluster_state
 
 FREE = 3  # fences in a row after which the node is started at once
 # All in seconds.
-FIRST, LONGEST = 30.0, 1800.0
-STABLE = 900.0  # from a start without another fence, after which the count begins again
+LONGEST = 1800.0
 _SAME_LOSS = 10.0  # Pacemaker may fence a node twice for one loss (ADR 7)
 
 
@@ -22,7 +22,7 @@ def fences_in_a_row(cluster: ClusterState, node: str) -> int:
     own = (one for one in cluster.fences if (one.node, one.by) == (node, cluster_state.CONTROLLER))
     count, last = 0, float("-inf")
     for at in sorted(map(cluster_state.completed, own)):
-        if at - last > _after(count) + STABLE:
+        if at - last > _after(count) + patience.FENCES_FORGOTTEN.seconds:
             count = 1
         elif at - last > _SAME_LOSS:
             count += 1
@@ -45,4 +45,5 @@ def seconds(cluster: ClusterState | None, node: str) -> float:
 
 
 def _after(count: int) -> float:
-    return min(FIRST * 2.0 ** (count - FREE - 1), LONGEST) if count > FREE else 0.0
+    first = patience.START_PAUSE.seconds
+    return min(first * 2.0 ** (count - FREE - 1), LONGEST) if count > FREE else 0.0

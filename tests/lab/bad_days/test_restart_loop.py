@@ -6,7 +6,8 @@ import pytest
 
 from bad_day import bad_day, record
 from muster_common.messages.cluster.repairs import RESTART_PAUSED
-from musterd.state.restart_pause import FIRST, FREE
+from muster_common.patience import START_PAUSE
+from musterd.state.restart_pause import FREE
 from repairs import codes
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
@@ -39,12 +40,12 @@ def test_a_node_that_is_fenced_again_and_again_waits_longer():
         stopped = time.time()
         day.until(is_paused, "status shows the pause")
         pause = time.time() - stopped + back()
-        assert pause > FIRST
+        assert pause > START_PAUSE.usual
 
         crash()
         day.until(is_paused, "status shows the next pause")
         day.lab.run(holder.instance_id, "pcs", "stonith", "history", "cleanup")
-        day.until(lambda: not is_paused(), "the fix ends the pause", FIRST)
+        day.until(lambda: not is_paused(), "the fix ends the pause", START_PAUSE.usual)
         back()
         assert day.interruptions(began) == []
         record(

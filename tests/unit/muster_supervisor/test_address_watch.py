@@ -8,6 +8,7 @@ from xml.etree.ElementTree import Element, SubElement, fromstring
 
 import pytest
 
+from muster_common import patience
 from muster_common.errors import HelperError
 from muster_common.messages.host import PROGRAM_NOT_INSTALLED
 from muster_common.model.address_watch import BAN_PREFIX, AddressHold, AddressReport
@@ -267,7 +268,7 @@ def test_a_dropped_address_moves_within_a_minute_and_leaves_no_ban(names):
     assert (world.outcome, world.ban) == (("b", None), None)
     [move] = world.report.moves
     assert (move.address, move.node, move.witnesses) == (IP, "a", tuple(names[1:]))
-    assert world.run(holder.FIRST_PAUSE + holder.FORGET + 400, 200).attributes == {
+    assert world.run(patience.MOVE_PAUSE.seconds + holder.FORGET + 400, 200).attributes == {
         name: {} for name in names
     }
 
@@ -307,7 +308,9 @@ def test_each_node_is_tried_once_and_then_one_after_each_growing_pause():
     world = dropping("abc").run(500, 5)
     assert (world.outcome, world.ban) == (("bc", AddressHold.PAUSED), None)
     times = [at for at, _ in world.run(4600, 20).moves][1:]
-    pauses = [(later - at) // holder.FIRST_PAUSE for at, later in itertools.pairwise(times)]
+    pauses = [
+        (later - at) // patience.MOVE_PAUSE.seconds for at, later in itertools.pairwise(times)
+    ]
     assert pauses == [1, 2, 4]
 
 
@@ -332,7 +335,7 @@ def test_a_ban_is_renewed_while_the_group_would_return_and_ends_on_the_last_node
     world = dropping(preferred="a").run(60)
     world.dc = "c"
     assert world.run(2 * bans.LIFETIME, 30).outcome == ("b", None)
-    assert bans.renewal(world.ban, EPOCH + world.now - watcher.REVIEW) is None
+    assert bans.renewal(world.ban, EPOCH + world.now - patience.BAN_REVIEW.seconds) is None
     assert [ban.group for ban in world.report.bans] == ["web"]
     world.standby = {"b", "c"}
     assert (world.run(10).holder, world.ban) == ("a", None)

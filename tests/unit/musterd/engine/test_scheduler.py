@@ -5,6 +5,7 @@ from ipaddress import IPv4Address
 
 import pytest
 
+from muster_common import patience
 from muster_common.messages.phases import PEER_UNHEARD
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import Candidates
@@ -259,10 +260,10 @@ def test_a_member_reads_the_token_within_minutes() -> None:
 
 def test_a_doubted_token_is_read_again_but_not_more_than_once_a_minute() -> None:
     state = begun(replace(founder(), token=replace(JUST_READ, doubted=True)), "token")
-    assert "token" not in due(state, NOW + observe.TOKEN_DOUBTED - 1)
-    assert "token" in due(state, NOW + observe.TOKEN_DOUBTED)
-    failed = begun(state, "token", at=NOW + observe.TOKEN_DOUBTED, failures=3)
-    assert "token" not in due(failed, NOW + 2 * observe.TOKEN_DOUBTED - 1)
+    assert "token" not in due(state, NOW + patience.TOKEN_REREAD.seconds - 1)
+    assert "token" in due(state, NOW + patience.TOKEN_REREAD.seconds)
+    failed = begun(state, "token", at=NOW + patience.TOKEN_REREAD.seconds, failures=3)
+    assert "token" not in due(failed, NOW + 2 * patience.TOKEN_REREAD.seconds - 1)
 
 
 def test_while_keys_are_laid_the_token_stays() -> None:
@@ -277,7 +278,7 @@ def test_while_keys_are_laid_the_token_stays() -> None:
 @pytest.mark.parametrize(
     ("holder", "led", "every"),
     [
-        (IDS[1], IDS[1], floating_ips.HOLDERS_EVERY),
+        (IDS[1], IDS[1], patience.HOLDERS_READ.seconds),
         (IDS[0], IDS[1], floating_ips.HOLDERS_DOUBTED),
         (IDS[1], IDS[0], floating_ips.HOLDERS_DOUBTED),
     ],
