@@ -45,7 +45,8 @@ class Baseline:
     def restore(self) -> None:
         """Undo what a test did, and verify the result. Any exception means that this failed."""
         cluster = self.cluster
-        cluster.deadline = time.monotonic() + LIMIT
+        self._began = time.monotonic()
+        cluster.deadline = self._began + LIMIT
         cluster.nodes = list(self.nodes)
         self._end_faults()
         cluster.until(self._power_on, "all nodes run")
@@ -103,11 +104,12 @@ class Baseline:
     def _repair(self) -> None:
         cluster = self.cluster
         self._restore_nodes()
-        self._restore_cib(settings_only=True)  # nothing stops in maintenance mode
         cluster.until(
             lambda: cluster.state().find("nodes/*[@online='false']") is None, "all online"
         )
         if cluster.everywhere(_SPEC) != self.specs:
+            cluster.deadline = self._began + 2 * LIMIT  # it takes as long as a founding
+            self._restore_cib(settings_only=True)  # nothing stops in maintenance mode
             cluster.configure(self.spec)
             cluster.everywhere(f"cat > {FILE}", self.spec)
             self.specs = cluster.everywhere(_SPEC)
@@ -158,7 +160,8 @@ class Baseline:
         return True
 
     def _forget_failures(self) -> None:
-        state, dc = self.cluster.state(), self.cluster.dc()
+        state = self.cluster.state()
+        dc = state.find("summary/current_dc").get("name")
         if state.findall("failures/failure") or state.findall(".//*[@fail-count]"):
             self.cluster.run(dc, "crm_resource --cleanup")
         if state.findall("fence_history/fence_event"):

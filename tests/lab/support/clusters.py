@@ -1,6 +1,7 @@
 """Clusters that tests share. A test names a `Kind`, and gets a `Cluster` from `lab_plugin`."""
 
 import itertools
+import json
 import re
 import time
 import tomllib
@@ -11,6 +12,7 @@ from dataclasses import dataclass, field
 from xml.etree import ElementTree
 
 import spec_changes
+from muster.cluster.cluster_change import deletion
 from muster_bench.visits import Visits, visited
 from muster_demo.cluster import PRIVATE, with_spec
 from muster_lab.client import CHECKOUT, Lab
@@ -112,13 +114,16 @@ class Cluster:
         dc = self.dc()
         self.run(dc, f"cat > {spec_changes.FILE}; muster spec push", spec)
         self.until(lambda: status(self.lab, _id(dc))["self"]["conductor"], "the DC conducts", 30)
-        command = ("muster", "apply", "--allow-restart", "--prune")
-        while (done := self._try(dc, *command)).returncode:
-            # One at a time: a resource takes its constraints with it.
-            surplus = re.search(r"next: sudo muster apply --prune (\d target \S+|\S+)", done.stderr)
-            assert surplus, done.stdout + done.stderr
-            dc = self.dc()
-            self.run(dc, f"muster apply --prune '{surplus[1]}'")
+        shown = self._try(dc, "muster", "plan", "--json")
+        assert '"commands"' in shown.stdout, shown.stdout + shown.stderr
+        plan = json.loads(shown.stdout)
+        if plan["commands"]:
+            self.run(dc, f"muster apply --allow-restart --plan {plan['plan']}")
+        # As `--prune` would, without its second comparison of several seconds.
+        for kind, name in dict.fromkeys((one["kind"], one["id"]) for one in plan["differences"]):
+            if (command := deletion(kind, name)) and (done := self._try(dc, *command)).returncode:
+                left = self.run(dc, "cibadmin --query --scope configuration")
+                assert f' id="{name}"' not in left, done.stderr  # it may have gone with another
         self.settle()
         self.lab.sync()
 

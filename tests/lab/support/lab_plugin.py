@@ -31,7 +31,6 @@ class Labs:
     def watching(self, lab):
         """Count a lab, and keep its evidence before it is taken down."""
         self._reported[lab] = 0
-        self.note("lab", lab.suite)
         try:
             yield
         except (Exception, KeyboardInterrupt, pytest.fail.Exception):
@@ -39,6 +38,8 @@ class Labs:
             raise
         finally:
             self._read_kills()
+            for name in _clusters(lab):
+                self.note("founding", name)
             del self._reported[lab]
 
     def note(self, name, value):
@@ -106,6 +107,13 @@ class Labs:
 
 
 LABS = Labs()
+
+
+def _clusters(lab):
+    """Return the names of the clusters for which a lab has launched nodes."""
+    nodes = lab.nodes() if lab.running() else []
+    names = {node.tags.get("muster:cluster") for node in nodes}
+    return names - {None} or names
 
 
 def kind_of(item):
