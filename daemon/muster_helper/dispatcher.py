@@ -42,6 +42,7 @@ from muster_helper.membership.join_token import offer, withdraw
 from muster_helper.membership.remove_node import expel
 from muster_helper.membership.repair import repair
 from muster_helper.survey import survey
+from muster_helper.system import durability
 from muster_helper.system.node import Host
 from muster_spec.protocol.cluster_export import ClusterExport
 from muster_spec.protocol.helper_protocol import (
@@ -149,6 +150,14 @@ VERBS: dict[Verb, Entry] = {
     Verb.DEPART: Entry(DepartParams, depart, MEMBER),
 }
 
+# The verbs that lead a new node into its cluster.
+_SETUP = frozenset({Verb.PREPARE, Verb.LAY, Verb.OFFER, Verb.START})
+# The verbs in which other programs write cluster files. Fences and repairs wait for no disk.
+_DURABLE = _SETUP | {
+    Verb.CONFIGURE, Verb.TRUST, Verb.ADMIT, Verb.EXPEL, Verb.WITHDRAW, Verb.ADD_REMOTE,
+    Verb.REMOVE_REMOTE, Verb.APPLY, Verb.ADOPT,
+}  # fmt: skip
+
 
 @dataclass(frozen=True)
 class Request:
@@ -161,7 +170,11 @@ class Request:
         """Perform the verb and return its result as plain values."""
         _unless_allowed(host, self.verb, getattr(self.params, "identity", None))
         host.reach(f"{self.verb}:before")
+        if self.verb in _SETUP and not host.paths.cluster_mark.exists():
+            durability.sync_system(host.paths)
         result = asdict(VERBS[self.verb].perform(host, self.params))
+        if self.verb in _DURABLE:
+            durability.sync_cluster_files(host.paths)
         host.reach(f"{self.verb}:after")
         return result
 

@@ -53,6 +53,11 @@ def test_time(examine, units, files, said, code):
     assert f"host-time-{code}" in examine(units, files, said)
 
 
+def test_a_time_scale_is_reported(examine):
+    assert "time-scaled" not in examine()
+    assert "time-scaled" in examine(files={"etc/muster/time-scale": "0.2"})
+
+
 def test_the_journal_needs_its_directory_and_the_last_setting_counts(examine):
     assert "host-journal-volatile" in examine()
     assert "host-journal-persistent" in examine(files={"var/log/journal/a": ""})
