@@ -322,11 +322,10 @@ one-holder: venv lab-deps deb
 softdog: venv softdog-deps deb
 	$(BIN)/pytest -m long -s tests/lab/zone_loss/test_softdog.py
 
-# Forms clusters and kills something at each point of each verb, a minute each. Continues where it was
-# interrupted.
+# Forms clusters and kills something at each point of each verb, a minute each.
 .PHONY: kill-matrix
 kill-matrix: venv lab-deps deb
-	tests/lab/kill-matrix --write
+	$(BIN)/pytest -v -m long tests/lab/kills/test_kill_matrix.py
 
 # Upgrades a running cluster from an older package (OLDER=FILE), under a client.
 .PHONY: upgrade-from

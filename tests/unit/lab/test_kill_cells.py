@@ -1,12 +1,9 @@
-"""The kill matrix covers every fault point, and its table shows which cells have run."""
-
-from pathlib import Path
+"""The kill matrix covers every fault point."""
 
 import pytest
 
 from muster_common.model.steps import Verb
-from muster_kills.cells import CONDUCTED, FOUNDING, Cell, Role, Victim, cells
-from muster_kills.results import OK, Result, append, load, table
+from muster_kills.cells import CONDUCTED, FOUNDING, Role, Victim, cells
 
 ALL = [point for points in FOUNDING.values() for point in points]
 
@@ -32,27 +29,3 @@ def test_cells_are_distinct_and_at_existing_points() -> None:
     keys = [cell.key for cell in cells()]
     assert len(keys) == len(set(keys))
     assert {cell.point for cell in cells()} == set(ALL)
-
-
-def test_the_latest_result_of_a_cell_counts(tmp_path: Path) -> None:
-    file = tmp_path / "build" / "results.jsonl"
-    assert load(file) == {}
-    cell = Cell("lay:before", Victim.HELPER, Role.CONDUCTOR)
-    append(Result(cell.key, "two clusters"), file)
-    append(Result(cell.key, OK, "ab" * 16, 20.0, 51.4), file)
-    assert load(file) == {cell.key: Result(cell.key, OK, "ab" * 16, 20.0, 51.4)}
-
-
-def test_table_distinguishes_passed_failed_simultaneous_and_not_run() -> None:
-    good = Result("lay:middle-key helper conductor", OK, healthy_after=51.4)
-    bad = Result("lay:middle-key helper follower", "two clusters")
-    both = Result("prepare:before helper all", OK, healthy_after=60.0)
-    lines = table({result.key: result for result in (good, bad, both)}).splitlines()
-    assert f"{len(cells())} cells, 3 run, 2 passed" in lines[0]
-    assert "Not kept: lay:middle-key helper follower: two clusters" in lines
-    assert "| lay:middle-hosts | not run | not run | - | - | - | not run |" in lines
-    [row] = [line for line in lines if line.startswith("| lay:middle-key |")]
-    assert row.startswith("| lay:middle-key | 51 s | **not kept** |")
-    told = "| prepare:before | 60 s (all nodes) | 60 s (all nodes) | - | - | - | - |"
-    assert told in lines
-    assert "| build:before | not run | - | - | - | - | - |" in lines

@@ -29,7 +29,7 @@ class Victim(StrEnum):
 
     HELPER = "helper"  # SIGKILL
     DAEMON = "daemon"  # SIGKILL of musterd; the helper continues
-    NODE = "node"  # disconnected and killed, then booted with its existing disk
+    NODE = "node"  # a power cut, then a boot
 
 
 class Role(StrEnum):
@@ -50,8 +50,8 @@ class Cell:
 
     @property
     def key(self) -> str:
-        """Its key in the results file."""
-        return f"{self.point} {self.victim} {self.role}"
+        """The id of its test."""
+        return f"{self.victim}-{self.point}-{self.role}"
 
     @property
     def verb(self) -> Verb:

@@ -2,22 +2,47 @@
 
 import pytest
 
-from muster_kills.cells import Cell, Role, Victim
+from muster_kills.cells import Cell, Role, Victim, cells
 from muster_kills.proof import one_cluster
-from muster_kills.run import run
+from muster_kills.run import run, run_all_points
 from muster_lab.client import Lab
-from observe import decides, following, ids, leads, steps, tags, wait_for
-from observe import lab as lab
+from observe import decides, following, ids, leads, own_lab, steps, tags, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
 
 SIZE = 3
+IN_GATE = {
+    *(cell for cell in cells() if cell.victim is Victim.NODE),
+    Cell("configure:middle-pushed", Victim.HELPER, Role.CONDUCTOR),
+    Cell("lay:middle-key", Victim.DAEMON, Role.CONDUCTOR),
+}
+CELLS = [
+    pytest.param(cell, id=cell.key, marks=() if cell in IN_GATE else pytest.mark.soak)
+    for cell in cells()
+]
+
+
+@pytest.fixture
+def lab():
+    with own_lab("kill") as started:
+        yield started
+
+
+@pytest.mark.parametrize("cell", CELLS)
+def test_killed_at_a_point(lab: Lab, cell: Cell) -> None:
+    run(lab, cell)
+
+
+@pytest.mark.soak
+def test_helpers_killed_at_every_point_of_one_founding(lab: Lab) -> None:
+    run_all_points(lab)
 
 
 def _kill_daemon(lab: Lab, node: str) -> None:
     lab.run(node, "systemctl", "kill", "--signal=KILL", "--kill-whom=main", "musterd")
 
 
+@pytest.mark.soak
 def test_daemons_killed_as_they_lead_and_as_they_follow(lab: Lab) -> None:
     nodes = ids(lab.launch(SIZE, tags=tags("daemons", SIZE)))
     with following(lab, nodes) as feed:
@@ -30,18 +55,3 @@ def test_daemons_killed_as_they_lead_and_as_they_follow(lab: Lab) -> None:
         _kill_daemon(lab, builder)
     wait_for(lab, "healthy", nodes)
     assert one_cluster(lab, nodes) in decided["message"]
-    for node in nodes:
-        lab.terminate(node, wait=False)
-
-
-@pytest.mark.parametrize(
-    "cell",
-    [
-        Cell("lay:middle-hosts", Victim.NODE, Role.FOLLOWER),
-        Cell("configure:middle-pushed", Victim.HELPER, Role.CONDUCTOR),
-    ],
-    ids=lambda cell: cell.key.replace(" ", "-"),
-)
-def test_killed_at_a_point(lab: Lab, cell: Cell) -> None:
-    """Two runs of the matrix; `make kill-matrix` does them all."""
-    run(lab, cell, cell.verb.value)
