@@ -1,4 +1,4 @@
-"""The pair survives a restart of musterd, an outage of AWS, a killed service and a crash."""
+"""The pair survives a restart of musterd, an outage of AWS, a killed service and a power cut."""
 
 from itertools import groupby
 
@@ -10,6 +10,8 @@ from observe import boot_id, configuration, epoch, ids, said, stops, until, wait
 from vault import ADDRESS, Vault, serves
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
+
+CANARIES = "cd /root; echo synced > canary-1; sync canary-1 .; echo unsynced > canary-2"
 
 
 def service_pid(lab: Lab, node: str) -> str:
@@ -45,7 +47,7 @@ def test_a_killed_service_is_restarted_on_its_node(web: Grown) -> None:
     lab.run(holder, "systemctl", "kill", "--signal=KILL", "nginx")
     until(lab, holder, lambda _: service_pid(lab, holder) not in {"0", before})
     assert holder_of(web, ADDRESS).instance_id == holder
-    assert serves(lab, ADDRESS)
+    wait_until(lab, lambda: serves(lab, ADDRESS), "the site answers again", 30)
     # The fence device may have failed in the outage above, and its own retry takes minutes.
     lab.run(holder, "crm_resource", "--cleanup")
     wait_for(lab, "healthy", ids(web.nodes))
@@ -59,6 +61,7 @@ def test_a_crashed_holder_is_fenced_before_the_failover_and_returns(
     web.nodes[:] = survivor, victim  # later tests read the survivor's events of this crash
     boot, earlier = boot_id(lab, victim.instance_id), len(lab.calls(service="ec2"))
 
+    lab.run(victim.instance_id, "sh", "-euc", CANARIES)
     lab.kill(victim.instance_id)
     wait_until(lab, lambda: serves(lab, ADDRESS), "the site answers again")
     wait_until(lab, lambda: serves(lab, vault.elastic_ip, "internet"), "the Elastic IP follows")
@@ -67,6 +70,8 @@ def test_a_crashed_holder_is_fenced_before_the_failover_and_returns(
 
     wait_for(lab, "healthy", ids(web.nodes))
     assert boot_id(lab, victim.instance_id) != boot
+    canaries = said(lab, victim.instance_id, "sh", "-c", "cat /root/canary-*")
+    assert canaries == "synced", "the crash was no power cut"
     power = [action for action, _ in groupby(stops(lab, victim.instance_id))]
     assert power == ["StopInstances", "StartInstances"]
     assert stops(lab, survivor.instance_id) == []
