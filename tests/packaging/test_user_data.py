@@ -343,7 +343,7 @@ def test_unresponsive_imds_blocks_the_node_and_is_retried(
     imds: Imds, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The boot goes on meanwhile: systemd hears of it after the first patience."""
-    imds.user_data, imds.failures = plain(CONFIG), [500] * 12
+    imds.user_data, imds.failures = plain(CONFIG), [500] * 1000
     output = tmp_path / "user-data.toml"
     waits: list[SettingsError] = []
     monkeypatch.setattr(program, "DEADLINE", 1.2)
@@ -363,6 +363,7 @@ def test_unresponsive_imds_blocks_the_node_and_is_retried(
         for _ in range(10):
             waits.append(refusal(output))
             time.sleep(0.05)
+        del imds.failures[1:]
         reader.join(timeout=30)
     assert ended == [0]
     assert tomllib.loads(output.read_text(encoding="utf-8")) == SPEC

@@ -43,6 +43,14 @@ async def greet(port: "Port", caller: "HttpPeers") -> None:
     await caller.hello(SERVER, "127.0.0.1", port.door.hello_of_caller())
 
 
+async def greet_in_vain(port: "Port", caller: "HttpPeers") -> None:
+    """Only the call that is meant to time out gets a short timeout."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(connections, "PATIENCE", 0.25)
+        with pytest.raises(PeerError, match="no response within 4 s"):
+            await greet(port, caller)
+
+
 async def test_greetings_share_a_handshake_for_a_minute(
     open_port: "OpenPort", make_caller: "MakeCaller", monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -101,7 +109,6 @@ async def test_an_answer_that_comes_too_late_leaves_its_connection_to_the_next_c
     open_port: "OpenPort", make_caller: "MakeCaller", monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Were it closed, a busy peer would have to shake hands again, and be busier still."""
-    monkeypatch.setattr(connections, "PATIENCE", 0.25)
     port = await open_port()
     answer, go_on = port.door.hello, asyncio.Event()
 
@@ -109,13 +116,13 @@ async def test_an_answer_that_comes_too_late_leaves_its_connection_to_the_next_c
         await go_on.wait()
         return await answer(hello)
 
-    monkeypatch.setattr(port.door, "hello", slowly)
     caller, count = await make_caller(port.listener.port), handshakes(port, monkeypatch)
-    with pytest.raises(PeerError, match="no response within 4 s"):
-        await greet(port, caller)
+    await greet(port, caller)  # the handshake must not count against the short timeout
+    monkeypatch.setattr(port.door, "hello", slowly)
+    await greet_in_vain(port, caller)
     (late,) = caller._connections._under_way
     go_on.set()
-    await late
+    await asyncio.wait({late})
     for _ in range(3):
         await greet(port, caller)
     assert count() == 1
@@ -125,7 +132,6 @@ async def test_a_greeting_whose_handshake_takes_too_long_is_never_sent(
     open_port: "OpenPort", make_caller: "MakeCaller", monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The peer would take it for newer than those that were sent meanwhile."""
-    monkeypatch.setattr(connections, "PATIENCE", 0.25)
     port, go_on = await open_port(), asyncio.Event()
     site = port.listener._site
     assert site is not None
@@ -137,8 +143,7 @@ async def test_a_greeting_whose_handshake_takes_too_long_is_never_sent(
 
     monkeypatch.setattr(site, "_connect", slowly)
     caller, count = await make_caller(port.listener.port), handshakes(port, monkeypatch)
-    with pytest.raises(PeerError, match="no response within 4 s"):
-        await greet(port, caller)
+    await greet_in_vain(port, caller)
     (late,) = caller._connections._under_way
     go_on.set()
     await asyncio.wait({late})

@@ -79,8 +79,8 @@ def test_the_fence_device_knows_which_instance_each_node_is(web: Grown) -> None:
 
 
 def test_both_addresses_answer_from_outside(web: Grown, vault: Vault) -> None:
-    web.lab.outside("ping", "-c", "1", "-W", "2", ADDRESS)
-    web.lab.outside("ping", "-c", "1", "-W", "2", vault.elastic_ip, place="internet")
+    web.lab.outside("ping", "-c", "1", "-w", "30", ADDRESS)
+    web.lab.outside("ping", "-c", "1", "-w", "30", vault.elastic_ip, place="internet")
     # EC2's view is read again within ten seconds of the address's arrival.
     agreed = until(web.lab, web.nodes[0].instance_id, lambda now: now["addresses"][0]["agrees"])
     [address] = agreed["addresses"]

@@ -15,7 +15,7 @@ import pytest
 from muster_lab.client import Lab
 from musterd.api.auth import Access
 from musterd.api.control import ROUTES
-from observe import said, wait_for
+from observe import said, wait_for, wait_until
 from vault import (
     ALLOWED,
     ASK,
@@ -168,8 +168,8 @@ def test_a_crash_leaves_no_memory_behind(vault: Vault) -> None:
     assert re.search(r"^Max core file size +0 +0 ", limits, re.MULTILINE)
     assert int(said(lab, node, "cat", f"/proc/{pid}/coredump_filter"), 16) == 0
     lab.run(node, "systemctl", "kill", "--signal=SEGV", "musterd.service")
+    wait_until(lab, lambda: main_process(lab, node) not in {"0", pid}, "musterd is restarted")
     wait_for(lab, "healthy", [node])
-    assert main_process(lab, node) != pid
     disk = lab.layout.disks / node / "upper"
     assert not [path for path in disk.rglob("core*") if path.is_file() and "musterd" in str(path)]
     assert not list((disk / "var/lib").glob("systemd/coredump/*"))
@@ -241,9 +241,17 @@ def test_every_file_has_its_owner_and_mode(vault: Vault) -> None:
     for node in vault.nodes:
         told = said(vault.lab, node, "stat", "--format=%n %U:%G %a", *MODES).splitlines()
         assert dict(line.split(" ", 1) for line in told) == MODES
-        leftovers = said(vault.lab, node, "find", "/etc", "/var/lib", "/run/muster", "/run/musterd",
-                         "-name", "*.muster-new", "-o", "-name", "scratch-*")  # fmt: skip
-        assert leftovers == ""
+
+
+TEMPORARY = """find /etc /var/lib /run/muster /run/musterd -ignore_readdir_race \
+    '(' -name '*.muster-new' -o -name 'scratch-*' ')' -prune -print"""
+
+
+def test_no_temporary_file_is_left(vault: Vault) -> None:
+    def are_gone() -> bool:  # a write may be under way
+        return not any(said(vault.lab, node, "sh", "-c", TEMPORARY) for node in vault.nodes)
+
+    wait_until(vault.lab, are_gone, "no temporary file is left", 30)
 
 
 # --- sockets by user ---------------------------------------------------------------------------
@@ -298,8 +306,9 @@ def test_only_the_daemons_user_and_root_reach_the_helper(vault: Vault) -> None:
 def test_caller_of_a_change_is_in_the_journal(vault: Vault) -> None:
     lab, node = vault.lab, vault.nodes[0]
     lab.run(node, "muster", "join")
-    journal = said(lab, node, "journalctl", "--unit=musterd", "--output=cat", "--no-pager")
-    assert re.search(r"change asked for .*path=/v1/join uid=0 pid=\d+ status=202", journal)
+    journal = ("journalctl", "--unit=musterd", "--output=cat", "--no-pager")
+    line = r"change asked for .*path=/v1/join uid=0 pid=\d+ status=202"
+    wait_until(lab, lambda: re.search(line, said(lab, node, *journal)), "the call is logged", 30)
 
 
 # --- the metadata service ------------------------------------------------------------------------

@@ -8,7 +8,7 @@ import pytest
 
 from grown import Grown, assert_one_cluster, conductor_of, holder_of
 from muster_common.messages.cluster.spreading import SPEC_INHERITED
-from observe import ids, said, stops, until, wait_for
+from observe import ids, said, stops, until, wait_for, wait_until
 from scripting import playbook, scripts
 from spec_changes import FILE, push, repairs, write
 from vault import ADDRESS, CLUSTER, Vault, launch, serves, tag_interfaces
@@ -65,7 +65,8 @@ def test_a_terminated_founder_is_replaced(web: Grown, vault: Vault) -> None:
     wait_for(lab, "formed", [successor.instance_id])
     assert_one_cluster(web)
     wait_for(lab, "healthy", ids(web.nodes))
-    assert lost.hostname not in said(lab, successor.instance_id, "crm_node", "--list")
+    listing = (successor.instance_id, "crm_node", "--list")
+    wait_until(lab, lambda: lost.hostname not in said(lab, *listing).split(), "it is forgotten", 30)
 
 
 def test_a_pushed_spec_reaches_every_member_and_is_applied(web: Grown, vault: Vault) -> None:

@@ -23,6 +23,7 @@ def test_a_rolling_reboot_takes_one_member_at_a_time_and_fences_none(web: Grown)
     until_rebooted(lab, boots, 900.0)
     wait_for(lab, "healthy", nodes)
     until(lab, nodes[0], lambda now: not now["findings"])
+    lab.run(nodes[0], "crm_resource", "--wait")  # the last node has only just left standby
 
     assert [said(lab, node, "cat", "/var/log/patched") for node in nodes] == ["3"] * 3
     assert [stops(lab, node) for node in nodes] == [[]] * 3

@@ -6,6 +6,7 @@ before a founding.
 
 import json
 import re
+import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 
@@ -94,6 +95,10 @@ def looked(two: Waiting) -> tuple[int, Checks]:
 def doctor(two: Waiting, code: int) -> Checks:
     """What `muster doctor` finds; its exit code must be as said."""
     ended, found = looked(two)
+    deadline = time.monotonic() + 60
+    # The previous test's fault is shown until musterd's next read, or the peer's next hello.
+    while code == 0 and ended != 0 and time.monotonic() < deadline:
+        ended, found = looked(two)
     assert ended == code, found
     return found
 
@@ -145,10 +150,13 @@ def test_a_port_that_is_shut_in_one_direction_is_named(two: Waiting, case: str) 
 
 def test_closed_service_is_distinguished_from_a_blocked_port(two: Waiting) -> None:
     lab, node = two.lab, two.there.instance_id
-    lab.run(node, "systemctl", "kill", "--signal=KILL", "pcsd", "pcsd-ruby")
-    lab.run(node, "systemctl", "stop", "--no-block", "pcsd", "pcsd-ruby")
-    checks = doctor(two, 4)
-    lab.run(node, "systemctl", "start", "pcsd")
+    for _ in range(3):  # musterd may start it again before the doctor looks
+        lab.run(node, "systemctl", "stop", "pcsd", "pcsd-ruby")
+        code, checks = looked(two)
+        if code:
+            break
+    lab.run(node, "sh", "-ec", f"systemctl start pcsd; {LISTENING}")
+    assert code == 4
     [error] = told(checks, "ports", "error")
     assert error == f"pcsd does not listen on TCP 2224 of {two.there.hostname}"
 

@@ -28,6 +28,7 @@ from muster_helper.connection import Caller
 from muster_helper.system.node import CallerGone
 from muster_helper.system.pcs_runner import PcsRunner
 from muster_spec.protocol.helper_protocol import ANSWER_LIMIT, LINE_LIMIT
+from processes import until_ended
 from refused import failed
 
 PREPARE = {"verb": "prepare", "params": {}}
@@ -189,13 +190,7 @@ def test_a_child_that_takes_too_long_is_killed_with_its_own_children(tmp_path: P
     script = f"sleep 600 & echo $! > {tmp_path}/pid; echo busy; wait"
     with failed(COMMAND_TOO_SLOW, why="busy"):
         PcsRunner()(["sh", "-c", script], timeout=2.0)
-    pid = int((tmp_path / "pid").read_text())
-    deadline = time.monotonic() + 10
-    while Path(f"/proc/{pid}/stat").exists():
-        if Path(f"/proc/{pid}/stat").read_text().split()[2] == "Z":
-            break
-        assert time.monotonic() < deadline
-        time.sleep(0.01)
+    until_ended(int((tmp_path / "pid").read_text()))
 
 
 def test_missing_program_is_reported() -> None:

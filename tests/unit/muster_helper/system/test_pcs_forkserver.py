@@ -4,7 +4,6 @@ import ast
 import os
 import subprocess
 import sys
-import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
@@ -14,6 +13,7 @@ import pytest
 from muster_helper.system import pcs_forkserver_main
 from muster_helper.system.pcs_forkserver import Forks
 from muster_helper.system.pcs_forkserver_main import load_pcs
+from processes import until_ended
 
 SCRIPT = """#!/usr/bin/python3 -Es
 import os, subprocess, sys, time
@@ -102,13 +102,10 @@ def test_child_gets_the_given_environment(run: Run, monkeypatch: pytest.MonkeyPa
 
 
 def test_slow_child_is_killed_with_its_children(run: Run, tmp_path: Path) -> None:
+    run("echo")  # the start of the server must not count against the timeout
     with pytest.raises(subprocess.TimeoutExpired):
         run("hang", timeout=3.0)
-    stat = Path(f"/proc/{(tmp_path / 'o').read_text().strip()}/stat")
-    deadline = time.monotonic() + 10
-    while stat.exists() and stat.read_text().split()[2] != "Z":
-        assert time.monotonic() < deadline
-        time.sleep(0.01)
+    until_ended(int((tmp_path / "o").read_text()))
     assert run("exit", "4")[0] == 4
 
 

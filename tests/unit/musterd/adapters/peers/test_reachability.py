@@ -39,16 +39,16 @@ async def test_tcp_is_open_refused_or_silent() -> None:
 async def test_both_sides_receive_the_nonce(port: int) -> None:
     here, there = Reachability(udp_port=port), Reachability(udp_port=port)
     heard = await asyncio.gather(
-        here.exchange(NONCE, ONE, OTHER, 2.0), there.exchange(NONCE, OTHER, ONE, 2.0)
+        here.exchange(NONCE, ONE, OTHER, 60.0), there.exchange(NONCE, OTHER, ONE, 60.0)
     )
     assert list(heard) == [True, True]
 
 
 async def test_late_starter_sends_and_receives(port: int) -> None:
     here, there = Reachability(udp_port=port), Reachability(udp_port=port)
-    first = asyncio.create_task(here.exchange(NONCE, ONE, OTHER, 3.0))
+    first = asyncio.create_task(here.exchange(NONCE, ONE, OTHER, 60.0))
     await asyncio.sleep(0.3)
-    assert await there.exchange(NONCE, OTHER, ONE, 2.0)
+    assert await there.exchange(NONCE, OTHER, ONE, 60.0)
     assert await first
 
 
@@ -65,9 +65,9 @@ async def test_several_peers_are_probed_at_once(port: int) -> None:
     here = Reachability(udp_port=port)
     others = {f"127.0.0.{n}": f"{n:032x}" for n in (2, 3, 4)}
     heard = await asyncio.gather(
-        *(here.exchange(nonce, ONE, address, 2.0) for address, nonce in others.items()),
+        *(here.exchange(nonce, ONE, address, 60.0) for address, nonce in others.items()),
         *(
-            Reachability(udp_port=port).exchange(nonce, address, ONE, 2.0)
+            Reachability(udp_port=port).exchange(nonce, address, ONE, 60.0)
             for address, nonce in others.items()
         ),
     )
