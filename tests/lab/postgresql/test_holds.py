@@ -6,17 +6,22 @@ import time
 import pytest
 
 import postgresql
-from bad_day import record
+from kinds.databases import POSTGRESQL, database_kind
 from muster_common.messages import postgresql as messages
 from muster_common.messages.cluster import repairs as of_repairs
-from observe import ids, status
-from postgresql import BLOCK_REPLICATION, DIRECTORY, sh
-from repairs import codes, keeps_waiting, repairs
+from observe import ids, said, status
+from postgresql import BLOCK_REPLICATION, DIRECTORY, SYSTEM_ID, block_stream, sh
+from repairs import LOOKS, codes, keeps_waiting, looks, repairs
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(POSTGRESQL)]
 
-SETUP = "PostgreSQL"
-SYSTEM_ID = "select system_identifier from pg_control_system()"
+
+WAIT = 120  # seconds after which a spare may replace a member that cannot be started
+PAIR = database_kind(
+    "pg-pair",
+    postgresql.spec(size=2, options="min_copies = 1", more=f"[replace]\nstart_timeout_s = {WAIT}"),
+    size=2,
+)
 
 
 def creator(db):
@@ -35,73 +40,45 @@ def advised(db, node, message):
     return re.findall(r"`sudo ([^`]+)`", fix)[-1]
 
 
-@pytest.fixture(scope="module")
-def db():
-    """A cluster whose founder crashed during initdb, and was terminated before the first copy."""
-    with postgresql.database("holds", wait=False) as founded:
-        founded.lab.wait_boot()
-        for node in founded.nodes:
-            sh(founded, node, BLOCK_REPLICATION)
-        first = creator(founded)
-        founded.lab.kill(first.instance_id)
-        founded.until(lambda: founded.promoted(), "the database is created after all")
-        second = founded.primary()
-        founded.abandoned = founded.psql(second, SYSTEM_ID)
-        founded.terminate(second)
-        [survivor] = founded.others(first)  # `first` may still be stopped, and has lost its rule
-        sh(founded, survivor, "iptables -F INPUT")
-        founded.lab.wait_boot(*ids(founded.launch()))
-        founded.healthy()
-        yield founded
+@pytest.mark.soak
+def test_loss_of_the_founder_during_creation_leaves_one_database():
+    """It crashes during initdb, and is terminated before the first copy."""
+    with postgresql.database("holds", count=0) as db:
+        db.launch(3)
+        db.lab.wait_boot()
+        for node in db.nodes:
+            sh(db, node, BLOCK_REPLICATION)
+        db.lab.kill(creator(db).instance_id)
+        founder = db.primary()
+        abandoned = db.psql(founder, SYSTEM_ID)
+        db.terminate(founder)
+        for node in db.nodes:
+            sh(db, node, "iptables -F INPUT")
+        db.lab.wait_boot(*ids(db.launch()))
+        db.healthy()
+        [system_id] = {db.psql(node, SYSTEM_ID) for node in db.nodes}
+        assert system_id != abandoned
+        with db.client() as commits:
+            db.assert_nothing_lost(commits)
 
 
-def test_loss_of_the_founder_during_creation_leaves_one_database(db):
-    [system_id] = {db.psql(node, SYSTEM_ID) for node in db.nodes}
-    assert system_id != db.abandoned
-    with db.client() as commits:
-        commits.wait_for_commits()
-    record("The founder crashes during initdb, and is then terminated", "one database", SETUP)
-
-
-def test_standby_waits_for_the_voter_that_may_have_the_last_commits(db):
+def test_standby_waits_for_the_voter_that_may_have_the_last_commits(db, commits):
     primary = db.primary()
     behind, ahead = db.others(primary)
-    with db.client() as commits:
-        db.lab.fault("StartInstances", code="InsufficientInstanceCapacity", status=500)
-        sh(db, behind, f"iptables -A INPUT -s {primary.address} -p tcp --sport 5432 -j DROP")
-        commits.wait_for_commits()
-        db.lab.kill(primary.instance_id)
-        sh(db, ahead, "pcs node standby")
-        db.until(lambda: messages.MAY_BE_BEHIND.code in codes(db.lab, behind), "status says why")
-        assert db.promoted() is None
+    db.lab.fault("StartInstances", code="InsufficientInstanceCapacity", status=500)
+    block_stream(db, behind, primary)
+    commits.wait_for_commits(timeout=120)
+    db.lab.kill(primary.instance_id)
+    sh(db, ahead, f"crm_attribute --node {ahead.hostname} --name standby --update on")
+    db.until(lambda: messages.MAY_BE_BEHIND.code in codes(db.lab, behind), "status says why")
+    assert db.promoted() is None
 
-        sh(db, ahead, "pcs node unstandby")
-        commits.wait_for_commits()
-        db.assert_nothing_lost(commits)
-    db.lab.clear_faults()
-    sh(db, behind, "iptables -F INPUT; pcs resource cleanup db")
-    db.healthy()
-    record(
-        "The primary crashes while the standby with the last commits is stopped",
-        "the other standby waits for it; no row lost",
-        SETUP,
-    )
+    sh(db, ahead, "pcs node unstandby")
+    commits.wait_for_commits(timeout=120)
+    db.assert_nothing_lost(commits)
 
 
-def test_crash_of_all_nodes_loses_no_row(db):
-    with db.client() as commits:
-        began = time.time()
-        for node in ids(db.nodes):
-            db.lab.kill(node)
-        for node in ids(db.nodes):
-            db.lab.boot(node)
-        commits.wait_for_commits(100)
-        db.healthy()
-        db.assert_nothing_lost(commits)
-        pause = max(commits.pauses(began))
-    record("All nodes crash and boot", f"no commit for {pause:.0f} s; no row lost", SETUP)
-
-
+@pytest.mark.destructive
 def test_lagging_survivor_is_promoted_only_by_a_person(db):
     primary = db.primary()
     survivor = db.others(primary)[0]
@@ -118,8 +95,31 @@ def test_lagging_survivor_is_promoted_only_by_a_person(db):
     sh(db, survivor, advised(db, survivor, messages.MAY_BE_BEHIND))
     assert db.primary() == survivor
     assert db.psql(survivor, "select to_regclass('late')") == ""
-    record(
-        "Two of three nodes are terminated; the survivor's replica is behind",
-        "nothing is promoted; status says why, and its commands promote it",
-        SETUP,
-    )
+
+
+@pytest.mark.soak
+@pytest.mark.kind(PAIR)
+def test_spare_does_not_replace_the_only_current_copy(db, commits):
+    primary = db.primary()
+    [replica] = db.others(primary)
+    sh(db, replica, BLOCK_REPLICATION)
+    db.until(lambda: not db.psql(primary, "show synchronous_standby_names"), "it is alone")
+    commits.wait_for_commits(timeout=120)
+
+    db.lab.fault("StartInstances", code="InsufficientInstanceCapacity", status=500)
+    db.lab.kill(primary.instance_id)
+    crashed = time.monotonic()
+    [spare] = db.launch()
+    db.until(lambda: messages.MAY_BE_BEHIND.code in codes(db.lab, replica), "status says why")
+    db.until(lambda: time.monotonic() > crashed + WAIT + 45, "the start timeout has passed")
+    before = looks(db.lab, replica)
+    db.until(lambda: looks(db.lab, replica) >= before + LOOKS, "root looks again")
+    assert repairs(db.lab, replica) == []
+    assert primary.hostname in said(db.lab, replica.instance_id, "crm_node", "--list")
+    assert db.promoted() is None
+
+    db.terminate(spare)
+    db.lab.clear_faults()
+    sh(db, replica, "iptables -F INPUT")
+    commits.wait_for_commits(timeout=600)  # the starts are retried with growing pauses
+    db.assert_recovers(commits)

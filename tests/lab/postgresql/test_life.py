@@ -1,26 +1,20 @@
-"""packaging/examples/postgresql.toml from user data alone, under a client that always commits.
-
-The tests share one cluster, and each leaves it healthy with every acknowledged row.
-"""
+"""Failovers, switchovers and new copies under a client that always commits."""
 
 import json
 import time
 
 import pytest
 
-import postgresql
-from bad_day import record
+from kinds.databases import POSTGRESQL
 from muster_common.messages import postgresql as messages
 from muster_common.messages.cluster import last_copy
-from muster_lab.client import CHECKOUT
-from observe import ids, said, spec_as_user_data, status, wait_for
-from postgresql import BLOCK_REPLICATION, DIRECTORY, journal, sh
+from observe import boot_id, ids, said, spec_as_user_data, status, wait_for
+from postgresql import BLOCK_REPLICATION, DIRECTORY, SYSTEM_ID, block_stream, journal, sh
 from repairs import codes
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(POSTGRESQL)]
 
-SETUP = "PostgreSQL"
-SYSTEM_ID = "select system_identifier from pg_control_system()"
+PREFER = """<rsc_location id="prefer" rsc="db-clone" role="Promoted" score="500" node="{}"/>"""
 CLAIM = """
 import sys
 sys.path.insert(0, "/usr/lib/muster/app")
@@ -29,37 +23,18 @@ Pacemaker("db", "").claim(Record("1", "0a"), {})
 """
 
 
-@pytest.fixture(scope="module")
-def db():
-    example = (CHECKOUT / "packaging/examples/postgresql.toml").read_text("utf-8")
-    with postgresql.database("sql", example) as founded:
-        yield founded
-
-
-@pytest.fixture(scope="module")
-def commits(db):
-    with db.client() as client:
-        yield client
-
-
-@pytest.fixture(autouse=True)
-def nothing_is_lost(db, commits):
-    yield
-    db.healthy()
-    commits.wait_for_commits()
-    db.assert_nothing_lost(commits)
-
-
-def longest_pause(commits, since):
-    return max(commits.pauses(since), default=0.0)
+def alter_system(db, node, change):
+    db.psql(node, f"alter system {change}")
+    db.psql(node, "select pg_reload_conf()")
 
 
 def test_founding_creates_one_database_with_two_synchronous_standbys(db):
     assert len({db.psql(node, SYSTEM_ID) for node in db.nodes}) == 1
     standbys = "select sync_state, ssl from pg_stat_replication join pg_stat_ssl using (pid)"
     assert db.psql(db.primary(), standbys).split() == ["quorum|t", "quorum|t"]
+    password = db.login()["password"]
     for node in db.nodes:
-        assert db.login()["password"] not in sh(db, node, "journalctl; cibadmin --query")
+        assert password not in sh(db, node, "journalctl; cibadmin --query")
     assert db.lab.run(db.nodes[0].instance_id, "muster", "plan", check=False).returncode == 0
 
 
@@ -72,30 +47,33 @@ def test_record_is_not_replaced_by_a_claim_on_a_stale_read(db):
         assert sh(db, node, read) == before
 
 
-def test_three_crashes_of_the_primary_lose_no_row(db, commits):
-    for _ in range(3):
-        lost = db.primary()
-        db.lab.kill(lost.instance_id)
-        db.until(lambda lost=lost: db.promoted() not in (None, lost), "another primary")
-        commits.wait_for_commits()
-        db.healthy()
-        assert "copying the database" not in journal(db, lost)
-
-
-def test_former_primary_with_unacknowledged_wal_is_rewound(db):
-    lost = db.primary()
-    for node in db.others(lost):
-        sh(db, node, f"iptables -A INPUT -s {lost.address} -p tcp --sport 5432 -j DROP")
+def test_after_a_power_cut_the_successor_catches_up_and_the_former_primary_is_rewound(db, commits):
+    lost, began = db.primary(), time.time()
+    behind, ahead = db.others(lost)
+    block_stream(db, behind, lost)
+    commits.wait_for_commits(timeout=120)
+    block_stream(db, ahead, lost)
     db.psql(lost, "set synchronous_commit = local; create table unacknowledged (); checkpoint")
     db.lab.kill(lost.instance_id)
-    db.until(lambda: db.promoted() not in (None, lost), "another primary")
-    for node in db.others(lost):
+    sh(db, behind, f"cibadmin --create -o constraints -X '{PREFER.format(behind.hostname)}'")
+    assert db.primary() == behind
+    for node in (behind, ahead):
         sh(db, node, "iptables -F INPUT")
-    db.healthy()
-    assert "rewinding to" in journal(db, lost)
-    assert "copying the database" not in journal(db, lost)
+    db.assert_recovers(commits)
+    assert "streaming the last commits" in journal(db, behind, began)
+    assert "rewinding to" in journal(db, lost, began)
+    assert "copying the database" not in journal(db, lost, began)
     assert db.psql(lost, "select to_regclass('unacknowledged')") == ""
     assert sh(db, lost, f"ls {DIRECTORY}/replaced-*/0*")
+
+
+def test_power_cut_of_all_nodes_loses_no_row(db, commits):
+    commits.wait_for_commits(timeout=120)
+    for node in ids(db.nodes):
+        db.lab.kill(node)
+    for node in ids(db.nodes):
+        db.lab.boot(node)
+    db.assert_recovers(commits)
 
 
 def test_switchover_loses_no_row(db, commits):
@@ -103,84 +81,69 @@ def test_switchover_loses_no_row(db, commits):
     target = db.others(former)[0]
     said(db.lab, former.instance_id, "muster", "move", "db", target.hostname)
     assert db.primary() == target
-    commits.wait_for_commits()
-    db.healthy()
+    db.assert_recovers(commits)
     assert status(db.lab, former.instance_id)["findings"] == []
 
 
+@pytest.mark.soak
 def test_loss_of_one_standby_blocks_no_commit(db, commits):
     primary = db.primary()
-    lost, began = db.others(primary)[0], time.time()
+    lost = db.others(primary)[0]
     db.lab.freeze(lost.instance_id)
-    commits.wait_for_commits()
+    commits.wait_for_commits(timeout=120)
     voters = "show synchronous_standby_names"
     assert lost.hostname in db.psql(primary, voters)  # it committed before the agent reacted
     db.until(lambda: lost.hostname not in db.psql(primary, voters), "it is no voter")
-    db.healthy()
+    db.assert_recovers(commits)
     assert db.primary() == primary
-    record("A standby's node hangs", f"no commit for {longest_pause(commits, began):.0f} s", SETUP)
 
 
-def test_overridden_setting_is_an_error_until_it_is_reset(db):
+def test_overridden_setting_is_an_error_until_it_is_reset(cluster, db, commits):
     primary = db.primary()
-    db.psql(primary, "alter system set synchronous_standby_names = ''")
-    db.psql(primary, "select pg_reload_conf()")
+    cluster.defer(alter_system, db, primary, "reset synchronous_standby_names")
+    alter_system(db, primary, "set synchronous_standby_names = ''")
     expected = {messages.SETTING_OVERRIDDEN.code, "no-replica-ready"}
     db.until(lambda: expected <= codes(db.lab, primary), "status says why")
-    db.psql(primary, "alter system reset synchronous_standby_names")
-    db.psql(primary, "select pg_reload_conf()")
+    alter_system(db, primary, "reset synchronous_standby_names")
+    db.assert_recovers(commits)
 
 
-def test_candidate_that_is_behind_streams_from_the_other_standby(db, commits):
-    lost = db.primary()
-    behind, _ = db.others(lost)
-    rule = f"rule role=Promoted score=500 '#uname' eq {behind.hostname}"
-    sh(db, behind, f"iptables -A INPUT -s {lost.address} -p tcp --sport 5432 -j DROP")
-    commits.wait_for_commits()
-    db.lab.kill(lost.instance_id)
-    sh(db, behind, f"pcs constraint location db-clone {rule}")
-    assert db.primary() == behind
-    sh(db, behind, "iptables -F INPUT; pcs constraint delete location-db-clone")
-    assert "streaming the last commits" in journal(db, behind)
-
-
-@pytest.mark.parametrize("signal", ["KILL", "STOP"])
+@pytest.mark.parametrize("signal", [pytest.param("KILL", marks=pytest.mark.soak), "STOP"])
 def test_failed_server_is_replaced_without_a_fence(db, commits, signal):
-    failed, began = db.primary(), time.time()
-    boot = sh(db, failed, "stat -c %y /proc/1")
+    failed = db.primary()
+    boot = boot_id(db.lab, failed.instance_id)
     sh(db, failed, f"pkill -{signal} -x postgres")
     db.until(lambda: db.promoted() not in (None, failed), "another primary")
-    commits.wait_for_commits()
-    sh(db, failed, "pcs resource cleanup db")
-    db.healthy()
-    assert sh(db, failed, "stat -c %y /proc/1") == boot
-    fault = f"The primary's processes get SIG{signal}"
-    record(fault, f"no commit for {longest_pause(commits, began):.0f} s; no fence", SETUP)
+    commits.wait_for_commits(timeout=120)
+    sh(db, failed, "crm_resource --cleanup --resource db")
+    db.assert_recovers(commits)
+    assert boot_id(db.lab, failed.instance_id) == boot
 
 
-def test_standby_whose_wal_is_gone_copies_again_and_keeps_its_data(db):
+def test_standby_whose_wal_is_gone_copies_again_and_keeps_its_data(cluster, db, commits):
     primary = db.primary()
     behind = db.others(primary)[0]
     kept = f"ls -d {DIRECTORY}/replaced-*/base || true"
     before = sh(db, behind, kept)
     sh(db, behind, BLOCK_REPLICATION)
-    db.psql(primary, "alter system set wal_keep_size = 0")
-    db.psql(primary, "select pg_reload_conf()")
+    cluster.defer(alter_system, db, primary, "reset wal_keep_size")
+    alter_system(db, primary, "set wal_keep_size = 0")
     db.until(lambda: behind.hostname not in db.psql(primary, "table pg_stat_replication"), "gone")
     for _ in range(3):
         db.psql(primary, "select pg_switch_wal(); checkpoint")
-    db.psql(primary, "alter system reset wal_keep_size")
-    db.psql(primary, "select pg_reload_conf()")
+    alter_system(db, primary, "reset wal_keep_size")
     sh(db, behind, "iptables -F INPUT")
     # Until the next monitors notice the gap, the cluster is still reported as healthy.
     db.until(lambda: sh(db, behind, kept) != before, "the former data is kept")
-    db.healthy()
+    db.assert_recovers(commits)
     assert set(before.split()) < set(sh(db, behind, kept).split())
     assert behind.hostname in db.psql(primary, "table pg_stat_replication")
 
 
+@pytest.mark.soak
+@pytest.mark.destructive
 def test_every_row_survives_the_replacement_of_all_nodes(db, commits):
-    original, system_id, began = list(db.nodes), db.psql(db.primary(), SYSTEM_ID), time.time()
+    original, system_id = list(db.nodes), db.psql(db.primary(), SYSTEM_ID)
     for node in original:
         db.terminate(node)
         db.launch()
@@ -188,8 +151,7 @@ def test_every_row_survives_the_replacement_of_all_nodes(db, commits):
         db.healthy()
         assert [db.psql(each, SYSTEM_ID) for each in db.nodes] == [system_id] * 3
     assert set(ids(db.nodes)).isdisjoint(ids(original))
-    result = f"all {len(commits.acknowledged())} rows kept, {time.time() - began:.0f} s in all"
-    record("All three nodes are terminated and replaced, one by one", result, SETUP)
+    db.assert_recovers(commits)
 
 
 def replace_standby(db, *commands):
@@ -207,6 +169,8 @@ def is_healthy(db, node):
     return db.lab.run(node.instance_id, *wait, check=False).returncode == 0
 
 
+@pytest.mark.soak
+@pytest.mark.destructive
 def test_blocked_copy_is_unhealthy_and_stops_the_next_replacement(db, commits):
     newcomer = replace_standby(db, BLOCK_REPLICATION)
     primary = db.primary()
@@ -216,10 +180,13 @@ def test_blocked_copy_is_unhealthy_and_stops_the_next_replacement(db, commits):
         for command in ("leave", "standby", "reboot"):
             ran = db.lab.run(primary.instance_id, "muster", command, node.hostname, check=False)
             assert f"({last_copy.ONE_COPY_LEFT.code})" in ran.stderr, ran
-    commits.wait_for_commits()
+    commits.wait_for_commits(timeout=120)
     sh(db, newcomer, "iptables -F INPUT")
+    db.assert_recovers(commits)
 
 
+@pytest.mark.soak
+@pytest.mark.destructive
 def test_unrelated_database_on_a_newcomer_is_left_alone(db, commits):
     data = f"{DIRECTORY}/data"
     newcomer = replace_standby(
@@ -237,6 +204,7 @@ def test_unrelated_database_on_a_newcomer_is_left_alone(db, commits):
     lost = db.primary()
     db.lab.kill(lost.instance_id)
     db.until(lambda: db.promoted() == db.others(lost, newcomer)[0], "the replica is promoted")
-    commits.wait_for_commits()
+    commits.wait_for_commits(timeout=120)
     assert sh(db, newcomer, files) == before
     sh(db, newcomer, f"mv {data} {data}.old")
+    db.assert_recovers(commits)

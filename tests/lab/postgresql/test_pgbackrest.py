@@ -123,7 +123,7 @@ class Server:
 
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
-    with own_lab("pgbr", extra=postgresql.PACKAGES) as started:
+    with own_lab("pgbr", suite="trixie", extra=postgresql.PACKAGES) as started:
         started.launch()
         started.wait_boot()
         started.run("1", "systemctl", "stop", "postgresql@*")
@@ -149,6 +149,7 @@ def server(empty) -> Server:
     return empty
 
 
+@pytest.mark.soak
 def test_only_an_empty_listing_proves_that_there_is_no_database(lab, empty):
     assert empty.call("archive.inspect()") == {"result": None}
     assert "403" in empty.other(f"{empty.url}2").call("archive.inspect()")["error"]
@@ -188,6 +189,7 @@ def test_backups_follow_the_schedule_and_expire_only_after_a_new_one(lab, server
     assert ([kind for kind, _ in now], first in now) == (["full", "full"], False)
 
 
+@pytest.mark.soak
 def test_restore_reaches_the_last_segment_and_the_original_expires_nothing(server):
     server.archive_segment(1)
     clone = server.restore()
@@ -201,6 +203,7 @@ def test_restore_reaches_the_last_segment_and_the_original_expires_nothing(serve
     assert server.backups() == backups
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("is_recycled", [False, True])
 def test_gap_is_filled_from_local_wal_or_else_passed_by_a_backup(lab, server, is_recycled):
     lost = server.archive_segment(1)
@@ -213,6 +216,7 @@ def test_gap_is_filled_from_local_wal_or_else_passed_by_a_backup(lab, server, is
     assert server.restore().rows() == [1, 2]
 
 
+@pytest.mark.soak
 def test_outage_is_reported_and_holds_up_no_shutdown(lab, server):
     lab.fault("PUT */archive/*", service="s3", code="AccessDenied")
     waiting = server.write_segment(1)
@@ -226,6 +230,7 @@ def test_outage_is_reported_and_holds_up_no_shutdown(lab, server):
     assert server.restore().rows() == [1, 2]
 
 
+@pytest.mark.soak
 def test_imds_guard_needs_the_documented_exception(lab, empty):
     lab.run("1", "systemctl", "start", "muster-imds-guard")
     try:

@@ -2,23 +2,25 @@
 
 import json
 import tomllib
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Any
 from xml.etree import ElementTree
 
+from clusters import Cluster
 from muster_bench.commits import Commits, committing
-from muster_lab.client import CHECKOUT, Lab
-from muster_lab.image import Image, newest_package
+from muster_lab.client import Lab
+from muster_lab.image import Image
 from muster_lab.views import Node
-from observe import PACES, PATIENCE, ids, own_lab, spec_as_user_data, tags, wait_for, wait_until
+from observe import PATIENCE, ids, own_lab, spec_as_user_data, tags, wait_for, wait_until
 
 PACKAGES = ("postgresql", "resource-agents-paf", "pgbackrest")
 CLUSTER, RESOURCE = "postgres", "db"
 ADDRESS, OVERLAY = "10.0.0.100", "192.168.10.10"
 ROUTE_TABLE = "rtb-0123456789abcdef0"  # in a spec, it stands for the lab's route table
 DIRECTORY = f"/var/lib/muster-data/{RESOURCE}"
+SYSTEM_ID = "select system_identifier from pg_control_system()"
 # On a node: it neither reaches another server nor hears from one. Clients are not affected.
 BLOCK_REPLICATION = "iptables -A INPUT -p tcp --sport 5432 -j DROP"
 
@@ -68,21 +70,20 @@ class Database:
 
     Attributes:
         text: the spec in the user data of the next instances.
-        files: root-only files in that user data, by path.
-        tagged: whether interfaces and route table get the cluster's tag, as policies require.
-        subnets: for a cluster across zones, the subnet of each zone.
-        route_table: for such a cluster, the table that routes the overlay address.
+        options: further arguments of `Lab.launch`.
         nodes: the instances that `launch` started and `terminate` did not end.
     """
 
     lab: Lab
-    built: Image
+    built: Image | None
     text: str
-    files: Mapping[str, str] = field(default_factory=dict)
-    tagged: bool = False
-    subnets: Mapping[str, str] = field(default_factory=dict)
-    route_table: str = ""
+    options: Mapping[str, Any] = field(default_factory=dict)
     nodes: list[Node] = field(default_factory=list)
+
+    @classmethod
+    def of(cls, cluster: Cluster) -> "Database":
+        """Return the database of a shared cluster."""
+        return cls(cluster.lab, None, cluster.kind.spec, cluster.kind.options, list(cluster.nodes))
 
     @property
     def name(self) -> str:
@@ -99,45 +100,19 @@ class Database:
         """The floating address."""
         return str(tomllib.loads(self.text)["address"][0]["private_ip"])
 
-    def spread(self) -> None:
-        """Launch the next instances across the zones, with an overlay address."""
-        subnets = self._ec2("describe-subnets")["Subnets"]
-        self.subnets = {each["AvailabilityZone"]: each["SubnetId"] for each in subnets}
-        [table] = self._ec2("describe-route-tables")["RouteTables"]
-        self.route_table = table["RouteTableId"]
-        self.text = self.text.replace(ROUTE_TABLE, self.route_table)
-
     def launch(self, count: int = 1, user_data: bytes | None = None) -> list[Node]:
-        """Launch instances into `nodes`, each in the emptiest zone; do not wait for their boot."""
-        data = user_data or spec_as_user_data(self.text, self.files)
-        for _ in range(count):
-            used = [node.zone for node in self.nodes]
-            subnet = self.subnets[min(self.subnets, key=used.count)] if self.subnets else None
-            given = tags(self.name, self.size)
-            self.nodes += self.lab.launch(
-                tags=given, user_data=data, built=self.built, subnet_id=subnet
-            )
-        launched = self.nodes[-count:]
-        if self.route_table:
-            self._route(launched)
-        if self.tagged:
+        """Launch instances into `nodes`; do not wait for their boot."""
+        data = user_data or spec_as_user_data(self.text)
+        options = {**self.options, "tags": tags(self.name, self.size), "user_data": data}
+        launched = self.lab.launch(count, built=self.built, **options)
+        self.nodes += launched
+        if self.lab.policy:  # it allows only interfaces with the cluster's tag
             self._tag()
         return launched
-
-    def _route(self, launched: Sequence[Node]) -> None:
-        instances = [f"--instance-id={node}" for node in ids(launched)]
-        for instance in instances:
-            self._ec2("modify-instance-attribute", instance, "--no-source-dest-check")
-        if len(launched) == len(self.nodes):  # an earlier cluster may have left its route
-            route = f"--route-table-id={self.route_table}"
-            to = f"--destination-cidr-block={self.address}/32"
-            self.lab.aws("ec2", "delete-route", route, to, check=False)
-            self._ec2("create-route", route, to, instances[0])
 
     def _tag(self) -> None:
         interfaces = self._ec2("describe-network-interfaces")["NetworkInterfaces"]
         names = [each["NetworkInterfaceId"] for each in interfaces]
-        names += [self.route_table] if self.route_table else []
         tag = f"--tags=Key=muster:cluster,Value={self.name}"
         self._ec2("create-tags", tag, "--resources", *names)
 
@@ -202,7 +177,7 @@ class Database:
     def client(self) -> Iterator[Commits]:
         """Commit through the floating address while the block runs; it starts after a commit."""
         with committing(self.lab, [self.address], self.login()) as commits:
-            commits.wait_for_commits(1)
+            commits.wait_for_commits(1, timeout=120)
             yield commits
 
     def lost_rows(self, commits: Commits) -> list[int]:
@@ -214,55 +189,35 @@ class Database:
         lost = self.lost_rows(commits)
         assert not lost, f"{len(lost)} acknowledged rows are lost: {lost[0]} to {lost[-1]}"
 
+    def assert_recovers(self, commits: Commits) -> None:
+        """Assert that commits resume, and that the cluster becomes healthy with every row."""
+        commits.wait_for_commits(timeout=120)
+        self.healthy()
+        self.assert_nothing_lost(commits)
+
 
 def sh(db: Database, node: Node, script: str, *, check: bool = True) -> str:
     """Return the output of a shell script on a node."""
     return db.lab.run(node.instance_id, "sh", "-ec", script, check=check).stdout.strip()
 
 
-def journal(db: Database, node: Node) -> str:
-    """Return what the agent has logged since the node's boot."""
-    return sh(db, node, "journalctl --boot --identifier=muster-postgresql --output=cat")
+def journal(db: Database, node: Node, since: float) -> str:
+    """Return what the agent has logged since a time."""
+    return sh(db, node, f"journalctl -S @{since:.3f} --identifier=muster-postgresql --output=cat")
+
+
+def block_stream(db: Database, standby: Node, source: Node) -> None:
+    """Drop what one server sends to a standby."""
+    sh(db, standby, f"{BLOCK_REPLICATION} -s {source.address}")
 
 
 @contextmanager
-def database(
-    name: str,
-    text: str = "",
-    *,
-    count: int | None = None,
-    suite: str | None = None,
-    zones: bool = False,
-    policy: Mapping[str, Any] | None = None,
-    wait: bool = True,
-    pace: str = "quick",
-    files: Mapping[str, str] | None = None,
-    packages: Sequence[str] = PACKAGES,
-) -> Iterator[Database]:
-    """Launch a cluster in a lab of its own, and yield it once it is healthy.
-
-    Args:
-        name: of the lab, one per test file.
-        text: the spec; `spec(zones=zones)` without one.
-        count: the number of instances, if not the spec's size; with 0 the test launches them.
-        suite: their release of Debian.
-        zones: whether they are spread over three zones, with a route to the overlay address.
-        policy: an IAM policy to enforce on them; interfaces and route table get the cluster's tag.
-        wait: whether to wait for their boot and health.
-        pace: at which EC2 stops and starts instances.
-        files: root-only files on every node, by path.
-        packages: the Debian packages of their image.
-    """
-    with own_lab(name, suite=suite, pace=PACES[pace], extra=packages) as lab:
-        built = lab.prepare(package=newest_package(CHECKOUT, lab.suite), extra=packages)
-        made = Database(lab, built, text or spec(zones=zones), files or {}, tagged=bool(policy))
-        if zones:
-            made.spread()
-        if policy:
-            lab.enforce(policy)
-        if count != 0:
-            made.launch(count or made.size)
-        if wait and made.nodes:
+def database(name: str, text: str = "", *, count: int = 3) -> Iterator[Database]:
+    """Yield a healthy cluster in a lab of its own; with a `count` of 0, the test launches it."""
+    with own_lab(name, extra=PACKAGES) as lab:
+        made = Database(lab, None, text or spec())
+        if count:
+            made.launch(count)
             lab.wait_boot()
             made.healthy()
         yield made

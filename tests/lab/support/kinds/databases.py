@@ -1,0 +1,30 @@
+"""packaging/examples/postgresql.toml on Debian 13, under the policy that `muster policy` prints."""
+
+import archives
+from clusters import Kind
+from muster_lab.client import CHECKOUT
+from postgresql import PACKAGES, Database
+
+ARCHIVE = f"s3://{archives.BUCKET}/db"
+EXAMPLE = (CHECKOUT / "packaging/examples/postgresql.toml").read_text("utf-8")
+
+
+def database_kind(name, spec, **options):
+    """Return a kind whose nodes have PostgreSQL and a data disk."""
+
+    def launch(lab):
+        archives.create_bucket(lab)
+        lab.enforce(archives.policy(spec))
+        Database(lab, None, spec, kind.options).launch(kind.size)
+
+    usual = {"suite": "trixie", "launch": launch, "restore": _unblock}
+    kind = Kind(name, spec, packages=PACKAGES, data_disk=True, address=None, **usual | options)
+    return kind
+
+
+def _unblock(cluster):
+    cluster.everywhere("iptables -F INPUT")
+
+
+POSTGRESQL = database_kind("postgresql", f'{EXAMPLE}options = {{ archive = "{ARCHIVE}" }}\n')
+UNARCHIVED = database_kind("unarchived", EXAMPLE, suite="bookworm")
