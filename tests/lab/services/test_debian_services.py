@@ -9,11 +9,13 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import debian_services
-from debian_services import PROCESSES, REINSTALL, SERVICES
+from debian_services import PROCESSES, SERVICES
+from kinds import services
+from kinds.services import failures, fences, holder_of, hosts
 from muster_common import health_checks
 from writers import Writers, one_writer
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(services.SERVICES)]
 
 CYCLE = health_checks.INTERVAL + health_checks.TIMEOUT  # seconds per check that times out
 DETECTION = CYCLE * (health_checks.FAILURES + 1)
@@ -26,31 +28,18 @@ done
 """
 
 
-@pytest.fixture(scope="module", autouse=True)
-def services(cluster):
-    fences = cluster.fences()
-    debian_services.set_up(cluster)
-    assert cluster.fences() == fences
-
-
-@pytest.fixture(scope="module")
-def packages(cluster):
-    debian_services.bring_packages(cluster)
-
-
 @pytest.fixture
 def holder(cluster):
     """The node that runs all services, in a cluster without failures."""
-    cluster.everywhere(debian_services.CREATE_CONTAINER)
-    cluster.clean_up()
-    node = cluster.holder("mariadb")
+    cluster.defer(cluster.everywhere, debian_services.CREATE_CONTAINER)
+    node = holder_of(cluster, "mariadb")
     move(cluster, node)
     return node
 
 
 @pytest.fixture(autouse=True)
 def writers(cluster, holder):
-    fences = cluster.fences()
+    before = fences(cluster)
     try:
         with one_writer(cluster.lab, PROCESSES) as witness:
             yield witness
@@ -58,12 +47,12 @@ def writers(cluster, holder):
         # Pacemaker finds and stops the second writer, which would fail the next tests too.
         cluster.run(holder, "crm_resource --refresh")
         raise
-    assert cluster.fences() == fences
+    assert fences(cluster) == before
 
 
 def move(cluster, node):
     for name in SERVICES:
-        if cluster.holder(name) != node:
+        if holder_of(cluster, name) != node:
             cluster.run(node, f"muster move {name} {node}")
     cluster.settle()
 
@@ -77,7 +66,7 @@ def assert_served_by(cluster, node):
     cluster.settle()
     found = Writers(cluster.lab, PROCESSES).processes()
     for name in SERVICES:
-        assert {each.node for each in found[name]} == {cluster.holder(name)} == {node}, name
+        assert {each.node for each in found[name]} == {holder_of(cluster, name)} == {node}, name
         assert answers(cluster, node, name), name
 
 
@@ -105,11 +94,11 @@ def test_witness_reports_a_second_writer(cluster):
 
 
 def test_move_lets_each_service_stop_cleanly(cluster, holder):
-    target, value = cluster.others(holder)[0], f"at-{time.time()}"
+    target, value = hosts(cluster, but=holder)[0], f"at-{time.time()}"
     cluster.run(holder, f"redis-cli config set rdbcompression no; redis-cli set unsaved {value}")
     move(cluster, target)
     assert_served_by(cluster, target)
-    assert cluster.failures() == []
+    assert failures(cluster) == []
     results = cluster.run(holder, f"systemctl show --value -p Result {' '.join(SERVICES)}")
     assert results.split() == ["success"] * len(SERVICES)
     assert cluster.run(holder, f"grep -c {value} /var/lib/redis/dump.rdb") == "1"
@@ -125,7 +114,7 @@ def test_killed_or_frozen_service_is_restarted_by_pacemaker(cluster, holder, wri
     # A stopped resource has no stickiness, so another failure can get it placed elsewhere.
     move(cluster, holder)
     assert_served_by(cluster, holder)
-    assert {each.partition("_monitor_")[0] for each in cluster.failures()} == set(SERVICES)
+    assert {each.partition("_monitor_")[0] for each in failures(cluster)} == set(SERVICES)
 
 
 def test_overloaded_service_is_left_alone(cluster, holder, writers):
@@ -144,7 +133,7 @@ def test_overloaded_service_is_left_alone(cluster, holder, writers):
         throttle = pool.submit(cluster.run, holder, f"pids='{pids(before)}'{THROTTLE}")
         seen = dict(zip(SERVICES, pool.map(client, SERVICES), strict=True))
     assert_served_by(cluster, holder)
-    assert (cluster.failures(), replaced(writers, before)) == ([], set())
+    assert (failures(cluster), replaced(writers, before)) == ([], set())
     assert seen == dict.fromkeys(SERVICES, (0, True))
 
 
@@ -153,24 +142,23 @@ def test_restart_by_hand_is_no_failure(cluster, holder, writers):
     cluster.run(holder, f"systemctl restart {' '.join(SERVICES)}")
     time.sleep(DETECTION)
     assert_served_by(cluster, holder)
-    assert (cluster.failures(), replaced(writers, before)) == ([], set(SERVICES))
+    assert (failures(cluster), replaced(writers, before)) == ([], set(SERVICES))
 
 
-@pytest.mark.usefixtures("packages")
+@pytest.mark.soak
 def test_reinstallation_on_the_holder_is_no_failure(cluster, holder, writers):
     before = writers.processes()
-    cluster.run(holder, REINSTALL)
+    debian_services.reinstall(cluster, holder)
     time.sleep(DETECTION)
     assert_served_by(cluster, holder)
-    assert cluster.failures() == []
+    assert failures(cluster) == []
     assert replaced(writers, before) == set(SERVICES) - {"container-site"}
 
 
-@pytest.mark.usefixtures("packages")
 def test_reinstallation_on_a_standby_starts_nothing(cluster, holder, writers):
-    before, standby = writers.processes(), cluster.others(holder)[0]
-    cluster.run(standby, REINSTALL)
+    before, standby = writers.processes(), hosts(cluster, but=holder)[0]
+    debian_services.reinstall(cluster, standby)
     assert_served_by(cluster, holder)
-    assert (cluster.failures(), replaced(writers, before)) == ([], set())
+    assert (failures(cluster), replaced(writers, before)) == ([], set())
     move(cluster, standby)
     assert_served_by(cluster, standby)

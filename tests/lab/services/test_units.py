@@ -9,13 +9,13 @@ import time
 
 import pytest
 
-import worker_units
+from kinds.services import SPEC, WORKERS, failures, fences, holder_of, holders_of, hosts
 from muster_common.messages import units as messages
 from observe import status
 from worker_units import OUTSIDE, PLAIN, SETTINGS, WORKER, native, patterns
 from writers import Writers, one_writer
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(WORKERS)]
 
 UNITS, PORT = "/etc/systemd/system", 9000
 CHECK = 'health = "http://localhost:{port}/"\n'
@@ -24,42 +24,32 @@ SHORT_STOP = 'operations.stop.timeout = "30s"\n'
 BLOCK = 'operations.stop.on-fail = "block"\n'
 
 
-@pytest.fixture(scope="module", autouse=True)
-def programs(cluster):
-    cluster.write(worker_units.FILES)
-    # Every node sees the host's load, and Pacemaker would run one action at a time.
-    limits = "crm_attribute -n load-threshold -v 10000%; crm_attribute -n node-action-limit -v 16"
-    cluster.run(cluster.nodes[0], limits)
-    delete_resources(cluster)
-
-
 @pytest.fixture(autouse=True)
 def expected_fences(cluster):
     """A list for the nodes that a test expects to be fenced; no other may be."""
     cluster.everywhere(f"rm -rf {SETTINGS}; mkdir {SETTINGS}; systemctl start vendord")
-    before, expected = cluster.fences(), []
+    cluster.run(cluster.dc(), "crm_attribute -n node-action-limit -v 16")
+    cluster.defer(delete_resources, cluster)
+    before, expected = fences(cluster), []
     yield expected
-    fenced = [node for node, count in cluster.fences().items() if count > before[node]]
-    cluster.everywhere(f"mkdir -p {SETTINGS}; rm -f {SETTINGS}/*")
-    delete_resources(cluster)
+    fenced = [node for node, count in fences(cluster).items() if count > before[node]]
     assert fenced == expected
 
 
 def delete_resources(cluster):
     """Delete all but the fence device at once; pcs takes several seconds for each."""
-    node, stop_all = cluster.nodes[1], "crm_attribute -n stop-all-resources"
+    cluster.everywhere(f"mkdir -p {SETTINGS}; rm -f {SETTINGS}/*")
+    node, stop_all = cluster.dc(), "crm_attribute -n stop-all-resources"
     cluster.run(node, f"{stop_all} -v true; crm_resource --cleanup")
     cluster.settle()
     path = "//primitive[@class!='stonith']|//constraints/*"
     cluster.run(node, f'cibadmin --delete-all --force --xpath "{path}"; {stop_all} -D')
-    cluster.configure("")
-    cluster.clean_up()
 
 
 def deploy(cluster, units, keys=CHECK, *, control=True, twin_keys=""):
     """Run these units and their twins on the first node; return the node and all names."""
     twins = {native(name): text for name, text in units.items() if control}
-    files, tables, (holder, *others) = {}, "", cluster.nodes
+    files, tables, (holder, *others) = {}, SPEC, hosts(cluster)
     for port, (name, text) in enumerate((units | twins).items(), PORT):
         text = text.format(run=f"{WORKER} {name} {port}", port=port)
         files[f"{UNITS}/{name}.service"] = f"[Service]\n{text}"
@@ -69,7 +59,7 @@ def deploy(cluster, units, keys=CHECK, *, control=True, twin_keys=""):
     cluster.run(holder, f"pcs node standby {' '.join(others)}; muster history --acknowledge")
     cluster.configure(tables)
     cluster.run(holder, "pcs node unstandby --all")
-    assert {cluster.holder(name) for name in units | twins} == {holder}
+    assert {holder_of(cluster, name) for name in units | twins} == {holder}
     return holder, [*units, *twins]
 
 
@@ -83,7 +73,7 @@ def evacuate(cluster, node):
 
 
 def failed(cluster, action):
-    return {one.partition("_")[0] for one in cluster.failures() if f"_{action}_" in one}
+    return {one.partition("_")[0] for one in failures(cluster) if f"_{action}_" in one}
 
 
 def flushed(cluster, node):
@@ -93,7 +83,7 @@ def flushed(cluster, node):
 
 def codes(cluster, key="findings"):
     """Return the codes in the status of a node that is not the holder."""
-    return {each["code"] for each in status(cluster.lab, cluster.nodes[-1])[key]}
+    return {each["code"] for each in status(cluster.lab, hosts(cluster)[-1])[key]}
 
 
 def history(cluster):
@@ -101,16 +91,18 @@ def history(cluster):
     return {each["cause"] for each in shown["happenings"]}
 
 
-def test_slow_stop_of_outside_work_leaves_one_writer(cluster):
-    holder, names = deploy(cluster, OUTSIDE, SHORT_STOP + BLOCK)
+@pytest.mark.parametrize("control", [False, pytest.param(True, marks=pytest.mark.soak)])
+def test_slow_stop_of_outside_work_leaves_one_writer(cluster, control):
+    holder, names = deploy(cluster, OUTSIDE, SHORT_STOP + BLOCK, control=control)
     tune(cluster, holder, flush=600)
     with one_writer(cluster.lab, patterns(names)):
         evacuate(cluster, holder)
         # Only a descendant is known to be the unit's, and can be killed.
         assert failed(cluster, "stop") == set(names) - {"scope"}
-        assert cluster.holder("scope") in cluster.others(holder)
+        assert holder_of(cluster, "scope") in hosts(cluster, but=holder)
 
 
+@pytest.mark.soak
 def test_systemds_own_timeout_is_no_proof(cluster):
     units = {name: f"{text}TimeoutStopSec=3\n" for name, text in OUTSIDE.items()}
     holder, _ = deploy(cluster, units, SHORT_STOP + BLOCK, control=False)
@@ -126,29 +118,32 @@ def test_work_of_a_killed_client_is_stopped_before_the_failover(cluster):
     tune(cluster, holder, flush=8)
     with one_writer(cluster.lab, patterns(names)):
         cluster.run(holder, f"systemctl kill --signal=KILL {' '.join(names)}")
-        cluster.until(lambda: {*map(cluster.holder, names)} <= {*cluster.others(holder)}, "moved")
+        cluster.until(lambda: holders_of(cluster, names) <= {*hosts(cluster, but=holder)}, "moved")
     assert flushed(cluster, holder) == set(names)
 
 
+@pytest.mark.soak
 def test_health_false_is_no_check_also_as_a_stored_command(cluster):
     holder, names = deploy(cluster, {"unchecked": PLAIN}, "health = false\n")
     cluster.run(holder, "pcs resource update unchecked health=false")
     evacuate(cluster, holder)
-    assert {*map(cluster.holder, names)} <= {*cluster.others(holder)}
-    assert cluster.failures() == []
+    assert holders_of(cluster, names) <= {*hosts(cluster, but=holder)}
+    assert failures(cluster) == []
 
 
+@pytest.mark.soak
 def test_busy_service_is_left_alone_and_can_start(cluster):
     holder, names = deploy(cluster, {"busy": PLAIN})
     for node in cluster.nodes:
         tune(cluster, node, delay=3, flush=8)
     time.sleep(30)  # two rounds of checks
-    assert (cluster.failures(), flushed(cluster, holder)) == ([], set())
+    assert (failures(cluster), flushed(cluster, holder)) == ([], set())
     evacuate(cluster, holder)
-    assert (cluster.failures(), flushed(cluster, holder)) == ([], set(names))
-    assert all(map(cluster.holder, names))
+    assert (failures(cluster), flushed(cluster, holder)) == ([], set(names))
+    assert all(holders_of(cluster, names))
 
 
+@pytest.mark.soak
 def test_flush_within_the_units_timeout_finishes(cluster):
     units, usual = (
         {"flushing": f"{PLAIN}TimeoutStopSec=900\n"},
@@ -162,6 +157,7 @@ def test_flush_within_the_units_timeout_finishes(cluster):
     assert (failed(cluster, "stop"), codes(cluster, "unseen")) == ({native("flushing")}, set())
 
 
+@pytest.mark.soak
 def test_short_operation_is_reported_before_it_kills_and_the_kill_afterwards(cluster):
     units = {"hurried": f"{PLAIN}TimeoutStopSec=900\n"}
     holder, _ = deploy(cluster, units, CHECK + SHORT_STOP, control=False)
@@ -173,6 +169,7 @@ def test_short_operation_is_reported_before_it_kills_and_the_kill_afterwards(clu
     cluster.until(lambda: killed in codes(cluster, "unseen") & history(cluster), "the kill")
 
 
+@pytest.mark.soak
 def test_crash_loop_under_an_override_fails_over(cluster):
     override = "[Service]\nRestart=always\n"
     cluster.write(
@@ -182,10 +179,13 @@ def test_crash_loop_under_an_override_fails_over(cluster):
     tune(cluster, holder, doom=15)
     with one_writer(cluster.lab, patterns(names)):
         cluster.run(holder, f"systemctl restart {' '.join(names)}")
-        cluster.until(lambda: cluster.holder("loop") in cluster.others(holder), "the failover", 400)
+        cluster.until(
+            lambda: holder_of(cluster, "loop") in hosts(cluster, but=holder), "the failover", 400
+        )
     assert cluster.run(holder, "systemctl show --value -p NRestarts loop") == "0"
 
 
+@pytest.mark.soak
 def test_slow_restart_by_hand_is_shown_and_not_aborted(cluster):
     units = {"recovering": f"{PLAIN}Type=notify\nTimeoutStartSec=600\n"}
     holder, _ = deploy(
@@ -195,9 +195,10 @@ def test_slow_restart_by_hand_is_shown_and_not_aborted(cluster):
     cluster.run(holder, "systemctl restart --no-block recovering")
     cluster.until(lambda: messages.UNIT_RESTARTING.code in codes(cluster), "the outage is shown")
     cluster.until(lambda: messages.UNIT_RESTARTING.code not in codes(cluster), "its end is shown")
-    assert (cluster.failures(), cluster.holder("recovering")) == ([], holder)
+    assert (failures(cluster), holder_of(cluster, "recovering")) == ([], holder)
 
 
+@pytest.mark.soak
 def test_start_limit_does_not_outlast_the_fault(cluster):
     unit = f"{PLAIN}[Unit]\nStartLimitIntervalSec=1h\nStartLimitBurst=1\n"
     holder, names = deploy(cluster, {"limited": unit}, control=False)
@@ -206,9 +207,10 @@ def test_start_limit_does_not_outlast_the_fault(cluster):
     cluster.run(holder, "systemctl kill --signal=KILL limited")
     cluster.until(lambda: workers.processes()["limited"] - before, "a new process")
     cluster.settle()
-    assert (failed(cluster, "start"), cluster.holder("limited")) == (set(), holder)
+    assert (failed(cluster, "start"), holder_of(cluster, "limited")) == (set(), holder)
 
 
+@pytest.mark.soak
 def test_check_pauses_with_its_resource(cluster):
     holder, (_, name) = deploy(cluster, {"paused": PLAIN})
     cluster.run(holder, f"pcs resource meta {name} maintenance=true")
@@ -216,11 +218,12 @@ def test_check_pauses_with_its_resource(cluster):
     cluster.run(holder, f"systemctl kill --signal=STOP {name}")
     time.sleep(30)  # longer than the detection of a frozen service
     state = cluster.run(holder, f"ps -o state= $(systemctl show --value -p MainPID {name})")
-    failures = cluster.failures()
+    seen = failures(cluster)
     cluster.run(holder, f"systemctl kill -s CONT {name}; pcs resource meta {name} maintenance=")
-    assert (state, failures) == ("T", [])
+    assert (state, seen) == ("T", [])
 
 
+@pytest.mark.soak
 def test_socket_timer_and_boot_start_no_second_writer(cluster):
     wanted = "[Install]\nWantedBy=multi-user.target\n"
     units = {"by-socket": PLAIN, "by-timer": PLAIN, "at-boot": PLAIN + wanted}
@@ -230,7 +233,10 @@ def test_socket_timer_and_boot_start_no_second_writer(cluster):
         starters[f"{twin('by-timer')}.timer"] = "[Timer]\nOnCalendar=*:*:0/3\nAccuracySec=1s\n"
     cluster.write({f"{UNITS}/{name}": text + wanted for name, text in starters.items()})
     holder, names = deploy(cluster, units)
-    enabled, standbys = " ".join([*starters, "at-boot", native("at-boot")]), cluster.others(holder)
+    enabled, standbys = (
+        " ".join([*starters, "at-boot", native("at-boot")]),
+        hosts(cluster, but=holder),
+    )
     guards = f"grep -l ^Condition {UNITS}/*.d/muster-start-guard.conf | wc -l"
     cluster.everywhere(f"systemctl enable {enabled}")
     try:
@@ -241,8 +247,10 @@ def test_socket_timer_and_boot_start_no_second_writer(cluster):
             for node, port in itertools.product(standbys, (PORT, PORT + len(units))):
                 cluster.run(node, f"systemctl start {enabled}; curl -m 2 localhost:{port} || true")
             evacuate(cluster, holder)
-            assert {*map(cluster.holder, names)} <= {*standbys}
-            assert cluster.run(cluster.holder("by-socket"), "systemctl is-active by-socket.socket")
+            assert holders_of(cluster, names) <= {*standbys}
+            assert cluster.run(
+                holder_of(cluster, "by-socket"), "systemctl is-active by-socket.socket"
+            )
     finally:
         cluster.everywhere(f"systemctl disable {enabled}; systemctl stop {' '.join(starters)}")
     cluster.until(lambda: set(cluster.everywhere(guards)) == {"0"}, "the guards are removed")
@@ -256,7 +264,9 @@ def test_unproven_stop_gets_the_node_fenced(cluster, expected_fences):
     tune(cluster, holder, flush=600)
     with one_writer(cluster.lab, patterns(names)):
         cluster.run(holder, f"pcs node standby {holder}")
-        cluster.until(lambda: cluster.holder("client") in cluster.others(holder), "the failover")
-    cluster.clean_up()
+        cluster.until(
+            lambda: holder_of(cluster, "client") in hosts(cluster, but=holder), "the failover"
+        )
+    cluster.until(lambda: cluster.state().find("nodes/*[@online='false']") is None, "all online")
     killed = messages.KILLED_AT_OPERATION_TIMEOUT.code
     cluster.until(lambda: killed in codes(cluster, "unseen") & history(cluster), "the kill")

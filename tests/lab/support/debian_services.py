@@ -2,9 +2,9 @@
 
 from dataclasses import dataclass
 
+from clusters import Cluster
 from debian_packages import downloaded
 from observe import bring
-from service_cluster import Cluster
 
 
 @dataclass(frozen=True)
@@ -32,8 +32,11 @@ SERVICES = {
     ),
 }
 PROCESSES = {name: service.processes for name, service in SERVICES.items()}
+RESOURCES = "".join(
+    f'[[resource]]\nid = "{name}"\nagent = "systemd:{name}"\nhealth = "{service.health}"\n'
+    for name, service in SERVICES.items()
+)
 PACKAGES = ("nginx", "nginx-common", "redis-server", "redis-tools", "mariadb-server", "podman")
-REINSTALL = "DEBIAN_FRONTEND=noninteractive dpkg --install /root/packages/*.deb"
 
 _FILES = {
     # A node is a container itself: it has no keyring, and its root is an overlay already.
@@ -64,7 +67,6 @@ wait $!
 }
 # The lab's image has disabled nginx; its package had enabled and started it.
 _SET_UP = """
-podman image exists site && exit
 systemctl enable --now nginx
 cp /bin/busybox /root/image/
 tar --create --directory /root/image . | podman import - site
@@ -81,23 +83,16 @@ systemctl daemon-reload
 
 
 def set_up(cluster: Cluster) -> None:
-    """Make the services the cluster's resources. Until then, Debian runs its own on every node."""
+    """Enable nginx and create the container on every node."""
     cluster.write(_FILES)
     cluster.everywhere(_SET_UP)
     cluster.everywhere(CREATE_CONTAINER)
-    cluster.configure(
-        "".join(
-            f'[[resource]]\nid = "{name}"\nagent = "systemd:{name}"\nhealth = "{service.health}"\n'
-            for name, service in SERVICES.items()
-        )
-    )
 
 
-def bring_packages(cluster: Cluster) -> None:
-    """Put the packages that `REINSTALL` installs on every node."""
-    installed = cluster.run(cluster.nodes[0], "cat /var/lib/dpkg/status")
-    cluster.everywhere("mkdir -p /root/packages")
+def reinstall(cluster: Cluster, node: str) -> None:
+    """Install the services' packages again on a node, which runs the scripts of an upgrade."""
+    installed = cluster.run(node, "mkdir -p /root/packages; cat /var/lib/dpkg/status")
     with downloaded(cluster.lab.suite, installed, ("--reinstall", *PACKAGES)) as files:
-        for node in cluster.nodes:
-            for file in files:
-                bring(cluster.lab, node, file, f"/root/packages/{file.name}")
+        for file in files:
+            bring(cluster.lab, node, file, f"/root/packages/{file.name}")
+    cluster.run(node, "DEBIAN_FRONTEND=noninteractive dpkg --install /root/packages/*.deb")
