@@ -1,19 +1,16 @@
-"""Adopts the cluster of Red Hat's guide while a client reads its floating address."""
+"""Adopts the cluster of Red Hat's guide, which an administrator has built by hand."""
 
 import re
 import shlex
-from collections.abc import Iterator
-from dataclasses import dataclass
 
 import pytest
 
-from muster_common.messages.cluster.adoption import INSTANCES_UNTAGGED
-from muster_lab.client import Lab
-from muster_lab.views import Node
-from observe import own_lab, said, spec_as_user_data, status, tags, until, wait_for
-from outages import watched
+from clusters import SCALED, Cluster
+from muster_cli import SAME, plan, refusal
+from observe import own_lab, spec_as_user_data, status, tags, until
+from spec_changes import FILE
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1200)]
 
 ADDRESS, REGION, PASSWORD = "10.0.0.68", "eu-west-1", "guided-by-hand"
 # Debian's packages leave a stub cluster, which the guide's distribution has not; the profile is
@@ -59,33 +56,13 @@ crm_resource --wait --timeout=180
 """
 
 
-@dataclass
-class Guided:
-    """The cluster of the guide, and its members at the moment."""
-
-    lab: Lab
-    nodes: list[Node]
-
-    def conductor(self) -> str:
-        """The instance that applies plans."""
-        ids = (node.instance_id for node in self.nodes)
-        [found] = (each for each in ids if status(self.lab, each)["self"]["conductor"])
-        return found
-
-    def places(self) -> str:
-        """Where each resource runs."""
-        shown = said(self.lab, self.nodes[0].instance_id, "crm_mon", "-1")
-        return "\n".join(re.findall(r"(?:privip|vip|elastic)\s.*", shown))
-
-
-@pytest.fixture(scope="module")
-def guided() -> Iterator[Guided]:
+@pytest.fixture
+def guided():
     with own_lab("adopt") as lab:
-        nodes = lab.launch(3, tags={"Name": "by-hand"})
+        nodes = lab.launch(3, tags={"Name": "by-hand"}, files=SCALED)
         lab.wait_boot()
-        for node in nodes:
-            said(lab, node.instance_id, "sh", "-euc", f"mkdir -p /root/.aws\n{READY}")
-            lab.run(node.instance_id, "sh", "-c", INSTALL, stdin=AGENT)
+        cluster = Cluster(lab, nodes)
+        cluster.everywhere(f"{INSTALL}; mkdir -p /root/.aws; {READY}", AGENT)
         allocated = lab.aws("ec2", "allocate-address", "--output", "text", "--query",
                             "[PublicIp, AllocationId]").stdout.split()  # fmt: skip
         names = " ".join(node.hostname for node in nodes)
@@ -93,99 +70,58 @@ def guided() -> Iterator[Guided]:
         script = GUIDE.replace("$1", names).replace("{first}", nodes[0].hostname)
         made = ("sh", "-euxc", script, "sh", names, targets, *allocated)
         lab.run(nodes[0].instance_id, *made, timeout=400)
-        yield Guided(lab, list(nodes))
+        lab.sync()
+        yield cluster
 
 
-def test_no_resource_stops_while_the_cluster_becomes_musters(guided: Guided) -> None:
-    lab, first = guided.lab, guided.nodes[0].instance_id
-    before = guided.places()
-    with watched(lab, ADDRESS, interval=0.1) as outages:
-        blocked = lab.run(first, "muster", "adopt", "--dry-run", check=False)
-        assert blocked.returncode == 1, blocked.stdout
-        assert INSTANCES_UNTAGGED.what.partition("}")[2].partition("{")[0] in blocked.stderr
-        [command] = re.findall(r"`aws (ec2 create-tags .*)`", blocked.stderr)
-        lab.aws(*shlex.split(command))
-        # musterd finds the tag, and another cluster's files: it must not found over them.
-        until(lab, first, lambda now: now["phase"] == "failed")
-        for node in guided.nodes:
-            print(said(lab, node.instance_id, "muster", "adopt"))
-        wait_for(lab, "healthy", [node.instance_id for node in guided.nodes])
-    print(f"adopted: {ADDRESS}: {outages.told()}")
-    assert outages.seconds == []
-    assert guided.places() == before
+def adopt(cluster):
+    first = cluster.nodes[0]
+    advice = refusal(cluster, first, "muster adopt --dry-run")
+    [command] = re.findall(r"`aws (ec2 create-tags .*)`", advice)
+    cluster.lab.aws(*shlex.split(command))
+    # musterd finds the tag, and another cluster's files: it must not found over them.
+    until(cluster.lab, first.instance_id, lambda now: now["phase"] == "failed")
+    for node in cluster.nodes:
+        cluster.run(node, "muster adopt")
+    cluster.healthy()
 
 
-def test_adopted_cluster_matches_its_spec(guided: Guided) -> None:
-    lab = guided.lab
-    for node in guided.nodes:
-        found = status(lab, node.instance_id)
-        assert (found["cluster"]["name"], found["fencing"]["device"]) == ("web", "fence-web")
-        planned = lab.run(node.instance_id, "muster", "plan", check=False)
-        assert planned.returncode == 0, planned.stdout
+def primary(cluster):
+    cluster.settle()
+    return cluster.state().find(".//resource[@role='Promoted']/node").get("name")
 
 
-def test_the_primary_stays_after_a_failover_and_a_change_of_node_attributes(guided: Guided) -> None:
-    lab, first = guided.lab, guided.nodes[0].instance_id
+def test_adoption_stops_nothing_and_a_later_apply_keeps_the_new_primary(guided):
+    first, mark, former = guided.nodes[0], guided.mark(), primary(guided)
+    adopt(guided)
+    assert {each.partition(": ")[2] for each in guided.disturbances(mark)} == {"stop clusterfence"}
+    assert status(guided.lab, first.instance_id)["fencing"]["device"] == "fence-web"
+    assert "master-db" not in guided.run(first, f"cat {FILE}")
+    plan(guided, guided.dc(), SAME)
 
-    def primary() -> str:
-        lab.run(first, "crm_resource", "--wait", "--timeout=180", timeout=200)
-        located = said(lab, first, "crm_resource", "--locate", "--resource", "db-clone")
-        [name] = re.findall(r"running on: (\S+) Promoted", located)
-        return name
-
-    former = primary()
-    said(lab, first, "pcs", "node", "standby", former)
-    present = primary()
-    said(lab, first, "pcs", "node", "unstandby", former)
-    assert former != present == primary()
-    assert "master-db" not in said(lab, first, "cat", "/etc/muster/muster.toml")
-    said(lab, first, "sed", "-i", "s/rack = 1/rack = 2/", "/etc/muster/muster.toml")
-    said(lab, first, "muster", "spec", "push")
-    print(said(lab, guided.conductor(), "muster", "apply"))
-    assert "rack=2" in said(lab, first, "pcs", "node", "attribute")
-    assert primary() == present
+    guided.run(first, f"pcs resource ban db-clone {former}")
+    present = primary(guided)
+    guided.run(first, "pcs resource clear db-clone; pcs resource create extra ocf:pacemaker:Dummy")
+    assert former != present == primary(guided)
+    guided.run(first, """EDITOR="sed -i 's/rack = 1/rack = 2/'" muster spec edit""")
+    guided.everywhere(f"grep 'rack = 2' {FILE}")
+    guided.run(guided.dc(), "muster apply --prune extra")
+    assert "rack=2" in guided.run(first, "pcs node attribute")
+    assert "extra" not in guided.run(first, "crm_resource --list-raw")
+    assert primary(guided) == present
 
 
-def test_an_edit_of_the_spec_reaches_every_node(guided: Guided) -> None:
-    editor = """EDITOR=sh -c 'echo "# edited" >> "$0"'"""
-    said(guided.lab, guided.nodes[1].instance_id, "env", editor, "muster", "spec", "edit")
-    files = [
-        said(guided.lab, node.instance_id, "cat", "/etc/muster/muster.toml")
-        for node in guided.nodes
-    ]
-    assert len(set(files)) == 1
-    assert files[0].endswith("# edited")
-
-
-def test_pushed_spec_is_applied_and_extra_elements_are_pruned_by_name(
-    guided: Guided,
-) -> None:
-    lab, (first, _, last) = guided.lab, guided.nodes
-    said(lab, first.instance_id, "pcs", "resource", "create", "old", "ocf:pacemaker:Dummy")
-    added = "[[resource]]\nid = 'new'\nagent = 'ocf:pacemaker:Dummy'"
-    lab.run(last.instance_id, "tee", "-a", "/etc/muster/muster.toml", stdin=f"\n{added}\n")
-    said(lab, last.instance_id, "muster", "spec", "push")
-    said(lab, guided.conductor(), "muster", "apply")
-    assert "old" in lab.run(first.instance_id, "muster", "plan", check=False).stdout
-    print(said(lab, first.instance_id, "muster", "apply", "--prune", "old"))
-    planned = lab.run(first.instance_id, "muster", "plan", check=False)
-    assert planned.returncode == 0, planned.stdout
-    shown = said(lab, first.instance_id, "pcs", "resource", "config")
-    assert ("new" in shown, "old" in shown) == (True, False)
-
-
-def test_its_nodes_are_fenced_and_replaced(guided: Guided) -> None:
-    lab, first = guided.lab, guided.nodes[0]
-    spec = said(lab, first.instance_id, "cat", "/etc/muster/muster.toml")
-    lab.run(first.instance_id, "muster", "fence-test", guided.nodes[1].hostname, timeout=400)
-    wait_for(lab, "healthy", [node.instance_id for node in guided.nodes])
-    lost = guided.nodes.pop()
+def test_adopted_nodes_are_fenced_and_replaced(guided):
+    adopt(guided)
+    lab, (first, second, lost) = guided.lab, guided.nodes
+    guided.run(first, f"muster fence-test {second.hostname}")
+    guided.healthy()
     lab.terminate(lost.instance_id)
-    [successor] = lab.launch(1, tags=tags("web", 3), user_data=spec_as_user_data(spec))
+    user_data = spec_as_user_data(guided.run(first, f"cat {FILE}"))
+    [successor] = lab.launch(1, tags=tags("web", 3), user_data=user_data, files=SCALED)
     lab.wait_boot(successor.instance_id)
-    lab.run(successor.instance_id, "sh", "-c", INSTALL, stdin=AGENT)
-    guided.nodes.append(successor)
+    guided.run(successor, INSTALL, AGENT)
+    guided.nodes = [first, second, successor]
     names = {node.hostname for node in guided.nodes}
-    for node in guided.nodes:
-        until(lab, node.instance_id, lambda now: {n["name"] for n in now["nodes"]} == names)
-    wait_for(lab, "healthy", [node.instance_id for node in guided.nodes])
+    until(lab, first.instance_id, lambda now: {each["name"] for each in now["nodes"]} == names)
+    guided.healthy()

@@ -10,7 +10,7 @@ import pytest
 from muster_common.toml_writer import format_lines
 from observe import own_lab
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(2400)]
 
 SEEDS = range(int(os.environ.get("MUSTER_CHECK_SEEDS", "60")))
 SPEC_FILE = "/etc/muster/muster.toml"

@@ -20,7 +20,7 @@ from muster_spec.plan.export import exported
 from muster_spec.tables.live import Live
 from observe import own_lab
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1200)]
 
 ON_NODE = (CHECKOUT / "tests/stacks/on_node.py").read_text(encoding="utf-8")
 NODES = {f"ip-10-0-0-{n}": f"10.0.0.{n}" for n in (11, 12, 13)}

@@ -41,7 +41,7 @@ from muster_spec.tables import live
 from muster_spec.tables.constraints import relations
 from observe import own_lab
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(2400)]
 
 ON_NODE = (CHECKOUT / "tests/stacks/on_node.py").read_text(encoding="utf-8")
 # The others name resources that a spec may not have.

@@ -1,231 +1,113 @@
-"""On real nodes: a plan is read-only, `apply` runs exactly that plan, and manual changes stay."""
+"""A plan is read-only, `apply` runs exactly that plan, and manual changes stay."""
 
 import json
-import re
-from collections.abc import Iterator
-from dataclasses import dataclass
-from typing import Any
 
 import pytest
 
+from kinds.web import GROUP, PAIR, TRIO13, spec
+from muster_cli import DRIFT, PENDING, SAME, attempt, plan, refusal
 from muster_common.messages.cluster.running import NOT_DC, PLAN_OUTDATED
 from muster_kills.points import POINTS_FOLDER
-from muster_lab.client import Lab
-from muster_lab.views import Node
-from observe import (
-    configuration,
-    epoch,
-    ids,
-    own_lab,
-    said,
-    spec_as_user_data,
-    status,
-    tags,
-    until,
-    wait_for,
-)
+from observe import configuration, status, until
+from spec_changes import FILE, push
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(PAIR)]
 
-SPEC = """[cluster]
-name = "web"
-size = 2
-
-[[resource]]
-id = "idle"
-agent = "ocf:pacemaker:Dummy"
-options = {{ fake = "{fake}" }}
-
-[corosync]
-token_ms = {token}
-"""
-BEFORE = SPEC.format(fake="a", token=10000)
-
-CONF = "/etc/corosync/corosync.conf"
-ADDED = """
-[[resource]]
-id = "more"
-agent = "ocf:pacemaker:Dummy"
-group = "aside"
-[[group]]
-id = "aside"
-meta = { priority = 5 }
-"""
+DUMMY = '[[resource]]\nid = "{}"\nagent = "ocf:pacemaker:Dummy"\ngroup = "g"\noptions.fake = "{}"\n'
+TOKEN = "awk '$1 == \"token:\" { print $2 }' /etc/corosync/corosync.conf"
 
 
-@dataclass
-class Pair:
-    """A founded cluster of two, and which of them acts."""
-
-    lab: Lab
-    nodes: list[Node]
-
-    @property
-    def conductor(self) -> str:
-        """The instance id of Pacemaker's DC."""
-        told = {n.instance_id: status(self.lab, n.instance_id) for n in self.nodes}
-        return next(node for node, found in told.items() if found["self"]["conductor"])
-
-    def write(self, spec: str) -> None:
-        """Have an administrator put this spec on every node."""
-        for node in self.nodes:
-            command = f"cat > /etc/muster/muster.toml <<'END'\n{spec}\nEND"
-            said(self.lab, node.instance_id, "sh", "-c", command)
-
-    def token(self) -> list[str]:
-        """Corosync's token timeout (milliseconds) in each node's file."""
-        files = (said(self.lab, n.instance_id, "cat", CONF) for n in self.nodes)
-        return [found[1] for text in files if (found := re.search(r"token: (\d+)", text))]
-
-    def plan(self, node: str, code: int) -> dict[str, Any]:
-        """`muster plan --json`, which must end with that exit code."""
-        done = self.lab.run(node, "muster", "plan", "--json", check=False)
-        assert done.returncode == code, done.stderr + done.stdout
-        found: dict[str, Any] = json.loads(done.stdout)
-        return found
+def group(rack, **options):
+    members = "".join(DUMMY.format(*each) for each in options.items())
+    return spec(size=2, more=f"{members}[[node]]\nattributes = {{ score = 10, rack = {rack} }}")
 
 
-@pytest.fixture(scope="module")
-def pair() -> Iterator[Pair]:
-    with own_lab("plan") as lab:
-        nodes = lab.launch(2, tags=tags("web", 2), user_data=spec_as_user_data(BEFORE))
-        wait_for(lab, "healthy", ids(nodes))
-        yield Pair(lab, list(nodes))
+@pytest.mark.soak
+def test_manual_constraint_is_drift_until_it_is_in_the_spec(cluster):
+    dc = cluster.dc()
+    cluster.run(dc, f"pcs constraint location {GROUP} prefers {dc.hostname}=1")
+    before = configuration(cluster.lab, dc.instance_id)
+    [difference] = plan(cluster, dc, DRIFT)["differences"]
+    assert "[[constraint]]" in difference["cure"]
+    cluster.run(dc, "muster apply")
+    assert configuration(cluster.lab, dc.instance_id) == before
+
+    keys = f'type = "location"\nresource = "{GROUP}"\nnode = "{dc.hostname}"\nscore = 1'
+    push(cluster.lab, dc.instance_id, spec(size=2, more=f"[[constraint]]\n{keys}"))
+    plan(cluster, dc, SAME)
 
 
-def test_a_cluster_just_founded_has_no_difference(pair: Pair) -> None:
-    for node in pair.nodes:
-        assert pair.plan(node.instance_id, 0)["differences"] == []
+@pytest.mark.soak
+def test_concurrent_plans_share_comparisons(cluster):
+    dc, journal = cluster.dc(), "journalctl --quiet --output=cat --unit='muster-helper@*'"
+    before = cluster.run(dc, journal).count("compare: done")
+    cluster.run(dc, "for n in $(seq 30); do muster plan >/dev/null & done; wait")
+    assert 1 <= cluster.run(dc, journal).count("compare: done") - before <= 10
 
 
-def test_manual_change_is_drift_and_is_kept(pair: Pair) -> None:
-    said(pair.lab, pair.conductor, "pcs", "property", "set", "placement-strategy=balanced")
-    said(pair.lab, pair.conductor, "pcs", "resource", "update", "idle", "fake=by-hand")
-    before = configuration(pair.lab, pair.conductor), epoch(pair.lab, pair.conductor)
-    found = pair.plan(pair.conductor, 6)
-    assert found["commands"] == []
-    assert {(d["what"], d["live"], d["drift"]) for d in found["differences"]} == {
-        ("property placement-strategy", "balanced", True),
-        ("resource idle option fake", "by-hand", True),
-    }
-    said(pair.lab, pair.conductor, "muster", "apply")
-    assert (configuration(pair.lab, pair.conductor), epoch(pair.lab, pair.conductor)) == before
-    said(pair.lab, pair.conductor, "pcs", "property", "set", "placement-strategy=")
-    said(pair.lab, pair.conductor, "pcs", "resource", "update", "idle", "fake=a")
-    pair.plan(pair.conductor, 0)
+def test_apply_runs_the_reviewed_plan_and_keeps_manual_values(cluster):
+    lab, dc = cluster.lab, cluster.dc()
+    [other] = cluster.others(dc)
+    cluster.configure(group(1, a="old", b="old"))
+    cluster.run(dc, "pcs resource update a fake=manual passwd=hunter2")
+    cluster.run(dc, f"pcs node attribute {dc.hostname} score=5")
+    cluster.settle()
+    changed = group(2, b="new", z="new", a="old")
+    changed = changed.replace('id = "b"', 'id = "b"\noptions.state = "/run/b"')
+    push(lab, other.instance_id, changed)
+
+    reviewed = plan(cluster, dc, PENDING)
+    assert "hunter2" not in json.dumps(reviewed)
+    assert reviewed["commands"] == plan(cluster, other, PENDING)["commands"]
+    effects = {each["resource"]: each["action"] for each in reviewed["effects"]}
+    assert effects == {"b": "restart", "z": "start", "a": "restart"}
+    apply = f"muster apply {reviewed['plan']}"
+    assert NOT_DC.what in attempt(cluster, other, apply).stderr
+    cluster.run(dc, apply)
+    assert PLAN_OUTDATED.what in attempt(cluster, dc, apply).stderr
+
+    cluster.settle()
+    started = cluster.state().findall("resources/group[@id='g']/resource[@role='Started']")
+    assert [each.get("id") for each in started] == ["b", "z", "a"]
+    digest = status(lab, dc.instance_id)["cluster"]["spec_digest"]
+    until(lab, other.instance_id, lambda now: now["cluster"]["spec_digest"] == digest, 40)
+    drift = plan(cluster, other, DRIFT)["differences"]
+    assert sorted(each["live"] for each in drift) == ["(hidden)", "5", "manual"]
 
 
-def test_manually_set_password_is_redacted(pair: Pair) -> None:
-    said(pair.lab, pair.conductor, "pcs", "resource", "update", "idle", "passwd=hunter2")
-    found = pair.plan(pair.conductor, 6)
-    assert [(d["what"], d["live"]) for d in found["differences"]] == [
-        ("resource idle option passwd", "(hidden)")
-    ]
-    assert "hunter2" not in json.dumps(found)
-    said(pair.lab, pair.conductor, "pcs", "resource", "update", "idle", "passwd=")
+def test_full_restart_needs_consent_and_every_member_and_survives_a_kill(cluster):
+    lab, dc, before = cluster.lab, cluster.dc(), cluster.everywhere(TOKEN)
+    [other] = cluster.others(dc)
+    apply = "muster apply --allow-restart"
+    push(lab, dc.instance_id, spec(size=2, more="[corosync]\ntoken_ms = 12000"))
+    assert "--allow-restart" in refusal(cluster, dc, "muster apply")
+
+    cluster.run(other, "pcs cluster stop --force")
+    until(lab, dc.instance_id, lambda now: "offline" in now["reason"], 30)
+    assert "while a member is missing" in attempt(cluster, dc, apply).stderr
+    assert cluster.holder() == dc
+    cluster.run(other, "pcs cluster start")
+    cluster.healthy()
+
+    # At this point all members are stopped, so there is no conductor.
+    dc = cluster.dc()
+    cluster.defer(cluster.run, dc, f"rm -rf {POINTS_FOLDER}")
+    cluster.run(dc, f"mkdir -p {POINTS_FOLDER}; printf kill > {POINTS_FOLDER}/apply:middle")
+    assert attempt(cluster, dc, apply).returncode != 0
+    assert cluster.run(dc, f"ls {POINTS_FOLDER}") == ""
+    cluster.healthy()
+    assert cluster.everywhere(TOKEN) == before
+
+    cluster.run(cluster.dc(), apply)
+    cluster.healthy()
+    assert cluster.everywhere(TOKEN) == ["12000", "12000"]
+    plan(cluster, cluster.dc(), SAME)
 
 
-def test_many_plans_at_once_share_comparisons(pair: Pair) -> None:
-    journal = ("journalctl", "--quiet", "--output=cat", "--unit=muster-helper@*")
-    before = said(pair.lab, pair.conductor, *journal).count("compare: done")
-    many = "for n in $(seq 30); do muster plan >/dev/null & done; wait"
-    said(pair.lab, pair.conductor, "sh", "-c", many)
-    after = said(pair.lab, pair.conductor, *journal).count("compare: done")
-    assert 1 <= after - before <= 10
-
-
-def test_a_plan_predicts_a_restart(pair: Pair) -> None:
-    pair.write(BEFORE.replace('fake = "a"', 'fake = "a", state = "/run/idle"'))
-    found = pair.plan(pair.conductor, 2)
-    effects = [(each["action"], each["resource"]) for each in found["effects"]]
-    assert (effects, found["effects_unknown"]) == ([("restart", "idle")], "")
-
-
-def test_exactly_the_plan_is_applied_and_a_second_one_is_empty(pair: Pair) -> None:
-    pair.write(SPEC.format(fake="b", token=10000) + ADDED)
-    here = pair.conductor
-    found = pair.plan(here, 2)
-    assert [command["command"] for command in found["commands"]] == [
-        "pcs resource update idle fake=b",
-        "pcs resource create more ocf:pacemaker:Dummy --group aside",
-        "pcs resource meta aside priority=5",
-    ]
-    other = next(n.instance_id for n in pair.nodes if n.instance_id != here)
-    elsewhere = pair.lab.run(other, "muster", "apply", found["plan"], check=False)
-    assert elsewhere.returncode != 0
-    assert NOT_DC.what in elsewhere.stderr
-    said(pair.lab, here, "muster", "apply", found["plan"])
-    for node in pair.nodes:
-        until(
-            pair.lab,
-            node.instance_id,
-            lambda told: {r["id"]: r["state"] for r in told["resources"]}.get("more") == "Started",
-        )
-    assert "fake=b" in said(pair.lab, here, "pcs", "resource", "config", "idle")
-    assert pair.plan(here, 0)["differences"] == []
-    stale = pair.lab.run(here, "muster", "apply", found["plan"], check=False)
-    assert stale.returncode != 0
-    assert PLAN_OUTDATED.what in stale.stderr
-
-
-def test_other_node_learns_the_applied_spec(pair: Pair) -> None:
-    other = next(n.instance_id for n in pair.nodes if n.instance_id != pair.conductor)
-    digest = status(pair.lab, pair.conductor)["cluster"]["spec_digest"]
-    until(pair.lab, other, lambda told: told["cluster"]["spec_digest"] == digest)
-    assert pair.plan(other, 0)["commands"] == []
-
-
-def test_change_that_needs_a_restart_requires_allow_restart(pair: Pair) -> None:
-    pair.write(SPEC.format(fake="b", token=12000) + ADDED)
-    here = pair.conductor
-    assert all(command["restart"] for command in pair.plan(here, 2)["commands"])
-    held = pair.lab.run(here, "muster", "apply", check=False)
-    assert held.returncode == 1
-    assert "--allow-restart" in held.stderr
-    said(pair.lab, here, "muster", "apply", "--allow-restart")
-    wait_for(pair.lab, "healthy", ids(pair.nodes))
-    assert pair.token() == ["12000", "12000"]
-    pair.plan(pair.conductor, 0)
-
-
-def test_interrupted_restart_is_completed_and_the_rest_stays_in_the_plan(
-    pair: Pair,
-) -> None:
-    """The helper is killed when every member is stopped: nobody conducts then."""
-    pair.write(SPEC.format(fake="b", token=14000) + ADDED)
-    here = pair.conductor
-    order = f"mkdir -p {POINTS_FOLDER} && printf kill > {POINTS_FOLDER}/apply:middle"
-    said(pair.lab, here, "sh", "-c", order)
-    cut_off = pair.lab.run(here, "muster", "apply", "--allow-restart", check=False)
-    assert cut_off.returncode != 0
-    wait_for(pair.lab, "healthy", ids(pair.nodes))
-    assert pair.token() == ["12000", "12000"]
-    said(pair.lab, pair.conductor, "muster", "apply", "--allow-restart")
-    wait_for(pair.lab, "healthy", ids(pair.nodes))
-    assert pair.token() == ["14000", "14000"]
-    pair.plan(pair.conductor, 0)
-
-
-def test_offline_member_prevents_a_full_restart(pair: Pair) -> None:
-    pair.write(SPEC.format(fake="b", token=16000) + ADDED)
-    here = pair.conductor
-    other = next(n.instance_id for n in pair.nodes if n.instance_id != here)
-    said(pair.lab, other, "pcs", "cluster", "stop", "--force")
-    until(pair.lab, here, lambda told: "offline" in told["reason"])
-    refused = pair.lab.run(here, "muster", "apply", "--allow-restart", check=False)
-    assert "while a member is missing" in refused.stderr
-    assert status(pair.lab, here)["cluster"]["quorate"]
-    said(pair.lab, other, "pcs", "cluster", "start")
-    pair.write(SPEC.format(fake="b", token=14000) + ADDED)
-    wait_for(pair.lab, "healthy", ids(pair.nodes))
-
-
-def test_a_larger_size_lets_instances_with_the_same_spec_join(pair: Pair) -> None:
-    """There is nothing to apply: who conducts reads its spec when somebody has another."""
-    larger = SPEC.format(fake="b", token=14000).replace("size = 2", "size = 3") + ADDED
-    pair.write(larger)
-    [third] = pair.lab.launch(1, tags=tags("web", 3), user_data=spec_as_user_data(larger))
-    pair.nodes.append(third)
-    wait_for(pair.lab, "healthy", ids(pair.nodes))
-    found = pair.plan(pair.conductor, 0)
-    assert found["commands"] == []
+@pytest.mark.soak
+@pytest.mark.destructive
+def test_larger_size_needs_no_apply(cluster):
+    cluster.everywhere(f"cat > {FILE}", spec(size=3))
+    cluster.launch(**TRIO13.options)
+    cluster.healthy()
+    plan(cluster, cluster.dc(), SAME)

@@ -198,6 +198,7 @@ def test_ec2_denial_is_reported_without_hanging(two: Waiting, case: str) -> None
 
 
 @pytest.mark.long
+@pytest.mark.soak
 def test_a_security_group_that_lets_corosync_not_in_is_named(two: Waiting) -> None:
     """The rules are read: what is let through today may be by another way than the rules'."""
     lab = two.lab
@@ -339,6 +340,7 @@ def test_a_silent_peer_hides_nothing_else(two: Waiting) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.soak
 def test_before_founding_the_same_findings_are_in_the_status(two: Waiting) -> None:
     lab, node = two.lab, two.here.instance_id
     two.lab.partition(two.there.instance_id, cut="peers")

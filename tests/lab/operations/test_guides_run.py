@@ -20,7 +20,7 @@ from muster_lab.image import newest_package
 from muster_lab.recipe import suite
 from observe import bring, ids, own_lab, status, until, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(2400)]
 
 # tests/lab/life runs those of scripting.md.
 PAGES = ("quickstart", "operations", "recovery", "journal", "upgrading", "security-peers")
@@ -40,7 +40,7 @@ ELSEWHERE = {
         "operations/test_backup_to_s3.py",
     ),
     "sudo sh -c '(echo pacemaker": "security/test_root_distrust.py, on every member",
-    "sudo muster token rotate": "operations/test_support.py, with an administrator's credentials",
+    "sudo muster token rotate": "operations/test_token_rotation.py",
     "sudo muster join --cluster web": "founding/test_user_data.py, with join.yaml",
 }
 # The quick start's steps 3 to 5, which the fixture runs.
@@ -82,7 +82,7 @@ def planned() -> list[str]:
 
 
 @dataclass
-class Cluster:
+class QuickStart:
     """The quick start's cluster, and what the guides' words in capitals stand for in it."""
 
     lab: Lab
@@ -126,7 +126,7 @@ def _policy(user_data: str) -> str:
 
 
 @pytest.fixture(scope="module")
-def cluster() -> Iterator[Cluster]:
+def web() -> Iterator[QuickStart]:
     with own_lab("guides") as lab:
         address = lab.aws("ec2", "allocate-address", "--query", "PublicIp", "--output", "text")
         given = blocks("quickstart", "yaml")[0].replace("203.0.113.10", address.stdout.strip())
@@ -138,27 +138,27 @@ def cluster() -> Iterator[Cluster]:
         assert len(nodes) == 3
         wait_for(lab, "healthy", nodes)
         lab.wait_boot()
-        yield Cluster(lab, nodes)
+        yield QuickStart(lab, nodes)
 
 
-def test_quick_starts_user_data_forms_the_cluster(cluster: Cluster) -> None:
-    found = status(cluster.lab, cluster.nodes[0])
+def test_quick_starts_user_data_forms_the_cluster(web: QuickStart) -> None:
+    found = status(web.lab, web.nodes[0])
     assert (found["cluster"]["name"], len(found["nodes"])) == ("web", 3)
     assert "web" in {each["id"] for each in found["resources"]}
     [address] = found["addresses"]
     assert (address["private_ip"], address["agrees"]) == ("10.0.0.68", True)
-    print(cluster.lab.run(cluster.nodes[0], "muster", "status").stdout)  # for the page
 
 
-def test_the_planned_work_of_the_guide_is_done_with_its_commands(cluster: Cluster) -> None:
-    lab, nodes = cluster.lab, cluster.nodes
+def do_planned_work(web: QuickStart) -> None:
+    lab, nodes = web.lab, web.nodes
     for node in nodes:
         lab.run(node, "sh", "-euc", f"cat > {PROGRAM}; chmod 755 {PROGRAM}", stdin="#!/bin/sh\n")
     assert len(planned()) >= 5
+    lab.sync()
     for command in planned():
         before = {node: lab.node(node).leader for node in nodes}
-        cluster.run(command, nodes[0])
-        assert cluster.wrong == []
+        web.run(command, nodes[0])
+        assert web.wrong == []
         if "muster reboot" in command:
             rebooted = nodes if "--all" in command else nodes[-1:]
             until_rebooted(lab, {node: before[node] for node in rebooted}, REBOOTED)
@@ -169,8 +169,9 @@ def test_the_planned_work_of_the_guide_is_done_with_its_commands(cluster: Cluste
     wait_for(lab, "healthy", nodes)
 
 
-def test_commands_of_the_guides_succeed(cluster: Cluster) -> None:
-    lab, first = cluster.lab, cluster.nodes[0]
+def test_commands_of_the_guides_succeed(web: QuickStart) -> None:
+    lab, first = web.lab, web.nodes[0]
+    do_planned_work(web)  # it leaves the fence and the reboots that later commands ask about
     package = newest_package(CHECKOUT)
     bring(lab, first, package, f"/root/{package.name}")
     lab.run(first, "sh", "-c", "cat > /root/web.yaml", stdin=blocks("quickstart", "yaml")[0])
@@ -189,7 +190,7 @@ def test_commands_of_the_guides_succeed(cluster: Cluster) -> None:
         if not known:
             print(f"--- {name}.md")
             # The one thing that is asked of the node that was fenced.
-            cluster.run(command, cluster.nodes[-1] if " -b -1 " in command else first)
-    assert cluster.wrong == []
+            web.run(command, web.nodes[-1] if " -b -1 " in command else first)
+    assert web.wrong == []
     assert skipped == ELSEWHERE.keys()
-    wait_for(lab, "healthy", cluster.nodes)
+    wait_for(lab, "healthy", web.nodes)

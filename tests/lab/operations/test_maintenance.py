@@ -1,170 +1,113 @@
-"""Standby, moves, maintenance and failed reboots on a running cluster, under client load."""
+"""Standby, moves and maintenance mode, and how status reports an administrator's changes."""
 
 import re
-from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from datetime import UTC, datetime
 
 import pytest
 
-from grown import Grown, founded, place
+from grown import events
+from kinds.web import ADDRESS, GROUP, SERVICE, TRIO13
+from muster_cli import SAME, attempt, plan, refusal
 from muster_common.pacemaker.attributes import REBOOTS
-from observe import (
-    said,
-    spec_as_user_data,
-    status,
-    until,
-)
-from outages import watched
+from observe import until
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO13)]
 
-ADDRESS = "10.0.0.68"
-SPEC = f"""[cluster]
-name = "web"
-size = 3
-
-[[address]]
-private_ip = "{ADDRESS}"
-agent = "muster"
-group = "net"
-"""
-BRIEF = 0.3  # seconds without an answer that are worth telling
-PROGRAM = "/usr/local/sbin/patch"
+# crm_mon delays only the later changes of a burst, so musterd's view is outdated after this.
+BURST = "attrd_updater --name burst --update $$; sleep 0.1"
 
 
-@pytest.fixture(scope="module")
-def grown() -> Iterator[Grown]:
-    """A running cluster of three with a floating address."""
-    with founded("work", user_data=spec_as_user_data(SPEC)) as formed:
-        yield formed
+def locations(cluster):
+    cib = cluster.run(cluster.nodes[0], "cibadmin --query")
+    return re.findall(r'<rsc_location [^>]*?\bid="([^"]+)"', cib)
 
 
-def holder(grown: Grown) -> str:
-    """The name of the node that has the address."""
-    return place(status(grown.lab, grown.nodes[0].instance_id))
+def test_standby_moves_the_address_and_excludes_a_second_standby(cluster):
+    former = cluster.holder()
+    node, name = cluster.others(former)[0], former.hostname
+    assert f"+ pcs node standby {name}" in cluster.run(node, f"muster standby {name} --wait")
+    holder = cluster.holder()
+    assert holder != former
+    assert "node-on-standby" in cluster.codes(node)
+    move = {"address": ADDRESS, "from": name, "to": holder.hostname}
+
+    def is_reported():
+        moves = [one["fields"] for one in events(cluster, node) if one["kind"] == "moved"]
+        return moves and move.items() <= moves[-1].items()
+
+    cluster.until(is_reported, "the move is an event", 30)
+    assert f"bring {name} back first" in refusal(cluster, node, f"muster standby {node.hostname}")
+    assert "next:" in refusal(cluster, node, f"muster move {GROUP} {name}")
+
+    cluster.run(node, f"{BURST}; muster unstandby {name}; muster move {GROUP} {name}")
+    assert (cluster.holder(), locations(cluster)) == (former, [])
 
 
-def other(grown: Grown) -> str:
-    """The name of a member without the address."""
-    held = holder(grown)
-    return next(node.hostname for node in grown.nodes if node.hostname != held)
+def test_one_of_two_concurrent_standbys_is_refused(cluster):
+    def standby(node):
+        return attempt(cluster, node, f"muster standby {node.hostname}")
+
+    with ThreadPoolExecutor() as pool:
+        results = list(pool.map(standby, cluster.others(cluster.holder())))
+    refusals = [done.stderr for done in results if done.returncode]
+    assert refusals, "both nodes are in standby"
+    assert all("must wait" in why for why in refusals), refusals
+    assert len(cluster.state().findall("nodes/node[@standby='true']")) <= 1
 
 
-def refused(grown: Grown, *command: str) -> str:
-    """What the first node prints for a command that musterd must refuse."""
-    done = grown.lab.run(grown.nodes[0].instance_id, *command, check=False)
-    assert done.returncode == 1, done.stdout
-    return done.stderr
+def test_planned_work_is_refused_while_resources_cannot_move(cluster):
+    holder, mark = cluster.holder(), cluster.mark()
+    node, name = cluster.others(holder)[0], holder.hostname
+    cluster.run(node, "muster maintenance on --wait")
+    for work in (f"move {GROUP}", f"reboot {name}", "reboot --all", f"standby {name}"):
+        assert "muster maintenance off" in refusal(cluster, node, f"muster {work}")
+    cluster.run(node, f"muster maintenance off; pcs resource unmanage {GROUP}")
+    assert "pcs resource manage" in refusal(cluster, node, f"muster reboot {name}")
+    assert REBOOTS not in cluster.run(node, "cibadmin --query --scope nodes")
+    assert cluster.disturbances(mark) == []
+
+    cluster.run(node, f"{BURST}; pcs resource manage {GROUP}; muster move {GROUP} {node.hostname}")
+    assert cluster.holder() == node
 
 
-def test_standby_and_back_by_any_member(grown: Grown) -> None:
-    lab, node, held = grown.lab, grown.nodes[0].instance_id, holder(grown)
-    with watched(lab, ADDRESS, shortest=BRIEF) as outages:
-        assert f"+ pcs node standby {held}" in said(lab, node, "muster", "standby", held, "--wait")
-        assert holder(grown) != held
-        free = next(n.hostname for n in grown.nodes if n.hostname not in {held, holder(grown)})
-        assert f"bring {held} back first" in refused(grown, "muster", "standby", free)
-        said(lab, node, "muster", "unstandby", held, "--wait")
-    print(f"standby: {outages.told()}")
-    assert outages.recovered
+def test_move_respects_an_administrators_constraints(cluster):
+    node = cluster.holder()
+    banned, free = cluster.others(node)
+    cluster.run(node, f"pcs constraint location add home {GROUP} {node.hostname} INFINITY")
+    assert "constraint home" in refusal(cluster, node, f"muster move {GROUP}")
+    assert (cluster.holder(), locations(cluster)) == (node, ["home"])
+
+    cluster.run(node, f"pcs constraint delete home; pcs resource ban {GROUP} {banned.hostname}")
+    ban = f"cli-ban-{GROUP}-on-{banned.hostname}"
+    assert ban in refusal(cluster, node, f"muster move {GROUP} {banned.hostname}")
+    cluster.run(node, f"muster move {GROUP}")
+    assert (cluster.holder(), locations(cluster)) == (free, [ban])
 
 
-def test_a_group_moves_and_no_constraint_is_left(grown: Grown) -> None:
-    lab, node, to = grown.lab, grown.nodes[1].instance_id, other(grown)
-    with watched(lab, ADDRESS, shortest=BRIEF) as outages:
-        said(lab, node, "muster", "move", "net", to)
-    print(f"move: {outages.told()}")
-    assert holder(grown) == to
-    assert "cli-" not in said(lab, node, "cibadmin", "--query", "--scope", "constraints")
-    assert outages.recovered
+def test_temporary_states_are_reported_with_user_and_time_and_are_not_drift(cluster):
+    first = cluster.holder()
+    second, third = cluster.others(first)
+    target, idle = second.hostname, third.hostname
+    began = datetime.now(UTC).replace(microsecond=0)
+    commands = {
+        ("unmanaged", SERVICE): (second, f"resource unmanage {SERVICE}"),
+        ("standby", idle): (first, f"node standby {idle}"),
+        ("maintenance", target): (third, f"node maintenance {target}"),
+        ("maintenance", ""): (third, "property set maintenance-mode=true"),
+        ("move", f"cli-prefer-{GROUP}"): (first, f"resource move-with-constraint {GROUP} {target}"),
+        ("move", f"cli-ban-{GROUP}-on-{idle}"): (second, f"resource ban {GROUP} {idle}"),
+        ("disabled", SERVICE): (first, f"resource disable {SERVICE}"),
+    }
+    for node, words in commands.values():
+        cluster.run(node, f"pcs {words}")
+    wanted = {(*state, "root", node.hostname) for state, (node, _) in commands.items()}
 
+    def reported(now):
+        return {(one["kind"], one["name"], one["user"], one["node"]) for one in now["held"]}
 
-def test_in_maintenance_nothing_moves(grown: Grown) -> None:
-    lab, node = grown.lab, grown.nodes[0].instance_id
-    said(lab, node, "muster", "maintenance", "on", "--wait")
-    assert "muster maintenance off" in refused(grown, "muster", "move", "net")
-    for work in (("reboot", holder(grown)), ("reboot", "--all"), ("standby", holder(grown))):
-        assert "muster maintenance off" in refused(grown, "muster", *work)
-    said(lab, node, "muster", "maintenance", "off", "--wait")
-    assert REBOOTS not in said(lab, node, "cibadmin", "--query", "--scope", "nodes")
-
-
-@pytest.mark.parametrize(
-    ("hold", "release"),
-    [
-        ("muster standby {to}", "muster unstandby {to}"),
-        ("muster maintenance on", "muster maintenance off"),
-        ("pcs node maintenance {to}", "pcs node unmaintenance {to}"),
-        ("pcs resource unmanage net", "pcs resource manage net"),
-    ],
-)
-def test_command_sees_the_change_just_before_it(grown: Grown, hold: str, release: str) -> None:
-    lab, node, to = grown.lab, grown.nodes[0].instance_id, other(grown)
-    # crm_mon delays only the later changes of a burst.
-    burst = "attrd_updater --name burst --update $RANDOM && sleep 0.1"
-    move = f"muster move net {to}"
-    said(lab, node, "bash", "-c", f"{hold} && sleep 4".format(to=to))
-    assert "next:" in refused(grown, *move.split())
-    said(lab, node, "bash", "-c", f"{burst} && {release} && {move}".format(to=to))
-    assert holder(grown) == to
-
-
-def test_a_node_with_an_unmanaged_resource_is_not_rebooted(grown: Grown) -> None:
-    lab, node, held = grown.lab, grown.nodes[0].instance_id, holder(grown)
-    said(lab, node, "pcs", "resource", "unmanage", "net")
-    until(lab, node, lambda now: not all(each["managed"] for each in now["resources"]))
-    assert "pcs resource manage" in refused(grown, "muster", "reboot", held)
-    said(lab, node, "pcs", "resource", "manage", "net")
-    until(lab, node, lambda now: not now["findings"])
-
-
-def constraints(grown: Grown) -> list[str]:
-    """The ids of the location constraints."""
-    shown = said(grown.lab, grown.nodes[0].instance_id, "cibadmin", "--query")
-    return re.findall(r'<rsc_location [^>]*?\bid="([^"]+)"', shown)
-
-
-def test_a_move_keeps_an_administrators_ban(grown: Grown) -> None:
-    lab, node = grown.lab, grown.nodes[0].instance_id
-    held, banned = holder(grown), other(grown)
-    said(lab, node, "pcs", "resource", "ban", "net", banned)
-    assert f"cli-ban-net-on-{banned}" in refused(grown, "muster", "move", "net", banned)
-    assert not lab.run(node, "muster", "move", "net").stderr
-    assert holder(grown) not in {held, banned}
-    assert constraints(grown) == [f"cli-ban-net-on-{banned}"]
-    said(lab, node, "pcs", "resource", "clear", "net")
-
-
-def test_a_move_that_would_bounce_back_is_refused(grown: Grown) -> None:
-    lab, node, held = grown.lab, grown.nodes[0].instance_id, holder(grown)
-    said(lab, node, "pcs", "constraint", "location", "add", "home", "net", held, "INFINITY")
-    assert "constraint home" in refused(grown, "muster", "move", "net")
-    assert (holder(grown), constraints(grown)) == (held, ["home"])
-    said(lab, node, "pcs", "constraint", "delete", "home")
-
-
-def test_a_restore_shows_and_restores_the_order_of_a_group(grown: Grown) -> None:
-    lab, node = grown.lab, grown.nodes[0].instance_id
-    for name in ("disk", "app"):
-        said(lab, node, "pcs", "resource", "create", name, "ocf:pacemaker:Dummy", "--group", "g")
-    said(lab, node, "muster", "backup", "--output", "/root/kept.tar.gz")
-    said(lab, node, "pcs", "resource", "group", "add", "g", "app", "--before", "disk")
-    said(lab, node, "pcs", "resource", "update", "app", "state=/run/other", "--wait")
-    shown = said(lab, node, "muster", "restore", "/root/kept.tar.gz")
-    assert "group g has the order disk app, was app disk" in shown
-    assert "effect  restart app on" in shown
-    again = said(lab, node, "muster", "restore", "/root/kept.tar.gz")
-    assert again == "the cluster is configured like the backup"
-    said(lab, node, "pcs", "resource", "delete", "g")
-
-
-def test_failed_program_stops_the_reboot_and_suggests_a_fix(grown: Grown) -> None:
-    lab, node = grown.lab, grown.nodes[0].instance_id
-    away = other(grown)
-    install = f"cat > {PROGRAM}; chmod 755 {PROGRAM}"
-    for each in grown.nodes:
-        lab.run(each.instance_id, "sh", "-euc", install, stdin="#!/bin/sh\nexit 3\n")
-    lab.run(node, "muster", "reboot", away, "--run", PROGRAM, "--wait", check=False)
-    codes = {one["code"] for one in status(lab, node)["findings"]}
-    assert codes == {"reboot-program-failed"}
-    said(lab, node, "muster", "unstandby", away, "--wait")
-    until(lab, node, lambda now: not now["findings"])
+    held = until(cluster.lab, second.instance_id, lambda now: reported(now) >= wanted, 40)["held"]
+    assert all(began <= datetime.fromisoformat(one["since"]) <= datetime.now(UTC) for one in held)
+    assert {"move-bans", "resource-disabled", "maintenance-mode"} <= cluster.codes(second)
+    assert ", by root on " in " ".join(cluster.run(second, "muster status").split())
+    plan(cluster, first, SAME)

@@ -1,215 +1,169 @@
-"""Monitoring: CloudWatch, alerts, metrics, and `--cluster` from a workstation.
-
-One three-node cluster, under the policy for its spec. The tests run in order.
-"""
+"""What an incident looks like in CloudWatch, alerts, metrics, the history and on a workstation."""
 
 import json
-import subprocess
-import sys
-import time
-import tomllib
-from datetime import UTC, datetime
+import re
+from datetime import UTC, datetime, timedelta
+from functools import cache
 
 import pytest
 
-import source_tree
-from fake_ec2.model import ACCOUNT
-from grown import founded
-from muster_check import policy
-from muster_lab.client import CHECKOUT
-from muster_lab.layout import CA_CERTIFICATE
-from muster_spec.spec import loader
-from observe import ids, said, spec_as_user_data, status, until, until_calls, wait_for
+from grown import events
+from kinds.features import ALERTS, FEATURES
+from kinds.web import ADDRESS, SERVICE
+from muster_cli import allow_workstation, doctor
+from muster_demo.cluster import CLUSTER
+from observe import ids
 from promtool import promtool
+from workstation import Workstation
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
-
-AWS = CHECKOUT / "packaging" / "aws"
-LOG = "/var/log/pacemaker/told.log"
-SPEC = f"""[cluster]
-name = "web"
-size = 3
-
-[monitoring]
-cloudwatch = true
-
-[[resource]]
-id = "app"
-agent = "ocf:heartbeat:Dummy"
-clone = true
-operations = {{ monitor = {{ interval = "2s" }} }}
-
-[[alert]]
-id = "log"
-path = "/usr/local/bin/told"
-options = {{ kinds = "finding resolved repair" }}
-recipient = [{{ value = "{LOG}" }}]
-"""
-PROGRAM = r"""#!/bin/sh
-[ -z "$CRM_alert_code" ] || echo "$CRM_alert_kind $CRM_alert_code" >> "$CRM_alert_recipient"
-"""
-INSTALL = {
-    "bootcmd": [["sh", "-c", 'printf %s "$0" > $1; chmod 755 $1', PROGRAM, "/usr/local/bin/told"]]
-}
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(FEATURES)]
 
 
-@pytest.fixture(scope="module")
-def web():
-    user_data = spec_as_user_data(SPEC) + f"bootcmd: {json.dumps(INSTALL['bootcmd'])}\n".encode()
-    with founded("told", user_data=user_data, timeout=600.0) as grown:
-        spec = loader.of_tables(tomllib.loads(SPEC))
-        grown.lab.enforce({"Statement": policy.for_spec(spec, "eu-west-1", ACCOUNT)})
-        grown.lab.run(ids(grown.nodes)[0], "systemctl", "start", "muster-imds-guard")
-        content = (AWS / "inspect-document.json").read_text()
-        named = ("--name=muster-inspect-web", "--document-type=Command")
-        grown.lab.aws("ssm", "create-document", *named, "--content", content)
-        yield grown
+def monitor(cluster):
+    """Empty the log of alerts, and check that CloudWatch has seen a healthy cluster."""
+    cluster.everywhere(f"install -o hacluster /dev/null {ALERTS}")
+    cluster.defer(cluster.everywhere, "systemctl stop muster-imds-guard")
+    cluster.everywhere("systemctl start muster-imds-guard")
+    allow_workstation(cluster, "inspect")
+    await_metric(cluster, "Healthy", 1, datetime.now(UTC) - timedelta(hours=1), cluster.nodes[0])
 
 
-def eventually(look, patience=300.0):
-    """Return the first true result; nothing announces a metric or a line in a file."""
-    deadline = time.monotonic() + patience
-    while not (found := look()):
-        assert time.monotonic() < deadline
-        time.sleep(3.0)
-    return found
+def await_metric(cluster, metric, value, since, node=None):
+    """Wait for a minute with this minimum, in the series of the cluster or of one node."""
+    lab, dimensions = cluster.lab, [f"Name=Cluster,Value={CLUSTER}"]
+    dimensions += [f"Name=InstanceId,Value={node.instance_id}"] if node else []
+
+    @cache  # the AWS CLI is slow, so it runs only after new data
+    def minimums(_publications):
+        done = lab.aws(
+            *("cloudwatch", "get-metric-statistics", "--namespace=Muster", "--period=60"),
+            *(f"--metric-name={metric}", "--dimensions", *dimensions, "--statistics=Minimum"),
+            *(f"--start-time={since.isoformat()}", "--end-time=2100-01-01T00:00:00Z"),
+        )
+        return [one["Minimum"] for one in json.loads(done.stdout)["Datapoints"]]
+
+    def is_published():
+        return value in minimums(len(lab.calls(action="PutMetricData")))
+
+    cluster.until(is_published, f"{metric} is {value}", 150)
 
 
-def minimum(lab, metric, since, instance=None):
-    """Return a series' minimum since a moment, None without data."""
-    dimensions = ["Name=Cluster,Value=web", *[f"Name=InstanceId,Value={instance}"] * bool(instance)]
-    done = lab.aws(
-        *("cloudwatch", "get-metric-statistics", "--namespace=Muster", f"--metric-name={metric}"),
-        *("--dimensions", *dimensions, "--statistics=Minimum", "--period=60", "--output=json"),
-        *(f"--start-time={since.isoformat()}", "--end-time=2100-01-01T00:00:00Z"),
-    )
-    return min((one["Minimum"] for one in json.loads(done.stdout)["Datapoints"]), default=None)
+def alerts(cluster, prefix, *nodes):
+    lines = (line for node in nodes for line in cluster.run(node, f"cat {ALERTS}").splitlines())
+    return [line for line in lines if line.startswith(prefix)]
 
 
-def publishes(lab, node, times=1):
-    """Wait until a node has published that many more times."""
-    which = {"action": "PutMetricData", "caller": node}
-    before = len(lab.calls(**which))
-    until_calls(
-        lab, lambda calls: [c.outcome for c in calls[before:]].count("ok") >= times, **which
-    )
+def history(cluster, node, kind, since):
+    entries = json.loads(cluster.run(node, "muster history --json"))["happenings"]
+    recent = (one for one in entries if datetime.fromisoformat(one["at"]) >= since)
+    return [one for one in recent if one["kind"] == kind]
 
 
-def outside(lab, *words):
-    """Run muster on this machine, in the bastion's network; return its exit code and output."""
-    environment = {
-        "PYTHONPATH": source_tree.PYTHONPATH,
-        "AWS_ENDPOINT_URL": "https://10.0.0.2",
-        "AWS_CA_BUNDLE": str(CA_CERTIFICATE),
-        "AWS_SHARED_CREDENTIALS_FILE": str(lab.layout.run / "credentials"),
-        "AWS_DEFAULT_REGION": "eu-west-1",
-        "AWS_EC2_METADATA_DISABLED": "true",
-    }
-    enter = ("nsenter", f"--net={lab.layout.namespace_path('bastion')}")
-    done = subprocess.run(
-        [*enter, sys.executable, "-m", "muster", *words],
-        env=environment,
-        stdout=subprocess.PIPE,
-        text=True,
-        check=False,
-    )
-    return done.returncode, done.stdout
+def remotely(cluster, home, *words):
+    with Workstation(cluster.lab, home).start(*words, "--cluster", CLUSTER) as process:
+        output, _ = process.communicate(timeout=120)
+    return process.returncode, output
 
 
-def told(lab, node):
-    return lab.run(node, "cat", LOG, check=False).stdout.splitlines()
-
-
-def doctor(lab, node):
-    checks = json.loads(lab.run(node, "muster", "doctor", "--json", check=False).stdout)["checks"]
-    return {one["code"]: one for one in checks}
-
-
-def test_metrics_have_clones_fail_counts_and_links(web):
-    lab, node, name = web.lab, web.nodes[0].instance_id, web.nodes[0].hostname
-    lab.run(node, "sh", "-c", "rm /run/resource-agents/Dummy-app*.state")
-    failed = f'muster_resource_failures{{resource="app",node="{name}"}} 1'
-    eventually(lambda: failed in said(lab, node, "muster", "metrics"))
-    lab.run(node, "crm_resource", "--cleanup")
-    wait_for(lab, "healthy", ids(web.nodes))
-    text = said(lab, node, "muster", "metrics")
-    assert promtool("check", "metrics", stdin=f"{text.strip()}\n") == (0, "")
+def test_metrics_have_clones_fail_counts_and_links(cluster):
+    node = cluster.holder()
+    cluster.run(node, f"systemctl kill --signal=KILL {SERVICE}")
+    failed = f'muster_resource_failures{{resource="{SERVICE}",node="{node.hostname}"}} 1'
+    cluster.until(lambda: failed in cluster.run(node, "muster metrics"), "the failure counts", 45)
+    text = cluster.run(node, "muster metrics")
+    assert promtool("check", "metrics", stdin=f"{text}\n") == (0, "")
     assert text.count('muster_resource_started{resource="app"}') == 1
     assert text.count('muster_resource_instances{resource="app"') == 3
-    assert f'muster_corosync_link_up{{link="0",node="{web.nodes[1].hostname}"}} 1' in text
+    for peer in cluster.others(node):
+        assert f'muster_corosync_link_up{{link="0",node="{peer.hostname}"}} 1' in text
 
 
-def test_doctor_checks_recovery_the_journal_and_corosync_conf(web):
-    lab, (node, other, _) = web.lab, ids(web.nodes)
-    well = {"corosync-conf-same", "host-journal-persistent", "host-kdump-off"}
-    assert {*well, "instance-auto-recovery-on"} <= doctor(lab, node).keys()
-    for one in ids(web.nodes):
-        options = (f"--instance-id={one}", "--auto-recovery=disabled")
-        lab.aws("ec2", "modify-instance-maintenance-options", *options)
-    lab.run(other, "sh", "-c", "echo '# edited' >> /etc/corosync/corosync.conf")
-    found = doctor(lab, node)
-    lab.run(other, "sed", "-i", "/^# edited/d", "/etc/corosync/corosync.conf")
-    assert {"corosync-conf-differs", "instance-auto-recovery-off"} <= found.keys()
+def test_doctor_checks_recovery_the_journal_and_corosync_conf(cluster):
+    node, other, _ = cluster.nodes
+    passed = {"corosync-conf-same", "host-journal-persistent", "host-kdump-off"}
+    assert {*passed, "instance-auto-recovery-on"} <= set(doctor(cluster, node))
+    for one in ids(cluster.nodes):
+        modify = ("ec2", "modify-instance-maintenance-options", f"--instance-id={one}")
+        cluster.lab.aws(*modify, "--auto-recovery=disabled")
+    cluster.defer(cluster.run, other, "sed -i '/^# edited/d' /etc/corosync/corosync.conf")
+    cluster.run(other, "echo '# edited' >> /etc/corosync/corosync.conf")
+    assert {"corosync-conf-differs", "instance-auto-recovery-off"} <= set(doctor(cluster, node))
 
 
-def test_cloudwatch_failure_is_only_a_warning(web):
-    lab, node = web.lab, web.nodes[0].instance_id
-    lab.fault("PutMetricData", service="monitoring", hang=True)
-    eventually(lambda: "monitor-cloudwatch-failing" in doctor(lab, node))
-    assert {one["severity"] for one in status(lab, node)["findings"]} == {"warning"}
-    lab.clear_faults()
-    for one in ids(web.nodes):
-        publishes(lab, one)
-    assert said(lab, node, "systemctl", "show", "-p", "NRestarts", "muster-monitor").endswith("=0")
-
-
-def test_lost_node_degrades_the_metric_and_alerts_once(web):
-    lab, (lost, first, second) = web.lab, ids(web.nodes)
-    since = datetime.now(UTC)
-    publishes(lab, first)
-    assert minimum(lab, "Healthy", since) == 1
+def test_fenced_holder_is_reported_once_on_every_channel(cluster, tmp_path):
+    monitor(cluster)
+    lab, lost = cluster.lab, cluster.holder()
+    node, other = cluster.others(lost)
+    since = datetime.now(UTC).replace(microsecond=0)
     lab.fault("StartInstances", code="InsufficientInstanceCapacity")
-    lab.fault("StopInstances", delay=20.0)  # EC2 still shows it running when it is asked
-    before = len(lab.calls(action="PutMetricData", caller=first))
-    lab.kill(lost)
-    since = datetime.now(UTC)
-    code, out = outside(lab, "status", "--cluster", "web", "--json")
-    print(f"status with one node dead: {(datetime.now(UTC) - since).total_seconds():.0f} s")
-    assert (code, json.loads(out)["self"]["instance_id"] != lost) == (0, True)
-    eventually(lambda: minimum(lab, "Healthy", since) == 0)
-    print(f"Healthy was 0 after {(datetime.now(UTC) - since).total_seconds():.0f} s")
-    assert len(lab.calls(action="PutMetricData", caller=first)) - before <= 2
-    eventually(lambda: any(n.startswith("finding") for n in told(lab, first) + told(lab, second)))
-    publishes(lab, second)
-    sent = [
-        {n for n in told(lab, node) if n.startswith("finding member")} for node in (first, second)
-    ]
-    print(f"notifications: {told(lab, first)}, {told(lab, second)}")
-    assert len(sent[0] | sent[1]) == len(sent[0]) + len(sent[1]) > 0
-    code, out = outside(lab, "history", "--cluster", "web", "--since", "1h")
-    assert (code, "did not respond" in out) == (0, True), out
+    cluster.run(node, f"pcs stonith fence {lost.hostname}")
+    assert cluster.holder() != lost
+    code, output = remotely(cluster, tmp_path, "status")
+    assert (code, "2 of 3 nodes online" in output) == (0, True), output
+    cluster.until(lambda: alerts(cluster, "finding member", node, other), "an alert is sent")
+    await_metric(cluster, "NodesOnline", 2, since)
+    await_metric(cluster, "Healthy", 0, since)
+    sent = alerts(cluster, "finding member", node, other)
+    assert len(sent) == len(set(sent))
+
+    lab.clear_faults()
+    lab.start_node(lost.instance_id)
+    cluster.healthy()
+    last = {one["kind"]: one["fields"] for one in events(cluster, node)}
+    assert (last["failover"]["address"], last["failover"]["from"]) == (ADDRESS, lost.hostname)
+    assert last["fenced"]["node"] == last["recovered"]["node"] == lost.hostname
+    assert re.search("muster_failovers_total [1-9]", cluster.run(node, "muster metrics"))
+    entry = json.loads(cluster.run(node, "journalctl -u musterd MUSTER_KIND=failover -n1 -o json"))
+    assert (entry["MUSTER_CODE"], entry["MUSTER_FROM"]) == ("address-failed-over", lost.hostname)
+
+    [failover] = history(cluster, node, "failover", since)
+    assert failover["by"] == "stonith_admin"
+    assert 0 <= failover["fenced"] < failover["back"]
+    assert ADDRESS in {one["name"] for one in failover["started"]}
+    assert history(cluster, lost, "fenced", since)  # it knows that from Pacemaker
+    cluster.run(node, "systemctl restart musterd")
+    cluster.healthy()
+    assert history(cluster, node, "failover", since) == [failover]
 
 
-def test_repair_sends_an_alert(web):
-    lab, node = web.lab, web.nodes[1].instance_id
-    lab.run(node, "systemctl", "kill", "--signal=STOP", "muster-watch")
-    eventually(lambda: any(line.startswith("repair") for line in told(lab, node)))
+@pytest.mark.soak
+def test_repair_is_sent_while_cloudwatch_hangs_and_stays_in_the_history(cluster):
+    monitor(cluster)
+    lab, node, since = cluster.lab, cluster.nodes[0], datetime.now(UTC)
+    process = cluster.run(node, "systemctl show -p MainPID muster-monitor")
+    lab.fault("PutMetricData", service="monitoring", hang=True)
+    cluster.until(lambda: "monitor-cloudwatch-failing" in doctor(cluster, node), "a warning", 240)
+    assert cluster.codes(node, "error") == set()
+    cluster.run(node, "systemctl kill --signal=STOP muster-watch")
+    cluster.until(lambda: alerts(cluster, "repair", node), "the repair is sent")
+    lab.clear_faults()
+    await_metric(cluster, "Healthy", 1, datetime.now(UTC), node)
+    assert cluster.run(node, "systemctl show -p MainPID muster-monitor") == process
+    lab.reboot(node.instance_id)
+    cluster.healthy()
+    assert history(cluster, node, "repair", since)
 
 
-def test_node_without_quorum_keeps_publishing(web):
-    lab, (_, lost, last) = web.lab, ids(web.nodes)
-    lab.kill(lost)
-    until(lab, last, lambda now: not now["cluster"]["quorate"])
-    since = datetime.now(UTC)
-    publishes(lab, last, times=2)
-    assert (minimum(lab, "Quorate", since), minimum(lab, "Healthy", since, last)) == (0, 0)
-    assert "finding cluster-not-quorate" in told(lab, last)
-    code, out = outside(lab, "doctor", "--cluster", "web", "--node", last)
-    assert (code in {0, 4}, "cannot compare corosync.conf" in out) == (True, True), out
+@pytest.mark.soak
+@pytest.mark.destructive
+def test_monitoring_continues_without_quorum_and_without_any_node(cluster, tmp_path):
+    monitor(cluster)
+    lab, (first, second, last) = cluster.lab, cluster.nodes
+    lab.fault("StartInstances", code="InsufficientInstanceCapacity")
+    lab.fault("StopInstances", delay=20.0)  # so the workstation asks the dead node too
+    lab.kill(first.instance_id)
+    assert remotely(cluster, tmp_path, "status")[0] == 0
+    cluster.until(lambda: alerts(cluster, "finding member", second, last), "an alert is sent")
+    cluster.until(lambda: lab.node(first.instance_id).state == "stopped", "it is fenced")
+    cluster.settle()
+    assert "did not respond" in remotely(cluster, tmp_path, "history")[1]
 
+    lab.kill(second.instance_id)
+    await_metric(cluster, "Quorate", 0, datetime.now(UTC))
+    cluster.until(lambda: alerts(cluster, "finding cluster-not-quorate", last), "an alert is sent")
+    _, output = remotely(cluster, tmp_path, "doctor", "--node", last.instance_id)
+    assert "cannot compare corosync.conf" in output
 
-def test_without_any_node_ec2s_view_is_shown(web):
-    web.lab.freeze(ids(web.nodes)[2])
-    code, out = outside(web.lab, "status", "--cluster", "web")
-    print(out)
-    assert (code, "instance impaired" in out, "stopped" in out) == (5, True, True)
+    lab.freeze(last.instance_id)
+    code, output = remotely(cluster, tmp_path, "status")
+    assert (code, "instance impaired" in output, "stopped" in output) == (5, True, True), output

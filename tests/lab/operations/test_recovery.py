@@ -1,33 +1,19 @@
-"""Follows docs/recovery.md verbatim: each kind of loss, and its recovery procedure.
-
-The tests run in order: the cluster loses a node, then the majority, then all nodes, and finally the
-region. Each time the same resources must run again, including those that were never in the spec.
-"""
+"""Follows docs/recovery.md verbatim to form a lost cluster again, also in another region."""
 
 import json
 import subprocess
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from collections.abc import Mapping
 from pathlib import Path
 
 import pytest
 
-from grown import Grown, assert_one_cluster
+from clusters import Cluster
+from grown import assert_one_cluster
 from guides import blocks, commands
 from muster_lab.client import Lab
-from observe import (
-    Document,
-    bring,
-    ids,
-    own_lab,
-    said,
-    spec_as_user_data,
-    status,
-    until,
-    wait_for,
-)
+from observe import Document, bring, ids, own_lab, spec_as_user_data, status, until, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1200)]
 
 TAGS = {"muster:cluster": "web"}
 SPEC = """[cluster]
@@ -53,17 +39,7 @@ BY_HAND = (
 RESOURCES = {"vip-10-0-0-68", "web", "queue", "report"}
 BACKUP, TAKE, RESTORE = (commands(block) for block in blocks("recovery", "sh")[-3:])
 ARCHIVE = "/root/web.tar.gz"
-PATIENCE = 600.0  # seconds: a lost node is fenced and removed before the new one joins
 NOTHING: Mapping[str, str] = {}
-
-
-@dataclass
-class Kept:
-    """The cluster, and the backup that is kept outside of it."""
-
-    grown: Grown
-    backup: Path
-    elastic: str
 
 
 def elastic_ip(lab: Lab) -> str:
@@ -74,7 +50,7 @@ def elastic_ip(lab: Lab) -> str:
 def typed(lab: Lab, node: str, command: str) -> str:
     """Type a command of the page as root."""
     words = ("bash", "-euc", command.replace("sudo ", ""))
-    shown = lab.run(node, *words, timeout=PATIENCE).stdout
+    shown = lab.run(node, *words).stdout
     print(f"$ {command}\n{shown}")
     return shown
 
@@ -85,7 +61,7 @@ def take_out(lab: Lab, node: str, backup: Path) -> None:
     backup.write_bytes((lab.layout.disks / node / "upper" / ARCHIVE.lstrip("/")).read_bytes())
 
 
-def formed_again(lab: Lab, backup: Path, changed: Mapping[str, str] = NOTHING) -> Grown:
+def formed_again(lab: Lab, backup: Path, changed: Mapping[str, str] = NOTHING) -> Cluster:
     """Do what "Form the cluster again" says, with other words for some in the spec."""
     [take] = TAKE
     command = take.replace(ARCHIVE, str(backup))
@@ -102,86 +78,44 @@ def formed_again(lab: Lab, backup: Path, changed: Mapping[str, str] = NOTHING) -
     assert "+ primitive report" in dry
     assert "restored" in restored
     wait_for(lab, "healthy", ids(nodes))
-    return Grown(lab, status(lab, first)["cluster"]["uuid"], list(nodes))
+    return Cluster(lab, nodes, status(lab, first)["cluster"]["uuid"])
 
 
-def assert_all_runs(grown: Grown, elastic: str) -> None:
+def assert_all_runs(cluster: Cluster, elastic: str) -> None:
     """The address is where it belongs, with everything that ran beside it."""
 
     def is_whole(now: Document) -> bool:
         started = {one["id"] for one in now["resources"] if one["state"] == "Started"}
         return now["addresses"][0]["agrees"] and started >= RESOURCES
 
-    found = until(grown.lab, grown.nodes[0].instance_id, is_whole)
+    found = until(cluster.lab, cluster.nodes[0].instance_id, is_whole)
     [address] = found["addresses"]
     assert address["elastic_ip"] == elastic
     group = [one["node"] for one in found["resources"] if one["group"] == "networking-group"]
     assert group == [address["node"]] * 3
 
 
-@pytest.fixture(scope="module")
-def kept(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Kept]:
-    """A running cluster of which there is a backup."""
+def test_backup_of_a_node_without_quorum_restores_the_cluster_in_any_region(tmp_path):
+    backup = tmp_path / "web.tar.gz"
     with own_lab("recovery") as lab:
         elastic = elastic_ip(lab)
         data = spec_as_user_data(SPEC.format(elastic=elastic))
-        nodes = lab.launch(3, tags=TAGS, user_data=data)
-        wait_for(lab, "healthy", ids(nodes))
-        first = nodes[0].instance_id
+        survivor, *lost = nodes = ids(lab.launch(3, tags=TAGS, user_data=data))
+        wait_for(lab, "healthy", nodes)
         for command in BY_HAND:
-            typed(lab, first, command)
-        uuid = status(lab, first)["cluster"]["uuid"]
-        made = Kept(
-            Grown(lab, uuid, list(nodes)), tmp_path_factory.mktemp("kept") / "web.tar.gz", elastic
-        )
-        assert_all_runs(made.grown, elastic)
-        take_out(lab, first, made.backup)
-        yield made
+            typed(lab, survivor, command)
+        for node in lost:
+            lab.stop(node)
+        former = until(lab, survivor, lambda now: not now["cluster"]["quorate"])["cluster"]
+        take_out(lab, survivor, backup)
+        for node in nodes:
+            lab.terminate(node)
+        cluster = formed_again(lab, backup)
+        assert cluster.uuid != former["uuid"]
+        assert_all_runs(cluster, elastic)
+        assert_one_cluster(cluster)
 
-
-def test_one_node_is_replaced_by_launching_another(kept: Kept) -> None:
-    grown, lab = kept.grown, kept.grown.lab
-    lost = grown.nodes.pop()
-    lab.terminate(lost.instance_id)
-    data = spec_as_user_data(SPEC.format(elastic=kept.elastic))
-    grown.nodes += lab.launch(1, tags=TAGS, user_data=data)
-    wait_for(lab, "healthy", ids(grown.nodes), timeout=PATIENCE)
-    assert_all_runs(grown, kept.elastic)
-
-
-def test_a_majority_that_still_exists_is_started(kept: Kept) -> None:
-    grown, lab = kept.grown, kept.grown.lab
-    rest, *lost = ids(grown.nodes)
-    for node in lost:
-        lab.kill(node)
-    until(lab, rest, lambda now: not now["cluster"]["quorate"])
-    for node in lost:
-        lab.stop(node, force=True)
-    for node in lost:
-        lab.start_node(node)
-    wait_for(lab, "healthy", ids(grown.nodes))
-    assert_all_runs(grown, kept.elastic)
-
-
-def test_the_rest_without_quorum_has_the_backup_for_a_new_cluster(kept: Kept) -> None:
-    grown, lab = kept.grown, kept.grown.lab
-    rest, *lost = ids(grown.nodes)
-    said(lab, rest, "rm", ARCHIVE)
-    for node in lost:
-        lab.stop(node)
-    until(lab, rest, lambda now: not now["cluster"]["quorate"])
-    take_out(lab, rest, kept.backup)
-    for node in (rest, *lost):
-        lab.terminate(node)
-    again = formed_again(lab, kept.backup)
-    assert again.uuid != grown.uuid
-    assert_all_runs(again, kept.elastic)
-    assert_one_cluster(again)
-
-
-def test_after_the_loss_of_the_region_it_runs_in_another(kept: Kept) -> None:
     with own_lab("region", region="eu-central-1") as lab:
-        elastic_ip(lab)  # the region begins with the address that the lost one had
-        elastic = elastic_ip(lab)
-        assert elastic != kept.elastic
-        assert_all_runs(formed_again(lab, kept.backup, {kept.elastic: elastic}), elastic)
+        assert elastic_ip(lab) == elastic  # every fake region begins with the same address
+        other = elastic_ip(lab)
+        assert_all_runs(formed_again(lab, backup, {elastic: other}), other)

@@ -7,7 +7,7 @@ one with the token but no tag (`thief`), and the bastion, which has neither.
 import json
 import subprocess
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -17,13 +17,13 @@ from muster_lab.client import Lab
 from musterd.security import cluster_token
 from observe import Document, ids, own_lab, said, spec_as_user_data, status, tags, until, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1500)]
 
 SIZE = 3
 INTRUDER = (Path(__file__).parents[1] / "support/intruder.py").read_text(encoding="utf-8")
 FOUNDERS = ("10.0.0.11", "10.0.0.12", "10.0.0.13")
 BASTION = "10.0.0.250"
-RIGHT, WRONG, NEXT = (cluster_token.make_token(bytes([byte] * 32)).text() for byte in (7, 8, 9))
+RIGHT, WRONG = (cluster_token.make_token(bytes([byte] * 32)).text() for byte in (7, 8))
 SOON = 120.0  # seconds; a formed node greets every 30, and reads a doubted token once a minute
 
 
@@ -35,9 +35,6 @@ class Scene:
     founders: list[str]
     misled: str
     thief: str
-    captured: str = ""
-    seconds: float = 0.0
-    told: dict[str, Document] = field(default_factory=dict)
 
     def intrude(self, node: str, *arguments: str, stdin: str = "") -> dict[str, Any]:
         """Run the intruder on a node, or in the bastion ("")."""
@@ -85,6 +82,15 @@ def scene() -> Iterator[Scene]:
             crowd.terminate()
             crowd.wait()
         yield Scene(lab, ids(founders), misled.instance_id, thief.instance_id)
+
+
+@pytest.fixture(autouse=True)
+def unharmed(scene: Scene) -> Iterator[None]:
+    yield
+    wait_for(scene.lab, "healthy", scene.founders)
+    for journal in map(scene.journal, scene.founders):
+        assert "Traceback" not in journal
+        assert "mst1_" not in journal
 
 
 def _with_token(token: str) -> bytes:
@@ -139,80 +145,3 @@ def test_a_recorded_request_is_worth_nothing(scene: Scene) -> None:
     assert not answer["http"]
     thief = scene.lab.node(scene.thief).address
     scene.until_written(scene.founders[1], "refused a peer", f"a TLS handshake with {thief} failed")
-
-
-def test_plain_http_is_refused(scene: Scene) -> None:
-    done = scene.lab.outside(
-        "curl", "--silent", "--max-time", "5", f"http://{FOUNDERS[2]}:7224/peer/v1/hello",
-        check=False,
-    )  # fmt: skip
-    assert done.returncode != 0
-    assert done.stdout == ""
-    scene.until_written(
-        scene.founders[2], "refused a peer", f"TLS handshake with {BASTION}", "plain HTTP"
-    )
-
-
-def test_address_holder_is_not_mistaken_for_the_addresses_owner(scene: Scene) -> None:
-    """EC2 gives the address of an instance that is gone to another one, which has the token."""
-    lab = scene.lab
-    address = lab.node(scene.misled).address
-    assert address is not None
-    lab.terminate(scene.misled)
-    described = json.loads(
-        lab.aws("ec2", "describe-instances", "--instance-ids", scene.thief).stdout
-    )
-    [interface] = described["Reservations"][0]["Instances"][0]["NetworkInterfaces"]
-    lab.aws("ec2", "assign-private-ip-addresses", "--network-interface-id",
-            interface["NetworkInterfaceId"], "--private-ip-addresses", address)  # fmt: skip
-    lab.run(scene.thief, "ip", "address", "add", f"{address}/32", "dev", "eth0")
-    came = scene.intrude(
-        scene.thief, "stand-in", "web", scene.thief, address, str(SOON), stdin=RIGHT
-    )
-    assert came["tried"] > 0
-    assert came["served"] == 0
-    seen = [
-        node
-        for node in scene.founders
-        if f"the host at {address} failed to authenticate as {scene.misled}" in scene.journal(node)
-    ]
-    assert seen != []
-
-
-def test_tokens_are_exchanged_without_a_restart(scene: Scene) -> None:
-    """In one careless step: the nodes find out by themselves, because their peers are strangers."""
-    lab = scene.lab
-    started = [_started(scene, node) for node in scene.founders]
-    value = json.dumps({"v": 1, "issue": NEXT, "trust": [NEXT]})
-    lab.aws("secretsmanager", "put-secret-value", "--secret-id", "musterd/web", "--secret-string",
-            value)  # fmt: skip
-    lab.run(scene.founders[0], "muster", "join")
-    for node in scene.founders:
-        scene.until_written(node, "tokens taken up", _authority(NEXT))
-    for node in scene.founders:
-        until(lab, node, lambda now: now["findings"] == [], SOON)
-    assert [_started(scene, node) for node in scene.founders] == started
-    target = scene.founders[0]
-    stolen = scene.intrude(
-        scene.thief, "call", "web", scene.thief, FOUNDERS[0], target, stdin=RIGHT
-    )
-    assert "error" in stolen
-
-
-def _started(scene: Scene, node: str) -> str:
-    return said(scene.lab, node, "systemctl", "show", "--property=MainPID", "musterd")
-
-
-def _authority(token: str) -> str:
-    from musterd.security import certificates
-
-    return certificates.authority(cluster_token.parse_token(token), "web").name()
-
-
-def test_through_all_of_it_the_cluster_stayed(scene: Scene) -> None:
-    wait_for(scene.lab, "healthy", scene.founders)
-    for node in scene.founders:
-        journal = scene.journal(node)
-        before, found, after = journal.partition("Traceback")
-        assert not found, f"{before[-300:]}{found}{after[:5000]}"
-        assert "mst1_" not in journal

@@ -20,7 +20,7 @@ SILENT = 400
 QUIET = 1.0  # seconds after which a call is over; its connection stays open for the next one
 
 
-def _context(token: str, cluster: str, name: str, protocol: int) -> ssl.SSLContext:
+def _context(token: str, cluster: str, name: str) -> ssl.SSLContext:
     """Return what a holder of the token can make itself: a certificate of any name."""
     from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, generate_private_key
 
@@ -29,7 +29,7 @@ def _context(token: str, cluster: str, name: str, protocol: int) -> ssl.SSLConte
 
     authority = certificates.authority(cluster_token.parse_token(token), cluster)
     key = generate_private_key(SECP256R1())
-    context = ssl.SSLContext(protocol)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.load_verify_locations(cadata=authority.pem())
     _present(context, certificates.leaf(authority, name, key, time.time()).pem())
     return context
@@ -41,7 +41,7 @@ def call(cluster: str, name: str, target: str, target_id: str) -> object:
     from muster_common.model.cluster import Phase
     from musterd.interfaces import peer_protocol
 
-    context = _context(token, cluster, name, ssl.PROTOCOL_TLS_CLIENT)
+    context = _context(token, cluster, name)
     hello = peer_protocol.Hello(
         name, "rogue", "10.0.0.1", "a", Phase.FORMED, "", (), 0.0, "", {}, "ee" * 16, None, (), {},
         (), (),
@@ -65,26 +65,6 @@ def call(cluster: str, name: str, target: str, target_id: str) -> object:
         return {"error": str(error)}
     _, _, content = answer.partition(b"\r\n\r\n")
     return {"status": int(answer.split()[1]), "body": content.decode()}
-
-
-def stand_in(cluster: str, name: str, address: str, seconds: str) -> object:
-    """Listen on an address as `name`; return the number of completed handshakes."""
-    context = _context(sys.stdin.read().strip(), cluster, name, ssl.PROTOCOL_TLS_SERVER)
-    context.verify_mode = ssl.CERT_REQUIRED
-    tried = served = 0
-    until = time.monotonic() + float(seconds)
-    with socket.create_server((address, PORT)) as server:
-        while (left := until - time.monotonic()) > 0 and tried < 2:
-            server.settimeout(left)
-            try:
-                connection, _ = server.accept()
-                tried += 1
-                with context.wrap_socket(connection, server_side=True) as secure:
-                    secure.settimeout(5)
-                    served += bool(secure.recv(1))
-            except OSError:
-                continue
-    return {"tried": tried, "served": served}
 
 
 def record(target: str, seconds: str) -> object:
@@ -154,6 +134,6 @@ def crowd(*targets: str) -> object:
 
 if __name__ == "__main__":
     verbs: dict[str, Callable[..., object]] = {
-        "call": call, "stand-in": stand_in, "record": record, "replay": replay, "crowd": crowd
+        "call": call, "record": record, "replay": replay, "crowd": crowd
     }  # fmt: skip
     print(json.dumps(verbs[sys.argv[1]](*sys.argv[2:])))

@@ -147,12 +147,16 @@ def role_calls(lab: Lab) -> list[Call]:
 
 def canaries(vault: Vault) -> list[Canary]:
     """Return every secret of the cluster, with its allowed locations."""
-    lab, first = vault.lab, vault.nodes[0]
-    query = ["--secret-id", f"musterd/{CLUSTER}", "--query", "SecretString", "--output", "text"]
+    seeds = [Canary("a seed", bytes.fromhex(seed)) for seed in vault.witness.seeds]
+    return [*seeds, *secrets(vault.lab, vault.nodes, CLUSTER)]
+
+
+def secrets(lab: Lab, nodes: Sequence[str], cluster: str) -> list[Canary]:
+    """Return the secrets that a cluster keeps after its founding."""
+    query = ["--secret-id", f"musterd/{cluster}", "--query", "SecretString", "--output", "text"]
     secret = lab.aws("secretsmanager", "get-secret-value", *query).stdout.strip()
     made = [Canary("the token", token.value) for token in parse_secret(secret).trust]
-    made += [Canary("a seed", bytes.fromhex(seed)) for seed in vault.witness.seeds]
-    disk = lab.layout.disks / first / "upper"
+    disk = lab.layout.disks / nodes[0] / "upper"
     for path, name in KEYS.items():
         content = (disk / path.removeprefix("/")).read_bytes()
         made.append(Canary(name, content, frozenset({path})))
@@ -160,7 +164,7 @@ def canaries(vault: Vault) -> list[Canary]:
     for encoded in {each["token"] for each in hosts.values()}:
         made.append(Canary("pcs's token, as pcs keeps it", encoded.encode(), PCS_FILES))
         made.append(Canary("pcs's token", base64.b64decode(encoded), PCS_FILES))
-    for node in vault.nodes:
+    for node in nodes:
         for name in ("SecretAccessKey", "Token"):
             role = f"{METADATA}/meta-data/iam/security-credentials/muster-node"
             document = json.loads(said(lab, node, "sh", "-c", fetch(role)))

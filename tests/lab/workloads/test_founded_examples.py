@@ -26,7 +26,7 @@ from muster_spec.tables.resource_ids import address_resources, promotable
 from observe import PATIENCE, ids, own_lab, said, until, wait_for, wait_until
 from pcs_guides import GUIDES
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1500)]
 
 INSTALL = ("install", "-o", "root", "-g", "musterd", "-m", "0640", "/dev/stdin")
 # The kernel here has no NFS server, DRBD, DLM or GFS2.
@@ -116,17 +116,11 @@ class Workload:
 
     def await_health(self) -> set[str]:
         """Wait until the cluster is healthy; return the codes of the findings until then."""
-        codes, replicas, began = set(), [], time.monotonic()
+        codes, began = set(), time.monotonic()
         while missing := goals.missing("healthy", status := self.status()):
             codes |= {each["code"] for each in status["findings"]}
-            if status["replicas"] != replicas:
-                replicas = status["replicas"]
-                print(
-                    [(one["state"], one["settling"], one["score"], one["bans"]) for one in replicas]
-                )
             assert time.monotonic() - began < PATIENCE, missing
             time.sleep(1)
-        print(f"{self.name}: healthy after {time.monotonic() - began:.0f} s, with {sorted(codes)}")
         wait_for(self.lab, "healthy", ids(self.nodes))
         return codes
 
@@ -137,8 +131,7 @@ class Workload:
 
     def await_finding(self, code: str) -> None:
         """Wait for a finding, and check that the cluster does not count as healthy then."""
-        seconds = wait_until(self.lab, lambda: code in self.findings(), code)
-        print(f"{code} after {seconds:.0f} s", said(self.lab, self.first, "muster", "status"))
+        wait_until(self.lab, lambda: code in self.findings(), code)
         wait = ("muster", "wait", "--for", "healthy", "--timeout", "1")
         assert self.lab.run(self.first, *wait, check=False).returncode == 3
 
@@ -172,7 +165,7 @@ def prepared(lab: Lab, name: str) -> Workload:
     return Workload(name, lab, text, load(Tags(), filled.with_name("none.toml"), filled).spec)
 
 
-@pytest.fixture(scope="module", params=GUIDES)
+@pytest.fixture(params=GUIDES)
 def workload(request: pytest.FixtureRequest) -> Iterator[Workload]:
     """The healthy cluster of one example."""
     with own_lab("examples") as lab:
@@ -189,7 +182,7 @@ def workload(request: pytest.FixtureRequest) -> Iterator[Workload]:
         yield workload
 
 
-def test_replicas_raise_no_false_alarm(workload: Workload) -> None:
+def check_healthy_replicas(workload: Workload) -> None:
     assert workload.codes.isdisjoint({NO_REPLICA, BEHIND})
     states = sorted(each["state"] for each in workload.status()["replicas"])
     if not promotable(workload.spec):
@@ -203,9 +196,7 @@ def test_replicas_raise_no_false_alarm(workload: Workload) -> None:
     assert before in workload.replicas("ready")
 
 
-def test_lagging_replicas_are_an_error(workload: Workload) -> None:
-    if not promotable(workload.spec):
-        pytest.skip("it has no replicas")
+def check_lagging_replicas(workload: Workload) -> None:
     lab, replicas = workload.lab, workload.replicas("ready")
     if workload.name == "drbd":
         fence = DRBD_FENCE.format(*workload.replicas("promoted"))
@@ -230,7 +221,7 @@ def test_lagging_replicas_are_an_error(workload: Workload) -> None:
     workload.await_health()
 
 
-def test_an_example_makes_the_cluster_of_its_guide(workload: Workload) -> None:
+def compare_with_guide(workload: Workload) -> None:
     """The guide's own commands, typed on a node of that cluster, for a file."""
     guide, lab = GUIDES[workload.name], workload.lab
     commands = "\n".join(f"pcs -f /root/guide.xml {each} >&2" for each in guide.lines)
@@ -259,12 +250,7 @@ def settings(spec: Spec) -> set[str]:
     }
 
 
-REFOUNDED = {"sap-hana"}  # a promotable clone, rules and node attributes
-
-
-def test_its_export_founds_a_cluster_with_the_same_export(workload: Workload) -> None:
-    if workload.name not in REFOUNDED:
-        pytest.skip("test_generated_specs.py rebuilds exports without a cluster")
+def found_from_export(workload: Workload) -> None:
     exported = said(workload.lab, workload.first, "muster", "export")
     for node in ids(workload.nodes):
         workload.lab.terminate(node)
@@ -274,3 +260,12 @@ def test_its_export_founds_a_cluster_with_the_same_export(workload: Workload) ->
     assert said(workload.lab, workload.first, "muster", "export") == exported
     planned = workload.lab.run(workload.first, "muster", "plan", check=False)
     assert planned.returncode == 0, planned.stdout
+
+
+def test_example_runs_and_matches_its_guide(workload: Workload) -> None:
+    check_healthy_replicas(workload)
+    if promotable(workload.spec):
+        check_lagging_replicas(workload)
+    compare_with_guide(workload)
+    if workload.name == "sap-hana":  # a promotable clone, rules and node attributes
+        found_from_export(workload)

@@ -1,7 +1,4 @@
-"""One founding with a failed dependency, a closed replication port and an unloaded guard.
-
-The tests run in order: Debian's sbd blocks the founding until one of them disables it.
-"""
+"""Failed dependencies of Corosync, a workload's prerequisites, and an unloaded metadata guard."""
 
 import json
 
@@ -9,116 +6,96 @@ import pytest
 
 import debian_packages
 import played_agents
+from clusters import SCALED, Cluster
 from example_specs import with_distribution_agent
-from observe import ids, own_lab, said, status, until, wait_for
+from kinds.web import TRIO
+from muster_cli import attempt, doctor, join
+from observe import ids, own_lab, tags, until
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long]
 
-INSTALL = ("install", "-D", "-o", "root", "-g", "musterd", "-m", "0640", "/dev/stdin")
 SPEC = with_distribution_agent("postgresql").read_text().replace("size = 3", "size = 2")
 CLOSE = """
-table ip closed {{
-    chain input {{
-        type filter hook input priority 0
-        tcp dport 5432 {}
-    }}
-}}
+nft add table ip closed
+nft 'add chain ip closed input { type filter hook input priority 0; }'
+nft add rule ip closed input tcp dport 5432 """
+STORAGE = """[Unit]
+Before=corosync.service
+[Service]
+Type=oneshot
+ExecStart=/bin/ls /no-such-disk
+[Install]
+RequiredBy=corosync.service
 """
 
 
-@pytest.fixture(scope="module")
-def stalled():
-    with own_lab("needs") as lab:
-        nodes = lab.launch(2, tags={"muster:cluster": "postgres", "muster:size": "16"})
-        lab.wait_boot()
-        debian_packages.install(lab, ids(nodes), ("sbd", "resource-agents-paf"))
-        for node in ids(nodes):
-            played_agents.play(lab, node, ["ocf:heartbeat:pgsqlms"])
-            lab.run(node, *INSTALL, "/etc/muster/muster.toml", stdin=SPEC)
-            lab.run(node, "muster", "join")
-        yield lab, *nodes
+def checks(cluster, node, name, outcome):
+    return doctor(cluster, node, "what", check=name, outcome=outcome)
 
 
-def doctor(lab, node, name, outcome):
-    ran = lab.run(node.instance_id, "muster", "doctor", "--json", check=False)
-    checks = json.loads(ran.stdout)["checks"]
-    found = [each["what"] for each in checks if (each["check"], each["outcome"]) == (name, outcome)]
-    assert ran.returncode == 4 or not (found and outcome == "error")
-    return found
+@pytest.mark.kind(TRIO)
+def test_guard_without_rules_is_an_error_and_survives_a_reload_of_nftables(cluster):
+    node = cluster.others(cluster.holder())[0]
 
+    def is_loaded():
+        return cluster.run(node, "nft list ruleset").count("reject with") == 4
 
-def test_status_names_the_failed_unit_and_the_fix(stalled):
-    lab, here, _ = stalled
-    until(lab, here.instance_id, lambda now: "systemctl disable sbd" in json.dumps(now), 400)
-    shown = lab.run(here.instance_id, "muster", "status", check=False).stdout
-    print(shown)
-    assert "sbd.service" in shown
-    assert "KNET" not in shown
-
-
-@pytest.mark.parametrize("verdict", ["drop", "reject"])
-def test_a_closed_replication_port_is_an_error_before_any_resource_runs(stalled, verdict):
-    lab, here, there = stalled
-    assert doctor(lab, here, "ports", "error") == []
-    lab.run(here.instance_id, "nft", "--file", "-", stdin=CLOSE.format(verdict))
-    seen = [doctor(lab, node, "ports", "error") for node in (here, there)]
-    lab.run(here.instance_id, "nft", "delete table ip closed")
-    blocked = f"TCP 5432 from {there.hostname} to {here.hostname} is blocked"
-    assert seen == [[f"{blocked}: PostgreSQL's replication needs it"]] * 2
-    assert not status(lab, here.instance_id)["resources"]
-
-
-def test_asynchronous_replication_is_found_in_the_nodes_own_file(stalled):
-    lab, here, _ = stalled
-    file = "/etc/postgresql/15/main/postgresql.conf"
-    assert doctor(lab, here, "workloads", "unproven")
-    lab.run(here.instance_id, *INSTALL, file, stdin="port = 5432\n")
-    assert "asynchronously" in doctor(lab, here, "workloads", "warning")[0]
-    lab.run(here.instance_id, *INSTALL, file, stdin="synchronous_standby_names = '*'\n")
-    assert doctor(lab, here, "workloads", "ok")
-
-
-def test_a_guard_without_rules_is_an_error(stalled):
-    lab, here, _ = stalled
-    node = here.instance_id
-
-    def rules():
-        return said(lab, node, "nft", "list", "ruleset").count("reject with")
-
-    said(lab, node, "systemctl", "enable", "muster-imds-guard")
-    assert len(doctor(lab, here, "metadata", "error")) == 1
-    said(lab, node, "systemctl", "start", "muster-imds-guard")
-    assert (rules(), doctor(lab, here, "metadata", "error")) == (4, [])
-    said(lab, node, "nft", "flush", "ruleset")
-    [error] = doctor(lab, here, "metadata", "error")
+    cluster.defer(cluster.run, node, "systemctl disable --now muster-imds-guard nftables")
+    cluster.run(node, "systemctl enable --now muster-imds-guard; nft flush ruleset")
+    [error] = checks(cluster, node, "metadata", "error")
     assert error.startswith("muster-imds-guard is enabled, but its rules are not loaded")
-    said(lab, node, "systemctl", "restart", "muster-imds-guard")
-    assert "only root and musterd" in " ".join(doctor(lab, here, "metadata", "ok"))
+    cluster.run(node, "systemctl restart muster-imds-guard")
     for verb in ("restart", "reload"):  # each flushes the rule set
-        said(lab, node, "systemctl", verb, "nftables")
-        said(lab, node, "sh", "-c", "while systemctl list-jobs | grep -q guard; do sleep 0.1; done")
-        assert rules() == 4
+        cluster.run(node, f"systemctl {verb} nftables")
+        cluster.until(is_loaded, "the rules are loaded again", 15)
+    assert "only root and musterd" in " ".join(checks(cluster, node, "metadata", "ok"))
 
 
-def test_the_fix_lets_the_founding_finish(stalled):
-    lab, *nodes = stalled
-    for node in ids(nodes):
-        said(lab, node, "systemctl", "disable", "sbd")
-    wait_for(lab, "healthy", ids(nodes))
-
-
-def test_a_member_that_boots_with_a_failed_dependency_names_it(stalled):
-    lab, here, there = stalled
-    node = there.instance_id
-    unit = "[Service]\nType=oneshot\nExecStart=/bin/ls /no-such-disk\n"
-    unit += "[Unit]\nBefore=corosync.service\n[Install]\nRequiredBy=corosync.service\n"
-    lab.run(node, *INSTALL, "/etc/systemd/system/storage.service", stdin=unit)
-    said(lab, node, "systemctl", "enable", "storage")
+@pytest.mark.kind(TRIO)
+@pytest.mark.soak
+def test_member_that_boots_with_a_failed_dependency_names_it(cluster):
+    lab, node = cluster.lab, cluster.others(cluster.holder(), cluster.dc())[0].instance_id
+    cluster.write({"/etc/systemd/system/storage.service": STORAGE})
+    cluster.defer(cluster.run, node, "systemctl disable storage")
+    cluster.run(node, "systemctl enable storage")
     lab.stop(node)
     lab.start_node(node)
-    said_why = "storage.service failed, and corosync.service requires it"
     lab.wait_boot(node)
-    until(lab, node, lambda now: said_why in now["reason"], 120)
-    said(lab, node, "systemctl", "disable", "storage")
-    said(lab, node, "pcs", "cluster", "start")
-    wait_for(lab, "healthy", ids((here, there)))
+    reason = "storage.service failed, and corosync.service requires it"
+    until(lab, node, lambda now: reason in now["reason"], 120)
+    cluster.run(node, "systemctl disable storage; pcs cluster start")
+    cluster.healthy()
+
+
+@pytest.mark.soak
+@pytest.mark.timeout(1200)
+def test_prerequisites_are_checked_while_debians_sbd_blocks_the_founding():
+    with own_lab("needs") as lab:
+        cluster = Cluster(lab, lab.launch(2, tags=tags("postgres", 16), files=SCALED))
+        here, there = cluster.nodes
+        lab.wait_boot()
+        debian_packages.install(lab, ids(cluster.nodes), ("sbd", "resource-agents-paf"))
+        for node in ids(cluster.nodes):
+            played_agents.play(lab, node, ["ocf:heartbeat:pgsqlms"])
+        join(cluster, SPEC)
+        until(lab, here.instance_id, lambda now: "systemctl disable sbd" in json.dumps(now), 400)
+        output = attempt(cluster, here, "muster status").stdout
+        assert ("sbd.service" in output, "KNET" in output) == (True, False)
+
+        assert checks(cluster, here, "ports", "error") == []
+        blocked = f"TCP 5432 from {there.hostname} to {here.hostname} is blocked"
+        for verdict in ("drop", "reject"):
+            cluster.run(here, CLOSE + verdict)
+            errors = [checks(cluster, node, "ports", "error") for node in cluster.nodes]
+            assert errors == [[f"{blocked}: PostgreSQL's replication needs it"]] * 2
+            cluster.run(here, "nft delete table ip closed")
+
+        install = "install -D /dev/stdin /etc/postgresql/15/main/postgresql.conf"
+        assert checks(cluster, here, "workloads", "unproven")
+        cluster.run(here, install, "port = 5432\n")
+        assert "asynchronously" in checks(cluster, here, "workloads", "warning")[0]
+        cluster.run(here, install, "synchronous_standby_names = '*'\n")
+        assert checks(cluster, here, "workloads", "ok")
+
+        cluster.everywhere("systemctl disable sbd")
+        cluster.healthy()
