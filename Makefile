@@ -14,6 +14,11 @@ unexport PYTHONDONTWRITEBYTECODE
 # What runs on the lab's nodes without being a test.
 ON_LAB := PYTHONPATH=tests/bench:tests/lab/support:tools $(BIN)/python
 
+# The commit of the last release, and its package for Debian 12, from which an upgrade is tested.
+LAST_RELEASE := ce3ed9c7
+RELEASED := build/released/$(LAST_RELEASE).deb
+export PATH := $(PATH):$(CURDIR)/build/tofu/bin
+
 # Packages for this machine; the lab's nodes have their own. For the demo, and for all lab work:
 LAB_PACKAGES := binutils dpkg iproute2 mmdebstrap nftables openssl python3-venv systemd util-linux \
     xfsprogs
@@ -86,9 +91,10 @@ test-quick:
 test-life-only:
 	$(BIN)/pytest --exitfirst --durations 10 tests/lab/life
 
-# These two print at their end, so that they do not mix with the life's progress.
+# These two print at their end, so that they do not mix with the life's progress. The release gate
+# has a second lab running, and sets ONE_LAB.
 AT_END = > build/$@.log 2>&1; code=$$?; cat build/$@.log; exit $$code
-test-lab:
+test-lab: $(if $(ONE_LAB),test-life-only)
 	@mkdir -p build
 	$(BIN)/pytest --durations 10 -m 'lab and not long' \
 	    $(addprefix --ignore tests/,lab/life sim unit) $(AT_END)
@@ -118,23 +124,40 @@ test-terraform: tofu venv test-deps deb
 
 .PHONY: tofu
 tofu:
-	@command -v tofu >/dev/null || { \
-	    echo 'tofu (OpenTofu 1.11 or later) is not in PATH. To get it and the other tools:'; \
+	@for tool in tofu packer actionlint jq; do command -v $$tool >/dev/null || { \
+	    echo "$$tool is not in PATH. To get OpenTofu (1.11 or later) and the other tools, run:"; \
 	    echo '    micromamba create -y -p build/tofu -c conda-forge opentofu terraform-provider-{aws,external} packer actionlint jq'; \
-	    echo '    PATH=$$PWD/build/tofu/bin:$$PATH make test-terraform'; \
-	    exit 1; } >&2
+	    exit 1; } >&2; done
 
-# One slice of the long tests (SLICE=NAME), or the list of slices.
-.PHONY: lab-long
-lab-long:
-ifeq ($(SLICE),)
-	@$(PYTHON) tests/slices.py
-else
-	@$(PYTHON) tests/slices.py --files -- '$(SLICE)'
-	@$(MAKE) --no-print-directory venv test-deps cockpit-deps deb cockpit
-	@$(PACKAGES) deb trixie
-	@$(BIN)/python tests/slices.py -- '$(SLICE)'
-endif
+GATE = PYTHONPATH=tools MUSTER_OLDER=$(abspath $(RELEASED)) $(BIN)/python -m muster_gate $@ \
+    $(PART) $(if $(STATUS),--status)
+
+# All tests that a release needs, on one commit; continues after an interruption. PART='NAME...'
+# selects parts, and STATUS=1 only prints the results so far.
+.PHONY: release-check
+release-check: venv
+	@$(GATE)
+
+# The long tests that block no release; hours. It takes the options of release-check.
+.PHONY: soak
+soak: venv
+	@$(GATE)
+
+.PHONY: release-check-needs soak-needs
+soak-needs: release-check-needs softdog-deps
+release-check-needs: tofu test-deps packaging-deps cockpit-deps cockpit $(RELEASED)
+	@for suite in bookworm trixie; do \
+	    $(PACKAGES) deb $$suite && MUSTER_SUITE=$$suite tests/lab/lab image > /dev/null || exit; \
+	done
+	@$(MAKE) --no-print-directory lab-images
+
+# A released commit builds its package with its own code.
+build/released/%.deb: | $(BIN)/pip
+	@git cat-file -e $* || { echo 'this clone lacks commit $*. Run: git fetch --unshallow' >&2; exit 1; }
+	rm -rf $(@D)/$* && git clone --quiet --shared --no-checkout . $(@D)/$*
+	cd $(@D)/$* && git checkout --quiet $* \
+	    && PYTHONPATH=packaging:common:daemon:client $(abspath $(BIN))/python -m muster_packages deb bookworm
+	mv $(@D)/$*/dist/*.deb $@ && rm -rf $(@D)/$*
 
 COVER ?= tests/unit tests/sim
 # Branch coverage of the unit tests and the simulation. COVER= selects other tests.
@@ -282,14 +305,6 @@ bench-postgresql: venv lab-deps deb
 bench-health: venv lab-deps deb
 	$(ON_LAB) tests/bench/health.py $(BENCH)
 
-# Outages of EC2, hung daemons and lost majorities, under a client that polls the address. Most
-# scenarios wait, so three run at a time. STORIES=-k... selects some.
-.PHONY: bad-days
-bad-days: venv lab-deps deb
-	@$(PACKAGES) deb trixie
-	$(BIN)/pytest --numprocesses 3 --dist loadfile -m lab tests/lab/bad_days $(STORIES)
-	$(ON_LAB) tests/lab/support/bad_day.py $(BENCH)
-
 # Whether Corosync gives up nodes that are only busy, or paused for seconds.
 .PHONY: bench-false-alarms
 bench-false-alarms: venv lab-deps deb
@@ -327,13 +342,13 @@ softdog: venv softdog-deps deb
 kill-matrix: venv lab-deps deb
 	$(BIN)/pytest -v -m long tests/lab/kills/test_kill_matrix.py
 
-# Upgrades a running cluster from an older package (OLDER=FILE), under a client.
+# Upgrades a running cluster from the last release, or from OLDER=FILE, under a client.
 .PHONY: upgrade-from
 upgrade-from:
-	$(if $(shell test -f '$(OLDER)' && echo found),,$(error OLDER must be the file of an older package. \
+	$(if $(shell test -z '$(OLDER)' -o -f '$(OLDER)' && echo found),,$(error OLDER must be the file of an older package. \
 	    Run: make upgrade-from OLDER=FILE))
-	@$(MAKE) --no-print-directory venv lab-deps deb
-	$(ON_LAB) tests/lab/support/upgrade_from.py '$(OLDER)'
+	@$(MAKE) --no-print-directory venv lab-deps deb $(if $(OLDER),,$(RELEASED))
+	MUSTER_OLDER='$(or $(OLDER),$(RELEASED))' $(BIN)/pytest -m long tests/lab/deployment/test_upgrade_from.py
 
 # CPU time of a drift check for 100 and 1,000 resources; fails if it is slow or not linear.
 .PHONY: bench-drift
@@ -368,35 +383,16 @@ SEEDS ?= 2000
 SIM_PYTHON ?= $(BIN)/python
 SIM := PYTHONPATH=tests/sim:tests/fakes:tests/bench:common:daemon:client nice $(SIM_PYTHON) -m muster_sim
 
-# Complete daemons in virtual time, in SEEDS=2000 random failure scenarios.
+# Complete daemons in virtual time, in SEEDS=2000 random failure scenarios. These are foundings, or with
+# SCENARIO=mixed foundings amid membership changes, with lives formed clusters, with hard lost majorities.
 .PHONY: sim
 sim: venv
-	$(SIM) --seeds $(SEEDS) $(if $(PROCESSES),--processes $(PROCESSES)) $(if $(KEEP),--keep $(KEEP))
-
-# Simulated foundings while instances join, leave, are replaced and lose their disk.
-.PHONY: sim-mixed
-sim-mixed: venv
-	$(SIM) --mixed --seeds $(SEEDS) $(if $(PROCESSES),--processes $(PROCESSES)) $(if $(KEEP),--keep $(KEEP))
-
-# Simulated formed clusters whose members join, leave, crash and lose their disk.
-.PHONY: sim-lives
-sim-lives: venv
-	$(SIM) --lives --seeds $(SEEDS) $(if $(PROCESSES),--processes $(PROCESSES)) $(if $(KEEP),--keep $(KEEP))
-
-# Simulated losses of the majority, with root's repair rules.
-.PHONY: sim-hard
-sim-hard: venv
-	$(SIM) --hard --seeds $(SEEDS) $(if $(PROCESSES),--processes $(PROCESSES)) $(if $(KEEP),--keep $(KEEP))
+	$(SIM) $(SCENARIO:%=--%) --seeds $(SEEDS) $(PROCESSES:%=--processes %) $(KEEP:%=--keep %)
 
 # Breaks the election in ten ways, and shows which test finds each, and how soon.
 .PHONY: sim-broken
 sim-broken: venv
 	$(SIM) --broken --seeds $(SEEDS)
-
-# 64 instances at once: sixteen become members, the others remote nodes. Minutes.
-.PHONY: sim-largest
-sim-largest: venv
-	nice $(BIN)/pytest -m long -s tests/sim/test_nodes_without_a_vote.py
 
 # Messages that 3, 7, 15 and 100 nodes need to form a cluster. The last takes a while.
 .PHONY: sim-cost

@@ -20,7 +20,11 @@ from muster_packages.checkout import Checkout
 from muster_packages.distribution import DEBIAN, Distribution, Target
 from musterd.security.cluster_token import make_token
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(1200)]  # ten times slower than the machine
+pytestmark = [
+    pytest.mark.long,
+    pytest.mark.soak,
+    pytest.mark.timeout(1200),
+]  # ten times slower than the machine
 
 EMULATOR = Path("/usr/bin/qemu-aarch64-static")
 # What musterd needs of its distribution to start.

@@ -10,7 +10,13 @@ from muster_check import checker
 from muster_spec.spec.loader import public
 from throwaway_root import boot
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
+pytestmark = [
+    pytest.mark.lab,
+    pytest.mark.no_nodes,
+    pytest.mark.long,
+    pytest.mark.soak,
+    pytest.mark.timeout(1800),
+]
 
 FIRST = int(os.environ.get("MUSTER_FIRST_SEED", "0"))
 SEEDS = range(FIRST, FIRST + 600)

@@ -41,6 +41,6 @@ def test_a_rule_without_a_condition_breaks_a_promise(monkeypatch, where, conditi
         day.run()
 
 
-@pytest.mark.parametrize("seed", range(3))  # `make sim-hard` runs more
+@pytest.mark.parametrize("seed", range(3))  # `make sim SCENARIO=hard` runs more
 def test_a_hard_life_keeps_every_promise(seed):
     assert live(seed).problem == ""

@@ -4,7 +4,8 @@ import pytest
 
 from muster_sim.life import live
 
-# `make sim-lives` runs more. In the last one a member is fenced while it leaves, and stays off.
+# `make sim SCENARIO=lives` runs more.
+# In the last one a member is fenced while it leaves, and stays off.
 SEEDS = (*range(8), 1162)
 
 

@@ -123,6 +123,7 @@ async def test_three_members_carry_nine_remote_nodes(
 
 @pytest.mark.long
 @pytest.mark.timeout(7200)
+@pytest.mark.soak
 async def test_sixteen_members_carry_forty_eight_remote_nodes(boot: Simulate) -> None:
     """The most members that Corosync supports, and 64 instances in all, from their first boot."""
     region = boot(7, LARGEST, remote=Remote(max=64 - LARGEST, members=LARGEST))

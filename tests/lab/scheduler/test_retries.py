@@ -15,7 +15,7 @@ from muster_common.model.retries import Outlook
 from muster_supervisor.retry import objections
 from muster_supervisor.retry.retrier import Retrier, read_marks
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.no_nodes]
 
 NODES = ["ip-10-0-0-11", "ip-10-0-0-12", "ip-10-0-0-13"]
 LONG = 700.0  # seconds; more than any pause of a retry
@@ -161,7 +161,11 @@ def play(cluster, seed):
     return cleared, disturbances
 
 
-SEEDS = [seed if seed < 2 else pytest.param(seed, marks=pytest.mark.long) for seed in range(100)]
+SEEDS = [
+    *range(2),
+    *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 8)),
+    *(pytest.param(seed, marks=[pytest.mark.long, pytest.mark.soak]) for seed in range(8, 100)),
+]
 
 
 @pytest.mark.parametrize("seed", SEEDS)

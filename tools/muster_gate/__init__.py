@@ -1,0 +1,1 @@
+"""Runs `make release-check` and `make soak`; see docs/testing.md."""

@@ -1,0 +1,107 @@
+"""Runs parts side by side: two with nodes, and one without at a low priority."""
+
+import os
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+
+from fake_ec2.ports import MachineError
+from muster_gate.results import FAILED, NOT_RUN, PASSED, WHOLE, Entry, Part
+from muster_lab.client import Lab
+from muster_lab.layout import RUN
+
+PYTEST = [sys.executable, "-m", "pytest", "-p", "muster_gate.plugin"]
+LAB_LANES, SIDE_LANE = ("a", "b"), "c"
+GRACE = 60.0  # seconds for an interrupted part to take its lab down
+
+
+def choose(lane: str, waiting: list[Part], running: Mapping[str, Part]) -> Part | None:
+    """Return the part for a free lane, or None if it must wait."""
+    if lane in LAB_LANES and (labs := [part for part in waiting if part.boots_nodes]):
+        return labs[0]
+    if any(part.command for part in running.values()):
+        return None  # `make test` uses every processor, and builds in the same folders
+    return next((part for part in waiting if not part.boots_nodes), None)
+
+
+class Job:
+    """The process of a part. It inherits the `lock`, so that no second run starts beside it."""
+
+    def __init__(self, part: Part, lane: str, lock: int) -> None:
+        self.part, self._began = part, time.monotonic()
+        self._lab = os.environ.get("MUSTER_LAB", "rc") + lane
+        self._remove_labs()
+        todo = part.remaining()
+        part.file("todo").write_text("\n".join(todo), "utf-8")
+        files = sorted({test.partition("::")[0] for test in todo})
+        pytest = [*PYTEST, "-v", "--tb=short", "-m", "long", f"--gate-todo={part.file('todo')}"]
+        priority = [] if part.boots_nodes else ["nice", "-n", "10"]
+        settings = {"MUSTER_LAB": self._lab, "MUSTER_LOGS": str(part.folder / "logs")}
+        with part.file("log").open("ab") as log:
+            self.process = subprocess.Popen(
+                part.command or [*priority, *pytest, *files],
+                env={**os.environ, **settings, "PYTHONUNBUFFERED": "1"},
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+                process_group=0,
+                pass_fds=[lock],
+            )
+        _say(f"{part.name}: started")
+
+    def send(self, number: int) -> None:
+        """Send a signal to its processes."""
+        with suppress(ProcessLookupError):
+            os.killpg(self.process.pid, number)
+
+    def finish(self, *, interrupted: bool = False) -> None:
+        """Wait for its end, record that, and remove what it has left."""
+        with suppress(subprocess.TimeoutExpired):
+            self.process.wait(GRACE)
+        self.send(signal.SIGKILL)
+        part, code = self.part, self.process.wait()
+        is_explained = code == 0 or (code == 1 and FAILED in part.outcomes().values())
+        is_complete = is_explained and (part.command or not part.remaining())
+        outcome = NOT_RUN if interrupted else PASSED if is_complete else FAILED
+        seconds = round(time.monotonic() - self._began, 1)
+        reason = f"exit code {code}; see {part.file('log')}"
+        Entry(part.name, WHOLE, outcome, seconds, reason).append_to(part.file("jsonl"))
+        verdict = "interrupted" if interrupted else "passed" if part.has_passed() else "FAILED"
+        _say(f"{part.name}: {verdict} after {seconds / 60:.1f} min")
+        self._remove_labs()
+
+    def _remove_labs(self) -> None:
+        for folder in RUN.glob(f"{self._lab}*"):
+            try:
+                Lab(folder.name).down()
+            except MachineError as error:  # the other parts can still run
+                _say(str(error))
+
+
+def run(parts: list[Part], lock: int, check: Callable[[], object]) -> None:
+    """Run what remains of the parts, in their order. `check` may raise to end the run."""
+    waiting = [part for part in parts if part.remaining()]
+    jobs: dict[str, Job] = {}
+    try:
+        while waiting or jobs:
+            for lane in (*LAB_LANES, SIDE_LANE):
+                if lane in jobs and jobs[lane].process.poll() is not None:
+                    jobs.pop(lane).finish()
+                    check()
+                running = {name: job.part for name, job in jobs.items()}
+                if lane not in jobs and (part := choose(lane, waiting, running)):
+                    waiting.remove(part)
+                    jobs[lane] = Job(part, lane, lock)
+            time.sleep(0.1)
+    finally:
+        for job in jobs.values():
+            job.send(signal.SIGINT)
+        for job in jobs.values():
+            job.finish(interrupted=True)
+
+
+def _say(text: str) -> None:
+    print(time.strftime("%T"), text, flush=True)
