@@ -244,7 +244,6 @@ $(PAGE)/node_modules/.package-lock.json: $(PAGE)/package-lock.json
 # The Cockpit page in this machine's Chromium. build/cockpit-captures has pictures afterwards.
 .PHONY: test-cockpit
 test-cockpit: cockpit cockpit-deps
-	cd $(PAGE) && npm test
 	$(BIN)/pytest -m 'long and not lab' tests/cockpit
 
 # The Cockpit page on real nodes.

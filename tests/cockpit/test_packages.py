@@ -17,6 +17,10 @@ def output(*command: str | Path) -> str:
     return subprocess.run(command, capture_output=True, text=True, check=False).stdout
 
 
+def test_unit_tests_of_the_page_pass() -> None:
+    subprocess.run(["npm", "test"], cwd=ROOT / "client/cockpit-muster", check=True)
+
+
 def test_linters_report_nothing() -> None:
     sources = checkout.load(ROOT)
     assert output("lintian", cockpit.build_deb(sources)) == ""

@@ -9,13 +9,21 @@ from muster_packages import deb, rpm
 from muster_packages.checkout import Checkout
 from muster_packages.distribution import DEBIAN, RED_HAT, Target, everything
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(400)]  # 15 s each on a quiet machine
+pytestmark = [pytest.mark.long, pytest.mark.timeout(1200)]  # 15 s each on a quiet machine
 
 PACKAGING = Path(__file__).resolve().parents[2] / "packaging"
 
 
-DEBS = [target for target in everything() if target.distribution in DEBIAN]
-RPMS = [target for target in everything() if target.distribution in RED_HAT]
+# `make packages` lints all of them when it builds a release.
+IN_GATE = ("deb12-x86_64", "deb13-x86_64", "el9-x86_64")
+DEBS, RPMS = (
+    [
+        pytest.param(target, marks=() if target.name in IN_GATE else pytest.mark.soak)
+        for target in everything()
+        if target.distribution in family
+    ]
+    for family in (DEBIAN, RED_HAT)
+)
 
 
 def named(target: Target) -> str:

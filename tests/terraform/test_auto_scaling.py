@@ -77,6 +77,7 @@ async def test_only_a_new_machine_rolls_the_nodes(region, tofu, group):
     assert "postcondition" in refused.stderr
 
 
+@pytest.mark.soak
 async def test_runbook_reports_only_the_terminated_instances_of_its_group(region, tofu, group):
     stopped, lost, joining = waiting(group)
     for one in (stopped, lost):

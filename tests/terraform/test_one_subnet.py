@@ -68,6 +68,7 @@ async def test_apply_keeps_a_rotated_token(tofu, aws):
     ] == "drop"
 
 
+@pytest.mark.soak
 async def test_version_without_the_label_is_kept_and_reported(tofu, aws):
     """The state of muster 0.2.0, after a rotation."""
     await asyncio.to_thread(tofu.apply, f"-target={VERSION}")

@@ -18,7 +18,7 @@ from inventory import inventory
 from opentofu import provider_mirror
 from rehearsed import environment, use_region
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1500)]
 
 
 async def test_everything_that_the_module_created_is_removed(region, tmp_path, monkeypatch):

@@ -55,6 +55,7 @@ async def test_state_of_0_2_0_plans_only_the_corrected_policies(region, tmp_path
     assert await changes(tofu, "-refresh=false") == POLICIES
 
 
+@pytest.mark.soak
 async def test_first_plan_after_0_2_0_refuses_another_route_table(region, tmp_path):
     tofu, table = root("0.2.0", region, tmp_path), region.estate.route_table.route_table_id
     (tofu.folder / "terraform.tfstate").write_text(STATE.read_text().replace(table, "rtb-ffff"))
@@ -63,6 +64,7 @@ async def test_first_plan_after_0_2_0_refuses_another_route_table(region, tmp_pa
     assert "rtb-ffff" in refused.stderr
 
 
+@pytest.mark.soak
 async def test_depends_on_works_without_muster_and_replaces_nothing(region, tmp_path):
     tofu = root("0.2.0", region, tmp_path)
     with_muster = dict(tofu.environment)
@@ -92,6 +94,7 @@ async def test_state_of_0_3_0_keeps_its_resources(region, tmp_path):
     assert set((await changes(tofu, "-refresh=false", "-destroy")).values()) == {"delete"}
 
 
+@pytest.mark.soak
 async def test_depends_on_with_a_newer_spec_gives_one_error_with_the_advice(region, tmp_path):
     tofu = root("0.3.0", region, tmp_path)
     main = tofu.folder / "main.tf"

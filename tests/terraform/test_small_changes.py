@@ -145,6 +145,7 @@ async def test_a_change_destroys_only_what_it_names(region, tmp_path):
     await asyncio.to_thread(check)
 
 
+@pytest.mark.soak
 async def test_a_group_survives_changes_and_founds_with_its_lowered_size(region, tmp_path):
     def check():
         cluster = Cluster(region, tmp_path, auto_scaling={"enabled": True})
@@ -155,6 +156,7 @@ async def test_a_group_survives_changes_and_founds_with_its_lowered_size(region,
     await asyncio.to_thread(check)
 
 
+@pytest.mark.soak
 async def test_a_client_keeps_its_rules_while_others_come_and_go(region, tmp_path):
     def rules(slot, action):
         return {f'{RULE}.{name}["80/{slot}"]': action for name in ("client", "load_balancer")}

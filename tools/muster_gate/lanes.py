@@ -47,7 +47,7 @@ class Job:
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
-                process_group=0,
+                start_new_session=True,  # Linux may divide the processors by session
                 pass_fds=[lock],
             )
         _say(f"{part.name}: started")

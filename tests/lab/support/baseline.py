@@ -9,10 +9,8 @@ from clusters import Cluster
 from fake_ec2.ports import MachineError
 from muster_common.model.repair import RETIRING
 from muster_common.pacemaker.attributes import ACCEPTS_LOSS, DRILL, LEAVES, REBOOTS
-from observe import ids
+from observe import PATIENCE, ids
 from spec_changes import FILE
-
-LIMIT = 60.0  # seconds; beyond that, a new cluster is cheaper
 
 _FULL_ACCESS = {"Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"}]}
 _SPEC = f"cat {FILE} 2>/dev/null || true"
@@ -32,7 +30,8 @@ class UnrestorableError(Exception):
 class Baseline:
     """What a healthy cluster looks like now."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, limit: float = PATIENCE) -> None:
+        self.limit = limit  # seconds for a restoration
         self.cluster, self.lab = cluster, cluster.lab
         self.nodes = list(cluster.nodes)
         self.policy = self.lab.policy
@@ -46,7 +45,7 @@ class Baseline:
         """Undo what a test did, and verify the result. Any exception means that this failed."""
         cluster = self.cluster
         self._began = time.monotonic()
-        cluster.deadline = self._began + LIMIT
+        cluster.deadline = self._began + self.limit
         cluster.nodes = list(self.nodes)
         self._end_faults()
         cluster.until(self._power_on, "all nodes run")
@@ -108,7 +107,7 @@ class Baseline:
             lambda: cluster.state().find("nodes/*[@online='false']") is None, "all online"
         )
         if cluster.everywhere(_SPEC) != self.specs:
-            cluster.deadline = self._began + 2 * LIMIT  # it takes as long as a founding
+            cluster.deadline = self._began + 2 * self.limit  # it takes as long as a founding
             self._restore_cib(settings_only=True)  # nothing stops in maintenance mode
             cluster.configure(self.spec)
             cluster.everywhere(f"cat > {FILE}", self.spec)

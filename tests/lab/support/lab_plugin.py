@@ -72,7 +72,10 @@ class Labs:
 
         if self.baseline is None:
             with ExitStack() as stack:
-                self.baseline = Baseline(stack.enter_context(found(kind)))
+                began = time.monotonic()
+                formed = stack.enter_context(found(kind))
+                # A restoration is worth as long as a founding takes on this machine.
+                self.baseline = Baseline(formed, min(max(60, time.monotonic() - began), 120))
                 self._shared = stack.pop_all()
         return self.baseline.cluster
 

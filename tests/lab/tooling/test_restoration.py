@@ -17,6 +17,7 @@ def test_an_untouched_cluster_is_not_disturbed(cluster):
     assert cluster.disturbances(mark) == []
 
 
+@pytest.mark.soak
 def test_an_administrators_changes_are_undone(cluster):
     baseline, mark, holder = Baseline(cluster), cluster.mark(), cluster.holder()
     cluster.write({UNIT: "[Service]\nExecStart=sleep infinity\n"})
