@@ -147,7 +147,10 @@ def _moved(
 ) -> ClusterEvent:
     """Return the event for an address that moved: a failover if its previous node was lost."""
     source, target, deserted = earlier.runs_on, known.runs_on, earlier.is_deserted
-    down = f"{after.now - earlier.down_since:.1f}" if earlier.down_since is not None else ""
+    since, outage = earlier.down_since, after.outages.get(address)
+    if not deserted and source in after.lost and outage and outage != before.outages.get(address):
+        deserted, since = True, outage.since  # no view showed the loss before the takeover
+    down = f"{after.now - since:.1f}" if since is not None else ""
     moved = messages.ADDRESS_FAILED_OVER if deserted else messages.ADDRESS_MOVED
     problem = moved(address=address, source=source, target=target)
     resource = resource_ids.address_ids(queries.spec_of(after)).get(address, "")

@@ -19,6 +19,8 @@ ROUNDING = 0.5  # seconds; Pacemaker truncates its times to whole ones
 # Before 2.1.10 and 3.0.1, Pacemaker polls systemd every two seconds for a unit's start, and records
 # the last poll as the start time (`action_complete`, execd_commands.c).
 SYSTEMD_POLL = 2.0
+# The fence of a DC is in the history before its successor has marked it as offline in the CIB.
+FENCE_LEAD = 10.0  # seconds
 
 
 def followed(before: NodeState, after: NodeState) -> NodeState:
@@ -26,12 +28,14 @@ def followed(before: NodeState, after: NodeState) -> NodeState:
     cluster = after.cluster
     if cluster is None:
         return after
-    crashed = _crashed(before, after, cluster)
+    fences = _recent_fences(before, cluster, after.now)
+    crashed = (fences.keys() - cluster.usable) | _unclean(after, cluster)
     outages = {}
     for address, known in before.moving.items():
         outage = before.outages.get(address)
         if (outage is None or outage.target) and known.runs_on in crashed:
-            since = after.now if known.down_since is None else known.down_since
+            noticed = fences.get(known.runs_on, after.now)
+            since = noticed if known.down_since is None else known.down_since
             outage = Outage(known.runs_on, since)
         if outage is None:
             continue
@@ -40,18 +44,22 @@ def followed(before: NodeState, after: NodeState) -> NodeState:
             silent = left.silent_since if left is not None else outage.silent_since
             outage = replace(outage, silent_since=silent, target=_serves(after, cluster, address))
         outages[address] = outage
-    return evolve(after, outages=outages)
+    return evolve(after, outages=outages, recent_fences=fences)
 
 
-def _crashed(before: NodeState, after: NodeState, cluster: ClusterState) -> set[str]:
-    """Return the nodes that are unclean, or offline after a fence that this node has not seen yet.
+def _recent_fences(before: NodeState, cluster: ClusterState, now: float) -> dict[str, float]:
+    """Return the nodes that were just fenced, with the time at which this node learned of it."""
+    earlier = before.cluster.fences if before.cluster is not None else ()
+    known = {node: at for node, at in before.recent_fences.items() if now - at < FENCE_LEAD}
+    return known | {fence.node: now for fence in set(cluster.fences) - set(earlier)}
+
+
+def _unclean(after: NodeState, cluster: ClusterState) -> set[str]:
+    """Return the nodes that are lost, and not fenced yet.
 
     A Pacemaker that has just started shows all nodes as unclean until it knows the DC.
     """
-    earlier = before.cluster.fences if before.cluster is not None else ()
-    fenced = {fence.node for fence in set(cluster.fences) - set(earlier)} - cluster.usable
-    left = {node for node in cluster.unclean if cluster.quorate or departure(after, node)}
-    return fenced | left
+    return {node for node in cluster.unclean if cluster.quorate or departure(after, node)}
 
 
 def departure(state: NodeState, node: str) -> Departure | None:

@@ -363,6 +363,7 @@ class NodeState:
     cluster: ClusterState | None = None
     supervision: Supervision | None = None  # None: not read yet
     outages: Mapping[str, Outage] = field(default_factory=dict)  # by address or name
+    recent_fences: Mapping[str, float] = field(default_factory=dict)  # node -> when first seen
     # By resource and node; None before the first view of the cluster.
     replica_changes: Mapping[tuple[str, str], ReplicaChange] | None = None
     quorate_since: float | None = None

@@ -96,6 +96,21 @@ def test_an_address_whose_node_was_lost_has_failed_over_even_if_that_is_back_alr
     assert second.fields["seconds"] == "20.0"
 
 
+@pytest.mark.parametrize(
+    ("fence_seen", "kinds"),
+    [
+        (None, {"failover", "outage"}),  # with the takeover
+        (598.0, {"failover", "outage"}),  # before the CIB shows the node as offline
+        (1.0, {"moved"}),  # an old fence, so the node has now stopped cleanly
+    ],
+)
+def test_takeover_between_two_views_is_a_failover_after_a_fence(fence_seen, kinds) -> None:
+    fences, before = (PastFence(NAMES[0], "now"),), on(1, 1, 2, 3)
+    between = [(replace(before, fences=fences), fence_seen)] if fence_seen else []
+    events = told((before, 0.0), *between, (replace(on(2, 2, 3), fences=fences), 600.0))
+    assert {event.kind for event in events} == {"fenced", "lost", *kinds}
+
+
 def test_an_address_that_returns_to_its_node_has_not_moved() -> None:
     assert told((on(1, 1, 2, 3), 0.0), (on(0, 1, 2, 3), 1.0), (on(1, 1, 2, 3), 2.0)) == []
 
