@@ -61,9 +61,15 @@ class Store:
         }
         self._write({MEMORY_FILE: json.dumps(this_boot).encode()})
         reboots = memory.pauses.get(rules.REBOOT, Pause()).attempts
-        # musterd had no time to log the reboot, and does so afterwards.
-        unlogged = [asdict(one) for one in repairs if one.remedy is Remedy.REBOOT and reboots]
-        lasting = {"attempts": memory.attempts, "reboots": reboots, "repairs": unlogged[-1:]}
+        # A reboot or a fence loses the journal's last lines, so musterd logs these again.
+        counts = {
+            Remedy.REBOOT: reboots,
+            Remedy.KILL: memory.attempts,
+            Remedy.START: memory.attempts,
+        }
+        latest = {one.remedy: one for one in repairs if one.fault is not Fault.VIEW_STALE}
+        unlogged = [asdict(one) for one in latest.values() if counts.get(one.remedy)]
+        lasting = {"attempts": memory.attempts, "reboots": reboots, "repairs": unlogged}
         delay = rules.rejoin_delay(memory)
         files = {
             RESTARTS_FILE: json.dumps(lasting).encode(),

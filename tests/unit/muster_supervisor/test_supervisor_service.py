@@ -222,6 +222,17 @@ def test_pauses_grow_although_each_kill_ends_in_a_fence(node):
     assert pauses == [70, 70, 90, 170, 330]
 
 
+@pytest.mark.parametrize(("state", "remedy"), [("active", "kill"), ("failed", "start")])
+def test_restart_that_ends_in_a_fence_is_reported_again_after_the_boot(node, state, remedy):
+    """The fence is a power cut, which loses musterd's line in the journal."""
+    node.silent, node.pacemaker = ("pacemakerd",), f"ActiveState={state}"
+    while not node.actions:
+        node.play(10)
+    node.boot()
+    node.play(10)
+    assert [one["remedy"] for one in node.report()["repairs"]] == [remedy]
+
+
 def test_pauses_survive_a_restart_of_the_supervisor(node):
     node.silent, node.pacemaker = ("pacemakerd",), "ActiveState=failed"
     for _ in range(12):
