@@ -1,173 +1,205 @@
-"""Fences under difficulties: a survivor without EC2, a hung kernel, a terminated holder."""
+"""The holder is lost, and something stands in the way of its fence or of its return."""
 
+import json
 import re
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
 
 import pytest
 
-from bad_day import GROUP, Day, bad_day, record, spec
+from incidents import (
+    DENIED,
+    MUSTERD,
+    booted_again,
+    disturbances_of,
+    failed_on,
+    place,
+    served_by,
+    spare_of,
+)
+from kinds.web import DISTRIBUTION, TRIO, TRIO13
+from muster_common.messages import phases
+from muster_common.messages.cluster.health import FENCE_FAILING
+from muster_common.messages.cluster.repairs import RESTART_PAUSED
 from muster_common.messages.fence_agent import SHUTDOWN_NOT_SKIPPED
 from muster_demo.cluster import CLUSTER, fences
-from muster_lab.views import Node
-from observe import ids, stops
+from musterd.state.restart_pause import FREE
+from observe import PACES, ids, status
+from repairs import finding, history, reported
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO)]
 
 DEVICE = f"fence-{CLUSTER}"
-SOCKETS = ("musterd-status.socket", "musterd-admin.socket")
-TROUBLES = {
-    "cannot reach EC2": None,
-    "gets no answer from EC2": {"hang": True},
-    "is denied by EC2": {"code": "UnauthorizedOperation", "status": 403},
-}
-VARIANTS = tuple(zip(TROUBLES, (True, False, True), strict=True))  # and whether it hits the DC
+NO_DNS = (
+    "add table inet nodns; add chain inet nodns out {type filter hook output priority 0;};"
+    " add rule inet nodns out meta l4proto {tcp, udp} th dport 53 drop"
+)
 
 
-def place(day: Day, resource: str, node: Node) -> None:
-    """Move a resource to a node, and leave no constraint behind."""
-
-    def run(*words):
-        return day.lab.run(node.instance_id, "crm_resource", *words, check=False).stdout
-
-    run("--resource", resource, "--move", "--node", node.hostname)
-    day.until(lambda: node.hostname in run("--resource", resource, "--locate"), "it has moved")
-    run("--wait")
-    run("--resource", resource, "--clear")
-
-
-@contextmanager
-def without_musterd(day: Day) -> Iterator[None]:
-    for node in ids(day.nodes):
-        day.lab.run(node, "systemctl", "stop", *SOCKETS, "musterd")
-    yield
-    for node in day.lab.nodes():
-        if node.machine == "up":
-            day.lab.run(node.instance_id, "systemctl", "start", *SOCKETS, "musterd")
+def test_history_and_metric_give_the_outage_that_the_client_saw(cluster):
+    holder, began = cluster.holder(), time.time()
+    cluster.lab.kill(holder.instance_id)
+    served_by(cluster, cluster.others(holder))
+    seen = cluster.outage(began + 1)
+    cluster.healthy(150)
+    for node in cluster.others(holder):
+        failover = history(cluster.lab, node, "failover", began - 30)[-1]
+        [started] = failover["started"]
+        metrics = cluster.run(node, "muster metrics")
+        [metric] = re.findall(r"^muster_last_outage_seconds (\S+)", metrics, re.M)
+        assert float(metric) == started["outage"] == pytest.approx(seen, abs=2.0)
+        assert PACES["quick"][0] - 0.5 <= failover["fenced"] < started["outage"]
 
 
-def crash_with_one_cut_off(day: Day, trouble: str, *, dc: bool, limit: float) -> float:
-    """Crash the holder while the survivor that Pacemaker asks first has trouble with EC2."""
-    lab, coordinator = day.lab, day.dc()
-    holder, spare = day.others(coordinator)
-    cut, good = (coordinator, spare) if dc else (spare, coordinator)
-    place(day, GROUP, holder)
-    place(day, DEVICE, cut)  # Pacemaker prefers the node that monitors the device
-    day.until(lambda: day.holder().hostname == holder.hostname, "the service has moved")
-    if TROUBLES[trouble] is None:
-        lab.partition(cut.instance_id, cut="api")
-    else:
-        lab.fault("*", caller=cut.instance_id, **TROUBLES[trouble])
-    earlier, since = len(lab.calls(action="StopInstances")), time.time()
+@pytest.mark.kind(TRIO13)
+def test_failover_needs_neither_dns_nor_correct_clocks(cluster):
+    lab, holder = cluster.lab, cluster.holder()
+    survivors, earlier = cluster.others(holder), len(lab.calls())
+    for node in survivors:
+        lab.run(node.instance_id, "nft", NO_DNS)
+    cluster.run(survivors[0], "! timeout 2 getent hosts ec2.eu-west-1.amazonaws.com")
+    lab.fault("none", skew=1200)
     lab.kill(holder.instance_id)
-    day.until(lambda: day.holder().hostname != holder.hostname, "the service is back", limit)
-    outage = day.outage(since)
-    sent = lab.calls(action="StopInstances")[earlier:]
-    assert {call.caller for call in sent if call.outcome == "ok"} == {good.instance_id}
-    log = lab.run(cut.instance_id, "journalctl", "-u", "pacemaker", f"--since=@{since:.0f}").stdout
+    served_by(cluster, survivors)
+    for node in survivors:
+        cluster.run(node, "nft delete table inet nodns")
+    cluster.healthy(180)
+    assert "RequestExpired" in {call.outcome for call in lab.calls()[earlier:]}
+
+    # By the nodes' clocks its LaunchTime is now later than its next fence.
+    lab.kill(holder.instance_id)
+    booted_again(cluster, holder, None)
+    cluster.healthy(120)
+
+
+def lose_holder_beside(cluster, trouble, lose, timeout):
+    """Lose the holder while the survivor that is asked first has no EC2; return the stops."""
+    lab, good = cluster.lab, cluster.dc()
+    holder, cut = cluster.others(good)
+    place(cluster, holder)
+    # Pacemaker prefers the node that monitors the device.
+    cluster.run(cut, f"pcs constraint location {DEVICE} prefers {cut.hostname}")
+    cluster.settle()
+    cluster.everywhere(f"systemctl stop {MUSTERD}")
+    if trouble:
+        lab.fault("*", caller=cut.instance_id, **trouble)
+    else:
+        lab.partition(cut.instance_id, cut="api")
+    earlier, since = len(lab.calls(action="StopInstances")), time.time()
+    lose(holder.instance_id)
+    served_by(cluster, [good], timeout)
+    sent = [one for one in lab.calls(action="StopInstances")[earlier:] if one.outcome == "ok"]
+    assert {call.caller for call in sent} == {good.instance_id}
+    log = cluster.run(cut, f"journalctl --unit=pacemaker --since=@{since:.0f}")
     assert f"targeting {holder.hostname} using {DEVICE} returned 1" in log, log
     lab.heal()
     lab.clear_faults()
-    return outage
+    for node in (good, cut):
+        cluster.run(node, f"systemctl start {MUSTERD}")
+    cluster.healthy(240)
+    return sent
 
 
-def survive(day: Day, trouble: str, setup: str, *, dc: bool, limit: float) -> None:
-    outage = crash_with_one_cut_off(day, trouble, dc=dc, limit=limit)
-    day.healthy()
-    who = "The DC" if dc else "A spare node"
-    record(f"{who} {trouble}, then the holder crashes", f"back in {outage:.0f} s", setup)
+def warns_of_shutdowns(cluster):
+    return SHUTDOWN_NOT_SKIPPED.code in cluster.run(cluster.dc(), "muster doctor --json || true")
 
 
-def warns_of_shutdowns(day: Day) -> bool:
-    doctor = day.lab.run(day.nodes[0].instance_id, "muster", "doctor", "--json", check=False)
-    return SHUTDOWN_NOT_SKIPPED.code in doctor.stdout
+@pytest.mark.parametrize(
+    "trouble",
+    [
+        pytest.param({}, id="cut-off"),
+        pytest.param({"hang": True}, id="silent", marks=pytest.mark.soak),
+    ],
+)
+def test_hung_holder_is_fenced_without_musterd_by_the_survivor_that_has_ec2(cluster, trouble):
+    sent = lose_holder_beside(cluster, trouble, cluster.lab.freeze, 120)
+    assert all("SkipOsShutdown=true" in call.detail for call in sent)
+    assert not warns_of_shutdowns(cluster)
 
 
-@pytest.fixture(scope="module")
-def day():
-    """One cluster for the stories, which each leave it healthy; the last costs it a node."""
-    with bad_day("fences", pace="own") as formed:
-        yield formed
+@pytest.mark.kind(DISTRIBUTION)
+def test_distributions_agents_fail_over_and_doctor_warns_of_their_slow_fence(cluster):
+    holder = cluster.holder()
+    cluster.lab.kill(holder.instance_id)
+    served_by(cluster, cluster.others(holder), 180)
+    cluster.healthy(180)
+    assert warns_of_shutdowns(cluster)
 
 
-@pytest.fixture
-def setup(day):
-    return f"defaults, {'Debian 13, ' if day.lab.suite.name == 'trixie' else ''}EC2's own pace"
+@pytest.mark.soak
+@pytest.mark.timeout(900)
+@pytest.mark.kind(DISTRIBUTION)
+def test_fence_aws_fails_in_time_for_another_survivor_to_fence(cluster):
+    lose_holder_beside(cluster, {"hang": True}, cluster.lab.kill, 300)
 
 
-def test_fence_aws_fails_in_time_for_another_survivor_to_fence():
-    with bad_day("fenceaws", spec(distribution=True)) as day:
-        survive(day, "gets no answer from EC2", "distribution's agents", dc=False, limit=300)
-        assert warns_of_shutdowns(day)
-
-
-def test_a_hung_holder_is_stopped_without_a_shutdown(day, setup):
-    lab, holder, since = day.lab, day.holder(), time.time()
-    lab.freeze(holder.instance_id)
-    outage = day.outage(since, timeout=60)
-    day.healthy()
-    assert stops(lab, holder.instance_id) == ["StopInstances", "StartInstances"]
-    sent = [call.detail for call in lab.calls(action="StopInstances") if call.outcome == "ok"]
-    assert all("SkipOsShutdown=true" in detail for detail in sent)
-    assert not warns_of_shutdowns(day)
-    record("The holder's kernel hangs", f"back in {outage:.0f} s; EC2's stop takes 12", setup)
-
-
-def test_a_device_that_an_outage_has_stopped_fences_and_starts_again(day, setup):
-    lab, holder = day.lab, day.holder()
-    survivor = day.others(holder)[0].instance_id
-
-    def failed_everywhere():
-        shown = lab.run(survivor, "crm_mon", "--one-shot", "--failcounts").stdout
-        return len(re.findall(rf"{DEVICE}: .*fail-count=1000000", shown)) == len(day.nodes)
-
-    def meta(name, value):
-        words = ("--resource", DEVICE, "--meta", "--set-parameter", name, "--parameter-value")
-        lab.run(survivor, "crm_resource", *words, value)
-
-    # A restart spares the wait for the next monitor.
-    meta("target-role", "Stopped")
-    lab.run(survivor, "crm_resource", "--wait")
-    lab.fault("*", status=503)
-    meta("target-role", "Started")
-    day.until(failed_everywhere, "the device has failed on every node", 110)
+def crash_unstoppable_holder(cluster, error):
+    """Return the holder once every survivor gives the cause, the way out and no useless advice."""
+    lab, holder = cluster.lab, cluster.holder()
+    for node in ids(cluster.nodes):
+        lab.fault("StopInstances", caller=node, **error)
     lab.kill(holder.instance_id)
-    day.until(lambda: any(one.status == "failed" for one in fences(lab, survivor)), "a failure", 90)
+    for node in cluster.others(holder):
+
+        def explains(node=node):
+            return error["code"] in json.dumps(finding(lab, node, FENCE_FAILING))
+
+        cluster.until(explains, f"{node.hostname} reports EC2's error")
+        found = {one["code"]: one for one in status(lab, node.instance_id)["findings"]}
+        assert f"pcs stonith confirm {holder.hostname}" in found[FENCE_FAILING.code]["cure"]
+        assert phases.ADDRESS_VIEWS_DIFFER.code not in found
+        assert "pcs resource" not in json.dumps(found)
+    assert cluster.visits.answers()[-1][1] == holder.hostname
+    return holder
+
+
+@pytest.mark.kind(TRIO13)
+def test_holder_that_nodes_may_not_stop_is_stopped_manually(cluster):
+    holder = crash_unstoppable_holder(cluster, DENIED)
+    cluster.lab.stop(holder.instance_id, force=True)
+    served_by(cluster, cluster.others(holder))
+    cluster.lab.clear_faults()
+    cluster.healthy(150)
+
+
+@pytest.mark.soak
+def test_holder_that_ec2_cannot_stop_is_confirmed_manually(cluster):
+    holder = crash_unstoppable_holder(cluster, {"code": "InternalError", "status": 500})
+    cluster.run(cluster.dc(), f"pcs stonith confirm {holder.hostname} --force")
+    served_by(cluster, cluster.others(holder))
+    cluster.lab.clear_faults()
+    cluster.lab.stop(holder.instance_id, force=True)
+    cluster.lab.start_node(holder.instance_id)
+    cluster.healthy(150)
+
+
+@pytest.mark.soak
+def test_device_that_an_outage_has_stopped_fences_and_starts_again(cluster):
+    lab, holder = cluster.lab, cluster.holder()
+    survivor = cluster.others(holder)[0].instance_id
+    role = f"crm_resource --resource {DEVICE} --meta --set-parameter target-role --parameter-value"
+    cluster.run(survivor, f"{role} Stopped")  # a restart spares the wait for the next monitor
+    cluster.settle()
+    lab.fault("*", status=503)
+    cluster.run(survivor, f"{role} Started")
+    cluster.until(lambda: len(failed_on(cluster, DEVICE)) == 3, "it has failed on every node")
+    lab.kill(holder.instance_id)
+    cluster.until(lambda: any(one.status == "failed" for one in fences(lab, survivor)), "a failure")
     lab.clear_faults()
-    back = time.time()
-    day.until(lambda: day.holder().hostname != holder.hostname, "the service is back", 60)
-    waited = time.time() - back
-    day.healthy(timeout=240 - waited)
-    fault = "EC2 answers 503 until the fence device has stopped, then the holder crashes"
-    result = f"back {waited:.0f} s after EC2, healthy after {time.time() - back:.0f} s"
-    record(fault, result, setup)
+    served_by(cluster, cluster.others(holder))
+    cluster.healthy(240)
 
 
-@pytest.mark.parametrize(("trouble", "dc"), VARIANTS)
-def test_another_survivor_fences_when_one_has_no_ec2(day, setup, trouble, dc):
-    survive(day, trouble, setup, dc=dc, limit=60)
-
-
-def test_another_survivor_fences_without_musterd(day, setup, monkeypatch):
-    coordinator = day.dc()
-    monkeypatch.setattr(day, "dc", lambda: coordinator)  # only musterd could be asked
-    with without_musterd(day):
-        outage = crash_with_one_cut_off(day, "cannot reach EC2", dc=False, limit=60)
-    day.healthy()
-    fault = "musterd is stopped, a spare node cannot reach EC2, then the holder crashes"
-    record(fault, f"back in {outage:.0f} s", setup)
-
-
-def test_the_fence_of_a_terminated_holder_needs_no_musterd(day, setup):
-    holder = day.holder()
-    with without_musterd(day):
-        since = time.time()
-        day.lab.terminate(holder.instance_id, wait=False)
-        outage = day.outage(since, timeout=60)
-    # musterd finds the fence done, and only replaces the member.
-    day.nodes = day.others(holder)
-    day.launch()
-    day.healthy()
-    assert day.interruptions(since) == [outage]
-    record("musterd is stopped, and the holder is terminated", f"back in {outage:.0f} s", setup)
+@pytest.mark.soak
+def test_node_that_is_fenced_again_and_again_waits_for_its_start(cluster):
+    lab, holder, victim, mark = cluster.lab, cluster.holder(), spare_of(cluster), cluster.mark()
+    for count in range(1, FREE + 3):
+        lab.kill(victim.instance_id)
+        if count > FREE:
+            reported(cluster, RESTART_PAUSED.code, [holder])
+            assert lab.node(victim.instance_id).state == "stopped"
+        if count > FREE + 1:
+            cluster.run(holder, "pcs stonith history cleanup")
+            cluster.until(lambda: not finding(lab, holder, RESTART_PAUSED), "the pause ends", 15)
+        booted_again(cluster, victim, None)
+        cluster.healthy(120)
+    assert disturbances_of(cluster, holder, mark) == []

@@ -1,17 +1,15 @@
-"""Services that freeze, start slowly or lose a dependency, and maintenance of their host."""
+"""Each kind of health check on a real service. tests/lab/services has the units' own troubles."""
 
 import json
-import time
 
 import pytest
 
-from bad_day import ADDRESS, GROUP, SERVICE, bad_day, record, spec
-from muster_demo.cluster import fences
-from observe import ids, said, status
+from clusters import Kind
+from incidents import MUSTERD, failed_on, served_by, stays, went_down
+from kinds.web import ADDRESS, SERVICE, spec
+from observe import status
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
-
-SERVER, DOWN, SLOW = "/usr/local/bin/serve", "/run/dependency-down", "/run/slow-start"
+SERVER, DOWN = "/usr/local/bin/serve", "/run/dependency-down"
 # SIGUSR1 deadlocks it: it then neither answers nor reacts to SIGTERM.
 PROGRAM = f"""#!/usr/bin/python3
 import http.server, os, signal, socket, sys, time
@@ -30,8 +28,6 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
 signal.signal(signal.SIGUSR1, deadlock)
-if os.path.exists("{SLOW}"):
-    time.sleep(25)
 http.server.ThreadingHTTPServer(("", int(sys.argv[1])), Handler).serve_forever()
 """
 UNIT = "[Service]\nExecStart=\nExecStart={} {}\n"
@@ -59,122 +55,69 @@ options = {{ binfile = "{SERVER}", cmdline_options = "83" }}
 health = "http://127.0.0.1:83/"
 """
 HEALTH = f'{{ check = "http://{ADDRESS}/health", start_timeout = "40s" }}'
+CHECKED = Kind("checked", spec(health=HEALTH, more=OTHERS), files=FILES)
+
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(CHECKED)]
 
 
-@pytest.fixture(scope="module")
-def day():
-    with bad_day("health", spec(health=HEALTH, more=OTHERS), files=FILES) as found:
-        yield found
+def process(cluster, port):
+    return "".join(cluster.everywhere(f"pgrep -f 'python3 {SERVER} {port}$' || true"))
 
 
-@pytest.fixture(autouse=True)
-def without_failures(day):
-    on_holder(day, "crm_resource", "--cleanup")
-    on_holder(day, "crm_resource", "--wait")
-    day.healthy()
-
-
-def on_holder(day, *command):
-    return said(day.lab, day.holder().instance_id, *command)
-
-
-def everywhere(day, *command):
-    for node in ids(day.nodes):
-        day.lab.run(node, *command)
-
-
-def failures(day):
-    shown = said(day.lab, day.nodes[0].instance_id, "crm_mon", "-1", "--include=none,failures")
-    return shown.partition("Failed Resource Actions:")[2]
-
-
-def resource(day, name):
-    shown = status(day.lab, day.nodes[0].instance_id)["resources"]
-    return next(each for each in shown if each["id"] == name)
-
-
-def process(day, node, port):
-    found = day.lab.run(node, "pgrep", "-f", f"python3 {SERVER} {port}$", check=False)
-    return found.stdout.strip()
-
-
-def test_status_plan_and_export_know_the_checks(day):
+def test_status_plan_and_export_know_the_checks(cluster):
+    node = cluster.holder()
     kinds = {SERVICE: "http", "by-tcp": "tcp", "by-command": "command", "by-agent": "http"}
-    day.until(lambda: {name: resource(day, name)["health"] for name in kinds} == kinds, "shown", 60)
-    assert json.loads(on_holder(day, "muster", "plan", "--json"))["differences"] == []
-    exported = on_holder(day, "muster", "export")
+
+    def are_shown():
+        shown = status(cluster.lab, node.instance_id)["resources"]
+        return {one["id"]: one["health"] for one in shown if one["id"] in kinds} == kinds
+
+    cluster.until(are_shown, "status shows the checks", 60)
+    assert json.loads(cluster.run(node, "muster plan --json"))["differences"] == []
+    exported = cluster.run(node, "muster export")
     assert "ocf:muster" not in exported
     assert 'health = "tcp://localhost:81"' in exported
 
 
-@pytest.mark.parametrize(("signal", "how"), [("STOP", "frozen"), ("USR1", "deadlocked")])
-def test_unresponsive_service_is_restarted_without_musterd(day, signal, how):
-    holder = day.holder()
-    everywhere(day, "systemctl", "stop", "musterd")
-    since = time.time()
-    on_holder(day, "systemctl", "kill", f"--signal={signal}", SERVICE)
-    outage = day.outage(since, timeout=60)
-    everywhere(day, "systemctl", "start", "musterd")
-    assert (day.holder(), fences(day.lab, holder.instance_id)) == (holder, [])
-    record(f"the service is {how}", f"back after {outage:.0f} s", "health check, musterd stopped")
+def test_each_kind_of_check_restarts_an_unresponsive_service_without_musterd(cluster):
+    holder, mark = cluster.holder(), cluster.mark()
+    signals = {80: "USR1", 81: "STOP", 82: "STOP", 83: "STOP"}
+    before = {port: process(cluster, port) for port in signals}
+    cluster.everywhere(f"systemctl stop {MUSTERD}")
+    for port, signal in signals.items():
+        cluster.everywhere(f"pgrep -f 'python3 {SERVER} {port}$' | xargs -r kill -{signal}")
+    for port in signals:
+        cluster.until(
+            lambda p=port: process(cluster, p) not in {"", before[p]}, f"a restart: {port}"
+        )
+    assert (cluster.holder(), went_down(cluster, mark)) == (holder, [])
 
 
-@pytest.mark.parametrize(("name", "port"), [("by-tcp", 81), ("by-command", 82), ("by-agent", 83)])
-def test_each_kind_of_check_detects_a_frozen_process(day, name, port):
-    node = next(one for one in day.nodes if one.hostname == resource(day, name)["node"]).instance_id
-    frozen, since = process(day, node, port), time.time()
-    day.lab.run(node, "kill", "-STOP", frozen)
-    day.until(lambda: process(day, node, port) not in {"", frozen}, "a new process", 60)
-    assert (day.interruptions(since), fences(day.lab, node)) == ([], [])
+def test_reexecution_and_reload_of_systemd_are_no_failure(cluster):
+    mark = cluster.mark()
+    both = "systemctl daemon-reexec || true; sleep 1; systemctl daemon-reload || true"
+    cluster.run(cluster.holder(), f"for _ in $(seq 8); do {both}; done")
+    cluster.settle()
+    assert (failed_on(cluster, SERVICE), cluster.disturbances(mark)) == (set(), [])
 
 
-def test_reexecution_and_reload_of_systemd_are_no_failure(day):
-    holder, since = day.holder().instance_id, time.time()
-    before = process(day, holder, 80)
-    loop = "for _ in $(seq 20); do systemctl daemon-reexec; sleep 1; systemctl daemon-reload; done"
-    day.lab.run(holder, "sh", "-c", loop, check=False, timeout=300)
-    time.sleep(5)  # two more monitors
-    assert (failures(day), process(day, holder, 80)) == ("", before)
-    assert day.interruptions(since) == []
-    fault = "`systemctl daemon-reexec` and `daemon-reload` on the holder, 20 times"
-    record(fault, "no effect", "health check")
+@pytest.mark.soak
+@pytest.mark.timeout(900)
+def test_check_that_fails_everywhere_neither_fences_nor_moves_forever(cluster):
+    began, tried = cluster.mark(), set()
+    cluster.defer(cluster.everywhere, f"rm -f {DOWN}")
+    cluster.everywhere(f"touch {DOWN}")
 
+    def all_have_tried():
+        tried.update(failed_on(cluster, SERVICE, "start"))
+        return len(tried) == len(cluster.nodes)
 
-def test_package_upgrade_may_stop_the_service_and_start_it_slowly(day):
-    holder = day.holder()
-    upgrade = (
-        "import fcntl, os, time; lock = open('/var/lib/dpkg/lock', 'w');"
-        f"fcntl.lockf(lock, fcntl.LOCK_EX); os.system('systemctl stop {SERVICE}'); time.sleep(8);"
-        f"os.system('touch {SLOW}; systemctl start {SERVICE}'); time.sleep(5); os.unlink('{SLOW}')"
-    )
-    on_holder(day, "python3", "-c", upgrade)
-    assert (day.holder(), failures(day)) == (holder, "")
-
-
-def test_slow_start_is_no_failure(day):
-    holder = day.holder()
-    everywhere(day, "touch", SLOW)
-    on_holder(day, "crm_resource", "--restart", "--resource", SERVICE)
-    everywhere(day, "rm", SLOW)
-    assert (day.holder(), failures(day)) == (holder, "")
-
-
-def test_check_that_fails_everywhere_neither_fences_nor_moves_forever(day):
-    node, address = day.nodes[0].instance_id, f"vip-{ADDRESS.replace('.', '-')}"
-    everywhere(day, "touch", DOWN)
-    day.until(lambda: failures(day).count(f"{SERVICE} start on") == 3, "each node has tried", 300)
-    assert any(each["severity"] == "error" for each in status(day.lab, node)["findings"])
-    time.sleep(5)
-    places = set()
-    for _ in range(60):  # longer than the first retries
-        places.add(resource(day, address)["node"])
-        time.sleep(2)
-    everywhere(day, "rm", DOWN)
-    back = day.until(lambda: resource(day, SERVICE)["state"] == "Started", "it returns", 400)
-    assert (len(places), fences(day.lab, node)) == (1, [])
-    assert resource(day, SERVICE)["group"] == GROUP
-    record(
-        "the health check fails on every node",
-        f"each node is tried once, no fence; back {back:.0f} s after the cause has ended",
-        "health check",
-    )
+    cluster.until(all_have_tried, "each node has tried", 300)
+    cluster.settle()
+    assert cluster.codes(cluster.dc(), "error")
+    mark = cluster.mark()
+    stays(lambda: all(one.endswith(f"stop {SERVICE}") for one in cluster.disturbances(mark)), 100)
+    cluster.everywhere(f"rm {DOWN}")
+    served_by(cluster, cluster.nodes)
+    cluster.healthy(240)
+    assert went_down(cluster, began) == []

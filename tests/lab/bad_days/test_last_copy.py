@@ -1,142 +1,103 @@
 """Nothing that muster does takes away the last current copy of a promotable resource's data.
 
 `ocf:pacemaker:Stateful` plays the database. It sets its score only when its role changes, so a
-story makes a replica lag by lowering the score.
+test makes a replica lag by lowering the score.
 """
-
-import time
 
 import pytest
 
-from bad_day import ADDRESS, GROUP, bad_day, record, spec
+from incidents import booted_again, promoted, served_by
+from kinds.web import GROUP, PAIR, TRIO
 from muster_common.messages.cluster import last_copy as messages
-from observe import said, status
-from repairs import LOOKS, codes, looks, repairs, served_after
+from repairs import reported
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO)]
 
-WAIT = 120  # seconds; the shortest `[replace] start_timeout_s`
-OVERRIDE = "--accept-data-loss"
-DATABASE = f"""
-[[resource]]
-id = "db"
-agent = "ocf:pacemaker:Stateful"
-clone = {{ promotable = true }}
-
-[replace]
-start_timeout_s = {WAIT}
-"""
+VERBS = ("leave", "standby", "reboot", "fence-test")
+LAGGING, CURRENT = -1000, 5
 
 
-def with_database(size):
-    """Return a spec whose address and service follow the promoted instance."""
-    address = f'private_ip = "{ADDRESS}"'
-    follows = f'{address}\nwith = "db"\nwith-role = "Promoted"'
-    return spec(size=size, more=DATABASE).replace(address, follows)
+@pytest.fixture
+def primary(cluster):
+    """The node of the promoted instance, which the service follows."""
+    dc = cluster.dc()
+    cluster.run(dc, "pcs resource create db ocf:pacemaker:Stateful promotable")
+    cluster.until(lambda: promoted(cluster), "an instance is promoted", 60)
+    cluster.run(dc, f"pcs constraint colocation add {GROUP} with Promoted db-clone")
+    cluster.defer(cluster.run, dc, "pcs resource disable db-clone --wait=30")
+    cluster.settle()
+    return promoted(cluster)
 
 
-def set_score(day, node, score):
-    words = ("--node", node.hostname, "--name", "master-db", "--lifetime", "reboot")
-    said(day.lab, node.instance_id, "crm_attribute", *words, f"--update={score}")
-
-    def shown():
-        attributes = said(day.lab, node.instance_id, "crm_mon", "-1", "--output-as=xml")
-        return f'name="master-db" value="{score}"' in attributes
-
-    day.until(shown, "the score is in the CIB")
+def set_score(cluster, node, score):
+    cluster.run(node, f"attrd_updater --name master-db --update={score}")
+    path = f"node_attributes/node[@name='{node.hostname}']/*[@name='master-db'][@value='{score}']"
+    cluster.until(lambda: cluster.state().findall(path), "the score is in the CIB", 30)
 
 
-def refusal(day, node, *words):
-    """Run a command that must be refused; return what it printed."""
-    done = day.lab.run(node.instance_id, "muster", *words, check=False)
-    assert done.returncode == 1, done.stdout + done.stderr
-    return done.stderr
+def reboots_end(cluster):
+    def have_ended():
+        return "muster-reboots" not in cluster.run(cluster.dc(), "cibadmin --query --scope nodes")
+
+    cluster.until(have_ended, "no reboot is left")
+    cluster.healthy(120)
 
 
-def test_spare_does_not_replace_the_primary_of_a_pair_whose_replica_lags():
-    with bad_day("lastcopy", with_database(2), size=2) as day:
-        primary = day.holder()
-        [replica] = day.others(primary)
-        set_score(day, replica, -1000)
-        day.lab.fault("StartInstances", code="InsufficientInstanceCapacity", status=500)
-        began = time.time()
-        day.lab.kill(primary.instance_id)
-        day.launch()
-        waits = messages.REPLACEMENT_NEEDS_COPY.code
-        day.until(lambda: waits in codes(day.lab, replica), "status says why", 400)
-        day.until(lambda: time.time() > began + 2 * WAIT, "a replacement would be overdue", 400)
-        before = looks(day.lab, replica)
-        day.until(lambda: looks(day.lab, replica) >= before + LOOKS, "root looks again")
-        assert waits in codes(day.lab, replica)
-        assert repairs(day.lab, replica) == []
-        check = ("leave", "--check", primary.instance_id)
-        assert messages.COPY_MAY_BE_LAST.code in refusal(day, replica, *check)
+def test_commands_refuse_to_take_a_needed_copy(cluster, primary):
+    (first, second), mark = cluster.others(primary), cluster.mark()
 
-        day.lab.clear_faults()
-        seconds = served_after(day, time.time(), 400)
-        assert day.holder() == primary
-        record(
-            "The primary of a pair cannot be started, its replica lags, and a spare waits",
-            f"no replacement; the service is back {seconds:.0f} s after EC2 has capacity again",
-        )
+    def refusal(*words):
+        done = cluster.lab.run(first.instance_id, "muster", *words, check=False)
+        assert done.returncode == 1, done.stdout + done.stderr
+        return done.stderr
+
+    set_score(cluster, first, LAGGING)
+    for verb in VERBS:
+        assert messages.ONE_COPY_LEFT.code in refusal(verb, second.hostname)
+    refusal("move", GROUP, first.hostname)
+    assert messages.COPY_NOT_CURRENT.code in refusal("move", "db", first.hostname)
+    set_score(cluster, second, LAGGING)
+    for verb in VERBS:
+        assert messages.LAST_COPY.code in refusal(verb, primary.instance_id)
+    assert messages.LAST_COPY.code in refusal("reboot", "--all")
+    cluster.run(first, f"muster leave --check {second.hostname}")
+    assert cluster.disturbances(mark) == []
 
 
-def test_commands_keep_needed_copies_unless_the_loss_is_accepted():
-    with bad_day("lastcopy", with_database(3)) as day:
-        lab, primary = day.lab, day.holder()
-        first, second = day.others(primary)
-        began = time.time()
-        set_score(day, first, -1000)
-        for verb in ("leave", "standby", "reboot", "fence-test"):
-            assert messages.ONE_COPY_LEFT.code in refusal(day, first, verb, second.hostname)
-        for resource in ("db", GROUP):
-            refusal(day, first, "move", resource, first.hostname)
-        assert messages.COPY_NOT_CURRENT.code in refusal(day, first, "move", "db", first.hostname)
-        set_score(day, second, -1000)
-        for verb in ("leave", "standby", "reboot", "fence-test"):
-            assert messages.LAST_COPY.code in refusal(day, first, verb, primary.instance_id)
-        assert messages.LAST_COPY.code in refusal(day, first, "reboot", "--all")
-        said(lab, first.instance_id, "muster", "leave", "--check", second.hostname)
+@pytest.mark.soak
+@pytest.mark.destructive
+def test_root_waits_for_a_current_replica_unless_the_loss_is_accepted(cluster, primary):
+    replicas, mark = cluster.others(primary), cluster.mark()
+    leader = cluster.lab.node(primary.instance_id).leader
+    for node in replicas:
+        set_score(cluster, node, LAGGING)
+    # This request bypasses the client's check.
+    cluster.run(
+        primary, f"crm_attribute -N {primary.hostname} -n muster-reboots -v 'asked 1 anna - -'"
+    )
+    reported(cluster, messages.LAST_COPY.code, [cluster.dc()])
+    assert cluster.disturbances(mark) == []
+    for node in replicas:
+        set_score(cluster, node, CURRENT)
+    served_by(cluster, replicas)
+    booted_again(cluster, primary, leader)
+    reboots_end(cluster)
 
-        # Root checks again at the step itself: this mark bypasses the client.
-        mark = ("crm_attribute", "--node", primary.hostname, "--name", "muster-reboots")
-        said(lab, first.instance_id, *mark, "--update", "asked 1 anna - -")
-        dc = day.dc()
-        day.until(lambda: messages.LAST_COPY.code in codes(lab, dc), "the reboot waits")
-        assert day.interruptions(began) == []
-        set_score(day, first, 5)
-        set_score(day, second, 5)
-        day.until(lambda: day.holder() != primary, "the reboot proceeds")
-        day.until(lambda: "muster-reboots" not in cib(day, first), "the reboot ends", 600)
-        day.healthy()
-
-        primary = day.holder()
-        lagging, current = day.others(primary)
-        set_score(day, lagging, -1000)
-        said(lab, primary.instance_id, "muster", "leave", current.hostname, OVERRIDE)
-
-        def members():
-            return {n["name"] for n in status(lab, primary.instance_id)["nodes"] if n["state"]}
-
-        day.until(lambda: current.hostname not in members(), "the override removes the node")
-        assert day.holder() == primary
-        record(
-            "A replica lags, and an administrator tries to take a current copy away",
-            f"`leave`, `standby`, `reboot`, `fence-test` and `move` refuse without `{OVERRIDE}`",
-        )
+    lagging, current = cluster.others(primary := cluster.holder())
+    set_score(cluster, lagging, LAGGING)
+    cluster.run(primary, f"muster leave {current.hostname} --accept-data-loss")
+    cluster.until(
+        lambda: current.hostname not in cluster.run(primary, "crm_node -l").split(), "it has left"
+    )
+    assert cluster.holder() == primary
 
 
-def test_healthy_pair_is_rebooted_node_by_node():
-    with bad_day("lastcopy", with_database(2), size=2) as day:
-        first = day.nodes[0]
-        said(day.lab, first.instance_id, "muster", "reboot", "--all")
-        day.until(lambda: (found := cib(day, first)) and "muster-reboots" not in found, "done", 900)
-        day.healthy()
-        day.holder()
-
-
-def cib(day, node):
-    """Return the nodes of the CIB; "" while the node is down."""
-    if day.lab.node(node.instance_id).machine != "up":
-        return ""
-    return day.lab.run(node.instance_id, "cibadmin", "-Q", "-o", "nodes", check=False).stdout
+@pytest.mark.soak
+@pytest.mark.kind(PAIR)
+def test_healthy_pair_is_rebooted_node_by_node(cluster, primary):
+    leaders = [cluster.lab.node(node.instance_id).leader for node in cluster.nodes]
+    cluster.run(primary, "muster reboot --all")
+    for node, leader in zip(cluster.nodes, leaders, strict=True):
+        booted_again(cluster, node, leader, 300)
+    reboots_end(cluster)
+    assert cluster.holder() == promoted(cluster)

@@ -1,119 +1,101 @@
-"""A pair of which one member is off: the one that ran last may start alone, the other may not.
-
-The stories share one cluster, and each leaves it healthy.
-"""
+"""One member of a pair is off. tests/sim/test_bad_days.py has each condition of these repairs."""
 
 import time
 
 import pytest
 
-from bad_day import bad_day, record, spec
+from incidents import disturbances_of, served_by, terminate
+from kinds.web import PAIR, spec
 from muster_common.messages.cluster import repairs as messages
-from repairs import forget, is_quorate, keeps_waiting, repairs, served_after
+from muster_common.messages.cluster.spreading import SPEC_INHERITED
+from repairs import is_quorate, keeps_waiting, looks, repaired, repairs, reported
+from spec_changes import FILE
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
-
-SETUP = "two nodes"
-LATER = 25.0  # seconds between the two faults
-
-
-@pytest.fixture(scope="module")
-def day():
-    text = spec(size=2, more="[replace]\nstart_timeout_s = 120")
-    with bad_day("pair", text, size=2) as started:
-        yield started
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(PAIR)]
 
 
-def test_the_node_that_ran_last_serves_again_after_a_crash(day):
-    first = day.holder()
-    [last] = day.others(first)
-    day.lab.stop(first.instance_id)
-    time.sleep(LATER)
-    assert day.holder() == last
-    assert day.lab.node(first.instance_id).state == "stopped", "a clean shutdown is not fenced"
-    crashed = time.time()
-    day.lab.kill(last.instance_id)
-    day.lab.boot(last.instance_id)
-    seconds = served_after(day, crashed, 180)
-
-    assert day.holder() == last
-    day.until(lambda: messages.RESUMED_ALONE.code in repairs(day.lab, last), "it is in the history")
-    time.sleep(LATER)  # musterd starts a fenced member within seconds
-    assert day.lab.node(first.instance_id).state == "stopped"
-    day.lab.start_node(first.instance_id)
-    day.healthy()
-    record(
-        "One node is shut down; 25 s later the other crashes and boots",
-        f"service after {seconds:.0f} s; the stopped node stays stopped",
-        SETUP,
-    )
+def leave_alone(cluster, last):
+    """Shut the peer down, and wait until root on `last` has seen that."""
+    lab, [first] = cluster.lab, cluster.others(last)
+    lab.stop(first.instance_id)
+    before = looks(lab, last)
+    served_by(cluster, [last])
+    cluster.until(lambda: looks(lab, last) >= before + 2, "root has looked")
+    assert lab.node(first.instance_id).state == "stopped", "a clean shutdown is not fenced"
 
 
-def test_the_node_that_stopped_first_waits_for_the_other(day):
-    """It ran alone in the story before, and must not take that for evidence."""
-    first = day.holder()
-    [last] = day.others(first)
-    day.lab.stop(first.instance_id)
-    time.sleep(LATER)
-    day.lab.stop(last.instance_id)
+def test_only_the_node_that_ran_last_continues_alone(cluster):
+    lab, began = cluster.lab, time.time()
+    [last] = cluster.others(first := cluster.holder())
+    leave_alone(cluster, last)
+    lab.kill(last.instance_id)
+    lab.boot(last.instance_id)
+    served_by(cluster, [last], 180)
+    repaired(cluster, last, messages.RESUMED_ALONE.code, began)
+    assert lab.node(first.instance_id).state == "stopped"
+
+    lab.stop(last.instance_id)
     stopped = time.time()
-    day.lab.start_node(first.instance_id)
-    day.lab.wait_boot(first.instance_id)
-    keeps_waiting(day.until, day.lab, first, messages.PEER_AWAITED)
-
-    assert all(at < stopped for at, _ in day.visits.answers())
-    assert day.lab.node(last.instance_id).state == "stopped"
-    day.lab.start_node(last.instance_id)
-    day.healthy()
-    record(
-        "Both nodes are stopped; the one that stopped first boots first",
-        "it waits, and status names the other; service resumes when that one starts",
-        SETUP,
-    )
+    lab.start_node(first.instance_id)
+    lab.wait_boot(first.instance_id)
+    keeps_waiting(cluster.until, lab, first, messages.PEER_AWAITED)
+    assert cluster.visits.answers()[-1][0] < stopped
+    assert lab.node(last.instance_id).state == "stopped"
+    lab.start_node(last.instance_id)
+    cluster.healthy(150)
 
 
-def test_node_that_boots_after_its_peer_was_terminated_resumes_service(day):
-    lost = day.holder()
-    [survivor] = day.others(lost)
-    began = time.time()
-    day.lab.kill(survivor.instance_id)
-    day.lab.kill(lost.instance_id)
-    day.lab.terminate(lost.instance_id)
-    forget(day, lost)
-    day.lab.boot(survivor.instance_id)
-    day.launch()
-    seconds = served_after(day, began, 300)
-    day.healthy()
-
-    assert messages.QUORUM_RESTORED.code in repairs(day.lab, survivor)
-    record(
-        "One node is terminated and replaced while the other reboots",
-        f"service after {seconds:.0f} s, healthy after {time.time() - began:.0f} s",
-        SETUP,
-    )
+@pytest.mark.soak
+def test_having_run_alone_earlier_is_no_evidence(cluster):
+    lab, (one, other) = cluster.lab, cluster.nodes
+    leave_alone(cluster, one)
+    lab.start_node(other.instance_id)
+    cluster.healthy(150)
+    leave_alone(cluster, other)
+    lab.stop(other.instance_id)
+    lab.start_node(one.instance_id)
+    lab.wait_boot(one.instance_id)
+    keeps_waiting(cluster.until, lab, one, messages.PEER_AWAITED)
 
 
-def test_a_spare_replaces_one_of_two_and_the_old_one_gets_no_quorum(day):
-    keeper = day.holder()
-    [lost] = day.others(keeper)
-    day.lab.fault("StartInstances", code="InsufficientInstanceCapacity", status=500)
-    began = time.time()
-    day.lab.kill(lost.instance_id)
-    forget(day, lost)
-    day.launch()
-    day.healthy(420)
-    seconds = time.time() - began
-    assert messages.UNSTARTABLE_REMOVED.code in repairs(day.lab, keeper)
+@pytest.mark.destructive
+@pytest.mark.timeout(900)
+def test_spare_replaces_a_member_that_cannot_start_and_the_old_one_gets_no_quorum(cluster):
+    lab, text = cluster.lab, spec(size=2, more="[replace]\nstart_timeout_s = 120")
+    cluster.configure(text)
+    [lost] = cluster.others(keeper := cluster.holder())
+    mark = cluster.mark()
+    lab.fault("StartInstances", code="InsufficientInstanceCapacity", status=500)
+    lab.kill(lost.instance_id)
+    cluster.nodes = [keeper]
+    [spare] = cluster.launch()
+    reported(cluster, messages.START_AWAITED.code, [keeper])
+    cluster.healthy(360)
+    assert messages.UNSTARTABLE_REMOVED.code in repairs(lab, keeper, mark.at)
+    assert lab.node(lost.instance_id).state == "stopped"
+    # The spare was launched with the first spec.
+    assert cluster.run(spare, f"cat {FILE}") == text.strip()
+    assert SPEC_INHERITED.code in repairs(lab, spare)
 
-    day.lab.clear_faults()
-    day.lab.partition(lost.instance_id)  # so that no hello tells it of its removal
-    day.lab.start_node(lost.instance_id)
-    day.lab.wait_boot(lost.instance_id)
-    keeps_waiting(day.until, day.lab, lost, messages.PEER_NOT_STOPPED)
-    assert is_quorate(day.lab, keeper)
-    assert day.interruptions(began) == []
-    record(
-        "A fenced node cannot be started, and a spare is launched",
-        f"healthy after {seconds:.0f} s; the old node gets no quorum when it boots",
-        "two nodes, `start_timeout_s = 120`",
-    )
+    lab.clear_faults()
+    lab.partition(lost.instance_id)  # so that no hello tells it of its removal
+    lab.start_node(lost.instance_id)
+    lab.wait_boot(lost.instance_id)
+    keeps_waiting(cluster.until, lab, lost, messages.PEER_NOT_STOPPED)
+    assert is_quorate(lab, keeper)
+    assert disturbances_of(cluster, keeper, mark) == []
+
+
+@pytest.mark.soak
+@pytest.mark.destructive
+def test_node_that_boots_after_its_peer_was_terminated_resumes_service(cluster):
+    lab, began = cluster.lab, time.time()
+    [survivor] = cluster.others(lost := cluster.holder())
+    lab.kill(survivor.instance_id)
+    lab.kill(lost.instance_id)
+    terminate(cluster, lost)
+    lab.boot(survivor.instance_id)
+    cluster.launch()
+    served_by(cluster, cluster.nodes, 300)
+    cluster.healthy(240)
+    assert messages.QUORUM_RESTORED.code in repairs(lab, survivor, began)

@@ -1,120 +1,100 @@
-"""The token's secret is lost: the members say so at once, and a replacement joins if it safely can.
-
-The stories share one cluster, and each leaves it healthy.
-"""
-
-import time
+"""The token's secret is lost: the members say so, and a replacement joins if it safely can."""
 
 import pytest
 
-from bad_day import bad_day, record
+from incidents import MUSTERD, booted_again, served_by, spare_of, terminate
+from kinds.web import TRIO13
 from muster_common.messages import aws as messages
 from muster_common.messages.cluster.health import MEMBERS_TOO_FEW
 from muster_demo.cluster import CLUSTER
-from observe import said, status
-from repairs import forget, repairs
+from observe import ids, status
+from repairs import finding, repairs, reported
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO13)]
 
 SECRET = f"musterd/{CLUSTER}"
-NOTICED = 180.0  # seconds until every member must report the loss
+DENIED = {"service": "secretsmanager", "code": "AccessDeniedException", "status": 400}
+READ = ("get-secret-value", "--query", "SecretString")
+DELETE = ("delete-secret", "--force-delete-without-recovery")
 
 
-@pytest.fixture(scope="module")
-def day():
-    with bad_day("secret") as started:
-        yield started
+def secrets(cluster, action, *arguments):
+    return cluster.lab.aws("secretsmanager", action, "--secret-id", SECRET, *arguments).stdout
 
 
-def secrets(day, action, *arguments):
-    return day.lab.aws("secretsmanager", action, "--secret-id", SECRET, *arguments).stdout
+@pytest.mark.destructive
+def test_deleted_secret_is_restored_for_the_replacement_of_a_terminated_holder(cluster):
+    lab, holder, before = cluster.lab, cluster.holder(), secrets(cluster, *READ)
+    cluster.everywhere(f"systemctl stop {MUSTERD}")  # the failover does not need it
+    lab.kill(holder.instance_id)
+    terminate(cluster, holder)
+    served_by(cluster, cluster.nodes)
+    mark, members = cluster.mark(), cluster.nodes
+    earlier = len(lab.calls(action="GetSecretValue"))
+    cluster.everywhere(f"systemctl start {MUSTERD}")
+
+    def have_the_token():
+        return {one.caller for one in lab.calls(action="GetSecretValue")[earlier:]} >= {
+            *ids(members)
+        }
+
+    cluster.until(have_the_token, "the members have read the token")
+    secrets(cluster, *DELETE)
+    reported(cluster, messages.SECRET_GONE.code)
+    assert finding(lab, members[0], messages.SECRET_GONE)["severity"] == "error"
+    cluster.launch()
+    cluster.healthy(240)
+    assert secrets(cluster, *READ) == before
+    made = [code for node in members for code in repairs(lab, node, mark.at)]
+    assert made.count(messages.SECRET_RESTORED.code) == 1
+    assert cluster.disturbances(mark) == []
 
 
-def value(day):
-    return secrets(day, "get-secret-value", "--query", "SecretString", "--output", "text").strip()
+@pytest.mark.soak
+def test_secret_that_is_scheduled_for_deletion_is_left_to_its_owner(cluster):
+    secrets(cluster, "delete-secret")
+    cluster.defer(secrets, cluster, "restore-secret")
+    reported(cluster, messages.SECRET_DELETED.code)
+    found = finding(cluster.lab, cluster.dc(), messages.SECRET_DELETED)
+    assert f"restore-secret --secret-id {SECRET}" in found["cure"]
+    cluster.deferred.close()
+    cluster.healthy(90)
 
 
-def finding(day, node, message):
-    found = status(day.lab, node.instance_id).get("findings", ())
-    return next((one for one in found if one["code"] == message.code), None)
+@pytest.mark.soak
+def test_fenced_node_is_started_while_the_token_is_unreadable(cluster):
+    lab, holder = cluster.lab, cluster.holder()
+    lab.fault("GetSecretValue", **DENIED)
+    cluster.everywhere("systemctl restart musterd")
+    lab.kill(holder.instance_id)
+    served_by(cluster, cluster.others(holder))
+    booted_again(cluster, holder, None)
+    for node in ids(cluster.others(holder)):
+        assert "GetSecretValue" in str(status(lab, node)["findings"])
+    lab.clear_faults()
+    cluster.healthy(180)
 
 
-def reported(day, message):
-    """Wait until every node has this error; return the seconds that took."""
-    seconds = day.until(
-        lambda: all(finding(day, node, message) for node in day.nodes), message.code, NOTICED
+@pytest.mark.soak
+@pytest.mark.destructive
+def test_both_sides_report_why_a_replacement_cannot_join(cluster):
+    lab, dc, mark = cluster.lab, cluster.dc(), cluster.mark()
+    for node in ids(cluster.nodes):
+        lab.fault("CreateSecret", caller=node, **DENIED)
+    secrets(cluster, *DELETE)
+    terminate(cluster, spare_of(cluster))
+    [new] = ids(cluster.launch())
+    lab.wait_boot(new)
+    cluster.until(
+        lambda: "injected" in str(finding(lab, dc, messages.SECRET_GONE)), "a denial", 240
     )
-    assert {finding(day, node, message)["severity"] for node in day.nodes} == {"error"}
-    return seconds
+    reported(cluster, MEMBERS_TOO_FEW.code, [dc])
+    assert finding(lab, dc, MEMBERS_TOO_FEW)["cure"] == messages.SECRET_FIRST().fix
+    assert status(lab, new)["next"] == messages.SECRET_NOT_CREATED(name=SECRET).fix
+    assert not lab.calls(action="CreateSecret", caller=new)
 
-
-def replace_one(day):
-    lost = day.others(day.holder(), day.dc())[0]
-    day.lab.terminate(lost.instance_id)
-    forget(day, lost)
-    [new] = day.launch()
-    day.lab.wait_boot(new.instance_id)
-    return new
-
-
-def test_a_deleted_secret_is_restored_for_a_replacement(day):
-    before, began = value(day), time.time()
-    secrets(day, "delete-secret", "--force-delete-without-recovery")
-    noticed = reported(day, messages.SECRET_GONE)
-
-    launched = time.time()
-    replace_one(day)
-    day.healthy()
-    assert value(day) == before
-    assert [code for node in day.nodes for code in repairs(day.lab, node)] == [
-        messages.SECRET_RESTORED.code
-    ]
-    assert day.interruptions(began) == []
-    record(
-        "The token's secret is deleted; later a node is replaced",
-        f"an error after {noticed:.0f} s; the DC restores the same token; healthy"
-        f" {time.time() - launched:.0f} s after the termination",
-    )
-
-
-def test_a_secret_that_is_scheduled_for_deletion_is_left_to_its_owner(day):
-    secrets(day, "delete-secret")
-    noticed = reported(day, messages.SECRET_DELETED)
-    assert (
-        f"restore-secret --secret-id {SECRET}"
-        in finding(day, day.dc(), messages.SECRET_DELETED)["cure"]
-    )
-    secrets(day, "restore-secret")
-    day.healthy()
-    record(
-        "The token's secret is scheduled for deletion",
-        f"an error after {noticed:.0f} s, with the command that restores it",
-    )
-
-
-def test_both_sides_report_why_a_replacement_cannot_join(day):
-    began, dc = time.time(), day.dc()
-    for node in day.nodes:
-        denied = {"code": "AccessDeniedException", "status": 400, "caller": node.instance_id}
-        day.lab.fault("CreateSecret", service="secretsmanager", **denied)
-    secrets(day, "delete-secret", "--force-delete-without-recovery")
-    new = replace_one(day)
-
-    def is_refused():
-        return "injected" in (finding(day, dc, messages.SECRET_GONE) or {}).get("what", "")
-
-    day.until(is_refused, "the DC cannot restore it", 2 * NOTICED)
-    assert finding(day, dc, MEMBERS_TOO_FEW)["cure"] == messages.SECRET_FIRST().fix
-    waiting = messages.SECRET_NOT_CREATED(name=SECRET)
-    assert status(day.lab, new.instance_id)["next"] == waiting.fix
-    assert not day.lab.calls(action="CreateSecret", caller=new.instance_id)
-
-    token = said(day.lab, new.instance_id, "muster", "token").strip()
-    day.lab.aws("secretsmanager", "create-secret", "--name", SECRET, "--secret-string", token)
-    day.lab.clear_faults()
-    day.healthy()
-    assert day.interruptions(began) == []
-    record(
-        "The token's secret is deleted, the members may not create it, and a node is replaced",
-        "both sides say why it cannot join; it joins once a new token is stored",
-    )
+    token = cluster.run(new, "muster token")
+    lab.aws("secretsmanager", "create-secret", "--name", SECRET, "--secret-string", token)
+    lab.clear_faults()
+    cluster.healthy(240)
+    assert cluster.disturbances(mark) == []

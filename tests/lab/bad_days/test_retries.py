@@ -1,187 +1,142 @@
-"""Retries disturb no working service, and failures that need a fence or a person stay."""
+"""Retries disturb no working service, and a failure that needs a fence stays.
+
+On Debian 13, whose Pacemaker restores a failure's deleted record (ADR 51).
+"""
 
 import time
-from xml.etree import ElementTree
 
 import pytest
 
-from bad_day import GROUP, bad_day, record, spec
+from incidents import DENIED, MUSTERD, failed_on, served_by, spare_of, stays, went_down
+from kinds.web import ADDRESS, GROUP, SERVICE, TRIO, TRIO13
+from muster_common import patience
 from muster_common.messages.cluster import retries as messages
 from muster_common.messages.phases import RESOURCE_FAILED
-from muster_supervisor.retry.retrier import read_marks
-from observe import boot_id, ids, said, status
+from observe import status
+from repairs import repaired, repairs, reported
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO13)]
 
-# The file /run/ID.start or /run/ID.stop makes that action fail; with /run/ID.exits the service ends
-# right after its start. After a failed stop a probe says "not running", as for a service whose main
-# process is gone while its workers are stuck.
+KILL = f"systemctl kill --signal=KILL {SERVICE}"
+# The file /run/faulty.start or /run/faulty.stop makes that action fail, and /run/faulty.slow holds
+# up the start. After a failed stop a probe says "not running", as for a service whose main process
+# is gone while its workers are stuck.
 AGENT = """#!/bin/sh
-own=/run/$OCF_RESOURCE_INSTANCE
+own=/run/faulty
 case $1 in
-meta-data) echo '<resource-agent name="faulty"><version>1.0</version><parameters/><actions><action name="start" timeout="20s"/><action name="stop" timeout="20s"/><action name="monitor" timeout="20s" interval="10s"/></actions></resource-agent>' ;;
-start) date +%s >>"$own.attempts"; test ! -e "$own.start" && { test -e "$own.exits" || touch "$own.runs"; } ;;
-stop) rm -f "$own.runs"; test ! -e "$own.stop" ;;
-monitor) test -e "$own.runs" || exit 7 ;;
+meta-data) echo '<resource-agent name="faulty"><version>1.0</version><parameters/><actions>
+    <action name="start" timeout="120s"/><action name="stop" timeout="20s"/>
+    <action name="monitor" timeout="20s" interval="2s"/></actions></resource-agent>' ;;
+start) echo >> $own.attempts; while [ -e $own.slow ]; do sleep 1; done
+    test ! -e $own.start && touch $own.runs ;;
+stop) rm -f $own.runs; test ! -e $own.stop ;;
+monitor) test -e $own.runs || exit 7 ;;
 esac
-"""  # noqa: E501
-FILES = {"/usr/lib/ocf/resource.d/lab/faulty": AGENT}
-RESOURCES = f"""
-[[resource]]
-id = "exporter"
-agent = "ocf:lab:faulty"
-group = "{GROUP}"
-operations = {{ monitor = {{ interval = "2s" }} }}
-
-[[resource]]
-id = "cache"
-agent = "ocf:lab:faulty"
-operations = {{ monitor = {{ interval = "2s" }} }}
-clone = true
-
-[[resource]]
-id = "writer"
-agent = "ocf:lab:faulty"
-operations = {{ monitor = {{ interval = "2s" }} }}
 """
-OLD_EXPIRY = 180  # seconds; edition 2 forgets a failure after 150
 
 
-@pytest.fixture(scope="module")
-def day():
-    with bad_day("retry", spec(more=RESOURCES), files=FILES) as found:
-        yield found
+def create(cluster, options=""):
+    cluster.write({"/usr/lib/ocf/resource.d/lab/faulty": AGENT})
+    cluster.everywhere("rm -f /run/faulty.attempts /run/faulty.runs")
+    cluster.defer(cluster.everywhere, "cd /run; rm -f faulty.start faulty.stop faulty.slow")
+    cluster.run(cluster.dc(), f"pcs resource create faulty ocf:lab:faulty {options}")
 
 
-def everywhere(day, *command):
-    for node in ids(day.nodes):
-        day.lab.run(node, *command)
+def attempts(cluster, *nodes):
+    return sum(int(cluster.run(node, "cat /run/faulty.attempts | wc -l")) for node in nodes)
 
 
-def holders(day, resource):
-    return [n for n in day.nodes if said(day.lab, n.instance_id, "find", "/run", "-maxdepth", "1",
-                                         "-name", f"{resource}.runs")]  # fmt: skip
+def advised(cluster, observer, message, node):
+    """Wait until the status has this advice for the failure on a node."""
+    fix = message(resource="faulty", node=node.hostname).fix
+
+    def is_shown():
+        findings = status(cluster.lab, observer.instance_id)["findings"]
+        return any(e["code"] == RESOURCE_FAILED.code and e["cure"].endswith(fix) for e in findings)
+
+    cluster.until(is_shown, f"the advice {message.code}", 90)
 
 
-def attempts(day, resource, *nodes):
-    """Return the times of the starts of a resource on some nodes."""
-    read = (day.lab.run(n, "cat", f"/run/{resource}.attempts", check=False) for n in ids(nodes))
-    return sorted(int(line) for each in read for line in each.stdout.split())
+def test_resource_that_can_start_nowhere_is_retried_without_moving_its_group(cluster):
+    create(cluster, f"--group {GROUP}")
+    cluster.settle()
+    cluster.everywhere("touch /run/faulty.start; rm -f /run/faulty.runs")
+    cluster.until(lambda: len(failed_on(cluster, "faulty", "start")) == 3, "each node was tried")
+    cluster.settle()
+    holder, mark = cluster.holder(), cluster.mark()
+    others = cluster.others(holder)
+    elsewhere = attempts(cluster, *others)
+    advised(cluster, others[1], messages.RETRY_PLANNED, holder)
+    advised(cluster, others[1], messages.RETRY_WOULD_DISTURB, others[0])
+    repaired(cluster, cluster.dc(), messages.RESOURCE_RETRIED.code, mark.at)
+
+    cluster.everywhere(f"systemctl stop {MUSTERD}")
+    cluster.run(holder, "rm /run/faulty.start")
+    cluster.until(lambda: cluster.run(holder, "ls /run/faulty.runs || true"), "it runs again")
+    assert attempts(cluster, *others) == elsewhere
+    assert set(cluster.disturbances(mark)) <= {f"{holder.hostname}: stop faulty"}
 
 
-def is_advised(day, observer, message, resource, node):
-    """Return True if the status has this advice for a failure."""
-    fix = message(resource=resource, node=node.hostname).fix
-    findings = status(day.lab, observer.instance_id)["findings"]
-    return any(e["code"] == RESOURCE_FAILED.code and e["cure"].endswith(fix) for e in findings)
+def test_service_that_keeps_crashing_moves_and_its_failure_is_cleared_once(cluster):
+    holder, dc, began = cluster.holder(), cluster.dc(), time.time()
+    for count in (1, 2, 3):
+        assert cluster.holder() == holder
+        cluster.run(holder, KILL)
+        path = f".//resource_history[@id='{SERVICE}'][@fail-count='{count}']"
+        cluster.until(lambda path=path: cluster.state().findall(path), "the crash is noticed", 45)
+        cluster.settle()
+    assert cluster.holder() != holder
+    mark, cleared = cluster.mark(), messages.FAILURE_CLEARED.code
+    reported(cluster, RESOURCE_FAILED.code, [dc])
+    repaired(cluster, dc, cleared, began, 150)
+    stays(lambda: repairs(cluster.lab, dc, began).count(cleared) == 1, 5)
+    assert RESOURCE_FAILED.code not in cluster.codes(dc)
+    assert cluster.disturbances(mark) == []
 
 
-def failed_nodes(day):
-    shown = said(day.lab, day.nodes[0].instance_id, "crm_mon", "--output-as=xml")
-    root = ElementTree.fromstring(shown)
-    return {each.get("node") for each in root.iterfind("failures/failure")}, read_marks(root)
+@pytest.mark.kind(TRIO)
+def test_failed_stop_lasts_until_its_node_is_fenced(cluster):
+    node = spare_of(cluster)
+    others = cluster.others(node)
+    create(cluster)
+    cluster.run(node, f"pcs constraint location faulty prefers {node.hostname}")
+    cluster.settle()
+    before, mark = attempts(cluster, *others), cluster.mark()
+    cluster.lab.fault("StopInstances", code="ServiceUnavailable", status=503)
+    cluster.run(node, "touch /run/faulty.stop; rm /run/faulty.runs")
+    advised(cluster, others[0], messages.RETRY_AFTER_FAILED_STOP, node)
+    stays(lambda: attempts(cluster, *others) == before, patience.RETRY_PAUSE.scaled(0.2))
+    cluster.lab.clear_faults()
+    cluster.until(lambda: attempts(cluster, *others) > before, "it starts elsewhere")
+    cluster.healthy(150)
+    assert went_down(cluster, mark) == [node]
 
 
-def test_a_resource_that_can_start_nowhere_does_not_move_its_group(day):
-    everywhere(day, "touch", "/run/exporter.start")
-    day.lab.run(day.holder().instance_id, "rm", "/run/exporter.runs")
-    day.until(lambda: len(failed_nodes(day)[0]) == 3, "Pacemaker has tried every node")
-    day.lab.run(day.nodes[0].instance_id, "crm_resource", "--wait")
-    holder, dc, since = day.holder(), day.dc(), time.time()
-    others = day.others(holder)
-    elsewhere, before = attempts(day, "exporter", *others), len(attempts(day, "exporter", holder))
-    for node, message in (
-        (holder, messages.RETRY_PLANNED),
-        (others[0], messages.RETRY_WOULD_DISTURB),
-    ):
-        day.until(lambda n=node, m=message: is_advised(day, others[1], m, "exporter", n), "advice")
-    day.until(
-        lambda: (
-            messages.RESOURCE_RETRIED.code
-            in said(day.lab, dc.instance_id, "muster", "history", "--json")
-        ),
-        "a retry is in the history",
-    )
-
-    everywhere(day, "systemctl", "stop", "musterd")
-    day.until(lambda: len(attempts(day, "exporter", holder)) >= before + 2, "two retries", 200)
-    day.lab.run(holder.instance_id, "mv", "/run/exporter.start", "/run/exporter.exits")
-    before = len(attempts(day, "exporter", holder))
-    day.until(lambda: len(attempts(day, "exporter", holder)) >= before + 6, "two more", 300)
-    assert failed_nodes(day)[1]["exporter", holder.hostname].retries >= 4
-    day.lab.run(holder.instance_id, "rm", "/run/exporter.exits")
-    back = day.until(lambda: holders(day, "exporter") == [holder], "the exporter is back", 200)
-    print("starts on the holder:", [at - int(since) for at in attempts(day, "exporter", holder)])
-
-    everywhere(day, "systemctl", "start", "musterd")
-    day.until(lambda: not failed_nodes(day)[0], "the old failures are cleared", 240)
-    everywhere(day, "rm", "-f", "/run/exporter.start")
-    day.healthy()
-    assert attempts(day, "exporter", *others) == elsewhere
-    assert day.interruptions(since) == []
-    record(
-        "the last resource of the group can start on no node",
-        f"the service stays once each node was tried; the resource is back {back:.0f} s after its"
-        " cause has ended",
-        "defaults, musterd stopped",
-    )
+@pytest.mark.kind(TRIO)
+def test_failure_that_expires_during_a_slow_action_is_recovered(cluster):
+    holder, began, expiry = cluster.holder(), time.time(), 10
+    cluster.run(holder, f"crm_resource -r {SERVICE} --meta -p failure-timeout -v {expiry}s")
+    cluster.everywhere("touch /run/faulty.slow")
+    create(cluster)
+    cluster.until(lambda: attempts(cluster, *cluster.nodes), "the slow start has begun", 30)
+    cluster.run(holder, KILL)
+    cluster.until(lambda: failed_on(cluster, SERVICE), "the crash is noticed", 45)
+    failed = time.time()
+    stays(lambda: cluster.visits.answers()[-1][0] < failed, expiry)
+    cluster.everywhere("rm /run/faulty.slow")
+    served_by(cluster, cluster.nodes, 90)
+    repaired(cluster, cluster.dc(), "repair-resource-refreshed", began, 30)
 
 
-def test_a_failed_instance_of_a_clone_returns_alone(day):
-    node = day.others(day.dc())[0]
-    others = day.others(node)
-    before = attempts(day, "cache", *others)
-    day.lab.run(node.instance_id, "sh", "-c", "touch /run/cache.start; rm /run/cache.runs")
-    day.until(lambda: len(attempts(day, "cache", node)) >= 3, "a retry has failed", 120)
-    day.lab.run(node.instance_id, "rm", "/run/cache.start")
-    back = day.until(lambda: node in holders(day, "cache"), "it runs again", 120)
-    assert attempts(day, "cache", *others) == before
-    record("an instance of a clone cannot start", f"back {back:.0f} s after the cause has ended")
-
-
-def test_an_address_that_no_node_could_take_returns_after_the_outage(day):
-    holder = day.holder()
-    day.lab.fault("AssignPrivateIpAddresses", code="UnauthorizedOperation", status=403)
-    since = time.time()
-    day.lab.run(holder.instance_id, "pcs", "node", "standby", holder.hostname)
-    others = {each.hostname for each in day.others(holder)}
-    day.until(lambda: failed_nodes(day)[0] >= others, "both other nodes have failed")
-    day.lab.clear_faults()
-    back = day.until(lambda: day.visits.answers()[-1][1] in others, "the service is back", 150)
-    day.lab.run(holder.instance_id, "pcs", "node", "unstandby", holder.hostname)
-    day.healthy()
-    assert len(day.interruptions(since)) == 1
-    record("EC2 lets no node take the address", f"back {back:.0f} s after the cause has ended")
-
-
-def test_a_blocked_resource_stays_blocked(day):
-    [node], pcs = holders(day, "writer"), ("pcs", "resource", "op", "defaults", "update")
-    day.lab.run(node.instance_id, *pcs, "on-fail=block")
-    before = attempts(day, "writer", *day.nodes)
-    day.lab.run(node.instance_id, "rm", "/run/writer.runs")
-    time.sleep(OLD_EXPIRY)
-    assert attempts(day, "writer", *day.nodes) == before
-    assert is_advised(day, node, messages.RETRY_FORBIDDEN_BY_ON_FAIL, "writer", node)
-    day.lab.run(node.instance_id, "pcs", "resource", "cleanup", "writer")
-    day.until(lambda: holders(day, "writer"), "it runs again")
-    day.lab.run(node.instance_id, *pcs, "on-fail=")
-    record('a resource fails with `on-fail = "block"` as a default', "stays blocked")
-
-
-def test_a_failed_stop_lasts_until_its_node_is_fenced(day):
-    [node] = holders(day, "writer")
-    others, boot = day.others(node), boot_id(day.lab, node.instance_id)
-    before = attempts(day, "writer", *others)
-    day.lab.fault("StopInstances", code="ServiceUnavailable", status=503)
-    day.lab.run(node.instance_id, "sh", "-c", "touch /run/writer.stop; rm /run/writer.runs")
-    time.sleep(OLD_EXPIRY + 60)
-    assert attempts(day, "writer", *others) == before
-    assert is_advised(day, others[0], messages.RETRY_AFTER_FAILED_STOP, "writer", node)
-    day.lab.clear_faults()
-    day.until(lambda: attempts(day, "writer", *others) != before, "it starts elsewhere", 300)
-    day.healthy()
-    assert boot_id(day.lab, node.instance_id) != boot
-    record(
-        "a stop fails, and EC2 refuses to stop the node for 4 minutes",
-        "no second copy; the resource moves after the fence",
-    )
+@pytest.mark.soak
+def test_address_that_no_node_could_take_returns_after_the_outage(cluster):
+    holder, address = cluster.holder(), f"vip-{ADDRESS.replace('.', '-')}"
+    cluster.lab.fault("AssignPrivateIpAddresses", **DENIED)
+    cluster.run(holder, f"pcs node standby {holder.hostname}")
+    cluster.until(lambda: len(failed_on(cluster, address)) == 2, "both other nodes have failed")
+    cluster.lab.clear_faults()
+    served_by(cluster, cluster.others(holder))
+    mark = cluster.mark()
+    cluster.run(holder, f"pcs node unstandby {holder.hostname}")
+    cluster.until(lambda: RESOURCE_FAILED.code not in cluster.codes(holder), "no failure", 240)
+    assert cluster.disturbances(mark) == []

@@ -1,176 +1,175 @@
-"""The holder drops the packets of the floating address, and keeps its heartbeat."""
+"""The holder drops the packets of a floating address, and keeps its heartbeat."""
 
-import json
-import time
+from contextlib import contextmanager
+from dataclasses import replace
 
 import pytest
 
-from address_faults import filtered, fresh_story, has_ban, moves, wait_for_finding
-from bad_day import ADDRESS, GROUP, bad_day, record
+from clusters import Kind
+from incidents import DENIED, MUSTERD, place, promoted, served_by, stays, went_down
+from kinds.web import ADDRESS, GROUP, PAIR, SERVICE, TRIO, spec
 from muster_common.messages.cluster import address_moves as messages
-from observe import ids, said, status
+from muster_common.model.address_watch import BAN_PREFIX
+from muster_common.paths import CRM_MON_FILE
+from muster_supervisor.addresses.attributes import SERIES
+from observe import ids
+from repairs import history, reported
+from scaled import aws
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
 
 DROP = f"ip daddr {ADDRESS} drop"
-LONGER_THAN_A_MOVE = 75  # seconds
+MOVED = 180  # seconds
+OVERLAY = "192.168.10.10"
+DATABASE = """
+[[address]]
+private_ip = "{address}"
+kind = "overlay"
+route_tables = ["{table}"]
+agent = "distribution"
+group = "database"
+with = "db"
+with-role = "Promoted"
+
+[[resource]]
+id = "db"
+agent = "ocf:pacemaker:Stateful"
+clone = {{ promotable = true }}
+"""
 
 
-@pytest.fixture(scope="module")
-def cluster():
-    with bad_day("unreachable") as founded:
-        yield founded
+def launch_with_overlay(lab):
+    [table] = aws(lab, "ec2 describe-route-tables", "RouteTables[].RouteTableId")
+    text = spec(size=2, more=DATABASE.format(address=OVERLAY, table=table))
+    nodes = ids(lab.launch(2, **replace(PAIR, spec=text).options))
+    for node in nodes:
+        lab.aws("ec2", "modify-instance-attribute", "--instance-id", node, "--no-source-dest-check")
+    lab.aws("ec2", "create-route", "--route-table-id", table,
+            "--destination-cidr-block", f"{OVERLAY}/32", "--instance-id", nodes[0])  # fmt: skip
 
 
-@pytest.fixture
-def day(cluster):
-    with fresh_story(cluster, GROUP):
-        yield cluster
+def forget_moves(cluster):
+    """Restart the supervisors without their earlier moves, and let them reach each address."""
+    cluster.everywhere("systemctl stop muster-supervisor")
+    cluster.everywhere(f"attrd_updater --name {SERIES}{GROUP} --delete")
+    view = f"cat {CRM_MON_FILE}"
+    cluster.until(lambda: SERIES not in "".join(cluster.everywhere(view)), "no move is shown", 30)
+    cluster.everywhere("systemctl start muster-supervisor")
+    stays(cluster.holder, 0)
 
 
-def everywhere(day, *command):
-    for node in ids(day.nodes):
-        day.lab.run(node, *command)
+@contextmanager
+def filtered(cluster, nodes, hook, rule):
+    """Apply an nftables rule at a hook (input or output) of each node; none may be fenced."""
+    forget_moves(cluster)
+    mark = cluster.mark()
+    text = f"table ip fault {{\nchain c {{\ntype filter hook {hook} priority 0\n{rule}\n}}\n}}\n"
+    for node in nodes:
+        cluster.run(node, "nft --file -", text)
+    yield mark
+    assert went_down(cluster, mark) == []
+    for node in nodes:
+        cluster.run(node, "nft delete table ip fault")
 
 
-def pcs(day, *words):
-    day.lab.run(day.nodes[0].instance_id, "pcs", *words)
+def has_ban(cluster):
+    return BAN_PREFIX in cluster.run(cluster.nodes[0], "cibadmin --query --scope=constraints")
 
 
-def test_the_address_moves_right_after_the_founding(cluster):
-    day, holder, since = cluster, cluster.holder(), time.time()
-    with filtered(day, [holder], "input", DROP):
-        outage = day.outage(since, 150)
-        assert day.holder() != holder
-        day.until(lambda: not has_ban(day), "the ban is removed", 60)
-        day.healthy()
-        for node in day.nodes:
-            day.until(lambda node=node: moves(day, node, since) == [holder.hostname], "history", 30)
-        assert day.lab.run(holder.instance_id, "muster", "plan", check=False).returncode == 0
-    assert len(day.interruptions(since)) == 1
-    history = json.loads(said(day.lab, holder.instance_id, "muster", "history", "--json"))
-    causes = [one["cause"] for one in history["happenings"] if one["kind"] == "moved"]
-    assert causes == ["unreachable"]
-    record("the holder drops the packets for the address", f"back after {outage:.0f} s")
+def moves(cluster, node, mark):
+    """Return the nodes that an address was moved from, according to one node's history."""
+    made = history(cluster.lab, node, "repair", mark.at)
+    return [one["node"] for one in made if one["cause"] == messages.UNREACHABLE_MOVED.code]
 
 
-def test_the_address_leaves_the_dc_without_musterd(day):
-    dc = day.dc()
-    if dc != day.holder():
-        day.lab.run(dc.instance_id, "muster", "move", ADDRESS, dc.hostname)
-        day.healthy()
-    everywhere(day, "systemctl", "stop", "musterd", "musterd-admin.socket", "musterd-status.socket")
-    since = time.time()
-    with filtered(day, [dc], "output", f"ip saddr {ADDRESS} ip protocol tcp drop"):
-        outage = day.outage(since, 150)
-        assert day.holder() != dc
-    everywhere(
-        day, "systemctl", "start", "musterd-admin.socket", "musterd-status.socket", "musterd"
-    )
-    record(
-        "the DC drops the TCP packets from its address",
-        f"back after {outage:.0f} s",
-        "defaults, musterd stopped",
-    )
+@pytest.mark.kind(TRIO)
+def test_address_is_reported_and_moved_and_leaves_no_ban(cluster):
+    holder = cluster.holder()
+    with filtered(cluster, [holder], "input", DROP) as mark:
+        reported(cluster, "address-unreachable")
+        served_by(cluster, cluster.others(holder), MOVED)
+        cluster.until(lambda: not has_ban(cluster), "the ban is removed", 60)
+        cluster.healthy(90)
+    for node in cluster.nodes:
+        cluster.until(lambda n=node: moves(cluster, n, mark) == [holder.hostname], "history", 30)
+    assert [one["cause"] for one in history(cluster.lab, holder, "moved", mark.at)] == [
+        "unreachable"
+    ]
 
 
-def test_a_blocked_probe_moves_nothing(day):
-    holder, since = day.holder(), time.time()
-    members = ", ".join(node.address for node in day.others(holder))
-    with filtered(day, [holder], "input", f"ip saddr {{ {members} }} {DROP}"):
-        wait_for_finding(day, messages.STAYS_CLIENTS_SERVED)
-    assert (day.interruptions(since), moves(day, holder, since)) == ([], [])
-    record("a firewall keeps the members from the address, but not the clients", "nothing moves")
+@pytest.mark.kind(TRIO)
+def test_blocked_probe_moves_nothing_while_clients_are_served(cluster):
+    holder = cluster.holder()
+    members = ", ".join(node.address for node in cluster.others(holder))
+    with filtered(cluster, [holder], "input", f"ip saddr {{ {members} }} {DROP}") as mark:
+        reported(cluster, messages.STAYS_CLIENTS_SERVED.code, timeout=MOVED)
+    assert (cluster.disturbances(mark), moves(cluster, holder, mark)) == ([], [])
 
 
-def test_a_holder_without_musterd_and_pcsd_keeps_the_address(day):
-    holder, since = day.holder(), time.time()
-    units = ("musterd-admin.socket", "musterd-status.socket", "musterd", "pcsd")
-    day.lab.run(holder.instance_id, "systemctl", "stop", *units)
-    time.sleep(30)
-    shown = said(day.lab, holder.instance_id, "crm_mon", "--one-shot", "--show-node-attributes")
-    day.lab.run(holder.instance_id, "systemctl", "start", *units)
-    assert "muster-reach-" not in shown  # no peer has even complained
-    assert day.interruptions(since) == []
+@pytest.mark.soak
+@pytest.mark.kind(PAIR)
+def test_address_leaves_the_dc_of_a_pair_without_musterd(cluster):
+    place(cluster, dc := cluster.dc())
+    with filtered(cluster, [dc], "output", f"ip saddr {ADDRESS} drop"):
+        cluster.everywhere(f"systemctl stop {MUSTERD}")
+        served_by(cluster, cluster.others(dc), MOVED)
 
 
-def test_the_address_waits_until_it_can_move_safely(day):
-    holder, since = day.holder(), time.time()
-    others = [node.hostname for node in day.others(holder)]
-    started = ("systemctl", "show", "--property=InvocationID", "who")
-    before = said(day.lab, holder.instance_id, *started)
-    pcs(day, "property", "set", "maintenance-mode=true")
-    with filtered(day, [holder], "input", f"ip daddr {ADDRESS} reject"):
-        wait_for_finding(day, messages.STAYS_UNMANAGED)
-        pcs(day, "node", "standby", *others)
-        pcs(day, "property", "set", "maintenance-mode=false")
-        wait_for_finding(day, messages.STAYS_NO_SUCCESSOR)
-        day.lab.fault("*", status=503)
-        pcs(day, "node", "unstandby", *others)
-        wait_for_finding(day, messages.STAYS_EC2_UNAVAILABLE)
-        assert said(day.lab, holder.instance_id, *started) == before
-        day.lab.clear_faults()
-        took = day.until(lambda: day.holder() != holder, "the address moves")
-        day.outage(since)
-    record(
-        "the address is unreachable during maintenance, then without a successor, then without EC2",
-        f"the service keeps running and status says why; it moves when that ends ({took:.0f} s)",
-    )
+@pytest.mark.soak
+@pytest.mark.kind(TRIO)
+def test_address_waits_until_it_can_move_safely(cluster):
+    holder = cluster.holder()
+    others = " ".join(node.hostname for node in cluster.others(holder))
+    with filtered(cluster, [holder], "input", f"ip daddr {ADDRESS} reject") as mark:
+        cluster.run(holder, "crm_attribute --name maintenance-mode --update true")
+        reported(cluster, messages.STAYS_UNMANAGED.code, timeout=MOVED)
+        cluster.run(holder, f"pcs node standby {others}; pcs property set maintenance-mode=false")
+        reported(cluster, messages.STAYS_NO_SUCCESSOR.code, timeout=MOVED)
+        cluster.lab.fault("*", status=503)
+        cluster.run(holder, f"pcs node unstandby {others}")
+        reported(cluster, messages.STAYS_EC2_UNAVAILABLE.code, timeout=MOVED)
+        assert cluster.disturbances(mark) == []
+        cluster.lab.clear_faults()
+        served_by(cluster, cluster.others(holder), MOVED)
 
 
-def test_each_node_is_tried_once_if_all_drop_the_packets(day):
-    first, since = day.holder(), time.time()
-    with filtered(day, day.nodes, "input", DROP):
-        took = wait_for_finding(day, messages.STAYS_PAUSED, 480)
-        left = moves(day, first, since)
-        assert len(left) == len(set(left)) == 2
-        [last] = (node for node in day.nodes if node.hostname not in left)
-        # The memory of the moves survives a restart of each tried node's Pacemaker, and the DC's.
-        for node in day.others(last):
-            day.lab.run(node.instance_id, "systemctl", "restart", "pacemaker")
-            day.lab.run(last.instance_id, "sh", "-c", "sleep 20; crm_resource --wait")
-        time.sleep(LONGER_THAN_A_MOVE)
-        assert moves(day, last, since) == left
-        assert said(day.lab, last.instance_id, "systemctl", "is-active", "who").strip() == "active"
-        assert not has_ban(day)
-        assert "error" in {one["severity"] for one in status(day.lab, last.instance_id)["findings"]}
-    assert day.holder() == last
-    record(
-        "every node drops the packets for the address",
-        f"two moves in {took:.0f} s, then the service stays, and status has an error",
-    )
+@pytest.mark.soak
+@pytest.mark.kind(TRIO)
+def test_ban_stays_against_a_preference_but_not_on_the_last_node(cluster):
+    others = cluster.others(holder := cluster.holder())
+    cluster.run(holder, f"pcs constraint location {GROUP} prefers {holder.hostname}")
+    with filtered(cluster, [holder], "input", DROP):
+        served_by(cluster, others, MOVED)
+        reported(cluster, messages.BAN_KEPT.code, timeout=MOVED)
+        assert BAN_PREFIX not in cluster.run(holder, "muster plan || true")
+    assert cluster.holder() != holder
+    cluster.run(holder, f"pcs node standby {' '.join(node.hostname for node in others)}")
+    served_by(cluster, [holder])
 
 
-def test_a_ban_stays_against_a_preference_but_not_on_the_last_node(day):
-    holder, since = day.holder(), time.time()
-    others = [node.hostname for node in day.others(holder)]
-    pcs(day, "constraint", "location", "add", "home", GROUP, holder.hostname, "INFINITY")
-    with filtered(day, [holder], "input", DROP):
-        day.outage(since, 150)
-        wait_for_finding(day, messages.BAN_KEPT)
-        plan = day.lab.run(holder.instance_id, "muster", "plan", check=False)
-        assert "muster-unreachable" not in plan.stdout
-        assert len(day.interruptions(since)) == 1
-    since = time.time()
-    pcs(day, "node", "standby", *others)
-    outage = day.outage(since, 90)
-    assert day.holder() == holder
-    pcs(day, "node", "unstandby", *others)
-    pcs(day, "constraint", "delete", "home")
-    record(
-        "the address is unreachable on its preferred node; later that is the last node",
-        f"it does not move back until then; back there after {outage:.0f} s",
-    )
+@pytest.mark.soak
+@pytest.mark.kind(TRIO)
+def test_service_returns_to_its_node_if_no_other_can_start_the_address(cluster):
+    holder = cluster.holder()
+    for node in ids(cluster.others(holder)):
+        cluster.lab.fault("AssignPrivateIpAddresses", caller=node, **DENIED)
+    with filtered(cluster, [holder], "input", DROP) as mark:
+        cluster.until(lambda: len(cluster.disturbances(mark)) > 1, "the group has stopped", MOVED)
+    served_by(cluster, [holder])
 
 
-def test_the_service_returns_to_its_node_if_no_other_can_start_the_address(day):
-    holder, since = day.holder(), time.time()
-    for node in ids(day.others(holder)):
-        denied = {"code": "UnauthorizedOperation", "status": 403, "caller": node}
-        day.lab.fault("AssignPrivateIpAddresses", **denied)
-    with filtered(day, [holder], "input", DROP):
-        day.until(lambda: moves(day, holder, since), "the move is ordered", 150)
-    day.outage(since, 120)
-    assert day.holder() == holder
-    day.lab.clear_faults()
-    pcs(day, "resource", "cleanup")
+@pytest.mark.soak
+@pytest.mark.kind(Kind("overlay", size=2, launch=launch_with_overlay))
+def test_primary_follows_its_idle_address_only_on_proof_and_to_a_current_replica(cluster):
+    [replica] = cluster.others(primary := promoted(cluster))
+    with filtered(cluster, [replica], "input", f"ip saddr {OVERLAY} drop") as mark:
+        reported(cluster, messages.STAYS_UNCONFIRMED.code, timeout=MOVED)
+    with filtered(cluster, [primary], "output", f"ip saddr {OVERLAY} drop"):
+        cluster.run(replica, "attrd_updater --name master-db --update=-1")
+        reported(cluster, messages.STAYS_NO_SUCCESSOR.code, timeout=MOVED)
+        assert (promoted(cluster), cluster.disturbances(mark)) == (primary, [])
+        cluster.run(replica, "attrd_updater --name master-db --update=5")
+        cluster.until(lambda: promoted(cluster) == replica, "the replica is promoted", MOVED)
+        cluster.settle()
+        cluster.lab.outside("ping", "-c", "1", "-w", "30", OVERLAY)
+    assert not any(one.endswith(f"stop {SERVICE}") for one in cluster.disturbances(mark))

@@ -19,10 +19,38 @@ def is_quorate(lab, node):
     return "Quorate: Yes" in " ".join(shown.split())
 
 
-def repairs(lab, node):
+def finding(lab, node, message):
+    """Return a node's finding with this message's code; empty if it has none."""
+    found = status(lab, node.instance_id).get("findings", ())
+    return next((one for one in found if one["code"] == message.code), {})
+
+
+def reported(cluster, code, nodes=None, timeout=90):
+    """Wait until each of the nodes (default: all) has reported a finding."""
+    for node in nodes or cluster.nodes:
+        what = f"{node.hostname} reports {code}"
+        cluster.until(lambda node=node: code in cluster.codes(node), what, timeout)
+
+
+def history(lab, node, kind, since=None):
+    """Return the entries of one kind in `muster history`."""
+    start = ("--since", time.strftime("%FT%T", time.gmtime(since))) if since else ()
+    told = json.loads(said(lab, node.instance_id, "muster", "history", "--json", *start))
+    return [entry for entry in told["happenings"] if entry["kind"] == kind]
+
+
+def repairs(lab, node, since=None):
     """Return the codes of the repairs in `muster history`."""
-    told = json.loads(said(lab, node.instance_id, "muster", "history", "--json"))
-    return [entry["cause"] for entry in told["happenings"] if entry["kind"] == "repair"]
+    return [entry["cause"] for entry in history(lab, node, "repair", since)]
+
+
+def repaired(cluster, node, code, since, timeout=90):
+    """Wait until a node's history has this repair."""
+
+    def is_listed():
+        return code in repairs(cluster.lab, node, since) or time.sleep(2)  # the command is costly
+
+    cluster.until(is_listed, f"{node.hostname} has {code} in its history", timeout)
 
 
 def looks(lab, node):
@@ -38,19 +66,3 @@ def keeps_waiting(until, lab, node, message):
     until(lambda: looks(lab, node) >= before + LOOKS, "root looks again")
     assert message.code in codes(lab, node)
     assert not is_quorate(lab, node)
-
-
-def served_after(day, since, timeout):
-    """Wait for the next response; return the seconds from `since` until it arrived."""
-    now = time.time()
-
-    def answers():
-        return [at for at, _ in day.visits.answers() if at > now + 1]
-
-    day.until(answers, "the service is back", timeout)
-    return answers()[0] - since
-
-
-def forget(day, *nodes):
-    """Exclude nodes from those that `day.healthy` waits for."""
-    day.nodes = day.others(*nodes)

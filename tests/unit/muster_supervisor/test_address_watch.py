@@ -1,6 +1,6 @@
 """The watchers of a whole cluster in virtual time, with a model of the network and of Pacemaker.
 
-tests/lab/bad_days/test_address_bans.py has the real scheduler.
+tests/lab/scheduler/test_address_bans.py has the real scheduler.
 """
 
 import itertools

@@ -1,4 +1,4 @@
-"""How a simulation is read. tests/lab/bad_days/test_supervisor_holds.py runs the real scheduler."""
+"""How a simulation is read. tests/lab/scheduler/test_successor.py runs the real scheduler."""
 
 import pytest
 
