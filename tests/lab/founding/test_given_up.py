@@ -7,7 +7,7 @@ import pytest
 from muster_common.messages.phases import SPEC_NOT_FOUNDED
 from observe import decisions, ids, own_lab, spec_as_user_data, until, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1200)]
 
 SPEC = '[cluster]\nname = "web"\nsize = 2\n'
 BROKEN = f'{SPEC}[[resource]]\nid = "payroll"\nagent = "systemd:payroll"\n'

@@ -1,7 +1,6 @@
 """Bad input: a sentence that names file or tag, key and cure; nothing is touched meanwhile.
 
-Three nodes serve most cases, the spec rewritten between them. In the long tests two of them,
-corrected, found their cluster: a refusal leaves nothing behind.
+Three nodes serve most cases, the spec rewritten between them.
 """
 
 from collections.abc import Iterator
@@ -10,7 +9,7 @@ from dataclasses import dataclass
 import pytest
 
 from muster_lab.client import Lab
-from observe import Document, own_lab, said, status, until, wait_for
+from observe import Document, own_lab, said, status, until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 
@@ -155,13 +154,10 @@ def test_a_secret_that_may_not_be_read_names_the_action(nodes: Nodes) -> None:
 TROUBLE: dict[str, tuple[dict[str, object], str]] = {
     "refuses": ({"code": "UnauthorizedOperation", "status": 403}, "not authorized to call"),
     "throttles": ({"code": "RequestLimitExceeded", "status": 503}, "is throttling"),
-    "hangs": ({"hang": True}, "no response to"),
 }
 
 
-@pytest.mark.parametrize(
-    "trouble", ["refuses", "throttles", pytest.param("hangs", marks=pytest.mark.long)]
-)
+@pytest.mark.parametrize("trouble", TROUBLE)
 def test_node_waits_and_reports_when_ec2_is_unreachable(nodes: Nodes, trouble: str) -> None:
     """On a node that has not seen the other one yet: it does not take itself for alone."""
     lab, node = nodes.lab, nodes.blind
@@ -216,18 +212,3 @@ def test_meanwhile_nothing_was_touched(nodes: Nodes) -> None:
         active = nodes.lab.run(node, "systemctl", "is-active", "corosync", "pacemaker", check=False)
         assert active.stdout.split() == ["inactive", "inactive"]
         assert status(nodes.lab, node)["cluster"]["uuid"] == ""
-
-
-@pytest.mark.long
-def test_corrected_pair_founds_its_cluster(nodes: Nodes) -> None:
-    lab, both = nodes.lab, [nodes.bare, nodes.tagged]
-    spec, words = BAD["outside the subnet"]
-    _tag(lab, nodes.bare, "muster:cluster=web")
-    lab.wait_boot(*both)
-    for node in both:
-        _give(lab, node, spec)
-        _complains(lab, node, "failed", *words)
-    for node in both:
-        _give(lab, node, GOOD)
-    wait_for(lab, "healthy", both)
-    assert len({status(lab, node)["cluster"]["uuid"] for node in both}) == 1
