@@ -1,4 +1,7 @@
-"""On real nodes: two members with two links, and a quorum device on a third host, which votes."""
+"""On real nodes: two members with two links, and a quorum device on a third host, which votes.
+
+The tests run in order.
+"""
 
 import json
 import re
@@ -6,7 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from grown import Grown
+from clusters import Cluster
 from muster_common.messages.cluster.membership import LINK_INTERFACE_MISSING
 from muster_common.messages.cluster.quorum import QUORUM_DEVICE_SILENT, WORK_ENDS_QUORUM
 from muster_lab.views import Node
@@ -22,7 +25,7 @@ from observe import (
     wait_for,
 )
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1500)]
 
 TOKEN = "a token of the administrator, for pcsd on the device\n"
 SPEC = """[cluster]
@@ -42,11 +45,12 @@ agent = "ocf:pacemaker:Dummy"
 
 
 @pytest.fixture(scope="module")
-def pair() -> Iterator[tuple[Grown, Node]]:
+def pair() -> Iterator[tuple[Cluster, Node]]:
     """Two members, and the host with the device."""
     with own_lab("device") as lab:
         [device] = lab.launch(1)
         begin = "pcs pcsd accept_token /dev/stdin && systemctl start pcsd corosync-qnetd"
+        lab.wait_boot()
         said(lab, device.instance_id, "sh", "-c", f"echo '{TOKEN.strip()}' | ({begin})")
         spec = SPEC.format(host=device.address)
         user_data = spec_as_user_data(spec, {"/etc/muster/qnetd-token": TOKEN})
@@ -57,13 +61,13 @@ def pair() -> Iterator[tuple[Grown, Node]]:
             lab.attach_interface(node.instance_id)
         wait_for(lab, "healthy", ids(nodes))
         uuid = status(lab, nodes[0].instance_id)["cluster"]["uuid"]
-        yield Grown(lab, uuid, list(nodes)), device
+        yield Cluster(lab, nodes, uuid), device
 
 
-def votes(grown: Grown) -> tuple[str, str]:
+def votes(cluster) -> tuple[str, str]:
     """All votes there could be, and those that there are."""
-    first = grown.nodes[0].instance_id
-    shown = grown.lab.run(first, "corosync-quorumtool", "-s", check=False).stdout
+    first = cluster.nodes[0].instance_id
+    shown = cluster.lab.run(first, "corosync-quorumtool", "-s", check=False).stdout
     [expected], [total] = (
         re.findall(rf"^{name}:\s+(\d+)", shown, re.MULTILINE)
         for name in ("Expected votes", "Total votes")
@@ -75,53 +79,53 @@ def codes(found: Document) -> set[str]:
     return {finding["code"] for finding in found["findings"]}
 
 
-def plan(grown: Grown) -> list[Document]:
-    done = grown.lab.run(grown.nodes[0].instance_id, "muster", "plan", "--json", check=False)
+def plan(cluster) -> list[Document]:
+    done = cluster.lab.run(cluster.nodes[0].instance_id, "muster", "plan", "--json", check=False)
     found: list[Document] = json.loads(done.stdout)["differences"]
     return found
 
 
-def test_two_nodes_and_a_device_have_three_votes(pair: tuple[Grown, Node]) -> None:
-    grown, _ = pair
-    assert votes(grown) == ("3", "3")
-    assert plan(grown) == []
-    properties = said(grown.lab, grown.nodes[0].instance_id, "pcs", "property")
+def test_two_nodes_and_a_device_have_three_votes(pair: tuple[Cluster, Node]) -> None:
+    cluster, _ = pair
+    assert votes(cluster) == ("3", "3")
+    assert plan(cluster) == []
+    properties = said(cluster.lab, cluster.nodes[0].instance_id, "pcs", "property")
     assert "priority-fencing-delay" not in properties
-    links = said(grown.lab, grown.nodes[0].instance_id, "corosync-cfgtool", "-s")
-    assert links.count("connected") == 2 * (len(grown.nodes) - 1)
+    links = said(cluster.lab, cluster.nodes[0].instance_id, "corosync-cfgtool", "-s")
+    assert links.count("connected") == 2 * (len(cluster.nodes) - 1)
 
 
-def test_without_the_device_no_member_may_reboot(pair: tuple[Grown, Node]) -> None:
-    grown, device = pair
-    first, second = grown.nodes
-    said(grown.lab, device.instance_id, "systemctl", "stop", "corosync-qnetd")
-    until(grown.lab, first.instance_id, lambda now: QUORUM_DEVICE_SILENT.code in codes(now))
-    assert votes(grown) == ("3", "2")
-    held = grown.lab.run(first.instance_id, "muster", "reboot", second.hostname, check=False)
+def test_without_the_device_no_member_may_reboot(pair: tuple[Cluster, Node]) -> None:
+    cluster, device = pair
+    first, second = cluster.nodes
+    said(cluster.lab, device.instance_id, "systemctl", "stop", "corosync-qnetd")
+    until(cluster.lab, first.instance_id, lambda now: QUORUM_DEVICE_SILENT.code in codes(now))
+    assert votes(cluster) == ("3", "2")
+    held = cluster.lab.run(first.instance_id, "muster", "reboot", second.hostname, check=False)
     assert held.returncode != 0
     assert WORK_ENDS_QUORUM(what="").why in held.stdout + held.stderr
-    said(grown.lab, device.instance_id, "systemctl", "start", "corosync-qnetd")
-    until(grown.lab, first.instance_id, lambda now: not now["findings"])
+    said(cluster.lab, device.instance_id, "systemctl", "start", "corosync-qnetd")
+    until(cluster.lab, first.instance_id, lambda now: not now["findings"])
 
 
-def test_survivor_of_a_pair_keeps_quorum_with_the_device(pair: tuple[Grown, Node]) -> None:
-    grown, _ = pair
-    first, second = grown.nodes
-    grown.lab.kill(second.instance_id)
-    until(grown.lab, first.instance_id, lambda _: votes(grown) == ("3", "2"))
-    assert status(grown.lab, first.instance_id)["cluster"]["quorate"]
-    wait_for(grown.lab, "healthy", ids(grown.nodes))
-    assert votes(grown) == ("3", "3")
+def test_survivor_of_a_pair_keeps_quorum_with_the_device(pair: tuple[Cluster, Node]) -> None:
+    cluster, _ = pair
+    first, second = cluster.nodes
+    cluster.lab.kill(second.instance_id)
+    until(cluster.lab, first.instance_id, lambda _: votes(cluster) == ("3", "2"))
+    assert status(cluster.lab, first.instance_id)["cluster"]["quorate"]
+    wait_for(cluster.lab, "healthy", ids(cluster.nodes))
+    assert votes(cluster) == ("3", "3")
 
 
-def test_a_third_member_gets_a_certificate_too(pair: tuple[Grown, Node]) -> None:
-    grown, device = pair
+def test_a_third_member_gets_a_certificate_too(pair: tuple[Cluster, Node]) -> None:
+    cluster, device = pair
     spec = SPEC.format(host=device.address)
     user_data = spec_as_user_data(spec, {"/etc/muster/qnetd-token": TOKEN})
-    [newcomer] = grown.lab.launch(1, tags=tags("web", 2), user_data=user_data)
-    grown.lab.wait_boot(newcomer.instance_id)
-    grown.lab.attach_interface(newcomer.instance_id)
-    grown.nodes.append(newcomer)
-    wait_for(grown.lab, "healthy", ids(grown.nodes))
-    until(grown.lab, grown.nodes[0].instance_id, lambda _: votes(grown) == ("4", "4"))
-    assert plan(grown) == []
+    [newcomer] = cluster.lab.launch(1, tags=tags("web", 2), user_data=user_data)
+    cluster.lab.wait_boot(newcomer.instance_id)
+    cluster.lab.attach_interface(newcomer.instance_id)
+    cluster.nodes.append(newcomer)
+    wait_for(cluster.lab, "healthy", ids(cluster.nodes))
+    until(cluster.lab, cluster.nodes[0].instance_id, lambda _: votes(cluster) == ("4", "4"))
+    assert plan(cluster) == []

@@ -1,144 +1,83 @@
-"""Three members and three remote nodes, launched alike: they form, run, fail and are replaced."""
-
-from collections.abc import Iterator
-from pathlib import Path
+"""A remote node is launched like a member, and is fenced, replaced and removed like one."""
 
 import pytest
 
-from muster_lab.client import Lab
-from muster_lab.views import Node
-from observe import (
-    Document,
-    boot_id,
-    ids,
-    own_lab,
-    said,
-    spec_as_user_data,
-    status,
-    tags,
-    until,
-    wait_for,
-)
+from kinds.remote import REMOTE, members_of, remote_of
+from kinds.web import GROUP
+from observe import boot_id, configuration, ids, status, stops, until
 from workstation import Workstation
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
-
-MEMBERS, REMOTES = 3, 3
-SPEC = f"""[cluster]
-name = "web"
-size = {MEMBERS}
-
-[remote]
-max = {REMOTES}
-members = {MEMBERS}
-
-[[resource]]
-id = "app"
-agent = "ocf:pacemaker:Dummy"
-"""
-USER_DATA = spec_as_user_data(SPEC)
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(REMOTE)]
 
 
-@pytest.fixture(scope="module")
-def grown() -> Iterator[tuple[Lab, list[Node]]]:
-    """Six instances of one launch, all of the cluster."""
-    with own_lab("remote") as lab:
-        nodes = lab.launch(MEMBERS + REMOTES, tags=tags("web", MEMBERS), user_data=USER_DATA)
-        wait_for(lab, "formed", ids(nodes), timeout=600.0)
-        yield lab, nodes
+def online(now, role):
+    return {one["instance_id"] for one in now["nodes"] if one["role"] == role and one["online"]}
 
 
-def of_role(found: Document, role: str) -> list[str]:
-    """The instances that are online in this role, by a member's status."""
-    nodes = (node for node in found["nodes"] if node["role"] == role and node["online"])
-    return sorted(str(node["instance_id"]) for node in nodes)
+def assert_roles(cluster):
+    wanted = {*ids(members_of(cluster))}, {remote_of(cluster).instance_id}
+    member = cluster.nodes[0].instance_id
+    until(cluster.lab, member, lambda now: (online(now, "member"), online(now, "remote")) == wanted)
+    cluster.healthy()
 
 
-def is_whole(found: Document) -> bool:
-    """Whether a member sees everybody, and nothing wrong."""
-    count = len(of_role(found, "member")), len(of_role(found, "remote"))
-    return count == (MEMBERS, REMOTES) and not found["findings"]
+def test_instance_beyond_the_members_has_no_vote_and_can_be_fenced(cluster):
+    assert_roles(cluster)
+    dc = cluster.dc()
+    assert "Expected votes:   2" in cluster.run(dc, "corosync-quorumtool -s")
+    device = cluster.run(dc, "pcs stonith config")
+    assert all(f"{node.hostname}:{node.instance_id}" in device for node in cluster.nodes)
+    cluster.run(dc, "muster plan")
 
 
-def runs_on(found: Document) -> str:
-    """Where the resource runs."""
-    return next(str(one["node"]) for one in found["resources"] if one["id"] == "app")
+def test_crashed_remote_node_is_fenced_before_the_failover_and_returns(cluster):
+    lab, remote = cluster.lab, remote_of(cluster)
+    if cluster.holder() != remote:
+        cluster.run(cluster.dc(), f"muster move {GROUP} {remote.hostname}")
+    assert cluster.holder() == remote
+    before = len(stops(lab, remote.instance_id))
+    lab.kill(remote.instance_id)
+    assert cluster.holder() != remote
+    assert "StopInstances" in stops(lab, remote.instance_id)[before:]
+    assert_roles(cluster)
 
 
-def test_the_instances_beyond_the_members_are_remote_nodes(
-    grown: tuple[Lab, list[Node]],
-) -> None:
-    lab, nodes = grown
-    member = of_role(status(lab, nodes[0].instance_id), "member")[0]
-    found = until(lab, member, is_whole)
-    assert sorted(of_role(found, "member") + of_role(found, "remote")) == sorted(ids(nodes))
-    assert "Expected votes:   3" in said(lab, member, "corosync-quorumtool", "-s")
-    device = said(lab, member, "pcs", "stonith", "config")
-    assert all(f"{node.hostname}:{node.instance_id}" in device for node in nodes)
-    said(lab, member, "muster", "plan")  # fails if there is a difference from the spec
+@pytest.mark.soak
+@pytest.mark.parametrize("verb", ["fence-test", "reboot --wait"])
+def test_remote_node_is_restarted_by_the_same_verbs_as_a_member(cluster, verb):
+    remote = remote_of(cluster)
+    before = boot_id(cluster.lab, remote.instance_id)
+    cluster.run(cluster.dc(), f"muster {verb} {remote.hostname}")
+    assert_roles(cluster)
+    assert boot_id(cluster.lab, remote.instance_id) != before
 
 
-def test_a_killed_remote_node_is_fenced_and_comes_back(grown: tuple[Lab, list[Node]]) -> None:
-    lab, nodes = grown
-    found = until(lab, nodes[0].instance_id, is_whole)
-    member, remote = of_role(found, "member")[0], of_role(found, "remote")[0]
-    name = lab.node(remote).hostname
-    said(lab, member, "muster", "move", "app", name)
-    until(lab, member, lambda now: runs_on(now) == name)
-    before = boot_id(lab, remote)
-    lab.kill(remote)
-    until(lab, member, lambda now: runs_on(now) not in {"", name})
-    until(lab, member, is_whole)
-    assert boot_id(lab, remote) != before
+@pytest.mark.destructive
+@pytest.mark.soak
+def test_terminated_remote_node_is_replaced_and_its_successor_leaves_unfenced(cluster):
+    lab, dc, lost = cluster.lab, cluster.dc().instance_id, remote_of(cluster)
+    lab.terminate(lost.instance_id)
+    cluster.nodes = members_of(cluster)
+    [successor] = cluster.launch()
+    assert_roles(cluster)
+    cluster.until(lambda: lost.instance_id not in configuration(lab, dc), "it is removed")
+
+    name = successor.hostname
+    cluster.run(dc, f"pcs node attribute {name} rack=1")  # a planned reboot leaves attributes too
+    cluster.run(dc, f"muster leave {name} --wait")
+    until(lab, successor.instance_id, lambda now: now["phase"] == "leaving", 60)
+    assert stops(lab, successor.instance_id) == []
+    assert cluster.state().find(f"fence_history/*[@target='{name}']") is None
+    assert name not in configuration(lab, dc)
 
 
-def test_a_remote_node_is_fenced_and_rebooted_by_the_same_verbs_as_a_member(
-    grown: tuple[Lab, list[Node]],
-) -> None:
-    lab, nodes = grown
-    found = until(lab, nodes[0].instance_id, is_whole)
-    member, remote = of_role(found, "member")[0], of_role(found, "remote")[0]
-    name = lab.node(remote).hostname
-    for verb in (("fence-test", name), ("reboot", name, "--wait")):
-        before = boot_id(lab, remote)
-        print(said(lab, member, "muster", *verb))
-        until(lab, member, is_whole)
-        assert boot_id(lab, remote) != before
-
-
-def test_a_new_image_keeps_the_roles(grown: tuple[Lab, list[Node]], tmp_path: Path) -> None:
-    lab, nodes = grown
-    member = of_role(until(lab, nodes[0].instance_id, is_whole), "member")[0]
-    roll = ("roll", "--cluster", "web", "--image", "ami-00000000000000003", "--canary")
-    print(Workstation(lab, tmp_path, patience=900.0).run(*roll))
-    there = [node.instance_id for node in lab.nodes() if node.state == "running"]
-    until(lab, member if member in there else there[0], is_whole)
-    assert len(set(there) - set(ids(nodes))) == 1
-
-
-def test_a_terminated_remote_node_is_replaced(grown: tuple[Lab, list[Node]]) -> None:
-    lab, _ = grown
-    there = next(node.instance_id for node in lab.nodes() if node.state == "running")
-    found = until(lab, there, is_whole)
-    member, remote = of_role(found, "member")[0], of_role(found, "remote")[0]
-    lab.terminate(remote)
-    [successor] = lab.launch(1, tags=tags("web", MEMBERS), user_data=USER_DATA)
-    found = until(
-        lab, member, lambda now: is_whole(now) and successor.instance_id in of_role(now, "remote")
-    )
-    assert remote not in said(lab, member, "pcs", "stonith", "config")
-
-
-def test_leaving_remote_node_is_not_fenced(grown: tuple[Lab, list[Node]]) -> None:
-    """It has attributes by then, as after each planned reboot."""
-    lab, _ = grown
-    there = next(node.instance_id for node in lab.nodes() if node.state == "running")
-    found = until(lab, there, is_whole)
-    member, remote = of_role(found, "member")[0], of_role(found, "remote")[0]
-    name = lab.node(remote).hostname
-    fences = ("stonith_admin", "--history", name)
-    before = said(lab, member, *fences)
-    said(lab, member, "muster", "leave", name, "--wait")
-    until(lab, remote, lambda now: now["phase"] == "leaving")
-    assert said(lab, member, *fences) == before
-    assert name not in said(lab, member, "cibadmin", "--query", "--scope=configuration")
+@pytest.mark.soak
+@pytest.mark.destructive
+def test_new_image_keeps_the_roles(cluster, tmp_path):
+    lab = cluster.lab
+    roll = ("roll", "--cluster", "demo", "--image", "ami-00000000000000003", "--canary")
+    Workstation(lab, tmp_path, patience=400.0).run(*roll)
+    running = {node.instance_id for node in lab.nodes() if node.state == "running"}
+    assert len(running - {*ids(cluster.nodes)}) == 1
+    now = status(lab, min(running & {*ids(members_of(cluster))}))
+    assert (len(online(now, "member")), len(online(now, "remote"))) == (2, 1)

@@ -1,38 +1,58 @@
-"""Members that are stopped, or rebooted all at once, stay members of the same cluster."""
+"""Members that are stopped, rebooted or given another root volume stay in the same cluster."""
 
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from grown import Grown, assert_one_cluster, founded, helper_steps, identity
-from observe import configuration, ids, until, wait_for
+from grown import assert_one_cluster, helper_steps, identity
+from kinds.web import TRIO13
+from observe import configuration, decisions, ids, status, stops, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
-
-
-@pytest.fixture(scope="module")
-def grown() -> Iterator[Grown]:
-    with founded("members") as grown:
-        yield grown
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO13)]
 
 
-def test_all_nodes_rebooted_at_once_are_the_same_cluster_again(grown: Grown) -> None:
-    lab, nodes = grown.lab, ids(grown.nodes)
-    before = [identity(grown, node) for node in grown.nodes], configuration(lab, nodes[0])
+@pytest.mark.soak
+def test_all_nodes_rebooted_at_once_are_the_same_cluster_again(cluster):
+    lab, nodes = cluster.lab, ids(cluster.nodes)
+
+    def state():
+        return [identity(cluster, node) for node in cluster.nodes], configuration(lab, nodes[0])
+
+    before = state()
     with ThreadPoolExecutor() as at_once:
         list(at_once.map(lab.reboot, nodes))
-    wait_for(lab, "healthy", nodes)
-    assert ([identity(grown, node) for node in grown.nodes], configuration(lab, nodes[0])) == before
-    assert [helper_steps(grown, node) for node in grown.nodes] == [[], [], []]
+    cluster.healthy()
+    assert state() == before
+    assert [helper_steps(cluster, node) for node in cluster.nodes] == [[], [], []]
 
 
-def test_a_stopped_member_is_never_taken_out(grown: Grown) -> None:
-    stopped = grown.nodes[1]
-    grown.lab.stop(stopped.instance_id)
-    other = grown.nodes[0].instance_id
-    told = until(grown.lab, other, lambda found: stopped.hostname in found["reason"])
-    assert told["cluster"]["size"] == len(grown.nodes)
-    grown.lab.start_node(stopped.instance_id)
-    wait_for(grown.lab, "healthy", [stopped.instance_id])
-    assert_one_cluster(grown)
+def test_stopped_member_is_left_alone_and_rejoins_with_a_blank_root_volume(cluster):
+    lab, dc = cluster.lab, cluster.dc()
+    stopped = cluster.others(dc, cluster.holder())[0].instance_id
+    lab.stop(stopped)
+    calls = stops(lab, stopped)
+    cluster.until(lambda: "member-stopped" in cluster.codes(dc), "the stop is reported", 90)
+    assert status(lab, dc.instance_id)["cluster"]["size"] == 3
+    assert (lab.node(stopped).state, stops(lab, stopped)) == ("stopped", calls)
+
+    lab.replace_root(stopped)
+    lab.start_node(stopped)
+    wait_for(lab, "healthy", [stopped])
+    assert_one_cluster(cluster)
+    assert decisions(lab, stopped) == set()
+
+
+@pytest.mark.soak
+@pytest.mark.destructive
+def test_member_restored_from_before_the_last_admission_follows_its_peers(cluster):
+    lab, restored = cluster.lab, cluster.others(cluster.dc())[0].instance_id
+    lab.stop(restored)
+    snapshot = lab.snapshot(restored, "before")
+    lab.start_node(restored)
+    wait_for(lab, "formed", ids(cluster.launch()))
+    assert_one_cluster(cluster)
+    lab.stop(restored)
+    lab.replace_root(restored, snapshot)
+    lab.start_node(restored)
+    wait_for(lab, "formed", [restored])
+    assert_one_cluster(cluster)

@@ -1,51 +1,29 @@
-"""EC2 terminates two of five members, and the administrator wants to remove them by hand."""
-
-from collections.abc import Iterator
+"""EC2 terminates two of five members, and the administrator removes them by hand."""
 
 import pytest
 
-from grown import Grown, assert_one_cluster, founded, place
-from observe import Document, said, spec_as_user_data, status, until
+from grown import assert_one_cluster
+from kinds.web import GROUP, TRIO, spec
+from observe import ids, status, until, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
-
-SIZE = 5
-SPEC = f"""[cluster]
-name = "web"
-size = {SIZE}
-
-[replace]
-mode = "manual"
-
-[[address]]
-private_ip = "10.0.0.68"
-agent = "muster"
-group = "net"
-"""
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.kind(TRIO)]
 
 
-@pytest.fixture(scope="module")
-def grown() -> Iterator[Grown]:
-    """A running cluster with an address; its nodes are in the order of its list of members."""
-    with founded("terminated", SIZE, spec_as_user_data(SPEC)) as formed:
-        formed.nodes.sort(key=lambda node: node.instance_id)
-        yield formed
-
-
-def test_both_fences_end_and_the_members_may_leave_in_any_order(grown: Grown) -> None:
-    lab, (first, here, *_, last) = grown.lab, grown.nodes
-    said(lab, here.instance_id, "pcs", "constraint", "location", "net", "prefers", last.hostname)
-    until(lab, here.instance_id, lambda now: place(now) == last.hostname)
+@pytest.mark.destructive
+def test_two_join_at_once_and_two_terminated_members_may_leave_in_any_order(cluster):
+    lab = cluster.lab
+    wait_for(lab, "formed", ids(cluster.launch(2)), 300)
+    assert_one_cluster(cluster)
+    cluster.configure(spec(more='[replace]\nmode = "manual"'))
+    first, here, *_, last = sorted(cluster.nodes, key=lambda node: node.instance_id)
+    cluster.run(here, f"pcs constraint location {GROUP} prefers {last.hostname}")
+    cluster.until(lambda: cluster.holder() == last, "the service has moved")
     for node in (first, last):
         lab.terminate(node.instance_id, wait=False)
-        grown.nodes.remove(node)
-
-    def has_moved(now: Document) -> bool:
-        return place(now) in {node.hostname for node in grown.nodes}
-
-    until(lab, here.instance_id, has_moved, timeout=90.0)
-    assert status(lab, here.instance_id)["cluster"]["size"] == SIZE
-    said(lab, here.instance_id, "muster", "leave", last.hostname)
-    until(lab, here.instance_id, lambda now: now["cluster"]["size"] == SIZE - 1)
-    said(lab, here.instance_id, "muster", "leave", first.hostname)
-    assert_one_cluster(grown)
+    cluster.nodes = cluster.others(first, last)
+    cluster.until(lambda: cluster.holder() in cluster.nodes, "both fences end")
+    assert status(lab, here.instance_id)["cluster"]["size"] == 5
+    cluster.run(here, f"muster leave {last.hostname}")
+    until(lab, here.instance_id, lambda now: now["cluster"]["size"] == 4)
+    cluster.run(here, f"muster leave {first.hostname}")
+    assert_one_cluster(cluster)
