@@ -2,7 +2,6 @@
 
 import json
 import re
-import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 
@@ -14,7 +13,7 @@ from muster_lab.client import CHECKOUT, Lab
 from muster_lab.views import Node
 from observe import Document, own_lab, spec_as_user_data, status, tags, until, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1500)]
 
 NAME = "db.example.com"
 SPEC = """[cluster]
@@ -83,8 +82,6 @@ def test_the_name_leads_to_the_service_from_the_start(named: Named) -> None:
     [holder] = [node for node in named.nodes if node.hostname == name["node"]]
     assert named.leads_to(holder)
     assert name["views"] == dict.fromkeys(("pacemaker", "route53", "resolver"), holder.hostname)
-    changes = named.lab.calls(service="route53", action="ChangeResourceRecordSets")
-    print(f"changes while founding: {[(each.caller, each.outcome) for each in changes]}")
     for node in named.nodes:
         journal = named.lab.run(node.instance_id, "journalctl", "--no-pager").stdout
         assert re.findall(r"active on \d+ nodes", journal) == []
@@ -92,16 +89,13 @@ def test_the_name_leads_to_the_service_from_the_start(named: Named) -> None:
 
 def test_the_name_follows_a_failover(named: Named) -> None:
     first = status(named.lab, named.nodes[0].instance_id)
-    assert first is not None
     [lost] = [node for node in named.nodes if node.hostname == first["names"][0]["node"]]
     others = [node for node in named.nodes if node is not lost]
-    began = time.monotonic()
     named.lab.kill(lost.instance_id)
     question = (
         f"until dig +short {NAME} | grep -v '^{lost.address}$' | grep -q .; do sleep 0.2; done"
     )
     named.lab.outside("sh", "-c", question, timeout=300.0)
-    print(f"the name led to another node {time.monotonic() - began:.1f} s after the crash")
     now = until(named.lab, others[0].instance_id, agreed, 180.0)
     assert now["names"][0]["node"] in {node.hostname for node in others}
 

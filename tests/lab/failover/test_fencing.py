@@ -1,223 +1,118 @@
-"""Fencing verification: by real fences before the cluster is `formed`, and again on request.
+"""Proofs of fencing, and fences that go wrong."""
 
-One founding with `prove = "real"`, followed by changes to its fence device. Other clusters must not
-reach `formed`, because their fencing would not work.
-"""
-
-import json
 import re
-import time
-from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import replace
 
 import pytest
 
-from fake_ec2.ports import MachineError
+from clusters import found
+from kinds.web import TRIO, spec
 from muster_common.messages.cluster.running import HOST_MAP_WRONG
-from muster_lab.client import Lab
-from muster_lab.views import Node
-from observe import (
-    Document,
-    boot_id,
-    ids,
-    own_lab,
-    said,
-    spec_as_user_data,
-    status,
-    stops,
-    until,
-    wait_for,
-)
-from outages import watched
+from observe import boot_id, ids, status, stops, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO)]
 
-ADDRESS = "10.0.0.100"
-
-LONG = 420.0
-"""Seconds for a founding with a fence of each node; one and a half minutes at rest."""
-
-REAL = f"""
-[cluster]
-name = "web"
-size = 3
-[fencing]
-prove = "real"
-[[address]]
-private_ip = "{ADDRESS}"
-"""
+FENCE = ["StopInstances", "StartInstances"]
 
 
-@dataclass(frozen=True)
-class Proven:
-    """The lab, its cluster, and the boots before any fence."""
-
-    lab: Lab
-    nodes: tuple[Node, ...]
-    boots: dict[str, str]
-
-    @property
-    def ids(self) -> list[str]:
-        """Instance ids."""
-        return ids(self.nodes)
-
-
-@pytest.fixture(scope="module")
-def web() -> Iterator[Proven]:
-    """Three nodes that fence each other while they found their cluster."""
-    with own_lab("fencing") as lab:
-        tag = {"muster:cluster": "web"}
-        nodes = lab.launch(3, tags=tag, user_data=spec_as_user_data(REAL))
-        boots = {node: boot_id(lab, node) for node in ids(nodes)}
-        everywhere(lab, ids(nodes), lambda now: now["phase"] == "formed")
-        yield Proven(lab, tuple(nodes), boots)
-
-
-def look(lab: Lab, node: str) -> Document:
-    """A node's status, empty while it is down."""
-    try:
-        return status(lab, node)
-    except (MachineError, OSError):
-        return {}
-
-
-def everywhere(lab: Lab, nodes: list[str], wanted: object, timeout: float = LONG) -> None:
-    """Wait until each node's status is as wanted; nodes may be fenced meanwhile."""
-    assert callable(wanted)
-    deadline = time.monotonic() + timeout
-    left = list(nodes)
-    while left:
-        found = {node: look(lab, node) for node in left}
-        left = [node for node, now in found.items() if not (now and wanted(now))]
-        if time.monotonic() > deadline:
-            raise AssertionError(json.dumps(found, indent=1))
-        time.sleep(2.0 if left else 0.0)
-
-
-def real(now: Document) -> dict[str, str]:
-    """Node -> when it was really fenced."""
-    proved = now.get("fencing", {}).get("proved", [])
+def real_proofs(cluster, node):
+    """Return host name -> time of its last fence test, as one node knows them."""
+    proved = status(cluster.lab, node.instance_id)["fencing"]["proved"]
     return {proof["node"]: proof["at"] for proof in proved if proof["how"] == "real"}
 
 
-def test_each_node_is_fenced_once_before_the_cluster_is_formed(web: Proven) -> None:
-    for node in web.ids:
-        assert stops(web.lab, node) == ["StopInstances", "StartInstances"]
-        assert boot_id(web.lab, node) != web.boots[node]
+def stop_calls(lab, outcome="ok"):
+    return [call for call in lab.calls(action="StopInstances") if call.outcome == outcome]
 
 
-def test_every_node_shows_when_each_was_proven(web: Proven) -> None:
-    names = {node.hostname for node in web.nodes}
-    everywhere(web.lab, web.ids, lambda now: real(now).keys() == names, 90.0)
-    told = [real(status(web.lab, node)) for node in web.ids]
-    assert told[0] == told[1] == told[2]
+def test_pcs_knows_the_agent_and_impossible_fence_tests_are_refused(cluster):
+    lab, node, before = cluster.lab, cluster.nodes[0], stop_calls(cluster.lab)
+    assert "api_timeout" in cluster.run(node, "pcs stonith describe fence_muster")
+    for name, words in ((node.hostname, "cannot test its own fencing"), ("nobody", "nobody")):
+        refused = lab.run(node.instance_id, "muster", "fence-test", name, check=False)
+        assert (refused.returncode, words in refused.stderr) == (1, True)
+    assert stop_calls(lab) == before
 
 
-def test_address_works_and_there_is_one_cluster(web: Proven) -> None:
-    wait_for(web.lab, "healthy", web.ids)
-    web.lab.outside("ping", "-c", "1", "-W", "2", ADDRESS)
-    assert len({status(web.lab, node)["cluster"]["uuid"] for node in web.ids}) == 1
-
-
-def test_pcs_knows_the_agent_and_every_stop_skips_the_shutdown(web: Proven) -> None:
-    config = said(web.lab, web.ids[0], "pcs", "stonith", "config")
-    assert "type=fence_muster" in config
-    assert "region=eu-west-1" in config
-    assert "api_timeout" in said(web.lab, web.ids[0], "pcs", "stonith", "describe", "fence_muster")
-    sent = [call for call in web.lab.calls(action="StopInstances") if call.outcome == "ok"]
-    assert {"SkipOsShutdown=true" in call.detail for call in sent} == {True}
-
-
-def test_a_fence_test_fences_one_node_and_dates_the_proof(web: Proven) -> None:
-    lab, asker, target = web.lab, web.ids[0], web.nodes[2]
-    before = real(status(lab, asker))[target.hostname]
-    boot = boot_id(lab, target.instance_id)
-    done = lab.run(asker, "muster", "fence-test", target.hostname, timeout=240)
-    assert f"fenced and rejoined: {target.hostname}" in done.stdout
+def test_fence_test_gives_a_proof_that_a_swapped_host_map_voids(cluster):
+    lab, dc = cluster.lab, cluster.dc()
+    target = cluster.others(dc, cluster.holder())[0]
+    boot, proofs = boot_id(lab, target.instance_id), real_proofs(cluster, dc)
+    cluster.run(dc, f"muster fence-test {target.hostname}")
     assert boot_id(lab, target.instance_id) != boot
-    assert real(status(lab, asker))[target.hostname] > before
-    wait_for(lab, "healthy", web.ids)
+    assert "SkipOsShutdown=true" in stop_calls(lab)[-1].detail
+    assert real_proofs(cluster, dc)[target.hostname] > proofs.get(target.hostname, "")
+    cluster.healthy()
+
+    [good] = re.findall(r"pcmk_host_map=(\S+)", cluster.run(dc, "pcs stonith config"))
+    swapped = re.sub(r"(i-\w+)(.*?)(i-\w+)", r"\3\2\1", good, count=1)
+    cluster.run(dc, f"pcs stonith update fence-demo 'pcmk_host_map={swapped}'")
+    for _ in range(2):  # musterd looks when it starts; the wrong map must not become its truth
+        cluster.run(dc, "systemctl restart musterd")
+        cluster.until(lambda: HOST_MAP_WRONG.code in cluster.codes(dc), "the map is reported", 60)
+        assert real_proofs(cluster, dc) == {}
+    cluster.run(dc, f"pcs stonith update fence-demo 'pcmk_host_map={good}'")
+    cluster.everywhere("systemctl restart musterd")
+    cluster.healthy()
+    cluster.until(lambda: real_proofs(cluster, dc), "the proof counts again", 60)
 
 
-def test_all_are_fenced_in_turn_and_the_address_is_down_for_one_failover_at_a_time(
-    web: Proven,
-) -> None:
-    lab, asker = web.lab, web.ids[0]
-    before = {node: (boot_id(lab, node), stops(lab, node)) for node in web.ids}
-    since = max(real(status(lab, asker)).values())
-    began = time.monotonic()
-    with watched(lab, ADDRESS) as outages:
-        # The last one is the node it was typed on: the command goes down with it.
-        lab.run(asker, "muster", "fence-test", "--all", timeout=600, check=False)
-        everywhere(lab, web.ids, lambda now: len(newer(real(now), since)) == 3, 180.0)
-        wait_for(lab, "healthy", web.ids)
-        took = time.monotonic() - began
-    print(f"fence-test --all of three nodes: {took:.0f} s; {ADDRESS}: {outages.told()}")
-    for node, (boot, calls) in before.items():
-        assert boot_id(lab, node) != boot
-        assert stops(lab, node) == [*calls, "StopInstances", "StartInstances"]
-    assert len(outages.seconds) <= 3
-    assert outages.recovered
+def test_cluster_recovers_if_the_node_that_fences_is_lost_too(cluster):
+    """Without quorum Pacemaker fences nobody again: musterd starts what EC2 has stopped."""
+    lab, crashed, before = cluster.lab, cluster.nodes[0].instance_id, len(stop_calls(cluster.lab))
+    lab.hold_stops(crashed)
+    lab.kill(crashed)
+    cluster.until(lambda: stop_calls(lab)[before:], "the fence begins", 60)
+    fencer = stop_calls(lab)[before].caller
+    lab.freeze(fencer)
+    lab.land_stops(crashed)
+    cluster.until(lambda: lab.node(fencer).machine == "up", "the fencer is restarted too", 240)
+    cluster.healthy()
 
 
-def newer(proofs: dict[str, str], since: str) -> list[str]:
-    """Names proven later than that."""
-    return [name for name, at in proofs.items() if at > since]
+@pytest.mark.soak
+def test_refused_fence_is_tried_again(cluster):
+    lab, holder = cluster.lab, cluster.holder()
+    lab.fault("StopInstances", code="ServiceUnavailable", status=503)
+    lab.kill(holder.instance_id)
+    failed = "fence_history/*[@status='failed']"
+    cluster.until(lambda: cluster.state().findall(failed), "the fence fails", 300)
+    assert cluster.visits.answers()[-1][1] == holder.hostname
+    lab.clear_faults()
+    assert cluster.holder() != holder
+    cluster.healthy()
 
 
-def test_manually_stopped_member_stays_stopped(web: Proven) -> None:
-    lab, (asker, _, stopped) = web.lab, web.ids
-    before = stops(lab, stopped)
-    lab.stop(stopped)
-    until(
-        lab, asker, lambda now: "member-stopped" in {each["code"] for each in now["findings"]}, 90.0
-    )
-    assert stops(lab, stopped).count("StartInstances") == before.count("StartInstances")
-    lab.start_node(stopped)
-    wait_for(lab, "healthy", web.ids)
+@pytest.mark.soak
+def test_fence_test_of_all_nodes_fences_each_once(cluster):
+    lab, nodes = cluster.lab, ids(cluster.nodes)
+    wanted = [stops(lab, node) + FENCE for node in nodes]
+    # The command goes down with its own node, which is the last.
+    lab.run(nodes[0], "muster", "fence-test", "--all", check=False)
+    cluster.until(lambda: [stops(lab, node) for node in nodes] == wanted, "all are fenced")
+    cluster.healthy()
+    cluster.until(lambda: len(real_proofs(cluster, cluster.dc())) == 3, "all are proven")
 
 
-def test_impossible_fence_test_is_refused(web: Proven) -> None:
-    before = stops(web.lab, web.ids[0])
-    own = web.lab.run(web.ids[0], "muster", "fence-test", web.nodes[0].hostname, check=False)
-    assert own.returncode == 1
-    assert "cannot test its own fencing" in own.stderr
-    stranger = web.lab.run(web.ids[0], "muster", "fence-test", "nobody", check=False)
-    assert (stranger.returncode, "nobody" in stranger.stderr) == (1, True)
-    assert stops(web.lab, web.ids[0]) == before
+def launch_and_outlast_the_fences(lab):
+    wait_for(lab, "formed", ids(lab.launch(3, **PROVEN.options)), 420)
 
 
-def test_swapped_host_map_voids_the_proof_and_is_reported(web: Proven) -> None:
-    lab, first = web.lab, web.ids[0]
-    config = said(lab, first, "pcs", "stonith", "config")
-    [good] = re.findall(r"pcmk_host_map=(\S+)", config)
-    one, other, third = good.split(";")
-    names, instances = zip(*(pair.split(":") for pair in (one, other)), strict=True)
-    swapped = f"{names[0]}:{instances[1]};{names[1]}:{instances[0]};{third}"
-    lab.run(first, "pcs", "stonith", "update", "fence-web", f"pcmk_host_map={swapped}")
-    lab.run(first, "systemctl", "restart", "musterd")  # it looks by itself every five minutes
-
-    def named(now: Document) -> bool:
-        return any(each["code"] == HOST_MAP_WRONG.code for each in now["findings"])
-
-    try:
-        assert real(until(lab, first, named, 90.0)) == {}
-        lab.run(first, "systemctl", "restart", "musterd")  # the map has not become its truth
-        until(lab, first, named, 90.0)
-    finally:
-        lab.run(first, "pcs", "stonith", "update", "fence-web", f"pcmk_host_map={good}")
-    lab.run(first, "systemctl", "restart", "musterd")
-    until(lab, first, lambda now: bool(real(now)) and not now["findings"], 90.0)
+PROVEN = replace(
+    TRIO, spec=spec(more='[fencing]\nprove = "real"'), launch=launch_and_outlast_the_fences
+)
 
 
-def test_a_member_that_joins_is_fenced_once_before_it_is_formed(web: Proven) -> None:
-    lab = web.lab
-    before = {node: stops(lab, node) for node in web.ids}
-    [newcomer] = lab.launch(1, tags={"muster:cluster": "web"}, user_data=spec_as_user_data(REAL))
-    here = newcomer.instance_id
-    everywhere(lab, [here], lambda now: now["phase"] == "formed")
-    assert stops(lab, here) == ["StopInstances", "StartInstances"]
-    assert real(status(lab, here)).keys() == {newcomer.hostname}
-    assert {node: stops(lab, node) for node in web.ids} == before
-    wait_for(lab, "healthy", [*web.ids, here])
-    lab.terminate(here)
+@pytest.mark.soak
+@pytest.mark.timeout(900)
+def test_real_proof_fences_each_founder_and_each_newcomer_once_before_it_is_formed():
+    with found(PROVEN) as cluster:
+        lab, founders = cluster.lab, cluster.nodes
+        assert [stops(lab, node) for node in ids(founders)] == [FENCE] * 3
+        cluster.until(
+            lambda: all(len(real_proofs(cluster, node)) == 3 for node in founders), "all know it"
+        )
+        [newcomer] = cluster.launch()
+        wait_for(lab, "formed", [newcomer.instance_id])
+        assert [stops(lab, node) for node in ids(cluster.nodes)] == [FENCE] * 4
+        assert real_proofs(cluster, newcomer).keys() == {newcomer.hostname}

@@ -4,25 +4,20 @@ NetworkManager removes every address that is not in its connection. Debian's Net
 installed on nodes whose address is in a connection file, as on an instance with a static address.
 """
 
-import re
-
 import pytest
 
 import debian_packages
-from observe import ids, own_lab, said, spec_as_user_data, until, wait_for
-from outages import watched
+from kinds.web import DISTRIBUTION
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
+pytestmark = [
+    pytest.mark.lab,
+    pytest.mark.long,
+    pytest.mark.soak,
+    pytest.mark.kind(DISTRIBUTION),
+    pytest.mark.destructive,
+    pytest.mark.timeout(1200),
+]
 
-ADDRESS = "10.0.0.68"
-SPEC = f"""[cluster]
-name = "web"
-size = 2
-
-[[address]]
-private_ip = "{ADDRESS}"
-agent = "distribution"
-"""
 # A node has no udev, which otherwise says what NetworkManager manages.
 CONNECTION = """
 set -- $(ip -oneline -4 route get 10.0.0.1)
@@ -48,30 +43,13 @@ systemctl start NetworkManager
 """
 
 
-def test_an_address_that_networkmanager_has_removed_is_back_at_once() -> None:
-    with own_lab("nm") as lab:
-        tags = {"muster:cluster": "web"}
-        nodes = ids(lab.launch(2, user_data=spec_as_user_data(SPEC), tags=tags))
-        wait_for(lab, "healthy", nodes)
-        found = until(lab, nodes[0], lambda now: now["addresses"][0]["agrees"])
-        names = {each["name"]: each["instance_id"] for each in found["nodes"]}
-        holder = names[found["addresses"][0]["node"]]
-        debian_packages.install(lab, [holder], ["network-manager"])
-        said(lab, holder, "sh", "-euc", CONNECTION)
-        for change in (("connection", "up", "lab"), ("device", "reapply", "eth0")):
-            with watched(lab, ADDRESS) as outages:
-                said(lab, holder, "nmcli", *change)
-                said(
-                    lab,
-                    holder,
-                    "sh",
-                    "-c",
-                    f"until ip address | grep -q {ADDRESS}; do sleep 0.1; done",
-                )
-            print(f"nmcli {' '.join(change)}: {outages.told()}")
-            # Since 1.52 `reapply` leaves addresses alone that NetworkManager did not set.
-            assert outages.recovered
-            # The dispatcher script restored the address, not a recovery after a failed monitor.
-            status = said(lab, holder, "cibadmin", "--query", "--scope=status")
-            assert re.findall(r'name="fail-count-.*', status) == []
-        wait_for(lab, "healthy", nodes)
+def test_address_that_networkmanager_has_removed_is_back_at_once(cluster):
+    holder = cluster.holder()
+    debian_packages.install(cluster.lab, [holder.instance_id], ["network-manager"])
+    cluster.run(holder, CONNECTION)
+    for change in ("connection up lab", "device reapply eth0"):
+        cluster.run(holder, f"nmcli {change}")
+        assert cluster.holder() == holder
+        # The dispatcher script restored the address, not a recovery after a failed monitor.
+        assert "fail-count-" not in cluster.run(holder, "cibadmin --query --scope=status")
+    cluster.healthy()

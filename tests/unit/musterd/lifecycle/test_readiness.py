@@ -126,3 +126,20 @@ def test_a_host_map_with_a_wrong_instance_prevents_the_election():
     assert readiness.disagreement(mapped(zip(members, members, strict=True))) == ()
     swapped = mapped(zip(members, reversed(members), strict=True))
     assert samples.codes(readiness.disagreement(swapped)) == ("spec-host-map-wrong",)
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [{"holder": "i-stranger"}, {"allocation": ""}, {"missing_tables": ("rtb-1",)}],
+    ids=["in use", "unknown Elastic IP", "missing route table"],
+)
+def test_address_that_ec2_rules_out_prevents_the_election(fault):
+    address = Address(IPv4Address("10.0.0.100"), elastic_ip=IPv4Address("203.0.113.10"))
+    state = samples.wanting(samples.founder(), address=(address,))
+    free = replace(FloatingIp.of(address), holder="", allocation="eipalloc-1")
+
+    def view(known):
+        return readiness.view(replace(state, floating_ips={"10.0.0.100": known}))
+
+    assert view(free) is not None
+    assert view(replace(free, **fault)) is None
