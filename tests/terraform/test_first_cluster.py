@@ -1,4 +1,4 @@
-"""The manual's commands, word for word, from a built package to a passed drill.
+"""The manual's commands, word for word, from a built package to a passed drill and a roll.
 
 muster is installed outside the checkout, and the nodes boot without it.
 """
@@ -6,23 +6,42 @@ muster is installed outside the checkout, and the nodes boot without it.
 import json
 import os
 import pty
+import re
 import shutil
 import subprocess
 import sys
 import time
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 
 import pytest
 
 import postgresql
+from clusters import Cluster
+from grown import assert_one_cluster
 from guides import commands, fenced
+from muster.init import bundle
+from muster_bench.visits import visited
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
+from observe import wait_until
 from opentofu import Tofu, provider_mirror
-from scaled import aws, denied, members
+from scaled import (
+    NEXT_IMAGE,
+    aws,
+    denied,
+    fences,
+    holders,
+    images,
+    members,
+    refresh_status,
+    settled,
+    uuid,
+)
 from stock import AGENT_BUCKET, AGENT_UNIT, stock_lab
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3000)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
+
+ADDRESS = "192.168.100.10"  # the first choice of `muster init`
 
 
 def block_with(page, words):
@@ -71,16 +90,9 @@ def assert_nodes_are_ready(lab):
     assert denied(lab) == set()
 
 
-@pytest.mark.parametrize(
-    ("source", "page", "service", "extra"),
-    [
-        ("wheel", "README.md", "nginx", ()),
-        ("git", "README.md", "nginx", ()),
-        ("wheel", "docs/quickstart.md", "postgresql", postgresql.PACKAGES),
-    ],
-    ids=["wheel", "git", "postgresql"],
-)
-def test_four_commands_end_in_a_passed_drill(source, page, service, extra, tmp_path):
+@contextmanager
+def drilled(tmp_path, page, service, extra=()):
+    """Type a page's commands, yield the lab and the shell, and destroy the cluster."""
     typed = block_with(page, f"muster init {service}")
     assert len(typed) <= 4
     home = tmp_path / "home"
@@ -88,7 +100,7 @@ def test_four_commands_end_in_a_passed_drill(source, page, service, extra, tmp_p
     package = newest_package(CHECKOUT)
     for name in (package.name, f"{package.name}.sha256"):
         shutil.copy(package.with_name(name), home / "dist")
-    path = (install(tmp_path / "venv", source), os.path.dirname(shutil.which("tofu")), os.defpath)
+    path = (install(tmp_path / "venv", "wheel"), os.path.dirname(shutil.which("tofu")), os.defpath)
     environment = {"PATH": ":".join(map(str, path)), "HOME": str(home), **provider_mirror(tmp_path)}
     shell = Tofu(home, environment | {"AWS_EC2_METADATA_DISABLED": "true"})
     with stock_lab("first", extra=extra) as lab:
@@ -105,6 +117,46 @@ def test_four_commands_end_in_a_passed_drill(source, page, service, extra, tmp_p
         for node in members(lab):  # the crashed one has booted with muster's settings
             lab.run(node.instance_id, "cloud-init", "status", "--wait")
 
+        yield lab, shell
+
         type_in(shell, typed[1].replace(" init", " destroy"))
         assert {node.state for node in lab.nodes()} == {"terminated"}
         assert aws(lab, "s3api list-buckets", "Buckets[].Name") == [AGENT_BUCKET]
+
+
+def test_readme_ends_in_a_passed_drill_and_a_new_image_rolls_with_one_move(tmp_path):
+    with drilled(tmp_path, "README.md", "nginx") as (lab, shell):
+        old = settled(lab, timeout=120)
+        cluster, fenced_before, moves = uuid(lab), fences(lab), len(holders(lab))
+        main = shell.folder / "web/main.tf"
+        module = 'module "cluster" {'
+        main.write_text(main.read_text().replace(module, f'{module}\nimage_id = "{NEXT_IMAGE}"'))
+        type_in(shell, "tofu -chdir=web apply")
+        new = settled(lab, without=old, timeout=800)
+
+        assert images(lab, new) == {NEXT_IMAGE}
+        assert refresh_status(lab, "muster-web") == "Successful"
+        assert (len(lab.nodes()), fences(lab), len(holders(lab))) == (6, fenced_before, moves + 1)
+        log = lab.run(holders(lab)[-1], "journalctl", "--unit=pacemaker").stdout
+        assert re.findall(r"Result of (start|stop) operation for nginx ", log) == ["start"]
+        assert len({node.zone for node in new}) == 3
+        assert denied(lab) == set()
+        assert_one_cluster(Cluster(lab, new, cluster))
+        with visited(lab, ADDRESS) as visits:
+            wait_until(lab, visits.answers, "nginx answers", 30)
+
+
+@pytest.mark.soak
+def test_quick_start_of_postgresql_ends_in_a_passed_drill(tmp_path):
+    with drilled(tmp_path, "docs/quickstart.md", "postgresql", postgresql.PACKAGES) as (lab, _):
+        assert denied(lab) == set()
+
+
+@pytest.mark.no_nodes
+def test_installation_from_git_runs_and_has_the_files_of_init(tmp_path):
+    folder = install(tmp_path, "git")
+    subprocess.run([folder / "muster", "init", "--help"], env={}, check=True)
+    script = "from muster.init.bundle import files; print(*files().values(), sep='\\n')"
+    paths = subprocess.check_output([folder / "python", "-Ic", script], text=True).splitlines()
+    assert len(paths) == len(bundle.files())
+    assert all(path.startswith(str(tmp_path)) and os.path.isfile(path) for path in paths)

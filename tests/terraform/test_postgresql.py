@@ -9,7 +9,7 @@ import postgresql
 import scaled
 from postgresql import OVERLAY
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3000)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(3000)]
 
 PATH, BUCKET = "/var/lib/muster-data", "postgres-archive"
 

@@ -9,7 +9,7 @@ import pytest
 from fake_ec2.model import ACCOUNT
 from observe import decisions, ids, own_lab, said, spec_as_user_data, status, stops, until, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1500)]
 
 ADDRESS = "10.0.0.100"
 SPEC = f"""

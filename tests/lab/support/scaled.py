@@ -1,8 +1,9 @@
 """An example of the module on the lab: its variables, and the nodes of its Auto Scaling group."""
 
+import itertools
 import json
 
-from observe import ids, wait_for, wait_until
+from observe import ids, status, wait_for, wait_until
 from opentofu import PLACEHOLDER_TABLE, Tofu
 
 IMAGE, NEXT_IMAGE = "ami-00000000000000001", "ami-00000000000000003"
@@ -58,11 +59,25 @@ def settled(lab, without=(), timeout=1200):
     return members(lab)
 
 
-def refresh_status(lab, tofu):
-    group = f"--auto-scaling-group-name={tofu.output('auto_scaling_group')}"
+def refresh_status(lab, name):
+    group = f"--auto-scaling-group-name={name}"
     return aws(lab, "autoscaling describe-instance-refreshes", "InstanceRefreshes[0].Status", group)
 
 
 def images(lab, nodes):
     named = ("--instance-ids", *ids(nodes))
     return set(aws(lab, "ec2 describe-instances", "Reservations[].Instances[].ImageId", *named))
+
+
+def holders(lab):
+    """Return the ids of the instances that have had the address, in order."""
+    calls = lab.calls(action="ReplaceRoute")
+    return [name for name, _ in itertools.groupby(c.caller for c in calls if c.outcome == "ok")]
+
+
+def fences(lab):
+    return [call for call in lab.calls(action="StopInstances") if call.outcome == "ok"]
+
+
+def uuid(lab):
+    return status(lab, members(lab)[0].instance_id)["cluster"]["uuid"]
