@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from grown import Grown
+from clusters import Cluster
 from observe import status
 from vault import Vault, founded
 
@@ -18,7 +18,7 @@ def vault() -> Iterator[Vault]:
 
 
 @pytest.fixture(scope="package")
-def web(vault: Vault) -> Grown:
+def web(vault: Vault) -> Cluster:
     """The same cluster with its current members, the oldest first."""
     uuid = status(vault.lab, vault.nodes[0])["cluster"]["uuid"]
-    return Grown(vault.lab, uuid, [vault.lab.node(node) for node in vault.nodes])
+    return Cluster(vault.lab, [vault.lab.node(node) for node in vault.nodes], uuid)

@@ -4,7 +4,8 @@ from itertools import groupby
 
 import pytest
 
-from grown import Grown, assert_one_cluster, events, helper_steps, holder_of, identity
+from clusters import Cluster
+from grown import assert_one_cluster, events, helper_steps, holder_of, identity
 from muster_lab.client import Lab
 from observe import boot_id, configuration, epoch, ids, said, stops, until, wait_for, wait_until
 from vault import ADDRESS, Vault, serves
@@ -18,7 +19,7 @@ def service_pid(lab: Lab, node: str) -> str:
     return said(lab, node, "systemctl", "show", "--value", "--property=MainPID", "nginx")
 
 
-def test_restarted_daemon_changes_nothing(web: Grown) -> None:
+def test_restarted_daemon_changes_nothing(web: Cluster) -> None:
     lab, node, here = web.lab, web.nodes[0], web.nodes[0].instance_id
     before = identity(web, node), configuration(lab, here), epoch(lab, here)
     lab.run(here, "systemctl", "restart", "musterd")
@@ -27,7 +28,7 @@ def test_restarted_daemon_changes_nothing(web: Grown) -> None:
     assert helper_steps(web, node) == []
 
 
-def test_an_outage_of_the_api_and_imds_interrupts_nothing(web: Grown) -> None:
+def test_an_outage_of_the_api_and_imds_interrupts_nothing(web: Cluster) -> None:
     lab, holder = web.lab, holder_of(web, ADDRESS).instance_id
     before, address = service_pid(lab, holder), f"vip-{ADDRESS.replace('.', '-')}"
     for service in ("ec2", "imds"):
@@ -41,7 +42,7 @@ def test_an_outage_of_the_api_and_imds_interrupts_nothing(web: Grown) -> None:
     assert (holder_of(web, ADDRESS).instance_id, service_pid(lab, holder)) == (holder, before)
 
 
-def test_a_killed_service_is_restarted_on_its_node(web: Grown) -> None:
+def test_a_killed_service_is_restarted_on_its_node(web: Cluster) -> None:
     lab, holder = web.lab, holder_of(web, ADDRESS).instance_id
     before = service_pid(lab, holder)
     lab.run(holder, "systemctl", "kill", "--signal=KILL", "nginx")
@@ -54,7 +55,7 @@ def test_a_killed_service_is_restarted_on_its_node(web: Grown) -> None:
 
 
 def test_a_crashed_holder_is_fenced_before_the_failover_and_returns(
-    web: Grown, vault: Vault
+    web: Cluster, vault: Vault
 ) -> None:
     lab, victim = web.lab, holder_of(web, ADDRESS)
     [survivor] = [node for node in web.nodes if node != victim]

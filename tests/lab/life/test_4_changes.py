@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from grown import Grown, assert_one_cluster, conductor_of, holder_of
+from clusters import Cluster
+from grown import assert_one_cluster, conductor_of, holder_of
 from muster_common.messages.cluster.spreading import SPEC_INHERITED
 from observe import ids, said, stops, until, wait_for, wait_until
 from scripting import playbook, scripts
@@ -19,7 +20,7 @@ DATABASE = '[[resource]]\nid = "db"\nagent = "ocf:pacemaker:Stateful"\nclone.pro
 
 
 @pytest.fixture(autouse=True)
-def undisturbed(web: Grown) -> Iterator[None]:
+def undisturbed(web: Cluster) -> Iterator[None]:
     """No change here may restart or move the site."""
     holder = holder_of(web, ADDRESS)
     started = ("systemctl", "show", "--value", "--property=InvocationID", "nginx")
@@ -31,7 +32,7 @@ def undisturbed(web: Grown) -> Iterator[None]:
 
 
 def test_a_blank_instance_joins_by_the_manuals_playbook(
-    web: Grown, vault: Vault, tmp_path: Path
+    web: Cluster, vault: Vault, tmp_path: Path
 ) -> None:
     """Today's playbook makes it a member; those of the releases then run on that member."""
     lab = web.lab
@@ -56,7 +57,7 @@ def test_a_blank_instance_joins_by_the_manuals_playbook(
     assert stops(lab, here) == []
 
 
-def test_a_terminated_founder_is_replaced(web: Grown, vault: Vault) -> None:
+def test_a_terminated_founder_is_replaced(web: Cluster, vault: Vault) -> None:
     lab, lost = web.lab, web.nodes.pop(1)
     lab.terminate(lost.instance_id, wait=False)
     [successor] = launch(lab, 1, vault.spec)
@@ -69,7 +70,7 @@ def test_a_terminated_founder_is_replaced(web: Grown, vault: Vault) -> None:
     wait_until(lab, lambda: lost.hostname not in said(lab, *listing).split(), "it is forgotten", 30)
 
 
-def test_a_pushed_spec_reaches_every_member_and_is_applied(web: Grown, vault: Vault) -> None:
+def test_a_pushed_spec_reaches_every_member_and_is_applied(web: Cluster, vault: Vault) -> None:
     lab, conductor, changed = web.lab, conductor_of(web), vault.spec + DATABASE
     other = next(node for node in ids(web.nodes) if node != conductor)
     push(lab, other, changed)

@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from grown import Grown, conductor_of, events, holder_of
+from clusters import Cluster
+from grown import conductor_of, events, holder_of
 from muster_api.constants import Exit
 from muster_common.messages.cluster.running import RESOURCE_UNMANAGED
 from muster_common.messages.phases import ACTION_RECOVERED
@@ -36,12 +37,12 @@ def versions(purpose: str) -> pytest.MarkDecorator:
 
 
 @pytest.fixture(scope="module", autouse=True)
-def programs(web: Grown) -> None:
+def programs(web: Cluster) -> None:
     for node in ids(web.nodes):
         web.lab.run(node, "sh", "-euc", PROGRAMS)
 
 
-def printed(web: Grown, interpreter: str, script: Script) -> list[str]:
+def printed(web: Cluster, interpreter: str, script: Script) -> list[str]:
     """Return the lines of a script that succeeds on the oldest member, for a user in the group."""
     done = web.lab.run(web.nodes[0].instance_id, *READER, interpreter, "-c", script.text)
     assert done.stderr == ""
@@ -49,7 +50,7 @@ def printed(web: Grown, interpreter: str, script: Script) -> list[str]:
 
 
 def assert_prints(
-    web: Grown, interpreter: str, script: Script, expected: Callable[[Document], list[str]]
+    web: Cluster, interpreter: str, script: Script, expected: Callable[[Document], list[str]]
 ) -> None:
     """Compare a script's lines with the status, and repeat if that changed meanwhile.
 
@@ -63,14 +64,14 @@ def assert_prints(
         assert expected(status(web.lab, web.nodes[0].instance_id)) != before, lines
 
 
-def deployed(web: Grown) -> list[str]:
+def deployed(web: Cluster) -> list[str]:
     """Return the instances that have deployed since the last call."""
     removed = {n: web.lab.run(n, "rm", "/run/deployed", check=False) for n in ids(web.nodes)}
     return [node for node, done in removed.items() if done.returncode == 0]
 
 
 @contextmanager
-def running(web: Grown, script: Script) -> Iterator[Iterator[str]]:
+def running(web: Cluster, script: Script) -> Iterator[Iterator[str]]:
     """Yield the lines of an endless script on the oldest member, as it prints them."""
     line = web.lab.node_command(web.nodes[0].instance_id, ["bash", "-c", UNTIL_EOF, script.text])
     with subprocess.Popen(line, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as shell:
@@ -78,19 +79,19 @@ def running(web: Grown, script: Script) -> Iterator[Iterator[str]]:
 
 
 @versions("wait")
-def test_shell_deploys_once_the_cluster_is_healthy(web: Grown, script: Script) -> None:
+def test_shell_deploys_once_the_cluster_is_healthy(web: Cluster, script: Script) -> None:
     node = web.nodes[0].instance_id
     assert web.lab.run(node, "sh", "-c", script.text).stderr == ""
     assert deployed(web) == [node]
 
 
 @versions("addresses")
-def test_shell_names_the_holder(web: Grown, script: Script) -> None:
+def test_shell_names_the_holder(web: Cluster, script: Script) -> None:
     assert printed(web, "sh", script) == [f"{ADDRESS} {holder_of(web, ADDRESS).hostname}"]
 
 
 @versions("replicas")
-def test_shell_names_the_replicas_that_could_take_over(web: Grown, script: Script) -> None:
+def test_shell_names_the_replicas_that_could_take_over(web: Cluster, script: Script) -> None:
     located = said(web.lab, web.nodes[0].instance_id, "crm_resource", "--locate", "-r", "db-clone")
     [primary] = [line.split()[-2] for line in located.splitlines() if line.endswith("Promoted")]
     others = sorted(node.hostname for node in web.nodes if node.hostname != primary)
@@ -102,14 +103,14 @@ def test_shell_names_the_replicas_that_could_take_over(web: Grown, script: Scrip
 
 
 @versions("nightly")
-def test_shell_runs_a_job_on_one_node_only(web: Grown, script: Script) -> None:
+def test_shell_runs_a_job_on_one_node_only(web: Cluster, script: Script) -> None:
     ran = {n: web.lab.run(n, "sh", "-c", script.text, check=False) for n in ids(web.nodes)}
     output = {node: text for node, done in ran.items() if (text := done.stdout + done.stderr)}
     assert output == {conductor_of(web): "nightly\n"}
 
 
 @versions("follow-incidents")
-def test_shell_follows_the_crash_and_the_failover(web: Grown, script: Script) -> None:
+def test_shell_follows_the_crash_and_the_failover(web: Cluster, script: Script) -> None:
     kinds = {"lost", "fenced", "failover"}
     wanted = [each for each in events(web, web.nodes[0]) if each["kind"] in {*kinds, "repair"}]
     assert kinds <= {each["kind"] for each in wanted}
@@ -118,7 +119,7 @@ def test_shell_follows_the_crash_and_the_failover(web: Grown, script: Script) ->
 
 
 @versions("follow-findings")
-def test_shell_follows_a_failed_operation_of_musterd(web: Grown, script: Script) -> None:
+def test_shell_follows_a_failed_operation_of_musterd(web: Cluster, script: Script) -> None:
     lab, node = web.lab, web.nodes[0]
 
     def findings() -> list[Document]:
@@ -141,7 +142,7 @@ def test_shell_follows_a_failed_operation_of_musterd(web: Grown, script: Script)
 
 
 @versions("python-status")
-def test_python_lists_the_members(web: Grown, script: Script) -> None:
+def test_python_lists_the_members(web: Cluster, script: Script) -> None:
     members = {n.hostname: f"{n.hostname} {n.instance_id} online" for n in web.nodes}
 
     def expected(now: Document) -> list[str]:
@@ -153,13 +154,13 @@ def test_python_lists_the_members(web: Grown, script: Script) -> None:
 
 
 @versions("python-wait")
-def test_python_waits_and_names_the_holder(web: Grown, script: Script) -> None:
+def test_python_waits_and_names_the_holder(web: Cluster, script: Script) -> None:
     [line] = printed(web, "python3", script)
     assert line.split()[-1] == holder_of(web, ADDRESS).hostname
 
 
 @versions("python-wait")
-def test_python_reports_an_error_as_the_command_does(web: Grown, script: Script) -> None:
+def test_python_reports_an_error_as_the_command_does(web: Cluster, script: Script) -> None:
     stranger = (web.nodes[0].instance_id, *NOBODY, "--clear-groups")
     done = web.lab.run(*stranger, "python3", "-c", script.text, check=False)
     command = web.lab.run(*stranger, "muster", "wait", "--for", "healthy", check=False)
@@ -168,7 +169,7 @@ def test_python_reports_an_error_as_the_command_does(web: Grown, script: Script)
 
 
 @versions("deploy")
-def test_ansible_deploys_on_the_holder_only(web: Grown, script: Script, tmp_path: Path) -> None:
+def test_ansible_deploys_on_the_holder_only(web: Cluster, script: Script, tmp_path: Path) -> None:
     for node in ids(web.nodes):
         until(web.lab, node, lambda now: not now["findings"])
     playbook(web.lab, web.nodes, script.text, tmp_path)
@@ -178,7 +179,7 @@ def test_ansible_deploys_on_the_holder_only(web: Grown, script: Script, tmp_path
 class TestWithAProblem:
     @pytest.fixture(scope="class", autouse=True)
     @classmethod
-    def problem(cls, web: Grown) -> Iterator[None]:
+    def problem(cls, web: Cluster) -> Iterator[None]:
         """The only finding, while the site is unmanaged."""
         lab, node, wanted = web.lab, web.nodes[0].instance_id, [RESOURCE_UNMANAGED.code]
         lab.run(node, "pcs", "resource", "unmanage", "site")
@@ -189,7 +190,7 @@ class TestWithAProblem:
         wait_for(lab, "healthy", ids(web.nodes))
 
     @versions("banner")
-    def test_shell_prints_it(self, web: Grown, script: Script) -> None:
+    def test_shell_prints_it(self, web: Cluster, script: Script) -> None:
         def expected(now: Document) -> list[str]:
             [problem] = now["findings"]
             return [f"{problem['severity']}: {problem['what']}"]
@@ -197,7 +198,7 @@ class TestWithAProblem:
         assert_prints(web, "sh", script, expected)
 
     @versions("python-problems")
-    def test_python_prints_its_fix(self, web: Grown, script: Script) -> None:
+    def test_python_prints_its_fix(self, web: Cluster, script: Script) -> None:
         def expected(now: Document) -> list[str]:
             [problem] = now["findings"]
             return [

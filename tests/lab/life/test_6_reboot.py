@@ -2,7 +2,8 @@
 
 import pytest
 
-from grown import Grown, assert_one_cluster, identity, until_rebooted
+from clusters import Cluster
+from grown import assert_one_cluster, identity, until_rebooted
 from observe import ids, said, stops, until, wait_for
 from vault import ADDRESS, ALLOWED, ELSEWHERE, role_calls, serves
 
@@ -12,7 +13,7 @@ PROGRAM = "/usr/local/sbin/patch"
 PATCH = "#!/bin/sh\ncrm_node --partition | wc -w >> /var/log/patched\n"  # the members that are up
 
 
-def test_a_rolling_reboot_takes_one_member_at_a_time_and_fences_none(web: Grown) -> None:
+def test_a_rolling_reboot_takes_one_member_at_a_time_and_fences_none(web: Cluster) -> None:
     lab, nodes = web.lab, ids(web.nodes)
     for node in nodes:
         lab.run(node, "install", "-m", "755", "/dev/stdin", PROGRAM, stdin=PATCH)
@@ -32,7 +33,7 @@ def test_a_rolling_reboot_takes_one_member_at_a_time_and_fences_none(web: Grown)
     assert_one_cluster(web)
 
 
-def test_the_life_needed_every_action_of_the_policy(web: Grown) -> None:
+def test_the_life_needed_every_action_of_the_policy(web: Cluster) -> None:
     # A move reassigns the addresses; only a stop releases them.
     disable = ("pcs", "resource", "disable", "networking-group", "--wait=240")
     web.lab.run(web.nodes[0].instance_id, *disable)

@@ -1,12 +1,11 @@
-"""A cluster with changing membership, and the invariants to check on each member afterwards."""
+"""The invariants of a cluster whose members have changed, and readers of their state."""
 
 import json
 import re
 import time
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
-from dataclasses import dataclass, field
+from collections.abc import Mapping
 
+from clusters import Cluster
 from muster_lab.client import Lab
 from muster_lab.views import Node
 from observe import (
@@ -14,77 +13,47 @@ from observe import (
     PATIENCE,
     Document,
     digests,
-    ids,
-    own_lab,
     said,
     status,
-    tags,
     until,
-    wait_for,
 )
 
 FILES = ("/etc/corosync/corosync.conf", "/etc/corosync/authkey", "/etc/pacemaker/authkey")
 
 
-@dataclass
-class Grown:
-    """A founded cluster, which the tests change in order."""
-
-    lab: Lab
-    uuid: str
-    nodes: list[Node] = field(default_factory=list)  # its current members
-
-
-def place(found: Document) -> str:
-    """Return the name of the node that runs the group `net`, according to a status."""
-    return next(str(one["node"]) for one in found["resources"] if one["group"] == "net")
-
-
-@contextmanager
-def founded(
-    lab_name: str, size: int = 3, user_data: bytes | None = None, timeout: float = PATIENCE
-) -> Iterator[Grown]:
-    """Found a cluster in its own lab, which is removed after the block."""
-    with own_lab(lab_name) as lab:
-        nodes = lab.launch(size, tags=tags("web", size), user_data=user_data)
-        wait_for(lab, "healthy", ids(nodes), timeout=timeout)
-        uuid = status(lab, nodes[0].instance_id)["cluster"]["uuid"]
-        yield Grown(lab, uuid, list(nodes))
-
-
-def conductor_of(grown: Grown) -> str:
+def conductor_of(cluster: Cluster) -> str:
     """Return the conductor's instance id."""
-    [found] = [n for n in grown.nodes if status(grown.lab, n.instance_id)["self"]["conductor"]]
+    [found] = [n for n in cluster.nodes if status(cluster.lab, n.instance_id)["self"]["conductor"]]
     return found.instance_id
 
 
-def holder_of(grown: Grown, address: str) -> Node:
+def holder_of(cluster: Cluster, address: str) -> Node:
     """Return the member to which EC2 has assigned the address, once Pacemaker is idle."""
-    grown.lab.run(grown.nodes[0].instance_id, "crm_resource", "--wait")
-    [found] = [n for n in grown.nodes if address in grown.lab.node(n.instance_id).addresses]
+    cluster.lab.run(cluster.nodes[0].instance_id, "crm_resource", "--wait")
+    [found] = [n for n in cluster.nodes if address in cluster.lab.node(n.instance_id).addresses]
     return found
 
 
-def identity(grown: Grown, node: Node) -> tuple[str, str]:
+def identity(cluster: Cluster, node: Node) -> tuple[str, str]:
     """Return the node's cluster id and the digests of its cluster files."""
-    uuid = status(grown.lab, node.instance_id)["cluster"]["uuid"]
-    return uuid, digests(grown.lab, node.instance_id, *FILES)
+    uuid = status(cluster.lab, node.instance_id)["cluster"]["uuid"]
+    return uuid, digests(cluster.lab, node.instance_id, *FILES)
 
 
-def helper_steps(grown: Grown, node: Node) -> list[str]:
+def helper_steps(cluster: Cluster, node: Node) -> list[str]:
     """Return the helper's steps since the node's musterd started."""
-    return [each["message"] for each in events(grown, node) if each["kind"] == "step"]
+    return [each["message"] for each in events(cluster, node) if each["kind"] == "step"]
 
 
-def events(grown: Grown, node: Node) -> list[Document]:
+def events(cluster: Cluster, node: Node) -> list[Document]:
     """Return the node's events since its musterd started."""
-    lines = said(grown.lab, node.instance_id, "muster", "events", "--json").splitlines()
+    lines = said(cluster.lab, node.instance_id, "muster", "events", "--json").splitlines()
     return [json.loads(line) for line in lines]
 
 
-def whole(grown: Grown, node: Node) -> Document:
+def whole(cluster: Cluster, node: Node) -> Document:
     """Return the node's status once it lists exactly the current members, all online."""
-    names = {each.hostname for each in grown.nodes}
+    names = {each.hostname for each in cluster.nodes}
 
     def is_whole(found: Document) -> bool:
         online = {each["name"] for each in found["nodes"] if each["online"]}
@@ -96,23 +65,25 @@ def whole(grown: Grown, node: Node) -> Document:
             and set(found["fencing"]["map"]) == names
         )
 
-    return until(grown.lab, node.instance_id, is_whole)
+    return until(cluster.lab, node.instance_id, is_whole)
 
 
-def assert_one_cluster(grown: Grown) -> None:
+def assert_one_cluster(cluster: Cluster) -> None:
     """Assert that all members have identical files, and can fence and reach (pcs) each other."""
-    told = [whole(grown, node) for node in grown.nodes]
-    assert {each["cluster"]["uuid"] for each in told} == {grown.uuid}
-    first = grown.nodes[0].instance_id
-    expected = said(grown.lab, first, "sha256sum", *FILES)
+    told = [whole(cluster, node) for node in cluster.nodes]
+    assert {each["cluster"]["uuid"] for each in told} == {cluster.uuid}
+    first = cluster.nodes[0].instance_id
+    expected = said(cluster.lab, first, "sha256sum", *FILES)
     # The device drops a member last, when the rest of a departure is done.
-    until(grown.lab, first, lambda _: len(_mapped(_device(grown))) == len(grown.nodes))
-    device = _device(grown)
-    for node in grown.nodes:
-        assert said(grown.lab, node.instance_id, "sha256sum", *FILES) == expected
+    until(cluster.lab, first, lambda _: len(_mapped(_device(cluster))) == len(cluster.nodes))
+    device = _device(cluster)
+    for node in cluster.nodes:
+        assert said(cluster.lab, node.instance_id, "sha256sum", *FILES) == expected
         assert f"{node.hostname}:{node.instance_id}" in device
-        pcsd = said(grown.lab, node.instance_id, "pcs", "status", "pcsd")
-        assert sorted(re.findall(r"(\S+): Online", pcsd)) == sorted(n.hostname for n in grown.nodes)
+        pcsd = said(cluster.lab, node.instance_id, "pcs", "status", "pcsd")
+        assert sorted(re.findall(r"(\S+): Online", pcsd)) == sorted(
+            n.hostname for n in cluster.nodes
+        )
 
 
 def until_rebooted(lab: Lab, before: Mapping[str, int | None], patience: float = PATIENCE) -> None:
@@ -129,8 +100,8 @@ def until_rebooted(lab: Lab, before: Mapping[str, int | None], patience: float =
         time.sleep(MACHINE_RECHECK)  # the lab has no boot notifications, so poll
 
 
-def _device(grown: Grown) -> str:
-    return said(grown.lab, grown.nodes[0].instance_id, "pcs", "stonith", "config")
+def _device(cluster: Cluster) -> str:
+    return said(cluster.lab, cluster.nodes[0].instance_id, "pcs", "stonith", "config")
 
 
 def _mapped(device: str) -> list[str]:
