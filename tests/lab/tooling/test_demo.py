@@ -14,7 +14,7 @@ import pytest
 from muster_demo.cluster import PRIVATE
 from muster_lab import recipe
 from muster_lab.client import Lab
-from observe import until
+from observe import lab_name, until
 
 BROWSER = re.compile(
     r"in a browser: (http://localhost:\d+)/muster  \(user (\w+), password (\w+)\)$", re.M
@@ -26,15 +26,15 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 
 @pytest.fixture
 def lab() -> Iterator[Lab]:
-    made = Lab("demotest")
+    made = Lab(lab_name("demo"))
     yield made
     made.down()
 
 
+SOAK = [pytest.mark.long, pytest.mark.soak]
 # Each release needs its own image, so `make test` runs only the one that SUITE= selects.
 RELEASES = [
-    pytest.param(name, marks=() if name == recipe.suite().name else pytest.mark.long)
-    for name in recipe.SUITES
+    pytest.param(name, marks=() if name == recipe.suite().name else SOAK) for name in recipe.SUITES
 ]
 
 

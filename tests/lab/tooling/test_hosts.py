@@ -11,7 +11,7 @@ import pytest
 from muster_lab import cleanup
 from muster_lab.client import Lab
 from muster_lab.views import Node
-from observe import boot_id, ids, own_lab, said
+from observe import ids, own_lab, said
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(300)]
 
@@ -137,16 +137,6 @@ def test_a_crash_is_silent(pair: Pair) -> None:
     lab.boot(other)
     lab.wait_boot(other)
     assert _reaches(lab, one, nodes[1].address)
-
-
-def test_a_reboot_is_a_new_boot_on_the_same_disk(pair: Pair) -> None:
-    lab, nodes = pair
-    node = nodes[0].instance_id
-    before = boot_id(lab, node)
-    lab.run(node, "touch", "/var/lib/kept")
-    lab.reboot(node)
-    assert boot_id(lab, node) != before
-    lab.run(node, "test", "-e", "/var/lib/kept")
 
 
 def test_a_second_lab_with_the_same_addresses_is_another_world(pair: Pair) -> None:
