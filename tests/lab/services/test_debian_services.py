@@ -137,6 +137,7 @@ def test_overloaded_service_is_left_alone(cluster, holder, writers):
     assert seen == dict.fromkeys(SERVICES, (0, True))
 
 
+@pytest.mark.soak
 def test_restart_by_hand_is_no_failure(cluster, holder, writers):
     before = writers.processes()
     cluster.run(holder, f"systemctl restart {' '.join(SERVICES)}")

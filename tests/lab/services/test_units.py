@@ -112,6 +112,7 @@ def test_systemds_own_timeout_is_no_proof(cluster):
         assert failed(cluster, "stop") == set(units) - {"scope"}
 
 
+@pytest.mark.soak
 def test_work_of_a_killed_client_is_stopped_before_the_failover(cluster):
     units = {name: OUTSIDE[name] for name in ("scope", "client", "vendor")}
     holder, names = deploy(cluster, units, f"{CHECK}meta.migration-threshold = 1\n", control=False)

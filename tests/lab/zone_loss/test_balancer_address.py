@@ -80,6 +80,7 @@ def test_move_needs_no_api_and_resets_only_the_balancers_connections(cluster, fr
     assert "error" not in {each["severity"] for each in shown["findings"]}
 
 
+@pytest.mark.soak
 def test_nobody_answers_while_the_balancer_fails_open(cluster, front):
     holder = roles(cluster)[0]
     cluster.run(holder, f"pcs resource disable --wait {GROUP}")

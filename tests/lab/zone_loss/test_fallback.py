@@ -72,7 +72,7 @@ def test_a_cut_off_holder_resets_before_the_takeover_and_its_enabled_units_stay_
     cluster.until(lambda: not lab.run(node, "ls", *guards, check=False).returncode, "it has guards")
     lab.sync()
     slow_down_stops(cluster, holder, 80)  # only the reset ends them
-    takeover = fallback.fail(lab, cluster.nodes, holder, "cut", "refusing")
+    takeover = fallback.fail(lab, cluster.nodes, holder, "cut-in", "refusing")  # it can still boot
     began = takeover.began
     assert resets(cluster, began) == [int(each == holder) for each in cluster.nodes]
     assert takeover.margin > 0
