@@ -69,7 +69,8 @@ TIME_SCALED = Message(
     "time-scaled",
     "{path} multiplies muster's pauses and polling periods by {factor}",
     why="the file is meant for tests: this node retries sooner, and calls AWS more often",
-    fix="sudo rm {path}; sudo systemctl try-restart musterd muster-supervisor muster-monitor",
+    fix="echo 1 | sudo tee {path}; "
+    "sudo systemctl try-restart musterd muster-supervisor muster-monitor",
     severity=Severity.WARNING,
 )
 JOURNAL_VOLATILE = Message(
