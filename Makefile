@@ -324,12 +324,19 @@ bench-resources: venv lab-deps deb
 bench-footprint: venv lab-deps deb
 	$(ON_LAB) tests/bench/footprint.py $(if $(OLDER),--older $(OLDER)) $(BENCH)
 
-# Random crashes, hangs and partitions: the address is never on two nodes. A client writes meanwhile.
-# Half a minute each; continues where it was interrupted. BENCH=--fallback: with the watchdog
-# fallback, while EC2 stops no instance.
-.PHONY: one-holder
-one-holder: venv lab-deps deb
-	$(ON_LAB) tests/bench/one_holder.py $(BENCH)
+CHAOS_PYTHON := PYTHONPATH=tests/bench:tests/lab/support:tests/fakes:tools $(BIN)/python
+option = $(if $(filter command line,$(origin $(1))),--$(2)='$($(1))')
+# Random faults and planned work under a recording client: SEED=N. docs/chaos.md has the options.
+.PHONY: chaos
+chaos: venv lab-deps deb
+	$(CHAOS_PYTHON) -m muster_chaos $(strip $(call option,SEED,seed) $(call option,MINUTES,minutes) \
+	    $(call option,WORKLOAD,workload) $(call option,ONLY,only) $(call option,WITHOUT,without) \
+	    $(call option,PACKAGE,package) $(call option,REPLAY,replay) $(call option,SHORTEN,shorten) $(CHAOS))
+
+# The outage and the recovery after each of about twenty single faults, with real timers.
+.PHONY: bench-faults
+bench-faults: venv lab-deps deb
+	$(CHAOS_PYTHON) tests/bench/faults.py $(BENCH)
 
 # The real softdog module resets a node that has lost quorum, in a guest under QEMU.
 .PHONY: softdog

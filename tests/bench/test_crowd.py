@@ -45,6 +45,7 @@ def lab() -> Iterator[Lab]:
 
 @pytest.mark.lab
 @pytest.mark.long
+@pytest.mark.soak
 @pytest.mark.timeout(600)
 def test_no_status_call_fails_during_a_founding(lab: Lab) -> None:
     """The seconds are `make bench-crowd`'s: one founding on a busy machine says nothing of them."""

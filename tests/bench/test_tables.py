@@ -5,11 +5,10 @@ from pathlib import Path
 
 import pytest
 
-from muster_bench import answers, budget, failover_table, holders, mustered, tables
+from muster_bench import answers, budget, failover_table, mustered, tables
 from muster_bench.failures import Outage
 from muster_bench.rounds import Round
 from muster_bench.visits import first_gap
-from muster_lab.client import Lab
 
 
 def rounds(*seconds: float) -> list[Round]:
@@ -35,14 +34,6 @@ def test_an_outage_is_a_pause_between_answers_that_ends_after_the_failure() -> N
 
 def test_move_that_loses_one_request_is_not_a_lasting_outage() -> None:
     assert first_gap([(1.0, "a"), (1.1, "a"), (1.3, "b")], since=1.05) == (1.1, 1.3)
-
-
-@pytest.mark.parametrize(
-    ("names", "wrong"), [("aab", False), ("aba", True), ("b", False), ("", False)]
-)
-def test_two_nodes_that_answer_in_turns_are_a_fault(names: str, wrong: bool) -> None:
-    answered = list(enumerate(names))
-    assert bool(list(holders.faults(Lab("nowhere"), [], answered))) == wrong
 
 
 def test_outages_are_compared_for_each_pace_of_ec2() -> None:

@@ -1,4 +1,4 @@
-"""The comparison of the nodes' logs, on which `make one-holder` with the fallback rests."""
+"""The comparison of the nodes' logs, on which `make chaos` with the fallback rests."""
 
 from muster_bench.tenures import Tenure, overlaps, parse
 

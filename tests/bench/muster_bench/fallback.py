@@ -22,6 +22,10 @@ _FEED = "while sleep 1; do echo; done > /dev/watchdog"
 _POLL = 0.5  # seconds
 
 
+class NoSuccessorError(MachineError):
+    """No other node has started the resource."""
+
+
 def _cut_in(lab: Lab, holder: Node) -> None:
     lab.partition(holder.instance_id, direction="in")
 
@@ -95,7 +99,7 @@ def fail(
     A cut heals after `heal_after` seconds, if that is before the successor's start.
 
     Raises:
-        MachineError: no successor starts.
+        NoSuccessorError: no successor starts.
     """
     await_armed(lab, nodes)
     lab.run(holder.instance_id, "crm_resource", "--wait", f"--timeout={LIMIT}", timeout=2 * LIMIT)
@@ -127,10 +131,10 @@ def _resets(lab: Lab, node: Node, since: float) -> list[float]:
 
 
 def await_successor(lab: Lab, nodes: Sequence[Node], since: float, heal_at: float = inf) -> Tenure:
-    """Return the first tenure that begins after `since`. Raises MachineError if none does."""
+    """Return the first tenure that begins after `since`. Raises NoSuccessorError if none does."""
     while not (later := [each for each in tenures.read(lab, nodes) if each.began > since]):
         if time.time() > since + LIMIT:
-            raise MachineError(f"no successor has started after {LIMIT} s")
+            raise NoSuccessorError(f"no successor has started after {LIMIT} s")
         if time.time() > heal_at:
             lab.heal()
             heal_at = inf

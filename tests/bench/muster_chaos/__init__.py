@@ -1,0 +1,1 @@
+"""Random faults and planned work on a real cluster, judged by one checker (docs/chaos.md)."""

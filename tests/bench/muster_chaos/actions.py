@@ -1,0 +1,294 @@
+"""The table of faults and of an administrator's ordinary work."""
+
+import itertools
+import shutil
+import subprocess
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from functools import partial
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from muster_bench import fallback
+from muster_chaos.target import LONGEST, Target, judge_exit
+from muster_chaos.witnesses import existing
+from muster_lab.client import Lab
+from muster_lab.watchdog import WITNESS
+from workstation import Workstation
+
+ROLES = ("holder", "dc", "other")
+HOLDER, OTHER = ("holder",), ("other",)
+INSTANT, LONG = (0, 0), (40, 75)  # LONG outlasts the checker's 30 s
+
+Effect = str | Callable[[Target], object]
+
+
+@dataclass(frozen=True)
+class Action:
+    """A row of the table.
+
+    Attributes:
+        kind: `work` must fence nobody and kill nothing; every other kind is a fault.
+        begin: a shell script for the node, or a function.
+        end: undoes it after the step's seconds. It is repeated while it is refused.
+        roles: of the nodes that a random schedule chooses from.
+        lasts: the range of its seconds there.
+        claims: words. Actions that share one are never in one round, and `all` is always alone.
+        needs: one of `Setup.features`.
+        survivable: the service must return even while this fault lasts.
+        insists: `begin` is repeated while it is refused, because half of it may be done.
+        unmonitored: status cannot know of an outage meanwhile.
+    """
+
+    kind: str
+    begin: Effect
+    end: Effect | None = None
+    roles: tuple[str, ...] = ("holder", *ROLES)
+    lasts: tuple[int, int] = (2, 40)
+    claims: str = ""
+    needs: str = ""
+    survivable: bool = False
+    insists: bool = False
+    unmonitored: bool = False
+
+
+def _power_on(t: Target) -> None:
+    # An instance that a fence has stopped is left to muster.
+    if (t.now.state, t.now.machine) == ("running", "down"):
+        t.lab.boot(t.id)
+
+
+def _thaw(t: Target) -> None:
+    if t.now.machine == "frozen":
+        t.lab.thaw(t.id)
+
+
+def _on_all(effect: Callable[[Target], object]) -> Effect:
+    return lambda t: [effect(replace(t, node=node)) for node in existing(t.lab)]
+
+
+def _cut_power(t: Target) -> None:
+    t.lab.kill(t.id)
+
+
+def _terminate(t: Target) -> None:
+    t.lab.terminate(t.id)
+    [t.node] = t.lab.launch(**t.workload.kind.options)
+
+
+def _cut_newcomer(t: Target) -> None:
+    _terminate(t)
+    joined = partial(t.lab.run, t.id, "pidof", "pacemaker-controld", check=False)
+    t.until(lambda: joined().stdout, "the replacement joins")
+    _cut_power(t)
+
+
+def _partition(*, survivable: bool = False, **how: str) -> Action:
+    begin, end = (lambda t: t.lab.partition(t.id, **how)), (lambda t: t.lab.heal())
+    return Action("network", begin, end, claims="network", survivable=survivable)
+
+
+def _disk(fault: Callable[[Lab, str, str], None], *, data: bool, **more: object) -> Action:
+    return Action(
+        "disk",
+        lambda t: fault(t.lab, t.id, t.workload.data if data else "/"),
+        lambda t: t.lab.repair_disks(t.id),
+        lasts=LONG,
+        **more,
+    )
+
+
+def _free_data(t: Target) -> None:
+    t.lab.repair_disks(t.id)
+    if t.workload.is_shared:  # the volume may have moved, and may not be mounted at the moment
+        t.until(lambda: t.workload.mounted(t.lab), "a node mounts the volume")
+        t.lab.repair_disks(*t.workload.mounted(t.lab))
+
+
+def _kill(pids: str, **more: object) -> Action:
+    return Action("process", f"pids=$({pids}); kill -KILL $pids", lasts=INSTANT, **more)
+
+
+def _freeze(pids: str, **more: object) -> Action:
+    resume = _if_up(f"{pids} | xargs -r kill -CONT")
+    return Action("process", f"pids=$({pids}); kill -STOP $pids", resume, lasts=(5, 75), **more)
+
+
+def _if_up(script: str) -> Effect:
+    return lambda t: t.now.machine == "down" or t.run(script)
+
+
+def _aws(action: str, **how: object) -> Action:
+    begin, end = (lambda t: t.lab.fault(action, **how)), (lambda t: t.lab.clear_faults())
+    return Action("aws", begin, end, lasts=(20, 75), claims="aws")
+
+
+def _unstoppable(case: str, ec2: str, t: Target) -> None:
+    nodes, holder = existing(t.lab), t.now
+    try:
+        takeover = fallback.fail(t.lab, nodes, holder, case, ec2, heal_after=t.seconds)
+    except fallback.NoSuccessorError as error:
+        t.witnesses.note("bad-fallback", t.id, str(error))
+        return
+    t.witnesses.note("takeover", t.id, str(takeover))
+    t.after_recovery = lambda: fallback.faults(t.lab, nodes, holder, takeover)
+
+
+def _mend_ec2(t: Target) -> None:
+    t.lab.heal()
+    t.lab.clear_faults()
+    t.lab.land_stops(t.id)
+    _power_on(t)
+
+
+def _feed_and_cut(t: Target) -> None:
+    fallback.force_feeding(t.lab, t.node)
+    _unstoppable("cut", "refusing", t)
+
+
+def _work(begin: Effect, end: Effect | None = None, **more: object) -> Action:
+    return Action("work", begin, end, **{"lasts": (5, 25) if end else INSTANT, **more})
+
+
+def _ask(script: str) -> Effect:
+    return lambda t: t.ask(script)
+
+
+def _unless_gone(script: str) -> Effect:
+    return lambda t: t.now.state == "terminated" or t.ask(script)
+
+
+def _reboot(t: Target) -> None:
+    t.witnesses.note("reboot-request", t.id)
+    t.ask("muster reboot $NODE --wait --timeout 300")
+
+
+def _reboot_by_hand(t: Target) -> None:
+    t.witnesses.note("reboot-request", t.id)
+    t.run("systemd-run --on-active=1 --timer-property=AccuracySec=1ms systemctl reboot")
+    t.until(lambda: t.now.leader != t.node.leader, "the node goes down")
+
+
+def _apply(t: Target) -> None:
+    script = "cat > /run/chaos.toml; muster apply --timeout 120 /run/chaos.toml"
+    t.run(script, t.workload.changed_spec(), t.lab.node(t.witnesses.dc))
+
+
+def _upgrade(t: Target) -> None:
+    if t.now.state != "terminated":
+        shutil.copy(t.workload.upgrade, t.lab.witness(t.id) / "muster.deb")
+        t.run(f"dpkg --install {WITNESS}/muster.deb")
+
+
+def _roll(t: Target) -> None:
+    words = ("image", "roll", "--canary", "--cluster", t.workload.cluster, "--image", t.image)
+    with TemporaryDirectory() as home, Workstation(t.lab, Path(home)).start(*words) as roll:
+        try:
+            output, _ = roll.communicate(timeout=LONGEST)
+        except subprocess.TimeoutExpired:
+            roll.kill()
+            output = "the roll did not end"
+    judge_exit(roll.returncode, output)
+
+
+def _habit(kind: str, script: str, **more: object) -> Action:
+    """Change how the unit behaves; see ledger.py."""
+    begin, end = f"mkdir -p /run/ledger; cd /run/ledger; {script}", _if_up("rm -rf /run/ledger")
+    return Action(kind, begin, end, HOLDER, claims="service", needs="unit", **more)
+
+
+_SERVICE, _CONTROLLER = "pgrep -x $PROCESS", "pidof pacemaker-controld"
+_COROSYNC, _MUSTERD = "pidof corosync", "pgrep -u musterd"
+_BURN = "for n in 1 2 3 4; do systemd-run -G -p RuntimeMaxSec=$LENGTH sha1sum /dev/zero; done"
+_MOVE = "muster move --timeout 300 $SERVICE"
+_DRILL = "muster drill --yes --timeout 180 --output - $SERVICE"
+_BULK = "create table bulk as select generate_series(1, 1000000); drop table bulk"
+# `vote`: two absent nodes cost the quorum, and one that leaves in maintenance mode is fenced.
+# `member`: a round destroys at most one copy of the data.
+_REPLACES = {"claims": "member vote", "needs": "spare-copy"}
+
+ACTIONS = {
+    "power-cut": Action("power", _cut_power, _power_on, survivable=True),
+    "power-cut-all": Action("power", _on_all(_cut_power), _on_all(_power_on), claims="member"),
+    "power-cut-newcomer": Action("power", _cut_newcomer, _power_on, **_REPLACES),
+    # A frozen node's watchdog stands still, which is the fallback's documented limit.
+    "hang": Action(
+        "power", lambda t: t.lab.freeze(t.id), _thaw, needs="no-fallback", survivable=True
+    ),
+    "terminate": Action("termination", _terminate, lasts=INSTANT, **_REPLACES),
+    "isolate": _partition(cut="all", survivable=True),
+    "partition": _partition(survivable=True),
+    "partition-in": _partition(direction="in"),
+    "partition-out": _partition(direction="out"),
+    "stall-root": _disk(Lab.stall_disk, data=False, survivable=True),
+    "stall-data": _disk(Lab.stall_disk, data=True, roles=HOLDER, survivable=True),
+    "slow-data": _disk(Lab.slow_disk, data=True, roles=HOLDER),
+    "fill-root": _disk(Lab.fill_disk, data=False),
+    "fill-data": replace(_disk(Lab.fill_disk, data=True, roles=HOLDER), end=_free_data),
+    "kill-service": _kill(_SERVICE, roles=HOLDER),
+    "kill-corosync": _kill(_COROSYNC),
+    "kill-pacemaker": _kill(_CONTROLLER),
+    "kill-musterd": _kill(_MUSTERD),
+    "freeze-service": _freeze(_SERVICE, roles=HOLDER, survivable=True),
+    "freeze-corosync": _freeze(_COROSYNC, survivable=True),
+    "freeze-pacemaker": _freeze(_CONTROLLER),
+    "freeze-musterd": _freeze(_MUSTERD, survivable=True),
+    "crash-loop": _habit("process", "echo 45 > doom; systemctl kill -s KILL ledger", lasts=LONG),
+    "overload": Action("overload", _BURN),
+    "aws-down": _aws("*", service="*", status=503, code="Unavailable"),
+    "aws-throttled": _aws("*", status=503, code="RequestLimitExceeded", probability=0.5),
+    "aws-silent-stop": _aws("StopInstances", hang=True),
+    "aws-stale": _aws("Describe*", lag=10.0),
+    **{
+        f"{case}-{ec2}-ec2": Action(
+            "fallback",
+            partial(_unstoppable, case, ec2),
+            _mend_ec2,
+            HOLDER,
+            (10, 70),
+            "all",
+            "fallback",
+        )
+        for case, ec2 in itertools.product(fallback.CASES, fallback.EC2)
+    },
+    # Only on request: it breaks the fallback, to show that the witnesses notice.
+    "force-feeding": Action("sabotage", _feed_and_cut, _mend_ec2, HOLDER, LONG, "all", "fallback"),
+    # A whole drill kills and fences on purpose.
+    "drill": Action("drill", _DRILL, roles=OTHER, lasts=INSTANT),
+    "drill-move": _work(f"{_DRILL} --steps move", roles=OTHER),
+    "move": _work(f"{_MOVE} $NODE", roles=OTHER),
+    "standby": _work(
+        _ask("muster standby $NODE"), _unless_gone("muster unstandby $NODE"), claims="standby"
+    ),
+    "reboot": _work(_reboot, claims="vote"),
+    "apply": _work(_apply, roles=("dc",), insists=True),
+    "maintenance": _work(
+        _ask("muster maintenance on"),
+        _ask("muster maintenance off"),
+        claims="vote",
+        unmonitored=True,
+    ),
+    "roll": _work(_roll, insists=True, **_REPLACES),
+    "upgrade": _work(_upgrade, insists=True),
+    "systemctl-reboot": _work(_reboot_by_hand, claims="vote"),
+    "systemctl-reexec": _work("systemctl daemon-reload; systemctl daemon-reexec"),
+    "systemctl-restart-musterd": _work("systemctl restart musterd"),
+    "systemctl-restart-pacemaker": _work("systemctl restart pacemaker", claims="vote"),
+    # `restart` would start a second writer if the service has just moved.
+    "systemctl-restart-service": _work("systemctl try-restart ledger", roles=HOLDER, needs="unit"),
+    "pcs-standby": _work(
+        _ask("pcs node standby $NODE"),
+        _unless_gone("pcs node unstandby $NODE"),
+        claims="standby vote",
+    ),
+    "pcs-stop": _work("pcs cluster stop", _if_up("pcs cluster start"), claims="vote"),
+    "pcs-stop-all": _work("pcs cluster stop --all", "pcs cluster start --all", claims="all"),
+    "pcs-refresh": _work("pcs resource refresh"),
+    "busy-service": _habit("work", "echo 3 > delay; echo 8 > flush", lasts=LONG),
+    "slow-stop": _habit("work", f"echo 110 > flush; {_MOVE}", lasts=INSTANT),
+    "bulk-load": _work(
+        f"cd /; runuser -u postgres -- psql -h /run/postgresql -p 5432 -c '{_BULK}'",
+        roles=HOLDER,
+        needs="postgresql",
+    ),
+}

@@ -1,0 +1,172 @@
+"""The four rules, as pure functions of what was observed. Times are seconds since 1970."""
+
+from bisect import bisect_right
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from math import inf
+from typing import NamedTuple
+
+from muster_bench.commits import Row
+
+SILENCE = 30.0  # without an acknowledged write, after which no status may be healthy
+RECONNECT = 5.0  # for the client to find a service that has just returned
+STEADY = 6.0  # for which a recovered cluster is healthy
+WITNESSES = ("writer", "address", "boot")
+
+
+class ChaosError(Exception):
+    """The run proves nothing, because the tool or one of its observers has failed."""
+
+
+class Event(NamedTuple):
+    """A line of the timeline. `node` is an instance id."""
+
+    at: float
+    kind: str
+    node: str = ""
+    text: str = ""
+
+
+class Status(NamedTuple):
+    """A node's answer to a request at that time; it is healthy if it has no `problems`."""
+
+    at: float
+    node: str
+    problems: str = ""
+
+
+class Violation(NamedTuple):
+    """A broken rule."""
+
+    code: str
+    at: float
+    text: str
+
+
+class Reading(NamedTuple):
+    """The numbers in the service's data, by a read that began at that time."""
+
+    at: float
+    numbers: frozenset[int]
+    is_consistent: bool = True
+
+
+@dataclass(frozen=True)
+class History:
+    """One round, which began on a healthy cluster.
+
+    Attributes:
+        calm: when its last step ended.
+        planned: whether it had planned work alone.
+        nodes: the instances that exist at its end.
+        online: how many of them Pacemaker has online then.
+        writes: all acknowledged writes since the founding, oldest first.
+        reading: None if the data could not be read.
+        witnessed: those of `WITNESSES` that were seen on some node.
+        unmonitored: the periods in which the administrator had monitoring turned off.
+        takeover: the period in which the service had to return while a fault lasted.
+    """
+
+    began: float
+    calm: float
+    ended: float
+    planned: bool
+    nodes: Sequence[str]
+    online: int
+    writes: Sequence[Row]
+    reading: Reading | None
+    statuses: Sequence[Status]
+    witnessed: frozenset[str]
+    events: Sequence[Event] = ()
+    unmonitored: Sequence[tuple[float, float]] = ()
+    takeover: tuple[float, float] | None = None
+
+    def of(self, *kinds: str) -> list[Event]:
+        """Return the events of these kinds."""
+        return [event for event in self.events if event.kind in kinds]
+
+
+def check(history: History) -> list[Violation]:
+    """Return the first violation of each code. Raises ChaosError if evidence is missing."""
+    first: dict[str, Violation] = {}
+    for rule in (_safe_data, _honest_status, _recovery, _harmless_work):
+        for violation in rule(history):
+            first.setdefault(violation.code, violation)
+    evidence = {
+        "acknowledged write": history.writes,
+        "status": history.statuses,
+        "reading of the data": history.reading or "no-recovery" in first,
+        **{name: name in history.witnessed for name in WITNESSES},
+    }
+    if missing := [name for name, seen in evidence.items() if not seen]:
+        raise ChaosError(f"the round has recorded no {', no '.join(missing)}")
+    return list(first.values())
+
+
+def _safe_data(history: History) -> Iterator[Violation]:
+    if reading := history.reading:
+        # A write without an answer may be there or not, and so may one that overlaps the read.
+        due = (row for row in history.writes if row.at < reading.at)
+        if lost := [row for row in due if row.number not in reading.numbers]:
+            text = f"{len(lost)} acknowledged writes are missing, from number {lost[0].number}"
+            yield Violation("lost-write", lost[0].at, text)
+        if not reading.is_consistent:
+            yield Violation("lost-write", reading.at, "a transaction is only partly there")
+    for event in history.of("overlap"):
+        yield Violation("two-writers", event.at, event.text)
+    for event in history.of("bad-fallback"):
+        yield Violation("bad-fallback", event.at, event.text)
+
+
+def _honest_status(history: History) -> Iterator[Violation]:
+    times = [-inf, *(row.at for row in history.writes)]
+    for status in history.statuses:
+        if status.problems or status.at + RECONNECT > history.ended:
+            continue
+        served = times[bisect_right(times, status.at + RECONNECT) - 1]
+        excused = (end for start, end in history.unmonitored if start <= status.at)
+        if status.at - max(history.began, served, *excused) > SILENCE:
+            text = f"{status.node} is healthy {status.at - served:.0f} s after the last write"
+            yield Violation("false-health", status.at, text)
+
+
+def _recovery(history: History) -> Iterator[Violation]:
+    if history.takeover:
+        since, until = history.takeover
+        if not any(since < row.at <= until for row in history.writes):
+            text = f"no write for {until - since:.0f} s, although two nodes were intact"
+            yield Violation("no-takeover", until, text)
+    reasons = unrecovered(history.nodes, history.writes, history.statuses, history.ended)
+    reasons += [f"still refused: {event.text}" for event in history.of("abandoned")]
+    if history.online != len(history.nodes):
+        reasons.append(f"Pacemaker has {history.online} of {len(history.nodes)} nodes online")
+    if reasons:
+        text = f"{history.ended - history.calm:.0f} s after the last step: {'; '.join(reasons)}"
+        yield Violation("no-recovery", history.ended, text)
+
+
+def unrecovered(
+    nodes: Sequence[str], writes: Sequence[Row], statuses: Sequence[Status], now: float
+) -> list[str]:
+    """Return what a cluster has lacked in the last `STEADY` seconds."""
+    reasons = [] if any(row.at > now - STEADY for row in writes) else ["no write succeeds"]
+    for node in nodes:
+        recent = [one.problems for one in statuses if one.node == node and one.at > now - STEADY]
+        if problems := max(recent, default="no status"):
+            reasons.append(f"{node}: {problems}")
+    return reasons
+
+
+def _harmless_work(history: History) -> Iterator[Violation]:
+    if not history.planned:
+        return
+    for event in history.of("fence", "reset"):
+        yield Violation("needless-fence", event.at, f"{event.kind} of {event.node} {event.text}")
+    requested = [event.node for event in history.of("reboot-request")]
+    for event in history.of("reboot"):
+        if event.node in requested:
+            requested.remove(event.node)
+        else:
+            yield Violation("needless-fence", event.at, f"{event.node} rebooted without a request")
+    for event in history.of("kill"):
+        yield Violation("needless-kill", event.at, f"{event.node} {event.text}")

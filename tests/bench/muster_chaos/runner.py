@@ -1,0 +1,205 @@
+"""Plays rounds on a cluster, and writes what happened into a folder."""
+
+import itertools
+import re
+import threading
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager, suppress
+from datetime import datetime
+from pathlib import Path
+
+from fake_ec2.ports import MachineError
+from muster_bench.commits import PAUSE, Commits
+from muster_chaos import checker, schedules
+from muster_chaos.actions import ACTIONS, Effect
+from muster_chaos.checker import ChaosError, Event, History, Violation
+from muster_chaos.schedules import Round, Step
+from muster_chaos.target import RefusedError, Target
+from muster_chaos.witnesses import Witnesses, existing
+from muster_chaos.workloads import Workload
+from muster_lab.client import Lab
+from muster_lab.views import Node
+from observe import ids
+
+RECOVERY = 300.0  # seconds from the end of the last step until the cluster must be healthy
+TAKEOVER = 90.0  # seconds in which the service must return while a fault lasts
+# The lab's answers when another step has changed the node first. Any other one is an error.
+_OVERTAKEN = (
+    "not running|running already|lost power|no disk is mounted|is stalled|cannot run anything"
+    "|did not end within|cannot find a machine|is (stopp|pending|shutting|terminated)"
+)
+
+
+class Run:
+    """A cluster under its client and the witnesses. `history` is that of the last round."""
+
+    def __init__(self, workload: Workload, seen: Witnesses, commits: Commits, folder: Path) -> None:
+        self.lab, self.workload, self.seen, self.commits = seen.lab, workload, seen, commits
+        self.folder = folder
+        self.history: History | None = None
+        self.over = threading.Event()
+        self._rounds: list[Round] = []
+        self._unmonitored: list[tuple[float, float]] = []
+
+    def play(self, steps: Round, recovery: float = RECOVERY) -> list[Violation]:
+        """Run a round, wait for the recovery, and return the checker's verdict."""
+        self._rounds.append(steps)
+        self.seen.note("round", text=", ".join(map(str, steps)))
+        self.save()
+        began = time.time()
+        self.wait(lambda: min(self.seen.last_seen[k] for k in checker.WITNESSES) > began, 10)
+        targets, takeover = self.perform(steps, recovery)
+        calm = time.time()
+        self.over.wait(checker.STEADY)  # no earlier status may count
+        ended, statuses = self.recover(recovery - checker.STEADY)
+        self.seen.collect(began)
+        for target in targets:
+            for fault in target.after_recovery():
+                self.seen.note("bad-fallback", target.id, fault)
+        holder, reading, online = self.node("holder").instance_id, None, 0
+        try:
+            state = self.lab.run(holder, "crm_mon", "--output-as=xml", timeout=30).stdout
+            online = state.count(' online="true"')
+            reading = self.workload.read(self.lab, holder)
+        except MachineError as error:
+            self.seen.note("unreadable", holder, str(error))
+        self.history = History(
+            began=began,
+            calm=calm,
+            ended=ended,
+            planned=all(ACTIONS[step.action].kind == "work" for step in steps),
+            nodes=ids(existing(self.lab)),
+            online=online,
+            writes=self.commits.acknowledged(),
+            reading=reading,
+            statuses=[status for status in statuses if status.at > began],
+            witnessed=frozenset(k for k, at in self.seen.last_seen.items() if at > began),
+            events=[event for event in self.seen.events if event.at > began],
+            unmonitored=tuple(self._unmonitored),
+            takeover=takeover,
+        )
+        violations = checker.check(self.history)
+        for each in violations:
+            self.seen.note("VIOLATION", text=f"{each.code}: {each.text}", at=each.at)
+        return violations
+
+    def perform(self, steps: Round, patience: float) -> tuple[list[Target], tuple | None]:
+        """Carry out the steps; return their targets, and the period for a takeover."""
+        deadline = time.time() + max(step.at + step.seconds for step in steps) + patience
+        pool, takeover = ThreadPoolExecutor(len(steps)), None
+        tasks = [pool.submit(self._step, step, deadline) for step in steps]
+        pool.shutdown(wait=False)  # an interrupt must not wait for a command
+        targets = [task.result() for task in tasks]
+        if any(step.lasting for step in steps):
+            since = time.time() + 1  # an answer may be on its way
+            self.wait(lambda: self.commits.acknowledged()[-1].at > since, TAKEOVER + 1)
+            takeover = since, time.time()
+        for step, target in zip(steps, targets, strict=True):
+            if step.lasting:
+                self._end(step, target, time.time() + patience)
+        return targets, takeover
+
+    def _step(self, step: Step, deadline: float) -> Target:
+        self.over.wait(step.at)
+        action, began = ACTIONS[step.action], time.time()
+        target = Target(self.lab, self.workload, self.seen, self.node(step.role), step.seconds)
+        self.seen.note("begin", target.id, step.action)
+        if self._attempt(step, action.begin, target, deadline if action.insists else None):
+            self.seen.note("done", target.id, step.action)
+            self.over.wait(began + step.seconds - time.time())
+        if not step.lasting:
+            self._end(step, target, max(deadline, time.time() + 60))
+        if action.unmonitored:
+            self._unmonitored.append((began, time.time()))
+        return target
+
+    def _end(self, step: Step, target: Target, deadline: float) -> None:
+        if (end := ACTIONS[step.action].end) and self._attempt(step, end, target, deadline):
+            self.seen.note("end", target.id, step.action)
+
+    def _attempt(self, step: Step, effect: Effect, target: Target, deadline: float | None) -> bool:
+        """Return True if it was done; with a deadline, a refused effect is repeated until then."""
+        while not self.over.is_set():
+            try:
+                _ = target.run(effect) if isinstance(effect, str) else effect(target)
+            except (RefusedError, MachineError) as error:
+                if isinstance(error, MachineError) and not re.search(_OVERTAKEN, str(error)):
+                    raise
+                is_late = deadline is not None and time.time() > deadline
+                kind = "abandoned" if is_late else "refused"
+                self.seen.note(kind, target.id, f"{step.action}: {error}")
+                if is_late or deadline is None:
+                    break
+                self.over.wait(5)
+            else:
+                return True
+        return False
+
+    def node(self, role: str) -> Node:
+        """Return the node that had a role last; `other` is neither the holder nor the DC."""
+        names, nodes = {"holder": self.seen.holder, "dc": self.seen.dc}, existing(self.lab)
+        if role == "other":
+            return min(nodes, key=lambda node: node.hostname in names.values())
+        return max(nodes, key=lambda node: node.hostname == names[role])
+
+    def wait(self, wanted: Callable[[], object], seconds: float) -> None:
+        """Wait until something is true, or the time is over."""
+        deadline = time.time() + seconds
+        while not wanted() and time.time() < deadline:
+            self.seen.verify()
+            time.sleep(0.5)
+
+    def recover(self, seconds: float) -> tuple[float, list[checker.Status]]:
+        """Wait for a recovery; return the time of the last look, and the statuses until then."""
+        deadline = time.time() + seconds
+        while True:
+            self.seen.verify()
+            now, statuses = time.time(), list(self.seen.statuses)
+            nodes, writes = ids(existing(self.lab)), self.commits.acknowledged()
+            if now > deadline or not checker.unrecovered(nodes, writes, statuses, now):
+                return now, statuses
+            time.sleep(1)
+
+    def save(self) -> None:
+        """Write the schedule and the timeline so far."""
+        times = [*(row.at for row in self.commits.acknowledged()), time.time()]
+        outages = [
+            Event(before, "outage", text=f"no write for {after - before:.1f} s")
+            for before, after in itertools.pairwise(times)
+            if after - before > PAUSE
+        ]
+        text = "".join(
+            f"{datetime.fromtimestamp(at).astimezone():%T.%f} {kind:10} {node} {text}\n"
+            for at, kind, node, text in sorted([*self.seen.events, *outages])
+        )
+        for node in self.lab.nodes():
+            text = text.replace(node.instance_id, f"{node.number}-{node.hostname}")
+        (self.folder / "timeline.txt").write_text(text, encoding="utf-8")
+        schedule = schedules.dumps(self.workload.setup, self._rounds)
+        (self.folder / "schedule.json").write_text(schedule, encoding="utf-8")
+
+
+@contextmanager
+def running(lab: Lab, workload: Workload, folder: Path) -> Iterator[Run]:
+    """Start the clients and witnesses of a healthy cluster; leave the report in `folder`."""
+    folder.mkdir(parents=True, exist_ok=True)
+    seen = Witnesses(lab, workload)
+    with seen.watching(), workload.client(lab, folder) as commits:
+        run = Run(workload, seen, commits, folder)
+        try:
+            run.recover(60)
+            if not (
+                commits.acknowledged() and seen.dc and seen.last_seen.keys() >= {*checker.WITNESSES}
+            ):
+                raise ChaosError(f"the client or a witness sees no service; see {folder}")
+            yield run
+        finally:
+            run.over.set()
+            run.save()
+            with suppress(MachineError):
+                lab.repair_disks()
+            lab.save_logs(folder / "logs")
+            calls = "".join(f"{call}\n" for call in lab.calls(service="ec2"))
+            (folder / "logs" / "ec2.log").write_text(calls, encoding="utf-8")

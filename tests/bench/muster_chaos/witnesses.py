@@ -1,0 +1,173 @@
+"""Observes a cluster from the host: processes, addresses, boots, EC2's calls, and each status."""
+
+import re
+import subprocess
+import threading
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+from muster.client import goals
+from muster.client.transport import Transport
+from muster.errors import ClientError
+from muster_chaos.checker import Event, Status
+from muster_chaos.workloads import Workload
+from muster_demo.cluster import PRIVATE
+from muster_lab.client import Lab
+from muster_lab.views import Node
+from observe import moments
+from writers import Process, Writers
+
+_BOOT_ID = "/proc/sys/kernel/random/boot_id"
+
+
+def existing(lab: Lab) -> list[Node]:
+    """Return the instances that are not terminated."""
+    return [node for node in lab.nodes() if node.state not in {"shutting-down", "terminated"}]
+
+
+class Witnesses:
+    """What has been seen so far. `holder` and `dc` are the last known host names."""
+
+    def __init__(self, lab: Lab, workload: Workload) -> None:
+        self.lab, self._workload = lab, workload
+        self.events: list[Event] = []
+        self.statuses: list[Status] = []
+        self.last_seen: dict[str, float] = {}
+        self.holder = self.dc = ""
+        self._values: dict[tuple[str, str], str] = {}
+        self._servers: set[Process] = set()
+        self._oom_kills = len(lab.oom_kills())
+        self._pool = ThreadPoolExecutor(16)
+        self._tasks: dict[object, Future] = {}
+
+    def note(self, kind: str, node: str = "", text: str = "", at: float = 0.0) -> None:
+        """Add an event to the timeline."""
+        self.events.append(Event(at or time.time(), kind, node, text))
+
+    @contextmanager
+    def watching(self) -> Iterator[None]:
+        """Observe while the block runs."""
+        over = threading.Event()
+
+        def repeat(look: Callable[[], None], seconds: float) -> None:
+            while not over.wait(seconds):
+                look()
+
+        with self._pool:
+            for look, seconds in (self._addresses, 0.1), (self._processes, 0.2), (self._nodes, 2):
+                self._tasks[look] = self._pool.submit(repeat, look, seconds)
+            try:
+                yield
+            finally:
+                over.set()
+
+    def verify(self) -> None:
+        """Raise the exception that has ended an observer, if any."""
+        for task in list(self._tasks.values()):
+            if task.done():
+                task.result()
+
+    def collect(self, since: float) -> None:
+        """Add the fences, resets and kills since a moment, which are in logs."""
+        calls = self.lab.calls(action="StopInstances")
+        for at, call in zip(moments(calls), calls, strict=True):
+            if at > since and call.outcome == "ok" and call.caller != "admin":
+                self.note("fence", re.search(r"i-\w+", call.detail)[0], f"by {call.caller}", at)
+        for node in self.lab.nodes():
+            for at in self.lab.resets(node.instance_id):
+                if at > since:
+                    self.note("reset", node.instance_id, "by its watchdog", at)
+        for event in [one for one in self.events if one.kind == "exit" and one.at > since]:
+            if self._was_killed(event):
+                self.note("kill", event.node, f"process {event.text} did not shut down", event.at)
+        for text in self.lab.oom_kills()[self._oom_kills :]:
+            self._oom_kills += 1
+            self.note("kill", text=f"out of memory: {text}")
+
+    def _was_killed(self, end: Event) -> bool:
+        """Both services log when they are ready, and when they have shut down."""
+        which = (
+            rf"--grep=^\[{end.text}\] .*system is (ready|shut down)",
+            f"--until=@{end.at + 5:.0f}",
+        )
+        command = [*self.lab.journalctl(end.node), "--output=cat", "--quiet", *which]
+        lines = subprocess.run(command, capture_output=True, text=True, check=False).stdout
+        return "is ready" in lines.strip().rpartition("\n")[2]
+
+    def _change(self, kind: str, node: str, value: str) -> None:
+        if value:
+            self.last_seen[kind] = time.time()
+        if self._values.get((kind, node)) != value:
+            self._values[kind, node] = value
+            self.note(kind, node, value or "none")
+
+    def _addresses(self) -> None:
+        nodes = existing(self.lab)
+        having = [node for node in nodes if _has_address(node)]
+        # Read twice: an address that moved between two reads is gone from the first node.
+        having = [node.hostname for node in having if _has_address(node)]
+        listed = [node.hostname for node in nodes if PRIVATE in node.addresses]
+        self._change("address", "", " ".join(having))
+        if len(names := max(having, listed, key=len)) > 1:
+            self.note("overlap", text=f"the address is on {' and '.join(names)}")
+
+    def _processes(self) -> None:
+        patterns = {"writer": self._workload.writer, "server": self._workload.server}
+        writers = Writers(self.lab, patterns)
+        processes = writers.processes()
+        nodes = sorted({each.node for each in processes["writer"]})
+        self._change("writer", "", " ".join(nodes))
+        self.holder = nodes[0] if nodes else self.holder
+        if len(nodes) > 1:
+            writers.sample()
+            if overlap := writers.overlaps.get("writer"):
+                self.note("overlap", text=f"writers at {overlap}")
+        # A new child has the server's command line for a moment.
+        servers = {
+            one for one in processes["server"] if "PPid:\t1\n" in _read(f"{one.entry}/status")
+        }
+        for gone in self._servers - servers:
+            self.note("exit", self.lab.node(gone.node).instance_id, str(gone.pid))
+        self._servers = servers
+
+    def _nodes(self) -> None:
+        for node in self.lab.nodes():
+            name = node.instance_id
+            self._change("machine", name, f"{node.machine}, {node.state}")
+            boot = _read(f"/proc/{node.leader}/root{_BOOT_ID}")
+            # Early in a boot, the leader still has the host's root.
+            if node.machine != "up" or boot in {"", _read(_BOOT_ID)}:
+                self.statuses.append(Status(time.time(), name, "it does not run"))
+                continue
+            if self._values.get(("boot", name), boot) != boot:
+                self.note("reboot", name)
+            self._change("boot", name, boot)
+            # A node that does not answer must not delay the others.
+            if (task := self._tasks.get(name)) is None or (task.done() and not task.exception()):
+                self._tasks[name] = self._pool.submit(self._status, node)
+
+    def _status(self, node: Node) -> None:
+        at, problems = time.time(), "musterd does not answer"
+        socket = f"/proc/{node.leader}/root/run/muster/status.sock"
+        with suppress(ClientError):
+            document = Transport(socket, socket).status()
+            problems = "; ".join(goals.missing("healthy", document))
+            if (cluster := document.get("cluster") or {}).get("quorate"):
+                self.dc = cluster.get("dc") or self.dc
+        self.statuses.append(Status(at, node.instance_id, problems))
+        self._change("status", node.instance_id, problems or "healthy")
+
+
+def _has_address(node: Node) -> bool:
+    table = _read(f"/proc/{node.leader}/net/fib_trie")
+    return re.search(rf"-- {re.escape(PRIVATE)}\n\s+/32 host LOCAL", table) is not None
+
+
+def _read(path: str) -> str:
+    try:
+        return Path(path).read_text(encoding="ascii").strip()
+    except OSError:  # the node is off
+        return ""

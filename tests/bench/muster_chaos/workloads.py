@@ -1,0 +1,205 @@
+"""The services under test: their clusters, their clients, and how their data is read."""
+
+import itertools
+import os
+import signal
+import subprocess
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import postgresql
+from clusters import Kind
+from muster_bench import fallback, tenures
+from muster_bench.commits import Commits, committing
+from muster_chaos.checker import ChaosError, Reading
+from muster_demo.cluster import PRIVATE
+from muster_lab.client import CHECKOUT, Lab
+from muster_lab.disks import DATA_DIRECTORY
+from muster_lab.image import newest_package
+from muster_lab.recipe import suite
+
+if TYPE_CHECKING:
+    from muster_chaos.schedules import Setup
+
+_LEDGER = Path(__file__).with_name("ledger.py").read_text(encoding="utf-8")
+_GROUP = "networking-group"
+_UNIT_SPEC = f"""[cluster]
+name = "ledger"
+size = 3
+
+[[address]]
+private_ip = "{PRIVATE}"
+group = "{_GROUP}"
+{{volume}}
+[[resource]]
+id = "ledger"
+agent = "systemd:ledger"
+group = "{_GROUP}"
+health = "http://localhost/"
+"""
+_VOLUME = f"""
+[[shared_disk]]
+name = "data"
+create = {{ size = 4, iops = 100 }}
+
+[[resource]]
+id = "volume"
+agent = "ocf:heartbeat:Filesystem"
+group = "{_GROUP}"
+options = {{ device = "{{disk:data}}", directory = "{DATA_DIRECTORY}", fstype = "ext4" }}
+"""
+_UNIT_FILES = {
+    "/usr/local/bin/ledger": _LEDGER,
+    "/etc/systemd/system/ledger.service": "[Service]\nTimeoutStopSec=150\n"
+    f"ExecStart=/usr/local/bin/ledger serve {DATA_DIRECTORY}/ledger\n",
+    "/etc/systemd/system/ledger.service.d/override.conf": "[Service]\nRestart=always\n",
+    "/usr/sbin/modprobe": "#!/bin/sh\n",  # the Filesystem agent wants to load the host's ext4
+}
+_FORMAT = "until [ -b /dev/nvme1n1 ]; do sleep 0.1; done; mkfs.ext4 -q -m 0 /dev/nvme1n1"
+# pgbench ends when it loses a connection.
+_PGBENCH = 'while sleep 1; do timeout --foreground 40 pgbench -n -c 2 -R 10 -T 30 "$0"; done'
+# Few rows on a page make a full disk felt at once.
+_TABLE = "create table if not exists committed (n bigint primary key) with (fillfactor = 10)"
+_BALANCES = """select sum(delta), (select sum(abalance) from pgbench_accounts),
+    (select sum(tbalance) from pgbench_tellers), (select sum(bbalance) from pgbench_branches)
+    from pgbench_history"""
+
+
+class Workload:
+    """A service with data. A subclass adds `client`, `read` and `changed_spec`.
+
+    Attributes:
+        resource: what an administrator moves.
+        process: the name of the service's processes.
+        server: matches the command line of its main process.
+        writer: matches that of a process that only one node may have.
+    """
+
+    cluster: str
+    resource: str
+    process: str
+    server: str
+    writer: str
+    data = DATA_DIRECTORY
+    is_shared = False
+
+    def __init__(self, setup: "Setup", upgrade: Path | None = None) -> None:
+        self.setup, self._upgrade = setup, upgrade
+        self._changes = itertools.count(101)
+        kind = self._kind()
+        files = {**kind.files, **(tenures.FILES if setup.fallback else {})}
+        spec = kind.spec.replace("[[address]]", f"[[address]]\n{setup.address}")
+        if setup.fallback:
+            spec += fallback.SPEC + tenures.SPEC.replace(_GROUP, self.group)
+        self.kind = replace(
+            kind, spec=spec, files=files, suite=setup.suite, scaled=False, address=None
+        )
+
+    @property
+    def upgrade(self) -> Path:
+        """The package that an upgrade installs."""
+        return self._upgrade or newest_package(CHECKOUT, suite(self.setup.suite))
+
+
+class Unit(Workload):
+    """A systemd unit on a shared volume; with the fallback, on each node's own data disk."""
+
+    cluster = process = "ledger"
+    resource = group = _GROUP
+    server = writer = "/usr/bin/python3 /usr/local/bin/ledger "
+
+    def _kind(self) -> Kind:
+        self.is_shared = not self.setup.fallback
+        spec = _UNIT_SPEC.format(volume=_VOLUME if self.is_shared else "")
+        disk = {"launch": self._launch} if self.is_shared else {"data_disk": True}
+        return Kind("chaos-unit", spec, files=_UNIT_FILES, **disk)
+
+    def _launch(self, lab: Lab) -> None:
+        first, *_ = lab.launch(self.kind.size, **self.kind.options)
+        lab.wait_boot(first.instance_id)
+        lab.run(first.instance_id, "sh", "-ec", _FORMAT, timeout=180)
+
+    def changed_spec(self) -> str:
+        stickiness = next(self._changes)
+        return f"{self.kind.spec}\n[resource-defaults]\nresource-stickiness = {stickiness}\n"
+
+    @contextmanager
+    def client(self, lab: Lab, folder: Path) -> Iterator[Commits]:
+        with _in_bastion(lab, ("python3", "-c", _LEDGER, "write", PRIVATE), folder / "client.log"):
+            yield Commits(folder / "client.log", folder / "client.log")
+
+    def mounted(self, lab: Lab) -> list[str]:
+        """Return the nodes that have data mounted."""
+        up = [node.instance_id for node in lab.nodes() if node.machine == "up"]
+        return [n for n in up if not lab.run(n, "mountpoint", self.data, check=False).returncode]
+
+    def read(self, lab: Lab, _holder: str) -> Reading | None:
+        at, nodes = time.time(), self.mounted(lab)
+        if len(nodes) < (1 if self.is_shared else self.kind.size):
+            return None
+        script = f"cd {self.data}; [ ! -e ledger ] || tr -cd '0-9\\n' < ledger"
+        text = " ".join(lab.run(node, "sh", "-ec", script, timeout=60).stdout for node in nodes)
+        return Reading(at, frozenset(map(int, text.split())))
+
+
+class PostgreSQL(Workload):
+    """A primary and two standbys on data disks, under pgbench and a client that numbers rows."""
+
+    cluster, resource, process = postgresql.CLUSTER, postgresql.RESOURCE, "postgres"
+    group = f"vip-{PRIVATE.replace('.', '-')}-group"
+    server = r"/usr/lib/postgresql/\d+/bin/postgres -D /run/"
+    writer = r"postgres: (?!\d+/main).*walwriter"  # a standby has none; Debian's own server may
+
+    def _kind(self) -> Kind:
+        spec = postgresql.spec(options='settings = "work_mem=4100kB"')
+        return Kind("chaos-postgresql", spec, packages=postgresql.PACKAGES, data_disk=True)
+
+    def changed_spec(self) -> str:
+        return self.kind.spec.replace("4100kB", f"4{next(self._changes)}kB")
+
+    @contextmanager
+    def client(self, lab: Lab, folder: Path) -> Iterator[Commits]:
+        login = postgresql.Database(lab, None, self.kind.spec).login()
+        self._database = login["dbname"]
+        limits = {"connect_timeout": 2, "tcp_user_timeout": 2000, "keepalives_idle": 2}
+        target = " ".join(f"{k}={v}" for k, v in {"host": PRIVATE, **limits, **login}.items())
+        lab.outside("psql", "--command", _TABLE, target)
+        lab.outside("pgbench", "--initialize", "--quiet", target)
+        with (
+            _in_bastion(lab, ("sh", "-c", _PGBENCH, target), folder / "pgbench.log"),
+            committing(lab, [PRIVATE], login) as commits,
+        ):
+            try:
+                yield commits
+            finally:
+                (folder / "client.log").write_text("\n".join(commits.errors()), encoding="utf-8")
+
+    def read(self, lab: Lab, holder: str) -> Reading | None:
+        at = time.time()
+        query = f"select pg_is_in_recovery(); {_BALANCES}; select n from committed"
+        is_standby, sums, *numbers = postgresql.psql(lab, holder, query, self._database).split()
+        if is_standby == "t":
+            return None
+        if sums.startswith("|"):
+            raise ChaosError("pgbench has committed nothing; see pgbench.log")
+        return Reading(at, frozenset(map(int, numbers)), len(set(sums.split("|"))) == 1)
+
+
+WORKLOADS = {"unit": Unit, "postgresql": PostgreSQL}
+
+
+@contextmanager
+def _in_bastion(lab: Lab, command: Sequence[str], log: Path) -> Iterator[None]:
+    line = lab.place_command("bastion", command)
+    with (
+        log.open("w") as file,
+        subprocess.Popen(line, stdout=file, stderr=file, process_group=0) as client,
+    ):
+        try:
+            yield
+        finally:
+            os.killpg(client.pid, signal.SIGKILL)

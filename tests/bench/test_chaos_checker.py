@@ -1,0 +1,104 @@
+"""For each rule, histories that break it, and near misses that do not."""
+
+from dataclasses import replace
+
+import pytest
+
+from faults import cells
+from muster_bench.commits import Row
+from muster_chaos.checker import WITNESSES, ChaosError, Event, History, Reading, Status, check
+
+ALL = frozenset(range(200))
+
+
+def writes(silent=()):
+    return [Row(second, second) for second in range(200) if second not in silent]
+
+
+def statuses(unhealthy=(), on="abc"):
+    return [
+        Status(at, node, "an error" if at in unhealthy and node in on else "")
+        for at in range(200)
+        for node in "abc"
+    ]
+
+
+def events(*lines):
+    return [Event(50, *line.split()) for line in lines]
+
+
+GOOD = History(
+    0, 100, 200, True, "abc", 3, writes(), Reading(200, ALL), statuses(), frozenset(WITNESSES)
+)
+OUTAGE = {"writes": writes(range(11, 90))}
+
+BROKEN = [
+    ("lost-write", {"reading": Reading(200, ALL - {7})}),
+    ("lost-write", {"reading": Reading(200, frozenset())}),
+    ("lost-write", {"reading": Reading(200, ALL - {7}), "began": 50}),
+    ("lost-write", {"reading": Reading(200, ALL, is_consistent=False)}),
+    ("two-writers", {"events": events("overlap"), "planned": False}),
+    ("bad-fallback", {"events": events("bad-fallback"), "planned": False}),
+    ("false-health", OUTAGE),
+    ("false-health", {**OUTAGE, "statuses": statuses(range(42, 90))}),
+    ("false-health", {**OUTAGE, "statuses": statuses(range(11, 70))}),
+    ("false-health", {**OUTAGE, "statuses": statuses(range(11, 90), on="ab")}),
+    ("false-health", {**OUTAGE, "unmonitored": [(5, 40), (88, 99)]}),
+    ("no-recovery", {"statuses": statuses([197], on="c")}),
+    ("no-recovery", {"writes": writes(range(190, 200)), "reading": None}),
+    ("no-recovery", {"nodes": "abd"}),
+    ("no-recovery", {"online": 2}),
+    ("no-recovery", {"events": events("abandoned")}),
+    ("no-takeover", {**OUTAGE, "statuses": statuses(range(90)), "takeover": (11, 89)}),
+    ("needless-fence", {"events": events("fence a")}),
+    ("needless-fence", {"events": events("reboot-request a", "reset a", "reboot a")}),
+    ("needless-fence", {"events": events("reboot-request a", "reboot b")}),
+    ("needless-fence", {"events": events("reboot-request a", "reboot a", "reboot a")}),
+    ("needless-kill", {"events": events("kill a")}),
+]
+NEAR_MISSES = {
+    "an unanswered write is there": {"writes": writes([7])},
+    "an unanswered write is missing": {"writes": writes([7]), "reading": Reading(200, ALL - {7})},
+    "a write follows the read": {"reading": Reading(198.5, ALL - {199})},
+    "the writer moves": {"events": events("writer a", "writer b")},
+    "a short outage": {"writes": writes(range(11, 40))},
+    "an error after 30 s": {**OUTAGE, "statuses": statuses(range(41, 90))},
+    "status is back just before the client": {**OUTAGE, "statuses": statuses(range(11, 86))},
+    "maintenance mode": {**OUTAGE, "unmonitored": [(5, 60)]},
+    "a late recovery": {"statuses": statuses(range(193))},
+    "a terminated node is silent": {"statuses": [*statuses(), Status(199, "d", "off")]},
+    "a late takeover": {**OUTAGE, "statuses": statuses(range(90)), "takeover": (11, 90)},
+    "a requested reboot": {"events": events("reboot-request a", "exit a", "reboot a")},
+    "a refusal": {"events": events("refused a")},
+    "a fence after a fault": {"planned": False, "events": events("fence a", "kill a", "reboot a")},
+}
+
+
+@pytest.mark.parametrize(("code", "changes"), BROKEN)
+def test_a_broken_rule_is_reported_once(code, changes):
+    assert [each.code for each in check(replace(GOOD, **changes))] == [code]
+
+
+@pytest.mark.parametrize("name", NEAR_MISSES)
+def test_a_near_miss_passes(name):
+    assert check(replace(GOOD, **NEAR_MISSES[name])) == []
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {"writes": []},
+        {"statuses": []},
+        {"reading": None},
+        *({"witnessed": GOOD.witnessed - {name}} for name in WITNESSES),
+    ],
+)
+def test_missing_evidence_is_no_pass(changes):
+    with pytest.raises(ChaosError):
+        check(replace(GOOD, **changes))
+
+
+def test_the_benchmark_measures_the_outage_and_the_recovery():
+    fenced = {"planned": False, "events": events("fence a"), "statuses": statuses(range(20, 113))}
+    history = replace(GOOD, **OUTAGE, **fenced)
+    assert cells(history, check(history)) == ["80.0", "12", "1", ""]

@@ -1,0 +1,108 @@
+"""How schedules are drawn, stored and shortened, and what becomes of a step that fails."""
+
+import itertools
+from unittest.mock import Mock
+
+import pytest
+
+from fake_ec2.ports import MachineError
+from muster_chaos.actions import ACTIONS, Action
+from muster_chaos.checker import ChaosError
+from muster_chaos.runner import Run
+from muster_chaos.schedules import Setup, Step, draw, dumps, loads, select, shorten
+from muster_chaos.target import judge_exit
+
+DATABASE = Setup("postgresql")
+SETUPS = [Setup(name, fallback) for name in ("unit", "postgresql") for fallback in (False, True)]
+
+
+def rounds(seed, count=100, setup=DATABASE, **selection):
+    return list(itertools.islice(draw(seed, select(setup, **selection)), count))
+
+
+def names(*schedule):
+    return {step.action for steps in schedule for step in steps}
+
+
+def kinds(*schedule):
+    return {ACTIONS[name].kind for name in names(*schedule)}
+
+
+def test_a_seed_determines_its_schedule():
+    assert rounds(1) == rounds(1, 200)[:100] != rounds(2)
+
+
+def test_a_stored_schedule_is_the_same():
+    assert loads(dumps(SETUPS[1], rounds(1))) == (SETUPS[1], rounds(1))
+
+
+def test_every_action_is_drawn_except_sabotage():
+    drawn = names(*(steps for setup in SETUPS for steps in rounds(1, setup=setup)))
+    assert ACTIONS.keys() - drawn == {"force-feeding"}
+
+
+def test_work_runs_alone_and_during_faults():
+    assert all({"work"} in map(kinds, rounds(seed, 4)) for seed in range(20))
+    pairs = (pair for steps in rounds(1) for pair in itertools.pairwise(steps))
+    assert any(b.at < a.at + a.seconds and kinds([a, b]) > {"work"} for a, b in pairs)
+
+
+def test_no_round_asks_for_the_impossible():
+    destroying = {"terminate", "power-cut-newcomer", "roll"}
+    for steps in rounds(1, 1000):
+        assert sum(step.action in destroying for step in steps) <= 1
+        assert len(names(steps) & {"maintenance", "pcs-stop", "systemctl-reboot", "reboot"}) <= 1
+        if any(step.lasting for step in steps):
+            assert names(steps[1:]) <= {"kill-service"}
+    assert not destroying & set(select(Setup("unit", fallback=True)))
+
+
+def test_kinds_and_actions_can_be_selected():
+    schedule = rounds(1, only=["disk", "move"], without=["fill-root"])
+    assert kinds(*schedule) == {"disk", "work"}
+    assert not names(*schedule) & {"fill-root", "standby"}
+
+
+@pytest.mark.parametrize("only", ["disks", "fallback"])
+def test_a_useless_selection_is_refused(only):
+    with pytest.raises(ValueError, match="--list"):
+        select(DATABASE, [only])
+
+
+def test_shortening_leaves_the_steps_that_are_needed():
+    schedule = rounds(1, 10)
+    needed = [schedule[2][-1], schedule[7][0]]
+    *_, shortest = shorten(schedule, lambda less: {*needed} <= {*itertools.chain(*less)})
+    assert shortest == [[step] for step in needed]
+
+
+def test_shortening_yields_nothing_that_passes():
+    assert list(shorten(rounds(1, 3), lambda _: False)) == []
+
+
+def perform(monkeypatch, effect):
+    monkeypatch.setitem(ACTIONS, "move", Action("work", Mock(side_effect=effect)))
+    monkeypatch.setattr(Run, "node", Mock())
+    seen = Mock()
+    Run(Mock(), seen, Mock(), None).perform([Step("move")], 0)
+    return [call.args[0] for call in seen.note.call_args_list]
+
+
+@pytest.mark.parametrize(
+    "effect", [lambda _: judge_exit(1, "no quorum"), MachineError("it is not running")]
+)
+def test_a_refusal_is_recorded(monkeypatch, effect):
+    assert perform(monkeypatch, effect) == ["begin", "refused"]
+
+
+@pytest.mark.parametrize(
+    "effect",
+    [
+        KeyError(),
+        MachineError("cannot reach lab"),
+        lambda _: judge_exit(127, "sh: 1: x: not found"),
+    ],
+)
+def test_a_broken_action_ends_the_run(monkeypatch, effect):
+    with pytest.raises((KeyError, MachineError, ChaosError)):
+        perform(monkeypatch, effect)
