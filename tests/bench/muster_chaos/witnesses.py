@@ -12,7 +12,7 @@ from pathlib import Path
 from muster.client import goals
 from muster.client.transport import Transport
 from muster.errors import ClientError
-from muster_chaos.checker import Event, Status
+from muster_chaos.checker import RECONNECT, Event, Status
 from muster_chaos.workloads import Workload
 from muster_demo.cluster import PRIVATE
 from muster_lab.client import Lab
@@ -157,6 +157,8 @@ class Witnesses:
             problems = "; ".join(goals.missing("healthy", document))
             if (cluster := document.get("cluster") or {}).get("quorate"):
                 self.dc = cluster.get("dc") or self.dc
+        if time.time() > at + RECONNECT:  # the service may have returned since the request
+            problems = problems or "musterd answers late"
         self.statuses.append(Status(at, node.instance_id, problems))
         self._change("status", node.instance_id, problems or "healthy")
 

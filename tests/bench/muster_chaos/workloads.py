@@ -94,7 +94,7 @@ class Workload:
         files = {**kind.files, **(tenures.FILES if setup.fallback else {})}
         spec = kind.spec.replace("[[address]]", f"[[address]]\n{setup.address}")
         if setup.fallback:
-            spec += fallback.SPEC + tenures.SPEC.replace(_GROUP, self.group)
+            spec += fallback.SPEC + tenures.SPEC
         self.kind = replace(
             kind, spec=spec, files=files, suite=setup.suite, scaled=False, address=None
         )
@@ -109,7 +109,7 @@ class Unit(Workload):
     """A systemd unit on a shared volume; with the fallback, on each node's own data disk."""
 
     cluster = process = "ledger"
-    resource = group = _GROUP
+    resource = _GROUP
     server = writer = "/usr/bin/python3 /usr/local/bin/ledger "
 
     def _kind(self) -> Kind:
@@ -150,7 +150,6 @@ class PostgreSQL(Workload):
     """A primary and two standbys on data disks, under pgbench and a client that numbers rows."""
 
     cluster, resource, process = postgresql.CLUSTER, postgresql.RESOURCE, "postgres"
-    group = f"vip-{PRIVATE.replace('.', '-')}-group"
     server = r"/usr/lib/postgresql/\d+/bin/postgres -D /run/"
     writer = r"postgres: (?!\d+/main).*walwriter"  # a standby has none; Debian's own server may
 

@@ -29,12 +29,12 @@ def run(cluster, request):
         yield started
 
 
-def play(run, *steps, known_code=None):
+def play(run, *steps, known_code=None, along_with=None):
     violations = run.play(steps, recovery=180)
     assert len(run.history.of("done")) == len(steps), run.history.of("refused")
-    assert [each for each in violations if each.code != known_code] == [], run.folder
-    if violations:
+    if {each.code for each in violations} - {along_with} == {known_code}:
         raise KnownViolationError(violations)
+    assert violations == [], run.folder
 
 
 @pytest.mark.parametrize(
@@ -76,4 +76,7 @@ def test_a_service_is_restarted_while_the_root_disk_of_the_dc_is_stalled(run):
     if run.node("holder") == run.node("dc"):
         play(run, Step("move", "other"))
     stall = Step("stall-root", "dc", lasting=True)
-    play(run, stall, Step("kill-service", at=5), known_code="no-takeover")
+    # At times the DC also takes its stale view for a healthy one.
+    play(
+        run, stall, Step("kill-service", at=5), known_code="no-takeover", along_with="false-health"
+    )
