@@ -15,7 +15,7 @@ PACKAGING = Path(__file__).resolve().parents[2] / "packaging"
 
 
 # `make packages` lints all of them when it builds a release.
-IN_GATE = ("deb12-x86_64", "deb13-x86_64", "el9-x86_64")
+IN_GATE = ("deb12-x86_64", "deb13-x86_64", "el8-x86_64")
 DEBS, RPMS = (
     [
         pytest.param(target, marks=() if target.name in IN_GATE else pytest.mark.soak)
