@@ -1,5 +1,6 @@
 """Pacemaker or Corosync hangs or fails on a node that keeps running."""
 
+import json
 import time
 
 import pytest
@@ -15,7 +16,7 @@ from incidents import (
     stays,
 )
 from kinds.web import ADDRESS, PAIR, SERVICE, TRIO13
-from muster_common.model.supervision import Remedy
+from muster_common.model.supervision import REPORT_FILE, Remedy
 from muster_supervisor.rules import PATIENCE
 from repairs import is_quorate, repaired, repairs, reported
 
@@ -63,10 +64,16 @@ def holders(cluster):
     return list(filter(holds, cluster.nodes))
 
 
+def remedies(cluster, node, since):
+    """Read the supervisor's report: `muster history` would wait for the hung Pacemaker."""
+    report = json.loads(cluster.run(node, f"cat {REPORT_FILE}"))
+    return [one["remedy"] for one in report["repairs"] if one["at"] > since]
+
+
 def is_left_alone(cluster, node, since):
     """Assert that nothing is repaired until the last remedy for a hang is overdue."""
     left = since + PATIENCE[Remedy.KILL] + TURN - time.time()
-    stays(lambda: repairs(cluster.lab, node, since) == [], left)
+    stays(lambda: remedies(cluster, node, since) == [], left)
 
 
 def test_frozen_holder_is_resumed_but_not_in_maintenance_mode(cluster):

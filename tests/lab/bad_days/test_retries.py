@@ -79,6 +79,9 @@ def test_resource_that_can_start_nowhere_is_retried_without_moving_its_group(clu
 
 def test_service_that_keeps_crashing_moves_and_its_failure_is_cleared_once(cluster):
     holder, dc, began = cluster.holder(), cluster.dc(), time.time()
+    # A failure is kept for longer than the monitor's timeout.
+    cluster.run(dc, f"pcs resource update {SERVICE} op monitor interval=2s timeout=15s")
+    cluster.settle()
     for count in (1, 2, 3):
         assert cluster.holder() == holder
         cluster.run(holder, KILL)
