@@ -46,7 +46,7 @@ mainSteps:
         from botocore.exceptions import ClientError
 
         def refuse(why):
-            raise RuntimeError(f"nothing was launched: {why}; see docs/image.md")
+            raise RuntimeError(f"nothing was launched: {why}; see docs/replacing-nodes.md")
 
         def index(interface):
             return interface["Attachment"]["DeviceIndex"]

@@ -16,15 +16,15 @@ Run `muster status` on a surviving member. The first row that applies is the cau
 it may still be running, so Pacemaker starts nothing elsewhere | \
 [end the fence](recovery.md#when-ec2-cannot-stop-a-node) |
 | a hang (`member-hung`, `stack-hung`) | Pacemaker does not respond on a node | \
-wait a minute for [the supervisor](operations.md#a-hung-or-failed-pacemaker), or read why it \
-holds back |
+wait a minute for [the supervisor](automatic-recovery.md#a-hung-or-failed-pacemaker), \
+or read why it holds back |
 | maintenance mode or an unmanaged resource (`maintenance-mode`, `resource-unmanaged`) | \
 failover is turned off | `sudo muster maintenance off`, or `sudo pcs resource manage RESOURCE` |
 | a stopped resource (`resource-not-running`) | it failed to start on each node, or standby and \
 constraints leave it no node | `sudo pcs status --full` has the agent's error. For the address, \
 `muster doctor` tests the role and the tags |
 | the address is started but unreachable (`address-unreachable`) | a firewall or a route on its \
-node drops the traffic | status says [why it stays](operations.md#an-unreachable-address) |
+node drops the traffic | status says [why it stays](automatic-recovery.md#an-unreachable-address) |
 | Pacemaker, EC2 and the kernel disagree (`address-views-differ`) | something else moved it, or \
 configured it on a second node | see [other programs](operations.md#other-programs) |
 | no problem, but the service does not answer | its process runs, and nothing tests more | \
@@ -66,9 +66,9 @@ members. Look up their state in EC2:
 [start all of them](recovery.md#when-all-nodes-are-stopped) |
 | running, and pass their status checks | waits: they may be serving | run `muster status` there. \
 Restore UDP between the nodes, or run `sudo pcs cluster start` where Corosync is stopped |
-| running, and fail their status checks | [stops and starts one](recovery.md#a-hung-majority) | \
-wait 6 minutes |
-| terminated | [restores quorum](recovery.md), unless data could be lost \
+| running, and fail their status checks | \
+[stops and starts one](automatic-recovery.md#a-hung-majority) | wait 6 minutes |
+| terminated | [restores quorum](automatic-recovery.md#lost-members), unless data could be lost \
 (`repair-replica-may-be-behind`) | launch replacements |
 | no longer listed | waits: it cannot prove that they are off | make sure that they are, then \
 [force quorum](recovery.md#force-quorum) |

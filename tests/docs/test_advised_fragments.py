@@ -151,7 +151,7 @@ BLOCKS = {
 
 def test_fragments_are_found():
     assert {("", "health = false"), ("fencing", 'fallback = "watchdog"')} <= {*INLINE}
-    assert {"health-checks-0", "quickstart-0"} <= BLOCKS.keys()
+    assert {"health-checks-0", "aws-cli-0"} <= BLOCKS.keys()
 
 
 @pytest.mark.parametrize(("table", "line"), INLINE)

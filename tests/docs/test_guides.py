@@ -34,8 +34,8 @@ def shell_blocks() -> list[str]:
     return [block for guide in GUIDES for block in blocks(guide, "sh")]
 
 
-def test_the_quick_start_shows_the_real_output_of_check(tmp_path: Path) -> None:
-    page = "docs/quickstart.md"
+def test_the_aws_cli_guide_shows_the_real_output_of_check(tmp_path: Path) -> None:
+    page = "docs/aws-cli.md"
     (tmp_path / "web.yaml").write_text(blocks(page, "yaml")[0], encoding="utf-8")
     command = [sys.executable, "-m", "muster", "check", "web.yaml"]
     done = subprocess.run(command, cwd=tmp_path, env={"PATH": ""}, capture_output=True, text=True)
@@ -48,7 +48,7 @@ def test_shell_examples_are_shell() -> None:
         assert done.stderr == "", block
 
 
-@pytest.mark.parametrize("guide", ["docs/quickstart.md", "packaging/cloud-init/README.md"])
+@pytest.mark.parametrize("guide", ["docs/aws-cli.md", "packaging/cloud-init/README.md"])
 def test_launch_tags_the_resources_that_the_policy_requires(guide: str) -> None:
     """Interfaces do not inherit tags, and addresses move only between those that have one."""
     [launch] = re.findall(r"^aws ec2 run-instances .*?(?=^```$)", GUIDES[guide], re.M | re.DOTALL)

@@ -1,6 +1,6 @@
 """Runs every command of the guides verbatim, on a node or in the bastion.
 
-The cluster is that of the quick start, with its user data, its policy and its launch command.
+The cluster is that of docs/aws-cli.md, with its user data, its policy and its launch command.
 """
 
 import re
@@ -23,7 +23,16 @@ from observe import bring, ids, own_lab, status, until, wait_for
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(2400)]
 
 # tests/lab/life runs those of scripting.md.
-PAGES = ("quickstart", "operations", "recovery", "journal", "upgrading", "security-peers")
+PAGES = (
+    "quickstart",
+    "aws-cli",
+    "operations",
+    "backups",
+    "recovery",
+    "journal",
+    "upgrading",
+    "security-peers",
+)
 # What is run elsewhere, by its first words.
 ELSEWHERE = {
     "make demo": "tooling/test_demo.py",
@@ -43,8 +52,8 @@ ELSEWHERE = {
     "sudo muster token rotate": "operations/test_token_rotation.py",
     "sudo muster join --cluster web": "founding/test_user_data.py, with join.yaml",
 }
-# The quick start's steps 3 to 5, which the fixture runs.
-SETUP = [each for each in blocks("quickstart", "sh") if re.search("^aws ", each, re.MULTILINE)]
+# Steps 3 to 5 of aws-cli.md, which the fixture runs.
+SETUP = [each for each in blocks("aws-cli", "sh") if re.search("^aws ", each, re.MULTILINE)]
 # Exit codes besides 0 that are an answer.
 ALSO = {
     "muster doctor": {1},  # it found something
@@ -83,7 +92,7 @@ def planned() -> list[str]:
 
 @dataclass
 class QuickStart:
-    """The quick start's cluster, and what the guides' words in capitals stand for in it."""
+    """The cluster of aws-cli.md, and what the guides' words in capitals stand for in it."""
 
     lab: Lab
     nodes: list[str]
@@ -116,8 +125,8 @@ class QuickStart:
 
 
 def _policy(user_data: str) -> str:
-    """Run step 2 of the quick start and return the policy."""
-    [step] = [each for each in blocks("quickstart", "sh") if "muster policy" in each]
+    """Run step 2 of aws-cli.md and return the policy."""
+    [step] = [each for each in blocks("aws-cli", "sh") if "muster policy" in each]
     with TemporaryDirectory() as folder:
         Path(folder, "web.yaml").write_text(user_data, encoding="utf-8")
         script = f'muster() {{ {sys.executable} -m muster "$@"; }}\n{step}'
@@ -129,7 +138,7 @@ def _policy(user_data: str) -> str:
 def web() -> Iterator[QuickStart]:
     with own_lab("guides") as lab:
         address = lab.aws("ec2", "allocate-address", "--query", "PublicIp", "--output", "text")
-        given = blocks("quickstart", "yaml")[0].replace("203.0.113.10", address.stdout.strip())
+        given = blocks("aws-cli", "yaml")[0].replace("203.0.113.10", address.stdout.strip())
         # Each command in the bastion has a /tmp of its own.
         files = 'cat > /tmp/web.yaml\nprintf %s "$0" > /tmp/node-policy.json\n'
         script = "".join((files, BASTION, *SETUP))
@@ -174,7 +183,7 @@ def test_commands_of_the_guides_succeed(web: QuickStart) -> None:
     do_planned_work(web)  # it leaves the fence and the reboots that later commands ask about
     package = newest_package(CHECKOUT)
     bring(lab, first, package, f"/root/{package.name}")
-    lab.run(first, "sh", "-c", "cat > /root/web.yaml", stdin=blocks("quickstart", "yaml")[0])
+    lab.run(first, "sh", "-c", "cat > /root/web.yaml", stdin=blocks("aws-cli", "yaml")[0])
     lab.run(first, "install", "-m", "755", "/dev/stdin", "/root/editor", stdin=EDITOR)
     typed = [
         (name, command)

@@ -37,7 +37,8 @@ BY_HAND = (
     "pcs constraint colocation add report with networking-group -100",
 )
 RESOURCES = {"vip-10-0-0-68", "web", "queue", "report"}
-BACKUP, TAKE, RESTORE = (commands(block) for block in blocks("recovery", "sh")[-3:])
+BACKUP = commands(blocks("backups", "sh")[0])
+TAKE, RESTORE = (commands(block) for block in blocks("recovery", "sh")[-2:])
 ARCHIVE = "/root/web.tar.gz"
 NOTHING: Mapping[str, str] = {}
 
