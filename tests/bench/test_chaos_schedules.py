@@ -7,7 +7,8 @@ import pytest
 
 from fake_ec2.ports import MachineError
 from muster_chaos.actions import ACTIONS, Action
-from muster_chaos.checker import ChaosError
+from muster_chaos.campaign import REBOOTS, is_spent
+from muster_chaos.checker import ChaosError, Event, Violation
 from muster_chaos.runner import Run
 from muster_chaos.schedules import Setup, Step, draw, dumps, loads, select, shorten
 from muster_chaos.target import judge_exit
@@ -78,6 +79,13 @@ def test_shortening_leaves_the_steps_that_are_needed():
 
 def test_shortening_yields_nothing_that_passes():
     assert list(shorten(rounds(1, 3), lambda _: False)) == []
+
+
+def test_a_run_changes_its_cluster_only_when_it_must():
+    reboots = [Event(0, "reboot", node) for node in "ab" * REBOOTS]
+    assert not is_spent([Violation("false-health", 0, "")], reboots[2:])
+    assert is_spent([], reboots[1:])
+    assert is_spent([Violation("lost-write", 0, "")], [])
 
 
 def perform(monkeypatch, effect):

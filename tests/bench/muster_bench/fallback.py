@@ -1,6 +1,5 @@
 """Failures of the holder while EC2 cannot stop it, so that the watchdog fallback must fence it."""
 
-import contextlib
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
@@ -9,7 +8,7 @@ from math import inf
 from fake_ec2.ports import MachineError
 from muster_bench import tenures
 from muster_bench.failures import CASES as ALL_CASES
-from muster_bench.failures import await_whole, fenced_at
+from muster_bench.failures import fenced_at
 from muster_bench.rounds import LIMIT
 from muster_bench.tenures import Tenure
 from muster_lab.client import Lab
@@ -140,18 +139,3 @@ def await_successor(lab: Lab, nodes: Sequence[Node], since: float, heal_at: floa
             heal_at = inf
         time.sleep(_POLL)
     return later[0]
-
-
-def mend(lab: Lab, nodes: Sequence[Node], holder: Node, *, crashed: bool) -> None:
-    """Let the network and EC2 work again, and wait until the former holder is back."""
-    lab.heal()
-    lab.clear_faults()
-    lab.land_stops(holder.instance_id)
-    state = lab.node(holder.instance_id).state
-    # musterd may start it first, but pauses for longer each time that a node is fenced again.
-    with contextlib.suppress(MachineError):
-        if state == "stopped":
-            lab.start_node(holder.instance_id)
-        elif crashed and state == "running":
-            lab.boot(holder.instance_id)
-    await_whole(lab, nodes)

@@ -3,15 +3,19 @@
 import itertools
 import shutil
 import time
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from clusters import found
-from muster_chaos.checker import History, Violation
+from muster_chaos.checker import Event, History, Violation
 from muster_chaos.runner import RECOVERY, running
 from muster_chaos.schedules import Round
 from muster_chaos.workloads import Workload
 from muster_lab.client import CHECKOUT
+
+# Of one node. muster keeps a node off for ever longer if it is fenced again and again.
+REBOOTS = 5
 
 
 def report_folders(name: str) -> Iterator[Path]:
@@ -27,7 +31,7 @@ def play_all(
     package: Path | None = None,
     recovery: float = RECOVERY,
 ) -> Iterator[tuple[History, list[Violation]]]:
-    """Yield each round's result. A cluster that is broken or has lost data is replaced."""
+    """Yield each round's result, and found a new cluster whenever one is spent."""
     rounds = iter(rounds)
     for first in rounds:
         with (
@@ -45,5 +49,12 @@ def play_all(
                     if not (replay := run.folder / f"{each.code}.json").exists():
                         shutil.copy(run.folder / "schedule.json", replay)
                 yield run.history, violations
-                if {each.code for each in violations} & {"no-recovery", "lost-write"}:
+                if is_spent(violations, run.seen.events):
                     break
+
+
+def is_spent(violations: Iterable[Violation], events: Iterable[Event]) -> bool:
+    """Return True if further rounds on a cluster could not be judged fairly."""
+    boots = Counter(event.node for event in events if event.kind == "reboot")
+    is_damaged = any(each.code in {"no-recovery", "lost-write"} for each in violations)
+    return is_damaged or max(boots.values(), default=0) >= REBOOTS
