@@ -389,8 +389,11 @@ def decisions(lab: Lab, node: str) -> set[str]:
 
 
 def digests(lab: Lab, node: str, *paths: str) -> str:
-    """Return the files' content, owner, mode, inode and change time, to detect any rewrite."""
-    return said(lab, node, "stat", "--format=%n %U:%G %a %i %.9Y", *paths) + said(
+    """Return the files' content, owner, mode and modification time, to detect any rewrite.
+
+    An inode number is no evidence: on the overlay, that of a file from the image can change.
+    """
+    return said(lab, node, "stat", "--format=%n %U:%G %a %.9Y", *paths) + said(
         lab, node, "sha256sum", *paths
     )
 

@@ -20,7 +20,7 @@ _WRITTEN = (
 _LOOK = """
 # The repair note records each inspection.
 find "$@" -type f ! -name 'repair-*.json' \\
-    -exec stat --format='%n %U:%G %a %i %.9Y' {} + -exec sha256sum {} + | sort
+    -exec stat --format='%n %U:%G %a %.9Y' {} + -exec sha256sum {} + | sort
 """
 
 
@@ -50,7 +50,7 @@ def enabled(lab: Lab, nodes: Sequence[str]) -> None:
 
 
 def second_run(lab: Lab, nodes: Sequence[str]) -> None:
-    """Restart every daemon; assert that no file, no inode and no configuration changed."""
+    """Restart every daemon; assert that no file and no configuration changed."""
     before = {node: (_files(lab, node), epoch(lab, node)) for node in nodes}
     with ThreadPoolExecutor() as at_once:
         list(at_once.map(lambda node: lab.run(node, "systemctl", "restart", "musterd"), nodes))
@@ -64,7 +64,7 @@ def second_run(lab: Lab, nodes: Sequence[str]) -> None:
 
 
 def _files(lab: Lab, node: str) -> list[str]:
-    """Name, owner, mode, inode, time of change and digest of each file, a line each."""
+    """Name, owner, mode, time of change and digest of each file, a line each."""
     return said(lab, node, "sh", "-c", _LOOK, "look", *_WRITTEN).splitlines()
 
 
