@@ -87,16 +87,18 @@ test-debs: lab-venv lab-deps
 test-quick:
 	$(WORKERS) 3 -m 'not lab and not long' --ignore tests/sim
 
+# The release gate has another lab running, and sets ONE_LAB.
+IN_TURN := $(if $(ONE_LAB),flock --close Makefile)
+
 # Each step builds on the one before, so the first failure ends it.
 test-life-only:
-	$(BIN)/pytest --exitfirst --durations 10 tests/lab/life
+	$(IN_TURN) $(BIN)/pytest --exitfirst --durations 10 tests/lab/life
 
-# These two print at their end, so that they do not mix with the life's progress. The release gate
-# has a second lab running, and sets ONE_LAB.
+# These two print at their end, so that they do not mix with the life's progress.
 AT_END = > build/$@.log 2>&1; code=$$?; cat build/$@.log; exit $$code
-test-lab: $(if $(ONE_LAB),test-life-only)
+test-lab:
 	@mkdir -p build
-	$(BIN)/pytest --durations 10 -m 'lab and not long' \
+	$(IN_TURN) $(BIN)/pytest --durations 10 -m 'lab and not long' \
 	    $(addprefix --ignore tests/,lab/life sim unit) $(AT_END)
 
 # The life takes longest, so the simulation yields to the nodes. Its tests share no fixtures.
