@@ -117,7 +117,7 @@ class ClusterState:
     being_fenced: frozenset[str] = frozenset()  # nodes
     # node -> when it was last fenced to be rebooted (seconds since 1970)
     fenced: Mapping[str, float] = field(default_factory=dict)
-    # lost node -> the current time (same unit), if its fence has not succeeded and quorum is lost
+    # lost node -> the current time (same unit), if nobody will complete or repeat its fence
     abandoned: Mapping[str, float] = field(default_factory=dict)
     # node -> why its latest fence has failed, unless one has succeeded since
     fence_failures: Mapping[str, str] = field(default_factory=dict)

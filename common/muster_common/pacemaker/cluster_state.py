@@ -203,13 +203,20 @@ def _abandoned(root: Element, events: list[FenceEvent]) -> dict[str, float]:
 
     A node that fences another may be lost before it reports the result. Without quorum Pacemaker
     does not fence again: it keeps showing the fence as pending, or eventually as failed.
+
+    Nor does it if the next DC takes the node for cleanly stopped. That happens to a node without
+    resources, which that DC still expects to be down from an earlier fence (seen with 2.1.5).
     """
-    now = crm_mon.last_update(root)
-    if crm_mon.is_quorate(root) or not now:
-        return {}
-    lost = {name for name, state in node_states(root).items() if state is NodeCondition.UNCLEAN}
-    begun = {each.target for each in events if each.action == "reboot" and each.status != "success"}
-    return dict.fromkeys(lost & begun, now)
+    now, states = crm_mon.last_update(root), node_states(root)
+
+    def is_abandoned(event: FenceEvent) -> bool:
+        if states.get(event.target) is NodeCondition.OFFLINE:
+            is_orphaned = states.get(event.origin) is not NodeCondition.ONLINE
+            return event.status == "pending" and is_orphaned
+        return states.get(event.target) is NodeCondition.UNCLEAN and not crm_mon.is_quorate(root)
+
+    begun = (each for each in events if each.action == "reboot" and each.status != "success")
+    return {each.target: now for each in begun if is_abandoned(each)} if now else {}
 
 
 def _all_hindrances(

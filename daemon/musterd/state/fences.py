@@ -40,19 +40,20 @@ def noted(state: NodeState, before: ClusterState | None) -> NodeState:
 
     Args:
         state: already has the new view of the running cluster.
-        before: the cluster as it was seen last. An abandoned fence counts when it first shows: if
-            its instance is off again later, it was stopped deliberately.
+        before: the cluster as it was seen last. An abandoned fence counts when it first shows, if
+            its node is or just was unclean: an instance that is off later was stopped deliberately.
     """
     cluster = state.cluster
     if before is not None and cluster is not None and before.unclean - cluster.unclean:
         state = evolve(state, fence_ended=state.now)
     shown, abandoned = (cluster.fenced, cluster.abandoned) if cluster is not None else ({}, {})
     known_before = before.abandoned if before is not None else {}
+    lost = {name for view in (before, cluster) if view is not None for name in view.unclean}
     names = {node.instance_id: node.name for node in cluster_peers.everybody(state)}
     fences = {one: fence for one, fence in state.fences.items() if one in names}
     for instance_id, name in names.items():
         known = fences.get(instance_id)
-        if name in abandoned.keys() - known_before and (known is None or known.started):
+        if name in abandoned.keys() - known_before and name in lost:
             fences[instance_id] = Fence(abandoned[name], state.now)
         elif name in shown and (known is None or known.at < shown[name]):
             fences[instance_id] = Fence(shown[name], state.now)
@@ -86,10 +87,10 @@ def to_start(state: NodeState) -> Iterator[str]:
 def _wait(state: NodeState, node: Member) -> float:
     """Return the seconds from a node's fence until this member starts it, without a pause."""
     shown = state.cluster
-    if shown is None or shown.dc != state.own_name:
+    if shown is None or shown.dc != state.own_name or node.name in shown.abandoned:
         return DC_LATE
     if not shown.quorate:  # nothing recovers until the node is back; its fence may be unfinished
-        return DC_LATE if node.name in {*shown.unclean, *shown.abandoned} else SETTLED
+        return DC_LATE if node.name in shown.unclean else SETTLED
     return RECOVERED if any(map(_is_awaited, shown.resources)) else SETTLED
 
 

@@ -28,6 +28,7 @@ from muster_common.pacemaker.placement import node_states
 DATA = Path(__file__).parent
 RUNNING = (DATA / "crm_mon-2.1.5.xml").read_bytes()
 FIRST, SECOND = "ip-10-0-0-11", "ip-10-0-0-12"
+CLEANLY_OFFLINE = {'unclean="true"': 'unclean="false"'}
 ALONE = {'with_quorum="true"': 'with_quorum="false"'}
 
 
@@ -154,10 +155,13 @@ def test_node_that_was_not_rebooted_is_not_to_be_started(event: str) -> None:
         ('action="reboot" status="pending"', {}, False),  # Pacemaker fences again
         ('action="off" status="pending"', ALONE, False),
         ('action="reboot" status="pending"', ALONE | {"Mon Nov": "yester"}, False),
-        ('action="reboot" status="pending"', ALONE | {'unclean="true"': 'unclean="false"'}, False),
+        ('action="reboot" status="pending" origin="lost"', CLEANLY_OFFLINE, True),
+        ('action="reboot" status="pending" origin="lost"', CLEANLY_OFFLINE | ALONE, True),
+        ('action="reboot" status="failed" origin="lost"', CLEANLY_OFFLINE | ALONE, False),
+        (f'action="reboot" status="pending" origin="{FIRST}"', CLEANLY_OFFLINE, False),
     ],
 )
-def test_a_fence_that_has_not_worked_is_abandoned_without_quorum(
+def test_a_fence_that_nobody_will_repeat_is_abandoned(
     event: str, change: dict[str, str], abandoned: bool
 ) -> None:
     first, second = RUNNING.decode().split(f'<node name="{SECOND}"', 1)

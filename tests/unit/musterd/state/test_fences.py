@@ -45,6 +45,11 @@ def seen(state: NodeState, shown: ClusterState) -> NodeState:
     return ClusterSeen(shown, frozenset()).reduce(state, state.now)
 
 
+def third_unclean(*online: str) -> ClusterState:
+    nodes = (ClusterNode(NAMES[2], NodeCondition.UNCLEAN),)
+    return replace(cluster(*online), nodes=nodes, being_fenced=frozenset({NAMES[2]}))
+
+
 def after_fence(dc: str = NAMES[0]) -> ClusterState:
     """What Pacemaker shows once it has fenced the third member."""
     return replace(cluster(*NAMES[:2]), dc=dc, fenced={NAMES[2]: AT})
@@ -130,16 +135,33 @@ class TestStartOfFencedNode:
 
     def test_node_whose_fence_cannot_complete(self, member: NodeState) -> None:
         """The node that fenced it was lost before it could say so."""
-        alone = replace(cluster(NAMES[0]), quorate=False, being_fenced=frozenset({NAMES[2]}))
+        alone = replace(third_unclean(NAMES[0]), quorate=False)
         state = seen(member, replace(alone, abandoned={NAMES[2]: AT}))
         later = seen(state.at(state.now + 30), replace(alone, abandoned={NAMES[2]: AT + 30}))
         assert to_start(later, 0.0) == []
         assert to_start(later, fences.DC_LATE - 30) == [FENCED]
 
+    def test_abandoned_fence_replaces_one_whose_restart_was_not_seen_yet(self, member):
+        state = seen(member, after_fence(dc=NAMES[1]))
+        alone = replace(third_unclean(NAMES[0]), quorate=False, abandoned={NAMES[2]: AT + 50})
+        assert seen(state, alone).fences[FENCED].at == AT + 50
+
+    @pytest.mark.parametrize("quorate", [True, False])
+    def test_node_that_the_next_dc_takes_for_cleanly_stopped(self, member, quorate):
+        lost = third_unclean(*NAMES[:2])
+        forgotten = replace(lost, nodes=(), quorate=quorate, abandoned={NAMES[2]: AT})
+        state = seen(seen(member, lost), forgotten)
+        assert to_start(state) == []
+        assert to_start(state, fences.DC_LATE) == [FENCED]
+
 
 class TestNoStart:
+    def test_node_stopped_manually_while_an_old_fence_stays_pending(self, member):
+        stopped = replace(cluster(*NAMES[:2]), abandoned={NAMES[2]: AT})
+        assert to_start(seen(seen(member, cluster(*NAMES[:3])), stopped), fences.DC_LATE) == []
+
     def test_node_stopped_manually_after_its_abandoned_fence(self, member: NodeState) -> None:
-        alone = replace(cluster(NAMES[0]), quorate=False, abandoned={NAMES[2]: AT})
+        alone = replace(third_unclean(NAMES[0]), quorate=False, abandoned={NAMES[2]: AT})
         state = seen(member, alone)
         state = FencedSeen(FENCED, state.fences[FENCED], started=True).reduce(state, state.now)
         state = seen(state, replace(alone, abandoned={NAMES[2]: AT + 300}))
