@@ -7,6 +7,7 @@ import pytest
 from faults import cells
 from muster_bench.commits import Row
 from muster_chaos.checker import WITNESSES, ChaosError, Event, History, Reading, Status, check
+from muster_chaos.witnesses import lacks_shutdown
 
 ALL = frozenset(range(200))
 
@@ -96,6 +97,12 @@ def test_a_near_miss_passes(name):
 def test_missing_evidence_is_no_pass(changes):
     with pytest.raises(ChaosError):
         check(replace(GOOD, **changes))
+
+
+def test_a_kill_is_found_in_a_journal_whose_boots_are_interleaved():
+    states = {90: "shut down", 80: "ready", 20: "ready"}
+    journal = "".join(f"{at}.5 a ledger[7]: [7] the system is {s}\n" for at, s in states.items())
+    assert [lacks_shutdown(journal, ended) for ended in (10, 30, 90)] == [False, True, False]
 
 
 def test_the_benchmark_measures_the_outage_and_the_recovery():

@@ -88,14 +88,10 @@ class Witnesses:
             self.note("kill", text=f"out of memory: {text}")
 
     def _was_killed(self, end: Event) -> bool:
-        """Both services log when they are ready, and when they have shut down."""
-        which = (
-            rf"--grep=^\[{end.text}\] .*system is (ready|shut down)",
-            f"--until=@{end.at + 5:.0f}",
-        )
-        command = [*self.lab.journalctl(end.node), "--output=cat", "--quiet", *which]
-        lines = subprocess.run(command, capture_output=True, text=True, check=False).stdout
-        return "is ready" in lines.strip().rpartition("\n")[2]
+        which = rf"--grep=^\[{end.text}\] .*system is (ready|shut down)"
+        command = [*self.lab.journalctl(end.node), "--output=short-unix", "--quiet", which]
+        journal = subprocess.run(command, capture_output=True, text=True, check=False).stdout
+        return lacks_shutdown(journal, end.at)
 
     def _change(self, kind: str, node: str, value: str) -> None:
         if value:
@@ -161,6 +157,16 @@ class Witnesses:
             problems = problems or "musterd answers late"
         self.statuses.append(Status(at, node.instance_id, problems))
         self._change("status", node.instance_id, problems or "healthy")
+
+
+def lacks_shutdown(journal: str, ended: float) -> bool:
+    """Return True if a process last logged that it was ready, as both services do.
+
+    After a power cut journalctl interleaves the boots, so neither its order nor `--until` holds.
+    """
+    lines = re.findall(r"(?m)^(\d+\.\d+) .*system is (ready|shut down)", journal)
+    states = [(float(at), state) for at, state in lines if float(at) < ended + 5]
+    return bool(states) and max(states)[1] == "ready"
 
 
 def _has_address(node: Node) -> bool:
