@@ -98,6 +98,7 @@ def test_loss_of_one_standby_blocks_no_commit(db, commits):
     assert db.primary() == primary
 
 
+@pytest.mark.soak
 def test_overridden_setting_is_an_error_until_it_is_reset(cluster, db, commits):
     primary = db.primary()
     cluster.defer(alter_system, db, primary, "reset synchronous_standby_names")
