@@ -57,6 +57,9 @@ def test_failover_needs_neither_dns_nor_correct_clocks(cluster):
     for node in survivors:
         lab.run(node.instance_id, "nft", NO_DNS)
     cluster.run(survivors[0], "! timeout 2 getent hosts ec2.eu-west-1.amazonaws.com")
+    # A LaunchTime in the future would keep EC2's status check at `initializing` in later tests.
+    cluster.defer(lab.start_node, holder.instance_id)
+    cluster.defer(lab.stop, holder.instance_id)
     lab.fault("none", skew=1200)
     lab.kill(holder.instance_id)
     served_by(cluster, survivors)
