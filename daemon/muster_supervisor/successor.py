@@ -9,30 +9,31 @@ from xml.etree.ElementTree import Element
 
 from muster_common.pacemaker import crm_mon
 
+STATUS = ("crm_simulate", "--xml-pipe", "--output-as=xml")  # of the CIB that it reads
+
 
 def command(*, down: Collection[str], up: Collection[str]) -> tuple[str, ...]:
     """Return the command that simulates the loss of nodes; it reads a CIB.
 
-    Quorum is assumed, because the rules count the votes separately.
+    Quorum is assumed, because the rules count the votes separately. The result is read from the
+    saved CIB: Pacemaker 3.0.0 prints no more XML once it has changed a node's state.
     """
     return (
-        *("crm_simulate", "--xml-pipe", "--simulate", "--output-as=xml", "--quorum=true"),
+        *("crm_simulate", "--xml-pipe", "--simulate", "--quorum=true"),
         *(f"--node-up={name}" for name in sorted(up)),
         *(f"--node-fail={name}" for name in sorted(down)),
     )
 
 
-def verdict(cib: Element, simulation: Element | None, node: str) -> bool | None:
+def verdict(cib: Element, before: Element | None, after: Element | None, node: str) -> bool | None:
     """Return whether every service of a node would run elsewhere; None if that is unknown.
 
     Args:
         cib: the input of `command`.
-        simulation: its output, with `node` down.
+        before: its `cluster_status`.
+        after: that of the result, with `node` down.
         node: the hung node.
     """
-    if simulation is None:
-        return None
-    before, after = (simulation.find(f"{each}cluster_status") for each in ("", "revised_"))
     if before is None or after is None:
         return None
     surviving = {name for name, nodes in services(after).items() if nodes - {node}}

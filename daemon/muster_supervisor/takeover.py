@@ -1,14 +1,16 @@
 """Runs the simulations of `successor`, and remembers each result until the CIB changes."""
 
-from collections.abc import Collection
+import time
+from collections.abc import Collection, Sequence
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from xml.etree.ElementTree import Element
 
 from muster_common.errors import HelperError
 from muster_common.host.runner import Runner
 from muster_supervisor import readers, successor
 
-_TIMEOUT = 15.0  # seconds; typically 0.1
-# crm_simulate copies its input to a shadow CIB, by default in Pacemaker's directory.
-_ENVIRONMENT = {"CIB_shadow_dir": "/tmp"}  # noqa: S108 - the unit has a private /tmp
+_TIMEOUT = 15.0  # seconds for one verdict; typically 0.2
 
 
 class Takeover:
@@ -39,8 +41,25 @@ class Takeover:
             if root is None:
                 return None
             try:
-                ran = self._run(words, timeout=_TIMEOUT, stdin=cib, environment=_ENVIRONMENT)
-            except HelperError:
+                with TemporaryDirectory() as folder:
+                    before, after = self._simulate(words, cib, folder)
+            except (HelperError, OSError):
                 return None
-            self._verdicts[key] = successor.verdict(root, readers.xml(ran.out), node)
+            self._verdicts[key] = successor.verdict(root, before, after, node)
         return self._verdicts[key]
+
+    def _simulate(self, words: Sequence[str], cib: bytes, folder: str) -> list[Element | None]:
+        """Return the cluster's status before and after a simulation."""
+        deadline, saved = time.monotonic() + _TIMEOUT, Path(folder, "after.xml")
+
+        def run(argv: Sequence[str], stdin: bytes) -> str:
+            left = max(deadline - time.monotonic(), 0.1)
+            # crm_simulate copies its input to a shadow CIB, by default in Pacemaker's directory.
+            shadow = {"CIB_shadow_dir": folder}
+            return self._run(argv, timeout=left, stdin=stdin, environment=shadow).out
+
+        # Without its closing status, the saved CIB may be only a copy of the input.
+        if "Revised Cluster Status" not in run((*words, f"--save-output={saved}"), cib):
+            return [None, None]
+        shown = (readers.xml(run(successor.STATUS, each)) for each in (cib, saved.read_bytes()))
+        return [None if each is None else each.find("cluster_status") for each in shown]

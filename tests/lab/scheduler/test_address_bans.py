@@ -42,9 +42,10 @@ def meta(name, value):
     return f"crm_resource -r web --meta -p {name} -v {value}"
 
 
-def arranged(folder, parts):
+def arranged(folder, parts, suite=None):
     """Return a cluster whose group began on A. `parts` are resources, constraints and commands."""
-    cluster, tables = FileCluster(folder), [one for one in parts if isinstance(one, dict)]
+    cluster = FileCluster(folder, suite=suite)
+    tables = [one for one in parts if isinstance(one, dict)]
     constraints = [one for one in tables if "type" in one]
     if not any((one.get("resource"), one.get("node")) == ("g", A) for one in constraints):
         constraints.append(prefers("g", A, 50))

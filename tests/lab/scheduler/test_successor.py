@@ -15,7 +15,11 @@ from tests.lab.scheduler.test_address_bans import (
 
 from muster_supervisor.takeover import Takeover
 
-pytestmark = pytest.mark.lab
+pytestmark = [
+    pytest.mark.lab,
+    pytest.mark.no_nodes,
+    pytest.mark.parametrize("suite", ["bookworm", pytest.param("trixie", marks=pytest.mark.long)]),
+]
 
 CASES = {
     "plain": (True, []),
@@ -34,14 +38,14 @@ def has_successor(cluster):
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_the_only_candidate_must_be_able_to_run_everything(tmp_path, case):
+def test_the_only_candidate_must_be_able_to_run_everything(tmp_path, suite, case):
     expected, parts = CASES[case]
-    assert has_successor(arranged(tmp_path, [*parts, *standby(C)])) is expected
+    assert has_successor(arranged(tmp_path, [*parts, *standby(C)], suite)) is expected
 
 
 @pytest.mark.parametrize("event", [f"--node-down={B}", f"--op-inject=web_start_0@{B}=1"])
-def test_candidate_that_is_down_or_has_failed_is_no_successor(tmp_path, event):
-    cluster = arranged(tmp_path, standby(C))
+def test_candidate_that_is_down_or_has_failed_is_no_successor(tmp_path, suite, event):
+    cluster = arranged(tmp_path, standby(C), suite)
     cluster.settle(event)
     assert ("web", A) in cluster.roles
     assert has_successor(cluster) is False

@@ -25,8 +25,8 @@ _TRANSITIONS = 40  # after which the cluster counts as never settling
 
 
 @cache
-def _image() -> Path:
-    return Lab("files").prepare(package=None).base
+def _image(suite: str | None) -> Path:
+    return Lab("files", suite).prepare(package=None).base
 
 
 @dataclass(frozen=True)
@@ -54,6 +54,7 @@ class FileCluster:
     roles: dict[tuple[str, str], str] = field(default_factory=dict)
     commands: list[Sequence[str]] = field(default_factory=list)
     idle: bool = True
+    suite: str | None = None  # the release of Debian whose tools run
 
     @property
     def file(self) -> Path:
@@ -177,17 +178,18 @@ class FileCluster:
 
     def tool(self, program: str, *words: str, stdin: bytes = b"", environment=None) -> RunResult:
         """Run one of the image's programs, with the image's libraries, on the CIB file."""
-        [loader] = _image().glob("usr/lib/*-linux-gnu/ld-linux*")
+        image = _image(self.suite)
+        [loader] = image.glob("usr/lib/*-linux-gnu/ld-linux*")
         libraries = f"{loader.parent}:{loader.parent.parent}"
         done = subprocess.run(
-            [loader, "--library-path", libraries, _image() / "usr/sbin" / program, *words],
+            [loader, "--library-path", libraries, image / "usr/sbin" / program, *words],
             input=stdin,
             capture_output=True,
             check=False,
             env={
                 "CIB_file": str(self.file),
                 "CIB_shadow_dir": str(self.folder),
-                "PCMK_schema_directory": str(_image() / "usr/share/pacemaker"),
+                "PCMK_schema_directory": str(image / "usr/share/pacemaker"),
                 **(environment or {}),
             },
         )

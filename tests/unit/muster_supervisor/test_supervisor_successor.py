@@ -2,7 +2,9 @@
 
 import pytest
 
+from muster_common.host.runner import RunResult
 from muster_supervisor import readers, successor
+from muster_supervisor.takeover import Takeover
 
 HISTORY = "<lrm><lrm_resources><lrm_resource/></lrm_resources></lrm>"
 KNOWN = readers.xml(f'<cib><status><node_state uname="a">{HISTORY}</node_state></status></cib>')
@@ -24,11 +26,8 @@ def clone(*nodes, more=""):
 
 
 def verdict(before, after, cib=KNOWN):
-    parts = (
-        f"<{tag}><resources>{found}</resources></{tag}>"
-        for tag, found in (("cluster_status", before), ("revised_cluster_status", after))
-    )
-    return successor.verdict(cib, readers.xml(f"<r>{''.join(parts)}</r>"), "a")
+    both = (readers.xml(f"<s><resources>{found}</resources></s>") for found in (before, after))
+    return successor.verdict(cib, *both, "a")
 
 
 ON_A, ON_B, STOPPED = (resource("web", node) for node in ("a", "b", ""))
@@ -63,6 +62,7 @@ def test_node_without_history_may_run_anything():
     assert verdict(STOPPED + disabled, ON_B + disabled, UNKNOWN) is True
 
 
-@pytest.mark.parametrize("output", ["", "<r><status code='1'/></r>"])
+@pytest.mark.parametrize("output", ["", "<r><status code='1'/></r>", "Revised Cluster Status"])
 def test_failed_simulation_gives_no_verdict(output):
-    assert successor.verdict(KNOWN, readers.xml(output), "a") is None
+    takeover = Takeover(lambda *_, **__: RunResult(1, output, ""))
+    assert takeover.is_possible(b"<cib/>", "a", down=(), up=()) is None
