@@ -69,7 +69,7 @@ def test_spare_replaces_a_member_that_cannot_start_and_the_old_one_gets_no_quoru
     lab.kill(lost.instance_id)
     cluster.nodes = [keeper]
     [spare] = cluster.launch()
-    reported(cluster, messages.START_AWAITED.code, [keeper])
+    reported(cluster, messages.RETIRING.code, [keeper], 180)
     cluster.healthy(360)
     assert messages.UNSTARTABLE_REMOVED.code in repairs(lab, keeper, mark.at)
     assert lab.node(lost.instance_id).state == "stopped"
