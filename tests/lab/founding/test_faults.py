@@ -17,13 +17,14 @@ from observe import (
     until,
     until_calls,
 )
-from spec_changes import FILE
+from spec_changes import write
 from troubled import STEP, assert_founded_once, phases, waits_with
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 
 TAGS = tags("web", 3)
-OTHER_SPEC = '[cluster]\nname = "web"\nsize = 3\n[corosync]\ntoken_ms = 12000\n'
+SPEC = '[cluster]\nname = "web"\nsize = 3\n'
+OTHER_SPEC = f"{SPEC}[corosync]\ntoken_ms = 12000\n"
 SILENT = "to respond on TCP 7224"
 
 
@@ -70,7 +71,7 @@ def dead_founder_is_awaited(lab, present, lost):
 
 
 def split_vote_decides_nothing(lab, odd, same, apart):
-    """The vote begins when the odd spec is removed, just after the cut.
+    """The vote begins when the odd spec is corrected, just after the cut.
 
     The third founder has just agreed, so the other two elect a leader and accept its proposal.
     """
@@ -81,10 +82,9 @@ def split_vote_decides_nothing(lab, odd, same, apart):
     wait_until_all_are_prepared_and_heard(lab, nodes)
     with following(lab, [odd, same]) as feed:
         lab.partition(apart)
-        lab.run(odd, "rm", FILE)
+        write(lab, odd, SPEC)
         lab.run(odd, "muster", "join", "--no-check")
         feed.until(leads, STEP)
-    lab.sync(odd)  # or the power cut would bring the file back
     for node in (odd, same):
         waits_with(lab, node, apart, SILENT)
     waits_with(lab, apart, SILENT)
