@@ -95,8 +95,11 @@ def test_temporary_states_are_reported_with_user_and_time_and_are_not_drift(clus
         ("standby", idle): (first, f"node standby {idle}"),
         ("maintenance", target): (third, f"node maintenance {target}"),
         ("maintenance", ""): (third, "property set maintenance-mode=true"),
-        ("move", f"cli-prefer-{GROUP}"): (first, f"resource move-with-constraint {GROUP} {target}"),
-        ("move", f"cli-ban-{GROUP}-on-{idle}"): (second, f"resource ban {GROUP} {idle}"),
+        ("move", f"cli-prefer-{SERVICE}"): (
+            first,
+            f"resource move-with-constraint {SERVICE} {target}",
+        ),
+        ("move", f"cli-ban-{SERVICE}-on-{idle}"): (second, f"resource ban {SERVICE} {idle}"),
         ("disabled", SERVICE): (first, f"resource disable {SERVICE}"),
     }
     for node, words in commands.values():
