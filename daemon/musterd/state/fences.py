@@ -9,6 +9,7 @@ the instance indefinitely: the members start it without knowing that the fence w
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from muster_common.model.cloud import Instance, InstanceState
 from muster_common.model.cluster import ClusterState
@@ -57,6 +58,8 @@ def noted(state: NodeState, before: ClusterState | None) -> NodeState:
             fences[instance_id] = Fence(abandoned[name], state.now)
         elif name in shown and (known is None or known.at < shown[name]):
             fences[instance_id] = Fence(shown[name], state.now)
+        elif known is not None and known.started and before is not None and name in before.usable:
+            fences[instance_id] = replace(known, returned=True)
     return evolve(state, fences=fences) if fences != state.fences else state
 
 

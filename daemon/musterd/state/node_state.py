@@ -124,6 +124,7 @@ class Fence:
     at: float  # when it was done (seconds since 1970)
     noticed: float  # when this node learned of it (monotonic seconds)
     started: bool = False  # EC2 has started it since: if it is off, it was stopped externally
+    returned: bool = False  # the member has been online since that start
 
 
 @dataclass(frozen=True)

@@ -273,7 +273,7 @@ def absence(state: NodeState, member: Member) -> Problem:
         message = phases.MEMBER_FENCED
     elif states.get(member.instance_id) is InstanceState.STOPPED:
         message = phases.MEMBER_STOPPED
-    elif fence is not None:
+    elif fence is not None and not fence.returned:
         message = phases.MEMBER_BOOTS
     return message(member=member.name, instance=member.instance_id)
 

@@ -8,6 +8,7 @@ from unittest.mock import AsyncMock
 import pytest
 
 from muster_common.messages.cluster.repairs import MEMBER_HIBERNATED, RESTART_PAUSED
+from muster_common.messages.phases import MEMBER_BOOTS, MEMBER_OFFLINE
 from muster_common.model.cloud import Instance, InstanceState
 from muster_common.model.cluster import ClusterState, PastFence
 from muster_common.model.placement import (
@@ -254,6 +255,14 @@ def test_running_instance_is_watched_while_an_assumed_fence_may_still_stop_it(
     state = replace(state, membership=decision().membership, cluster=cluster(*NAMES[:online]))
     may_stop, running = fences.may_stop_late(state, FENCED), instance(InstanceState.RUNNING, AT - 5)
     assert fences.was_started(Fence(AT, 10.0), running, 9000.0, may_stop=may_stop) != is_watched
+
+
+def test_member_that_has_returned_from_its_fence_is_no_longer_booting(member: NodeState) -> None:
+    state = replace(member, fences={FENCED: Fence(AT, member.now, started=True)})
+    state = seen(state, after_fence())
+    assert absence(state, MEMBERS[2]).code == MEMBER_BOOTS.code
+    state = seen(seen(state, cluster(*NAMES[:3])), after_fence())
+    assert absence(state, MEMBERS[2]).code == MEMBER_OFFLINE.code
 
 
 def fenced_at(*ages: float, by: str = "pacemaker-controld") -> ClusterState:
