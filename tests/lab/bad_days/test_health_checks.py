@@ -79,9 +79,12 @@ def test_status_plan_and_export_know_the_checks(cluster):
     assert 'health = "tcp://localhost:81"' in exported
 
 
-def test_each_kind_of_check_restarts_an_unresponsive_service_without_musterd(cluster):
+# Another agent's resource fails alone: a second failure can cancel its restart (health-checks.md).
+@pytest.mark.parametrize(
+    "signals", [{80: "USR1", 81: "STOP", 82: "STOP"}, {83: "STOP"}], ids=["units", "agent"]
+)
+def test_each_kind_of_check_restarts_an_unresponsive_service_without_musterd(cluster, signals):
     holder, mark = cluster.holder(), cluster.mark()
-    signals = {80: "USR1", 81: "STOP", 82: "STOP", 83: "STOP"}
     before = {port: process(cluster, port) for port in signals}
     cluster.everywhere(f"systemctl stop {MUSTERD}")
     for port, signal in signals.items():
