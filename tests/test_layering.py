@@ -34,6 +34,7 @@ LAYERS = {
         model health_probes health_commands
         replicas tcp_probe
         last_copy pacemaker
+        pacemaker.live
     """,
     "muster_spec": """
         shapes

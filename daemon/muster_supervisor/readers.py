@@ -8,7 +8,7 @@ from xml.etree.ElementTree import Element
 from muster_common.corosync import quorumtool
 from muster_common.host.systemd import COROSYNC, PACEMAKER
 from muster_common.model.supervision import Fault
-from muster_common.pacemaker import crm_mon, fallback
+from muster_common.pacemaker import cib_reader, crm_mon, fallback
 from muster_common.pacemaker.values import is_true
 from muster_supervisor import successor
 from muster_supervisor.rules import Options, Placement, Ring, Signal
@@ -139,19 +139,22 @@ def options(cib: Element | None, *, recent: bool) -> Options:
     """Return the options of a CIB; one that cannot be read allows nothing."""
     if cib is None:
         return Options(maintenance=True, fencing=False, recent=recent)
-
-    def values(path: str, *names: str) -> list[bool]:
-        pairs = cib.iterfind(f"configuration/{path}//nvpair")
-        return [is_true(one.get("value", "")) for one in pairs if one.get("name") in names]
-
-    maintenance = values("crm_config", "maintenance-mode") + values("nodes", "maintenance")
-    fencing = values("crm_config", "stonith-enabled", "fencing-enabled")
+    maintenance = cib_reader.may_be_in_maintenance(cib) or any(
+        is_true(value)
+        for node in cib.iterfind("configuration/nodes/node")
+        for value in cib_reader.possible_values(node, "instance_attributes", "maintenance")
+    )
+    fencing = all(
+        is_true(value)
+        for name in ("stonith-enabled", "fencing-enabled")
+        for value in cib_reader.possible_values(cib, cib_reader.PROPERTIES, name)
+    )
     fabric = any(
         device.get("type") in _FABRIC_AGENTS
         or device.find(".//nvpair[@name='provides'][@value='unfencing']") is not None
         for device in cib.iterfind("configuration/resources//primitive[@class='stonith']")
     )
-    return Options(any(maintenance), all(fencing), recent, fabric, fallback.is_enabled(cib))
+    return Options(maintenance, fencing, recent, fabric, fallback.is_enabled(cib))
 
 
 def placement(status: Element, ids: Mapping[str, int], own_name: str) -> Placement:

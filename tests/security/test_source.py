@@ -52,6 +52,7 @@ ARGUED = {
     'REBOOT = ("systemd-run", "--collect", "--no-block", "--quiet", "reboot", "--force",'
     ' "--no-sync")',
     # ADR 51: here it limits the cleanup to one resource, instead of its group or clone.
+    'only = ("--force",) if alone else ()',
     'yield "crm_resource", "--cleanup", "--force", f"--resource={name}", node',
     'FORCE = "--force"',  # in the comments of an export; muster never runs these commands
     '_BESIDE_ONE_ALIKE = "--force"',
@@ -62,6 +63,7 @@ ARGUED = {
     "credentials.client.check_hostname = False",
     # pcsd's certificate is self-signed, and pcs sends the same token there without verifying it.
     "context.check_hostname, context.verify_mode = False, ssl.CERT_NONE",
+    'return ("crm_node", "--force", "--remove", node)',
     'host.run(["crm_node", "--force", "--remove", name], timeout=_TIMEOUT),',
     'fix="type `crm_node --force --remove {node}` on this node; " + _AGAIN,',
     # ADR 41: it only fetches pcsd's certificate, from an address that EC2 has confirmed.

@@ -4,9 +4,8 @@ import re
 from collections.abc import Iterable, Mapping
 from xml.etree.ElementTree import Element
 
-from muster_common.pacemaker import runtime
 from muster_common.pacemaker.attributes import EDITION
-from muster_common.pacemaker.values import is_valid_host_map, parse_host_map
+from muster_common.pacemaker.values import is_true, is_valid_host_map, parse_host_map
 
 Argv = tuple[str, ...]
 DEFAULT, OPERATION_DEFAULT = "default", "operation default"  # kinds of places
@@ -18,6 +17,7 @@ _DEFAULTS = {
     DEFAULT: "configuration/rsc_defaults/meta_attributes",
     OPERATION_DEFAULT: "configuration/op_defaults/meta_attributes",
 }
+PROPERTIES = "configuration/crm_config/cluster_property_set"
 _MARK = f"configuration/rsc_defaults/meta_attributes/nvpair[@name='{EDITION}']"
 
 
@@ -47,9 +47,32 @@ def pairs(root: Element, path: str) -> dict[str, str]:
     return {name: pair.get("value", "") for name, (_, pair) in found.items()}
 
 
+def possible_values(root: Element, path: str, name: str) -> list[str]:
+    """Return the values that may be in force: only Pacemaker evaluates the rules of sets."""
+    values = []
+    for held in by_precedence(root.iterfind(path)):
+        if (pair := held.find(f"nvpair[@name='{name}']")) is not None:
+            values.append(pair.get("value", ""))
+            if held.find("rule") is None:
+                break
+    return values
+
+
+def is_in_maintenance(root: Element) -> bool:
+    """Return True if the cluster property maintenance-mode is on, whatever any rule says."""
+    return is_true(pairs(root, PROPERTIES).get("maintenance-mode", ""))
+
+
+def may_be_in_maintenance(root: Element) -> bool:
+    """Return True if maintenance-mode is on, or if a rule can turn it on."""
+    return any(map(is_true, possible_values(root, PROPERTIES, "maintenance-mode")))
+
+
 def properties(root: Element) -> dict[str, str]:
     """Return the cluster properties, without the state that agents keep beside them."""
-    found = in_force(root.iterfind("configuration/crm_config/cluster_property_set"))
+    from muster_common.pacemaker import runtime  # lazy import: agents do not need it
+
+    found = in_force(root.iterfind(PROPERTIES))
     return {
         name: pair.get("value", "")
         for name, (held, pair) in found.items()

@@ -9,7 +9,6 @@ from muster_common.corosync import corosync_conf
 from muster_common.lease import Terms
 from muster_common.pacemaker import cib_reader, crm_mon
 from muster_common.pacemaker.attributes import ARMED, ASSUMED, FALLBACK
-from muster_common.pacemaker.values import is_true
 
 WATCHDOG = "watchdog"  # the value of `FALLBACK`
 AGENT = "fence_muster_watchdog"
@@ -59,7 +58,7 @@ def joined(cib: Element) -> frozenset[int]:
 
 def obstacles(cib: Element, conf: corosync_conf.Section) -> tuple[str, ...]:
     """Return why no member should be armed now. Pacemaker fences nobody in maintenance mode."""
-    paused = is_true(cib_reader.properties(cib).get("maintenance-mode", ""))
+    paused = cib_reader.is_in_maintenance(cib)
     return (*hazards(cib, conf), *(("the cluster is in maintenance mode",) if paused else ()))
 
 

@@ -1,6 +1,6 @@
 """The agent's state in the cluster: its record, promotion scores and node attributes."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from xml.etree import ElementTree
 
@@ -8,7 +8,9 @@ from muster_agent import cluster
 from muster_agent.postgresql import programs
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Record
+from muster_common.host.runner import ENVIRONMENT, RunResult
 from muster_common.messages.message import Message
+from muster_common.pacemaker import cib_reader, live
 from muster_common.pacemaker.values import is_false, is_true
 from muster_common.redaction import redact
 from muster_common.replicas.model import REPORT_PREFIX, SCORE_PREFIX
@@ -60,12 +62,12 @@ class Pacemaker:
 
     def read(self) -> View:
         """Return the current state."""
+        root = TOOLS.cib()
+        properties = cib_reader.pairs(root, cib_reader.PROPERTIES)
         try:
-            root = ElementTree.fromstring(_run("cibadmin", "--query"))  # noqa: S314 - root's
-            properties = _pairs(root.find("configuration/crm_config"))
             text = properties.get(self._name)
             record = None if text is None else Record.loads(text)
-        except (ElementTree.ParseError, ValueError) as invalid:
+        except ValueError as invalid:
             raise StepError(f"cannot read the CIB: {invalid}") from None
         states = {each.get("id"): each for each in root.iterfind("status/node_state")}
         members = {}
@@ -76,18 +78,18 @@ class Pacemaker:
                     node.get("id", ""),
                     state.get("join") == "member",
                     state.get("expected") == "member",
-                    _pairs(node) | _pairs(state.find("transient_attributes")),
+                    cib_reader.pairs(node, "instance_attributes")
+                    | cib_reader.pairs(state, "transient_attributes/instance_attributes"),
                 )
         own = members[self.node].attributes if self.node in members else {}
-        clone = root.find(f"configuration/resources/clone/primitive[@id='{self.resource}']/..")
-        meta = _pairs(clone)
-        switches = (
-            properties.get("maintenance-mode"),
-            own.get("maintenance"),
-            meta.get("maintenance"),
-        )
-        is_held = any(is_true(each or "") for each in switches) or is_false(
-            meta.get("is-managed", "")
+        clone = f"configuration/resources/clone/primitive[@id='{self.resource}']/.."
+        meta = cib_reader.defaults(root)
+        for owner in (clone, f"{clone}/primitive"):
+            meta |= cib_reader.pairs(root, f"{owner}/meta_attributes")
+        is_held = (
+            cib_reader.may_be_in_maintenance(root)
+            or any(is_true(each.get("maintenance", "")) for each in (own, meta))
+            or is_false(meta.get("is-managed", ""))
         )
         return View(properties.get("cluster-name", ""), members, record, is_held)
 
@@ -99,29 +101,27 @@ class Pacemaker:
 
     def publish(self, name: str, value: str | None) -> None:
         """Set one of the resource's transient attributes on this node; None deletes it."""
-        change = "--delete" if value is None else f"--update={value}"
-        _run("attrd_updater", f"--name={name}{self.resource}", change)
+        TOOLS.run(live.publish(name + self.resource, value))
 
     def set_score(self, node: str, score: str, view: View | None = None) -> None:
         """Set a promotion score, unless the view has it already. It is permanent, as PAF's is."""
         name = SCORE + self.resource
         if view is None or view.members[node].attributes.get(name) != score:
-            where = (f"--node={node}", "--lifetime=forever", f"--name={name}")
-            _run("crm_attribute", *where, f"--update={score}")
+            TOOLS.run(live.set_attribute(node, name, score))
 
     def skip_paf_election(self) -> None:
         """Set PAF's mark for a node that needs no election; its own would wait for a checkpoint."""
-        _run("attrd_updater", "--private", f"--name=recover_master-{self.resource}", "--update=1")
+        TOOLS.run(live.publish(f"recover_master-{self.resource}", "1", private=True))
 
     def write(self, record: Record) -> None:
         """Replace the record. Only the promoted instance may, which Pacemaker keeps unique."""
-        self._change(self._set(record), "--modify", "--allow-create")
+        TOOLS.run(live.create_or_modify("crm_config", self._set(record)))
 
     def claim(self, record: Record, old: Record | None) -> None:
         """Write the record only if `old` is still the current one."""
         if old is not None:
-            self._change(self._set(old), "--delete")
-        self._change(self._set(record), "--create")
+            TOOLS.run(live.delete("crm_config", self._set(old)))
+        TOOLS.run(live.create("crm_config", self._set(record)))
 
     @property
     def _name(self) -> str:
@@ -135,10 +135,6 @@ class Pacemaker:
         ElementTree.SubElement(held, "nvpair", pair)
         return held
 
-    def _change(self, element: ElementTree.Element, *verb: str) -> None:
-        text = ElementTree.tostring(element, "unicode")
-        _run("cibadmin", *verb, "--scope=crm_config", f"--xml-text={text}")
-
 
 def report(state: str, message: Message | None = None, detail: object = "") -> str:
     """Return a value of the attribute `REPLICA` (docs/workloads.md)."""
@@ -146,10 +142,21 @@ def report(state: str, message: Message | None = None, detail: object = "") -> s
     return state if message is None else f"{state};{message.code};{text}"
 
 
-def _pairs(element: ElementTree.Element | None) -> dict[str, str]:
-    found = () if element is None else element.iter("nvpair")
-    return {each.get("name", ""): each.get("value", "") for each in found}
+def _run(
+    argv: Sequence[str],
+    *,
+    timeout: float,
+    stdin: bytes = b"",
+    environment: Mapping[str, str] | None = None,
+) -> RunResult:
+    words = [f"{cluster.TOOLS}/{argv[0]}", *argv[1:]]
+    variables = {**ENVIRONMENT, **(environment or {})}
+    ran = programs.run(words, timeout, stdin=stdin.decode(), environment=variables)
+    return RunResult(ran.returncode, ran.stdout, ran.stderr)
 
 
-def _run(tool: str, *arguments: str) -> str:
-    return programs.output(programs.run([f"{cluster.TOOLS}/{tool}", *arguments], _TIMEOUT))
+def _failure(command: live.Command, why: str) -> StepError:
+    return StepError(why if why.startswith(command[0]) else f"{command[0]}: {why}")
+
+
+TOOLS = live.Tools(_run, _TIMEOUT, _failure)

@@ -26,7 +26,7 @@ def states(root: Element) -> frozenset[State]:
 
 
 def _cluster(root: Element) -> Iterator[State]:
-    if is_true(cib_reader.properties(root).get("maintenance-mode", "")):
+    if cib_reader.is_in_maintenance(root):
         yield "maintenance", ""
     for constraint in root.iterfind("configuration/constraints/rsc_location"):
         if constraint.get("id", "").startswith(OF_MOVES):

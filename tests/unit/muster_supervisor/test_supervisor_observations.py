@@ -138,8 +138,32 @@ def test_membership_and_announcements_are_read():
     ],
 )
 def test_options_are_read_from_the_cib(section, name, value, expected):
-    pair = f'<set><nvpair name="{name}" value="{value}"/></set>'
+    pair = f'<nvpair name="{name}" value="{value}"/>'
+    if section == "nodes":
+        pair = f"<node><instance_attributes>{pair}</instance_attributes></node>"
+    else:
+        pair = f"<cluster_property_set>{pair}</cluster_property_set>"
     cib = readers.xml(f"<cib><configuration><{section}>{pair}</{section}></configuration></cib>")
+    assert readers.options(cib, recent=False) == expected
+
+
+@pytest.mark.parametrize(
+    ("name", "first", "later", "rule", "expected"),
+    [
+        ("maintenance-mode", "true", "false", "", Options(maintenance=True)),
+        ("maintenance-mode", "false", "true", "", Options()),
+        ("maintenance-mode", "false", "true", "<rule/>", Options(maintenance=True)),
+        ("stonith-enabled", "true", "false", "", Options()),
+        ("stonith-enabled", "true", "false", "<rule/>", Options(fencing=False)),
+    ],
+)
+def test_a_set_without_a_rule_hides_later_ones(name, first, later, rule, expected):
+    sets = (
+        f'<cluster_property_set id="later"><nvpair name="{name}" value="{later}"/>'
+        f'</cluster_property_set><cluster_property_set id="cib-bootstrap-options">{rule}'
+        f'<nvpair name="{name}" value="{first}"/></cluster_property_set>'
+    )
+    cib = readers.xml(f"<cib><configuration><crm_config>{sets}</crm_config></configuration></cib>")
     assert readers.options(cib, recent=False) == expected
 
 
