@@ -33,8 +33,9 @@ LAYERS = {
         aws fence_options postgresql_options host tcp_sockets
         model health_probes health_commands
         replicas tcp_probe
-        last_copy pacemaker
+        pacemaker
         pacemaker.live
+        safety
     """,
     "muster_spec": """
         shapes
@@ -157,7 +158,7 @@ COMPOSITION = {"app", "__main__"}
 PURE = (
     "muster_common.redaction", "muster_common.messages", "muster_common.errors",
     "muster_common.saved_text", "muster_common.toml_text", "muster_common.toml_writer",
-    "muster_common.durations", "muster_common.model", "muster_common.last_copy",
+    "muster_common.durations", "muster_common.model", "muster_common.safety",
     "muster_common.replicas", "muster_common.aws.s3_locations", "muster_common.pacemaker",
     "muster_common.corosync", "muster_spec", "muster_helper.repair", "muster_common.lease",
     "muster_common.patience", "musterd.election", "musterd.preflight",

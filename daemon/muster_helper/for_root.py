@@ -11,7 +11,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from muster_common.last_copy import Request
+from muster_common.safety.last_copy import Request
 from muster_helper.checks import last_copy
 from muster_helper.checks.guards import malformed, unless_running
 from muster_helper.checks.node_state import NodeState, state_of

@@ -1,7 +1,7 @@
 """Keeps root's commands from taking away the last current copy of a promotable resource's data.
 
-The helper judges, from its own read of the cluster (`muster_common.last_copy`). It judges again
-before each later step, so an administrator's override is recorded on the node.
+The helper judges, from its own read of the cluster (`safety.last_copy`). It judges again before
+each later step, so an administrator's override is recorded on the node.
 """
 
 from collections.abc import Callable, Sequence

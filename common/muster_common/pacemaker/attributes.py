@@ -12,7 +12,7 @@ LEAVES = "muster-leaves"
 ACCEPTS_LOSS = "muster-accepts-loss"
 """The node attribute with the request that may take the node's needed data away.
 
-`--accept-data-loss` writes it; the value is a `muster_common.last_copy.Request`.
+`--accept-data-loss` writes it; the value is a `muster_common.safety.last_copy.Request`.
 """
 
 REBOOTS = "muster-reboots"

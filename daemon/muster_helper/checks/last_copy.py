@@ -1,11 +1,9 @@
-"""Applies `muster_common.last_copy` to root's own read of the cluster."""
+"""Applies `muster_common.safety.last_copy` to root's own read of the cluster."""
 
 import re
 from collections.abc import Callable, Sequence
 
-from muster_common import last_copy
 from muster_common.errors import HelperError
-from muster_common.last_copy import Request
 from muster_common.messages.cluster.last_copy import COPIES_UNKNOWN
 from muster_common.messages.message import Problem
 from muster_common.model.placement import NodeCondition
@@ -15,6 +13,8 @@ from muster_common.pacemaker.crm_mon import is_quorate
 from muster_common.pacemaker.placement import node_states, read_placement, remote_states
 from muster_common.replicas.count import count
 from muster_common.replicas.model import ReplicaSet
+from muster_common.safety import last_copy
+from muster_common.safety.last_copy import Request
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import cib, pcs_cluster, replica_configuration
 from muster_helper.system import terminated

@@ -6,7 +6,6 @@ the last current copy of replicated data.
 """
 
 from muster_common.errors import HelperError
-from muster_common.last_copy import Request
 from muster_common.messages.cluster.running import (
     FENCE_OF_ITSELF,
     FENCE_OF_STRANGER,
@@ -14,6 +13,7 @@ from muster_common.messages.cluster.running import (
 )
 from muster_common.messages.fallback import TEST_ONLY_ASSUMED
 from muster_common.pacemaker import cluster_state
+from muster_common.safety.last_copy import Request
 from muster_helper.checks import last_copy, members, preconditions
 from muster_helper.checks.guards import own_spec, refuse, unless_ours, unless_running
 from muster_helper.checks.snapshot import Snapshot

@@ -11,10 +11,8 @@ from xml.etree.ElementTree import Element, SubElement
 from muster_common import interruption, polling
 from muster_common.errors import HelperError
 from muster_common.host import simulation
-from muster_common.last_copy import Request
 from muster_common.messages import auto_scaling as messages
 from muster_common.messages.cluster.membership import LAST_PAIR, LEAVE_MISSED
-from muster_common.model import pinned
 from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import ClusterResource
 from muster_common.model.scaling_group import Takeover
@@ -22,6 +20,8 @@ from muster_common.pacemaker import cluster_state
 from muster_common.pacemaker.attributes import LEAVES, TAKEOVER
 from muster_common.pacemaker.placement import services
 from muster_common.pacemaker.transition import Action
+from muster_common.safety import pinned
+from muster_common.safety.last_copy import Request
 from muster_helper.checks import last_copy, preconditions
 from muster_helper.checks.guards import own_spec, refuse, unless_of_cluster, unless_running
 from muster_helper.checks.snapshot import Snapshot

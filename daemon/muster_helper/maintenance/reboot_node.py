@@ -12,7 +12,6 @@ from muster_common import root_paths
 from muster_common.errors import HelperError
 from muster_common.host import systemd
 from muster_common.host.runner import require_success
-from muster_common.last_copy import Request
 from muster_common.messages.aws import EVENT_NOT_OVER
 from muster_common.messages.cluster.running import (
     NOT_ASKED_TO_REBOOT,
@@ -21,11 +20,12 @@ from muster_common.messages.cluster.running import (
     REBOOT_UNSAFE,
     REBOOTS_ITSELF,
 )
-from muster_common.model import pinned
 from muster_common.model.reboot_mark import Stage
 from muster_common.pacemaker.attributes import REBOOTS
 from muster_common.pacemaker.cluster_state import read
 from muster_common.pacemaker.placement import on_standby
+from muster_common.safety import pinned
+from muster_common.safety.last_copy import Request
 from muster_helper.checks import last_copy, preconditions
 from muster_helper.checks.guards import refuse, unless_ours, unless_running
 from muster_helper.checks.snapshot import Snapshot

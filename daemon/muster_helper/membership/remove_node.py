@@ -8,7 +8,6 @@ last, so a name there that corosync.conf lacks indicates an interrupted removal.
 
 from collections.abc import Iterator, Mapping
 
-from muster_common.last_copy import Request
 from muster_common.messages.cluster.membership import (
     NOT_ASKED_TO_LEAVE,
     QUORUM_AT_RISK,
@@ -18,6 +17,7 @@ from muster_common.model.placement import NodeCondition
 from muster_common.model.steps import Verb
 from muster_common.pacemaker.attributes import LEAVES
 from muster_common.pacemaker.placement import node_states
+from muster_common.safety.last_copy import Request
 from muster_helper.checks import last_copy, members, preconditions
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.members import Members

@@ -6,12 +6,12 @@ updated last, so a name found only there indicates an interrupted removal.
 
 from collections.abc import Iterator
 
-from muster_common.last_copy import Request
 from muster_common.messages.cluster.membership import NOT_ASKED_TO_LEAVE
 from muster_common.model.placement import NodeCondition
 from muster_common.model.steps import Verb
 from muster_common.pacemaker.attributes import LEAVES
 from muster_common.pacemaker.placement import remote_states
+from muster_common.safety.last_copy import Request
 from muster_helper.checks import last_copy, members, preconditions
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.members import Members

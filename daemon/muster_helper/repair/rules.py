@@ -8,12 +8,12 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
-from muster_common import last_copy
 from muster_common.messages.cluster import repairs as messages
 from muster_common.messages.cluster.last_copy import REPLACEMENT_NEEDS_COPY
 from muster_common.messages.message import Problem
 from muster_common.model.cloud import InstanceState
 from muster_common.model.placement import NodeCondition
+from muster_common.safety import last_copy
 from muster_helper.repair import hung
 from muster_helper.repair import memory as proof
 from muster_helper.repair.facts import Facts, named

@@ -1,13 +1,13 @@
 """The inputs of `membership`, read from the state of this node; nothing is decided here."""
 
 from muster_common.errors import MusterError, PeerError
-from muster_common.last_copy import Request
 from muster_common.messages.cluster import membership as messages
 from muster_common.messages.message import Problems
 from muster_common.messages.phases import JOIN_CUT_OFF, MEMBERS_AWAITED, SURVEY_AWAITED
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import Phase
 from muster_common.model.steps import NextStep, Step, Verb
+from muster_common.safety.last_copy import Request
 from muster_spec.protocol.members import Member, Membership
 from muster_spec.spec import editions
 from muster_spec.spec.digest import differing

@@ -4,18 +4,17 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
 
-from muster_common import last_copy
 from muster_common.messages import auto_scaling as messages
 from muster_common.messages import aws, phases
 from muster_common.messages.cluster.repairs import SPARE_AWAITED
 from muster_common.messages.message import Problem
-from muster_common.model import pinned
 from muster_common.model.cloud import Instance
 from muster_common.model.cluster import ClusterState, Phase
 from muster_common.model.placement import NodeCondition, ResourceState
 from muster_common.model.scaling_group import GroupInstance, Lifecycle, ScalingGroup
 from muster_common.pacemaker.placement import services
 from muster_common.replicas.model import Copy, ReplicaState
+from muster_common.safety import last_copy, pinned
 from muster_spec.protocol.members import Member
 from muster_spec.spec.addresses import AddressKind
 from muster_spec.spec.schema import ReplaceMode

@@ -11,12 +11,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from muster_common.errors import MusterError
-from muster_common.last_copy import Request
 from muster_common.messages.cluster import running as messages
 from muster_common.messages.cluster.membership import MEMBER_UNKNOWN
 from muster_common.messages.message import Problems, sentence
 from muster_common.messages.phases import MEMBERS_AWAITED
 from muster_common.model.cluster import ClusterState, Phase
+from muster_common.safety.last_copy import Request
 from muster_spec.protocol.members import Member
 from muster_spec.tables import resource_ids
 from musterd.lifecycle import bootstrap, completion, next_step

@@ -8,17 +8,16 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 
 from muster_api.constants import Work
-from muster_common import last_copy
 from muster_common.errors import MusterError
 from muster_common.messages.cluster import running as messages
 from muster_common.messages.cluster.maintenance import WORK_NODE_IN_MAINTENANCE
 from muster_common.messages.cluster.membership import HAS_LEFT, MEMBER_UNKNOWN, REMOVAL_AWAITED
 from muster_common.messages.cluster.quorum import WORK_ENDS_QUORUM
 from muster_common.messages.message import Problems
-from muster_common.model import pinned
 from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import ClusterResource, ResourceState
 from muster_common.model.reboot_mark import Stage
+from muster_common.safety import last_copy, pinned
 from muster_spec.protocol.members import Member
 from musterd.state import cluster_peers, needed_copies, queries
 from musterd.state.node_state import NodeState

@@ -11,10 +11,10 @@ turn comes first; EC2 does the rest, and afterwards the node takes resources aga
 
 from muster_common.messages.aws import EVENT_IMMINENT, EVENT_OVER
 from muster_common.messages.cluster import running as messages
-from muster_common.model import pinned
 from muster_common.model.cluster import ClusterState, Phase
 from muster_common.model.reboot_mark import Stage
 from muster_common.model.steps import NextStep, Step, Verb
+from muster_common.safety import pinned
 from muster_spec.spec.schema import ScheduledEventsMode
 from muster_spec.tables import resource_ids
 from musterd.lifecycle import bootstrap, next_step

@@ -3,11 +3,11 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from muster_common import last_copy
-from muster_common.last_copy import Request
 from muster_common.messages.message import Problem, Severity
 from muster_common.model.reboot_mark import Stage
 from muster_common.replicas.model import Replica, ReplicaSet, ReplicaState
+from muster_common.safety import last_copy
+from muster_common.safety.last_copy import Request
 from musterd.state import replicas
 from musterd.state.node_state import NodeState, once
 

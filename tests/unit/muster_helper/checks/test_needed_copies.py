@@ -9,10 +9,10 @@ from fake_node import IDENTITY, MEMBERS
 from formed import OTHER, departure, form
 from muster.cluster import last_copy as client
 from muster_common.host.runner import RunResult
-from muster_common.last_copy import Request
 from muster_common.messages.cluster import last_copy as messages
 from muster_common.model.reboot_mark import RebootMark, Stage
 from muster_common.pacemaker.attributes import ACCEPTS_LOSS, REBOOTS
+from muster_common.safety.last_copy import Request
 from muster_helper import for_root
 from muster_helper.maintenance.fence_node import fence
 from muster_helper.maintenance.reboot_node import drain

@@ -2,8 +2,6 @@
 
 import pytest
 
-from muster_common import last_copy
-from muster_common.last_copy import Request
 from muster_common.messages.cluster.last_copy import (
     COPY_MAY_BE_LAST,
     COPY_NOT_CURRENT,
@@ -13,6 +11,8 @@ from muster_common.messages.cluster.last_copy import (
 from muster_common.pacemaker.placement import read_placement
 from muster_common.replicas.count import count
 from muster_common.replicas.model import Configuration
+from muster_common.safety import last_copy
+from muster_common.safety.last_copy import Request
 from promotable import STATEFUL, crm_mon_xml
 
 INSTANCES = {
