@@ -12,6 +12,7 @@ from muster_common.model.reboot_mark import RebootMark
 from muster_common.model.retries import Retry
 from muster_common.model.scaling_group import Takeover
 from muster_common.model.unit_reports import Report
+from muster_common.model.work_mark import WorkMark
 
 
 class Phase(StrEnum):
@@ -133,6 +134,7 @@ class ClusterState:
     unit_notices: tuple[Report, ...] = ()
     kills: tuple[Report, ...] = ()  # of units on online nodes
     acknowledged: float = 0.0  # the latest `ACKNOWLEDGED`
+    marks: tuple[WorkMark, ...] = ()  # of online nodes, expired ones too
 
     @property
     def standby(self) -> frozenset[str]:

@@ -1,7 +1,8 @@
 """Derives from crm_mon's output the state that musterd and the helper act on."""
 
 import html
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from xml.etree.ElementTree import Element
 
 from muster_common.fence_options import ERROR_ATTRIBUTE
@@ -25,6 +26,7 @@ from muster_common.model.placement import INFINITY, NodeCondition
 from muster_common.model.reboot_mark import RebootMark, Stage
 from muster_common.model.scaling_group import Takeover
 from muster_common.model.spec_offer import HELD, MISSED, OFFER
+from muster_common.model.work_mark import WORKS, WorkMark
 from muster_common.pacemaker import crm_mon, failed_actions, fallback
 from muster_common.pacemaker.attributes import (
     ACCEPTS_LOSS,
@@ -35,6 +37,7 @@ from muster_common.pacemaker.attributes import (
     REBOOTS,
     TAKEOVER,
     UNARMED,
+    UNDER_WAY,
     UNIT_NOTICES,
 )
 from muster_common.pacemaker.crm_mon import (
@@ -45,39 +48,63 @@ from muster_common.pacemaker.crm_mon import (
     attribute_values,
     parse_timestamp,
 )
-from muster_common.pacemaker.placement import node_states, read_placement
+from muster_common.pacemaker.placement import node_states, read_node_list, read_placement
 
 CONTROLLER = "pacemaker-controld"  # requests the fences that the cluster itself initiates
 _FENCING_OPTIONS = ("fencing-enabled", "stonith-enabled")  # the former since Pacemaker 3.0.2
 
 
-def read(root: Element) -> ClusterState | None:
-    """Return the state of the cluster, None if crm_mon is not connected to one."""
+def read_nodes(root: Element) -> ClusterState | None:
+    """Return the part of `read` that says what is under way. It skips the resources."""
     if not crm_mon.is_connected(root):
         return None
-    states, placement = node_states(root), read_placement(root)
-    leaving = tuple(name for name, on in attribute_values(root, LEAVES).items() if on == "true")
-    marks = {name: RebootMark.parse(text) for name, text in attribute_values(root, REBOOTS).items()}
-    reboots = {name: mark for name, mark in marks.items() if mark is not None}
+    states = node_states(root)
+    reboots = ((n, RebootMark.parse(text)) for n, text in attribute_values(root, REBOOTS).items())
+    marks = (
+        WorkMark.parse(work, node, attributes[UNDER_WAY + work])
+        for node, attributes in crm_mon.node_attributes(root).items()
+        for work in WORKS
+        if UNDER_WAY + work in attributes
+    )
+    return ClusterState(
+        dc=crm_mon.current_dc(root),
+        quorate=crm_mon.is_quorate(root),
+        online=tuple(name for name, state in states.items() if state is NodeCondition.ONLINE),
+        offline=tuple(name for name, state in states.items() if state is not NodeCondition.ONLINE),
+        resources=(),
+        failures=(),
+        unfenced=any(crm_mon.cluster_option(root, name) == "false" for name in _FENCING_OPTIONS),
+        maintained=crm_mon.cluster_option(root, "maintenance-mode") == "true",
+        leaving=tuple(name for name, on in attribute_values(root, LEAVES).items() if on == "true"),
+        reboots={name: mark for name, mark in reboots if mark is not None},
+        nodes=read_node_list(root),
+        being_fenced=crm_mon.being_fenced(root),
+        takeovers={
+            name: Takeover(value)
+            for name, value in attribute_values(root, TAKEOVER).items()
+            if value in set(Takeover)
+        },
+        marks=tuple(filter(None, marks)),
+    )
+
+
+def read(root: Element) -> ClusterState | None:
+    """Return the state of the cluster, None if crm_mon is not connected to one."""
+    if (outline := read_nodes(root)) is None:
+        return None
+    placement = read_placement(root)
     offers = (value.split(" ") for value in attribute_values(root, OFFER).values())
     events, failures = crm_mon.fence_events(root), failed_actions.read(root)
     resources, histories = crm_mon.resources(root), crm_mon.resource_histories(root)
     fences = tuple(_past_fences(root, events))
     latest = {each.node: each for each in sorted(fences, key=completed)}
     total = [ban for ban in placement.bans if ban.is_total]
-    return ClusterState(
-        dc=crm_mon.current_dc(root),
-        quorate=crm_mon.is_quorate(root),
-        online=tuple(name for name, state in states.items() if state is NodeCondition.ONLINE),
-        offline=tuple(name for name, state in states.items() if state is not NodeCondition.ONLINE),
+    return replace(
+        outline,
         resources=placement.resources,
         failures=tuple(map(_describe_failure, failures)),
-        unfenced=any(crm_mon.cluster_option(root, name) == "false" for name in _FENCING_OPTIONS),
-        maintained=crm_mon.cluster_option(root, "maintenance-mode") == "true",
-        leaving=leaving,
         accepts_loss=attribute_values(root, ACCEPTS_LOSS),
-        hindered=tuple(_all_hindrances(root, leaving, reboots)),
-        nodes=placement.nodes,
+        hindered=tuple(_all_hindrances(root, outline.leaving, outline.reboots)),
         placement=placement,
         banned=tuple((ban.resource, ban.node) for ban in total),
         unreachable=frozenset((b.resource, b.node) for b in total if b.id.startswith(BAN_PREFIX)),
@@ -89,23 +116,16 @@ def read(root: Element) -> ClusterState | None:
         spec_offer=next((words[1] for words in offers if len(words) > 1), ""),
         specs=attribute_values(root, HELD),
         missed_spec=frozenset(attribute_values(root, MISSED)),
-        reboots=reboots,
         fences=fences,
         unseen=_unacknowledged(root, fences),
         failed=frozenset(failed_actions.key_of(each) for each in failures if each.op_key),
         retries=dict(_retries(root, failures)),
-        being_fenced=crm_mon.being_fenced(root),
         fenced=_rebooted(events),
         abandoned=_abandoned(root, events),
         fence_failures=_fence_failures(root, events),
         blocked=frozenset(each.id for each in resources if each.blocked),
         starts=dict(_starts(resources, histories)),
         fail_counts=tuple(_fail_count(each) for each in histories if each.fail_count),
-        takeovers={
-            name: Takeover(value)
-            for name, value in attribute_values(root, TAKEOVER).items()
-            if value in set(Takeover)
-        },
         armed=frozenset(attribute_values(root, ARMED)),
         unarmed=attribute_values(root, UNARMED),
         assumed=frozenset(name for name, fence in latest.items() if fence.assumed),
@@ -220,7 +240,7 @@ def _abandoned(root: Element, events: list[FenceEvent]) -> dict[str, float]:
 
 
 def _all_hindrances(
-    root: Element, leaving: tuple[str, ...], reboots: dict[str, RebootMark]
+    root: Element, leaving: tuple[str, ...], reboots: Mapping[str, RebootMark]
 ) -> Iterator[Problem]:
     if crm_mon.cluster_option(root, "stop-all-resources") == "true":
         yield ALL_STOPPED()

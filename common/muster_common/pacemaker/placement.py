@@ -25,12 +25,8 @@ _ABOUT_PROMOTION = re.compile(
 
 def read_placement(root: Element) -> Placement:
     """Return where resources run, and what decides which instances are promoted."""
-    conditions = remote_states(root)
     return Placement(
-        nodes=(
-            *(_node(each, each.condition) for each in crm_mon.members(root)),
-            *(_node(each, conditions[each.name]) for each in crm_mon.remotes(root)),
-        ),
+        nodes=read_node_list(root),
         resources=tuple(_resources(root)),
         bans=tuple(crm_mon.bans(root)),
         attributes={
@@ -38,6 +34,15 @@ def read_placement(root: Element) -> Placement:
             for node, attributes in crm_mon.node_attributes(root).items()
             if (found := _promotion_attributes(attributes))
         },
+    )
+
+
+def read_node_list(root: Element) -> tuple[ClusterNode, ...]:
+    """Return the members, and then the remote nodes."""
+    conditions = remote_states(root)
+    return (
+        *(_node(each, each.condition) for each in crm_mon.members(root)),
+        *(_node(each, conditions[each.name]) for each in crm_mon.remotes(root)),
     )
 
 
