@@ -83,10 +83,12 @@ LAYERS = {
         aws_command aws_text __main__
     """,
     "muster_supervisor": """
-        rules liveness own_fence expiry successor rejoin_delay
-        readers store
-        announcer backups drill_kill
-        takeover addresses retry units watchdog
+        observation liveness own_fence successor rejoin_delay report announcer
+        rules host
+        readers store duty
+        takeover addresses retry units observer
+        duties
+        loop
         service
     """,
     "muster_monitor": """

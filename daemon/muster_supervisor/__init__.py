@@ -1,1 +1,1 @@
-"""muster-supervisor: detects a hung or failed Pacemaker or Corosync, and recovers it."""
+"""muster-supervisor: one loop that observes this node, and the duties that act on it."""

@@ -11,7 +11,7 @@ from muster_common.model.supervision import Fault
 from muster_common.pacemaker import cib_reader, crm_mon, fallback
 from muster_common.pacemaker.values import is_true
 from muster_supervisor import successor
-from muster_supervisor.rules import Options, Placement, Ring, Signal
+from muster_supervisor.observation import Options, Placement, Ring, Signal
 
 UNIT_PROPERTIES = (
     "--property=Id,ActiveState,ExecMainStatus,ExecMainStartTimestampMonotonic,NRestarts"

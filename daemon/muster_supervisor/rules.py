@@ -1,11 +1,11 @@
-"""The supervisor's decisions, as a pure function of its observations."""
+"""The decisions on a node's Pacemaker and Corosync, as a pure function of the observations."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
-from enum import StrEnum
 
 from muster_common import patience
 from muster_common.model.supervision import Fault, Hold, Remedy
+from muster_supervisor.observation import Observation, Placement, Ring, Signal
 
 # All times are in seconds.
 REPORT_AFTER = 15.0  # two probes in a row have failed
@@ -28,46 +28,6 @@ FENCER = "pacemaker-fenced"
 WATCH, REBOOT = "muster-watch", "reboot"  # with FENCER, the keys of `Memory.pauses`
 
 
-class Signal(StrEnum):
-    """A supervisor's announcement to its peers: the name of a Corosync process group."""
-
-    OK = "muster-ok"
-    MAINTENANCE = "muster-maintenance"
-    HUNG = "muster-hung"
-    RESTARTED = "muster-restarted"
-
-
-@dataclass(frozen=True)
-class Ring:
-    """Corosync's membership."""
-
-    own_id: int
-    votes: Mapping[int, int]  # by node id
-    total: int  # includes a quorum device
-    quorum: int
-    quorate: bool
-
-
-@dataclass(frozen=True)
-class Placement:
-    """Pacemaker's last reported placement on this node, by node id."""
-
-    dc: int | None
-    serving: frozenset[int]  # nodes that run a service
-    being_fenced: bool  # this node
-
-
-@dataclass(frozen=True)
-class Options:
-    """Cluster options from this node's on-disk CIB."""
-
-    maintenance: bool = False  # of the cluster, or of any node
-    fencing: bool = True
-    recent: bool = False  # the peers may not have announced the last change yet
-    fabric_fencing: bool = False  # a fence device cuts a node off, and leaves it running
-    fallback: bool = False  # the watchdog fallback is on
-
-
 @dataclass(frozen=True)
 class Standing:
     """This node's part in the cluster, when Pacemaker and Corosync last answered."""
@@ -84,26 +44,6 @@ class Pause:
 
     attempts: int = 0
     until: float = 0.0
-
-
-@dataclass(frozen=True)
-class Observation:
-    """One observation of the node, from `at` to `now` (monotonic seconds)."""
-
-    at: float
-    now: float
-    fault: Fault | None = None
-    parts: tuple[str, ...] = ()
-    suspended: bool = False  # a process of the faulty unit is stopped by a signal
-    managed: bool = True
-    options: Options = Options()
-    ring: Ring | None = None
-    signals: Mapping[int, Signal] = field(default_factory=dict)  # by node id, this node's too
-    placement: Placement | None = None
-    fatal: bool = False  # pacemakerd has exited with "do not respawn"
-    verdicts: frozenset[bool] = frozenset()  # of the peers: could others take over from this node?
-    held_peers: frozenset[int] = frozenset()  # hung, and waiting for a successor
-    relieves_peers: bool = False  # restarted, this node would give all of them a successor
 
 
 @dataclass(frozen=True)

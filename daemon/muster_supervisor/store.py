@@ -6,7 +6,6 @@ outlasts a boot, because a remedy may end in a fence or a reboot, and the pauses
 
 import json
 import threading
-import time
 from contextlib import suppress
 from dataclasses import asdict
 from typing import Any
@@ -31,9 +30,8 @@ class Store:
         self._saved: dict[str, bytes] = {}
         self._writer: threading.Thread | None = None
 
-    def load(self) -> tuple[Memory, tuple[Repair, ...]]:
+    def load(self, now: float) -> tuple[Memory, tuple[Repair, ...]]:
         """Return the state of this boot, or else what the previous boot has left."""
-        now = time.monotonic()
         with suppress(*_BROKEN):
             kept = json.loads(self._paths.below(MEMORY_FILE).read_bytes())
             attempts, not_before, restarted = kept["pauses"]

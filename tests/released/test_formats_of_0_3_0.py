@@ -89,7 +89,7 @@ def test_watchdog_promise_matches_the_cib(live, paths):
 def test_supervisor_manages_the_cluster_and_keeps_its_counts(paths):
     counted = stored("restarts.json") | {"attempts": 2}  # zero is also the default
     paths.below(store.RESTARTS_FILE).write_text(json.dumps(counted))
-    memory, _ = store.Store(paths).load()
+    memory, _ = store.Store(paths).load(0.0)
     assert (cluster_mark.is_valid(paths), memory.attempts) == (True, 2)
 
 

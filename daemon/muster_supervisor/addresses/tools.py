@@ -5,12 +5,10 @@ from collections.abc import Iterable, Mapping
 from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
 
-from muster_common import tcp_probe
 from muster_common.corosync import corosync_conf
 from muster_common.errors import HelperError
 from muster_common.host import pacemaker_environment, simulation
-from muster_common.host.paths import Paths
-from muster_common.host.runner import Runner, require_success
+from muster_common.host.runner import require_success
 from muster_common.messages.cluster.running import COMMAND_FAILED
 from muster_common.model.cloud import Contact
 from muster_common.pacemaker.transition import Action
@@ -18,6 +16,7 @@ from muster_common.tcp_probe import Target
 from muster_supervisor import readers
 from muster_supervisor.addresses import clients
 from muster_supervisor.addresses.witness import PORTS
+from muster_supervisor.host import Host
 
 _PROBE = 2.5  # seconds; the kernel repeats a lost SYN after one
 _COMMAND = 15.0  # seconds
@@ -27,8 +26,12 @@ _AGENT = "/usr/lib/ocf/resource.d/muster/awsaddress"
 class Tools:
     """Methods raise HelperError if a program fails, and ValueError if its output is unusable."""
 
-    def __init__(self, paths: Paths, run: Runner) -> None:
-        self._paths, self._run = paths, run
+    def __init__(self, host: Host) -> None:
+        self._host, self._paths, self._run = host, host.paths, host.run
+
+    def log(self, line: str) -> None:
+        """Write to the journal."""
+        self._host.log(line)
 
     def own_name(self) -> str:
         """Return this node's name in the cluster."""
@@ -44,7 +47,7 @@ class Tools:
 
     def probe(self, targets: Iterable[Target]) -> Mapping[Target, Contact]:
         """Probe TCP ports."""
-        return tcp_probe.probe_all(targets, _PROBE)
+        return self._host.probe(targets, _PROBE)
 
     def works_here(self, address: str) -> bool:
         """Return True if a local address accepts packets, and can talk to another host.
@@ -52,7 +55,7 @@ class Tools:
         That host is the metadata service, which no security group or network ACL filters.
         """
         outside = pacemaker_environment.METADATA, 80
-        found = tcp_probe.probe_all([outside, *((address, p) for p in PORTS)], _PROBE, address)
+        found = self._host.probe([outside, *((address, p) for p in PORTS)], _PROBE, address)
         answered = {target for target, got in found.items() if got is not Contact.SILENT}
         return outside in answered and len(answered) > 1
 

@@ -160,7 +160,7 @@ class Watcher:
         try:
             sockets = self._tools.sockets(address.ip, self._name)
         except HelperError as error:
-            print(f"{address.ip}: {error.problem.sentence}", flush=True)
+            self._tools.log(f"{address.ip}: {error.problem.sentence}")
             return replace(case, sockets=None)
         served = case.sockets is not None and clients.has_served(case.sockets, sockets)
         return replace(case, sockets=sockets, served=case.served or served)
@@ -183,10 +183,10 @@ class Watcher:
         try:
             hold = self._move(address, case, case.inquiry)
         except (HelperError, ValueError, OSError) as error:
-            print(f"{address.ip}: {error}", flush=True)
+            self._tools.log(f"{address.ip}: {error}")
             hold = AddressHold.BUSY
         if hold is not None and hold is not case.hold:
-            print(f"{address.ip} stays here: {hold}", flush=True)
+            self._tools.log(f"{address.ip} stays here: {hold}")
         rest = patience.INQUIRY_PAUSE.seconds if hold is not AddressHold.BUSY else SOON
         return replace(case, due=self._now() + rest, inquiry=None, hold=hold)
 
@@ -212,7 +212,7 @@ class Watcher:
         )
         if isinstance(move, AddressHold):
             return move
-        print(f"{address.ip} is unreachable: moving {address.group}", flush=True)
+        self._tools.log(f"{address.ip} is unreachable: moving {address.group}")
         self._series[address.group] = move.series
         tools.set_attribute(SERIES + address.group, str(move.series))  # first: it bounds the moves
         how = "replace" if address.group in bans.find_all(cib) else "create"
@@ -258,7 +258,7 @@ class Watcher:
         is_busy = bans.is_busy(cib, self._tools.schedule)
         for group, ban in bans.find_all(cib).items():
             if not is_busy and not bans.is_needed(cib, group, self._tools.schedule):
-                print(f"removing the ban of {group}", flush=True)
+                self._tools.log(f"removing the ban of {group}")
                 self._tools.change_constraint("delete", ban)
             elif (renewed := bans.renewal(ban, self._wall())) is not None:
                 self._tools.change_constraint("replace", renewed)

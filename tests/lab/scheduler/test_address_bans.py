@@ -7,10 +7,10 @@ import pytest
 from tests.lab.scheduler.test_retries import NODES, dummy, group, prefers
 
 from file_cluster import FileCluster
-from muster_common.host.paths import Paths
 from muster_supervisor.addresses import bans
 from muster_supervisor.addresses.cluster import Address
 from muster_supervisor.addresses.tools import Tools
+from supervisor_host import ScriptedHost
 
 pytestmark = pytest.mark.lab
 
@@ -60,7 +60,7 @@ def arranged(folder, parts, suite=None):
 
 
 def read(cluster):
-    return parse(cluster.file).getroot(), Tools(Paths(), cluster).schedule
+    return parse(cluster.file).getroot(), Tools(ScriptedHost(cluster)).schedule
 
 
 CASES = {

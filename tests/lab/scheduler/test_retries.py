@@ -12,8 +12,9 @@ import pytest
 
 from file_cluster import MONITOR, FileCluster
 from muster_common.model.retries import Outlook
+from muster_supervisor.duties.retries import Retrier, read_marks
 from muster_supervisor.retry import objections
-from muster_supervisor.retry.retrier import Retrier, read_marks
+from supervisor_host import ScriptedHost
 
 pytestmark = [pytest.mark.lab, pytest.mark.no_nodes]
 
@@ -28,7 +29,7 @@ class Supervised(FileCluster):
     retrier = None
 
     def change_dc(self):
-        self.retrier = Retrier(self, lambda: self.now)
+        self.retrier = Retrier(ScriptedHost(self, lambda: self.now))
 
     def step(self, seconds=LONG):
         """Let time pass; return what was cleared, and the actions that disturbed something."""

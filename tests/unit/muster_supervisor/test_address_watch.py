@@ -93,6 +93,9 @@ class Node:
     def __init__(self, world, name):
         self.world, self.name = world, name
 
+    def log(self, line):
+        pass
+
     def node_address(self, name):
         return name
 

@@ -10,8 +10,9 @@ from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
 from muster_common.messages.host import COMMAND_TOO_SLOW
 from muster_common.model.backup import BackupReport
-from muster_supervisor import backups
-from muster_supervisor.backups import BackupWatch, Role
+from muster_supervisor.duties import backups
+from muster_supervisor.duties.backups import BackupWatch, Role
+from supervisor_host import ScriptedHost
 
 SPEC = '[backup]\nbucket = "backups"\n'
 WRITTEN = RunResult(
@@ -31,8 +32,8 @@ class Node:
             path.parent.mkdir(parents=True)
         self.paths.spec.write_text(SPEC)
         self.configure("web")
-        self.watch = BackupWatch(self.paths, self.run, lambda: self.now)
-        self.watch.role = Role("a", writes=name == "a")
+        self.watch = BackupWatch(ScriptedHost(self.run, lambda: self.now, self.paths))
+        self.role = Role("a", writes=name == "a")
 
     def configure(self, resource, nodes=""):
         primitive = f'<primitive id="{resource}"/>' if resource else ""
@@ -60,7 +61,7 @@ class Node:
 
     def play(self, seconds, step=2):
         for _ in range(seconds // step):
-            self.watch.turn()
+            self.watch.turn(self.role)
             self.now += step
 
 
@@ -124,7 +125,7 @@ def test_change_of_the_spec_is_checked_but_standby_is_not(dc):
 def test_each_new_dc_checks_the_bucket_and_so_does_each_day(peer):
     peer.play(20)
     for role in (Role("b", writes=True), Role(), Role("b", writes=True)):
-        peer.watch.role = role
+        peer.role = role
         peer.play(20)
     assert len(peer.attempts) == 2
     peer.play(90_000, step=1000)

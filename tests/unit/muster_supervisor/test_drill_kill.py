@@ -7,8 +7,9 @@ import pytest
 from muster_common.host.runner import RunResult
 from muster_common.pacemaker import kill_request
 from muster_supervisor import liveness
-from muster_supervisor.drill_kill import DrillKill
+from muster_supervisor.duties.drill import DrillKill
 from played_drill import DB, WEB, Played
+from supervisor_host import ScriptedHost
 
 NOW = 1000.0
 KILL = ("systemctl", "kill", "--signal=SIGKILL", "--", "site.service")
@@ -30,7 +31,7 @@ def turns(*statuses, code=0):
         ran.append(words[-1] if words[0] == "attrd_updater" else words)
         return RunResult(code, cib, "")
 
-    killer = DrillKill(run, lambda: NOW)
+    killer = DrillKill(ScriptedHost(run, lambda: NOW))
     for each in statuses:
         killer.turn(each, "a")
     return [words for words in ran if words[0] != "cibadmin"]

@@ -10,8 +10,9 @@ from muster_common.model import retries
 from muster_common.model.retries import Outlook, RetryMark
 from muster_common.pacemaker import cluster_state
 from muster_common.pacemaker.failure_options import Configuration
+from muster_supervisor.duties.retries import Retrier, read_marks
 from muster_supervisor.retry import cleanup, failures
-from muster_supervisor.retry.retrier import Retrier, read_marks
+from supervisor_host import ScriptedHost
 
 STATUS = """<pacemaker-result>
 <summary><current_dc name="n1" with_quorum="true"/><cluster_options/></summary>
@@ -73,7 +74,7 @@ class Cluster:
     def outlook(self):
         """Return the outlook that is published after a long time, None if there is none."""
         now = [0.0]
-        retrier = Retrier(self, lambda: now[0])
+        retrier = Retrier(ScriptedHost(self, lambda: now[0]))
         for now[0] in (0.0, 1e6):
             retrier.step(fromstring(tostring(self.status)))
         written = [argv[-1] for argv in self.commands if argv[0] == "crm_attribute"]
@@ -146,13 +147,6 @@ def test_no_retry_if_a_tool_fails(cluster, tool):
 def test_no_retry_if_the_cluster_changes_during_the_prediction(cluster):
     cluster.meanwhile = lambda: cluster.cib.set("epoch", "2")
     assert not cluster.is_retried()
-
-
-def test_only_the_dc_of_a_managed_cluster_retries(cluster):
-    retrier = Retrier(cluster)
-    assert retrier.turn(cluster.status, in_charge=False) == ()
-    assert retrier.turn(cluster.status, in_charge=False) == ()
-    assert cluster.commands == []
 
 
 @pytest.mark.parametrize(
@@ -280,7 +274,7 @@ def restoring(cluster):
 def play(cluster, meanwhile=lambda: None):
     """Return the number of deleted records and the last outlook, after a long time."""
     now = [0.0]
-    retrier = Retrier(cluster, lambda: now[0])
+    retrier = Retrier(ScriptedHost(cluster, lambda: now[0]))
     for step in range(12):
         now[0] = step * 1000.0
         if step == 6:

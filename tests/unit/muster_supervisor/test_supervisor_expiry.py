@@ -4,7 +4,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from muster_supervisor import expiry
+from muster_supervisor.duties import expiry
 
 FAILED = '<failure op_key="web_monitor_2000" node="a" call="12"/>'
 STARTED = '<operation_history call="10" task="start"/>'

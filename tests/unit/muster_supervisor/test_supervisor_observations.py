@@ -8,7 +8,7 @@ import pytest
 
 from muster_common.model.supervision import Fault
 from muster_supervisor import liveness, own_fence, readers
-from muster_supervisor.rules import Options, Placement, Ring, Signal
+from muster_supervisor.observation import Options, Placement, Ring, Signal
 
 QUORUM = """Quorum information
 ------------------

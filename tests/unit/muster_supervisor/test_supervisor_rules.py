@@ -6,14 +6,10 @@ from itertools import pairwise
 import pytest
 
 from muster_common.model.supervision import Fault, Hold, Remedy
+from muster_supervisor.observation import Observation, Options, Placement, Ring, Signal
 from muster_supervisor.rules import (
     LONGEST_PAUSE,
     Memory,
-    Observation,
-    Options,
-    Placement,
-    Ring,
-    Signal,
     Standing,
     decide,
     may_refresh,

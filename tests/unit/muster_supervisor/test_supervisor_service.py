@@ -2,10 +2,8 @@
 
 import json
 import signal
-import threading
 from dataclasses import dataclass, field
 from itertools import pairwise
-from types import SimpleNamespace
 
 import pytest
 
@@ -15,8 +13,14 @@ from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
 from muster_common.model.supervision import REPORT_FILE
 from muster_common.paths import CRM_MON_FILE
-from muster_supervisor import liveness, own_fence, service, store
+from muster_supervisor import liveness, own_fence
+from muster_supervisor.duties import backups
+from muster_supervisor.duties.drill import DrillKill
+from muster_supervisor.duties.expiry import ExpiryWatch
+from muster_supervisor.duties.retries import Retrier
+from muster_supervisor.loop import Loop
 from muster_supervisor.rejoin_delay import read_pause
+from supervisor_host import ScriptedHost
 
 UUID = "ab" * 16
 CONF = f"totem {{\n cluster_uuid: {UUID}\n}}\nnodelist {{\n" + "".join(
@@ -56,10 +60,18 @@ class Node:
     actions: list = field(default_factory=list)
 
     def start(self):
-        self.state, self.second = (
-            SimpleNamespace(group="", changed=threading.Event(), changed_at=0.0) for _ in range(2)
-        )
-        self.supervisor = service.Supervisor(self.paths, self.run, self.state, self.second)
+        host = ScriptedHost(self.run, lambda: self.now, self.paths)
+        host.sleep, self.drill = self.sleep, DrillKill(host)
+        self.announcers = host.announcers
+        self.supervisor = Loop(host, [ExpiryWatch, Retrier, lambda _: self.drill])
+
+    @property
+    def state(self):
+        return self.announcers[0]
+
+    @property
+    def second(self):
+        return self.announcers[1]
 
     def boot(self):
         for file in self.paths.below(REPORT_FILE).parent.iterdir():
@@ -106,9 +118,6 @@ def node(tmp_path, monkeypatch):
         paths.below(name).parent.mkdir(parents=True)
     paths.corosync_conf.write_text(CONF + "}\n")
     cluster_mark.write(paths, UUID)
-    clock = SimpleNamespace(monotonic=lambda: made.now, time=lambda: made.now, sleep=made.sleep)
-    for module in (service, store):
-        monkeypatch.setattr(module, "time", clock)
     monkeypatch.setattr("os.fsync", lambda _: None)
     monkeypatch.setattr(
         liveness, "unresponsive", lambda names, _: tuple(one for one in made.silent if one in names)
@@ -262,9 +271,8 @@ def test_expired_failure_of_an_unmanaged_resource_is_refreshed_only_afterwards(n
 @pytest.mark.parametrize("hold", ["", "other DC", "hung peer", "no mark"])
 def test_retries_need_the_dc_of_a_managed_cluster_without_a_hung_node(node, monkeypatch, hold):
     asked = []
-    monkeypatch.setattr(
-        service.Retrier, "turn", lambda *_, in_charge: asked.append(in_charge) or ()
-    )
+    monkeypatch.setattr(Retrier, "step", lambda *_: asked.append(True) or ())
+    node.status = status(failure=FAILURE)
     if hold == "other DC":
         node.status = node.status.replace('present="true" name="a"', 'present="true" name="b"')
     elif hold == "hung peer":
@@ -272,7 +280,7 @@ def test_retries_need_the_dc_of_a_managed_cluster_without_a_hung_node(node, monk
     elif hold == "no mark":
         node.paths.cluster_mark.unlink()
     node.play(20)
-    assert asked[-1] is (hold == "")
+    assert bool(asked) is (hold == "")
 
 
 @pytest.mark.parametrize("hold", ["", "another DC", "no quorum", "foreign cluster", "hung"])
@@ -287,12 +295,13 @@ def test_only_a_working_dc_of_our_cluster_writes_backups(node, hold, monkeypatch
     elif hold == "hung":
         node.silent = ("pacemakerd",)
     node.play(10)
-    assert node.supervisor.backups.role.writes is (not hold)
+    assert backups.role_of(node.drill.seen).writes is (not hold)
 
 
 def test_drill_kills_nothing_beside_a_hung_peer_or_in_a_foreign_cluster(node, monkeypatch):
     asked = []
-    monkeypatch.setattr(service.DrillKill, "turn", lambda _self, _status, name: asked.append(name))
+    monkeypatch.setattr(DrillKill, "is_due", lambda *_: True)
+    monkeypatch.setattr(DrillKill, "turn", lambda _self, _status, name: asked.append(name))
     node.play(10)
     node.peer_group = "muster-hung"
     node.play(10)

@@ -11,8 +11,9 @@ from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
 from muster_common.host.unit_state import KILLS_FILE
 from muster_common.pacemaker.attributes import KILLS, UNIT_NOTICES
+from muster_supervisor.duties.units import UnitWatch
 from muster_supervisor.units import guards
-from muster_supervisor.units.watch import UnitWatch
+from supervisor_host import ScriptedHost
 
 ENABLED = {"UnitFileState": "enabled"}
 FENCE = '<primitive id="fence" class="stonith" type="fence_muster"/>'
@@ -31,7 +32,7 @@ class Member:
         self.folder, self.version = self.paths.below(guards.FOLDER), 0
         for folder in (self.folder, root / "run/systemd", self.paths.cib.parent):
             folder.mkdir(parents=True)
-        self.watch = UnitWatch(self.paths, self.run)
+        self.watch = UnitWatch(ScriptedHost(self.run, paths=self.paths))
 
     def run(self, words, **_):
         self.calls.append(words[1])

@@ -1,71 +1,72 @@
-"""Runs the address watch beside the supervisor's loop, which must not wait for probes."""
+"""Watches the floating addresses, and moves one that is unreachable. `addresses` decides."""
 
-import threading
-import time
-import traceback
 from pathlib import Path
 from xml.etree.ElementTree import Element
 
-from muster_common.errors import HelperError
-from muster_common.host.paths import Paths
-from muster_common.host.runner import Runner
 from muster_common.model.address_watch import AddressReport
-from muster_supervisor import readers
+from muster_common.paths import CRM_MON_FILE
+from muster_supervisor import readers, rules
 from muster_supervisor.addresses import bans, cluster, watcher
 from muster_supervisor.addresses.cluster import Address, View
 from muster_supervisor.addresses.tools import Tools
 from muster_supervisor.addresses.witness import EVERY
+from muster_supervisor.duty import Duty
+from muster_supervisor.host import Host
+from muster_supervisor.observation import Observation
 
 _POLL = 0.5  # seconds between two looks at the files' times
 
 
-class AddressWatch(threading.Thread):
-    """Follows the CIB's file and that of muster-watch, so it starts no process while all is well.
+class AddressWatch(Duty):
+    """Follows the files of the CIB and of muster-watch, and starts no process while all is well."""
 
-    Attributes:
-        report: the latest one.
-        may_act: set by the supervisor's loop; see `Watcher`.
-    """
+    name = "address watch"
+    starts_at_once = True
 
-    def __init__(self, paths: Paths, run: Runner, view_file: Path) -> None:
-        super().__init__(daemon=True)
-        self.report, self.may_act = AddressReport(), False
-        self._cib_file, self._view_file = paths.cib, view_file
-        self._tools = Tools(paths, run)
+    def __init__(self, host: Host) -> None:
+        super().__init__(host)
+        self._cib_file, self._view_file = host.paths.cib, host.paths.below(CRM_MON_FILE)
+        self._tools = Tools(host)
+        self._due = 0.0
         self._watcher: watcher.Watcher | None = None
         self._written: dict[Path, int] = {}
         self._addresses: tuple[Address, ...] = ()
         self._has_bans = False
         self._view: View | None = None
 
-    def run(self) -> None:
-        """Watch until the process ends."""
-        due = 0.0
-        while True:
-            time.sleep(_POLL)
+    def work(self, seen: Observation) -> float:  # noqa: ARG002 - a move needs the latest one
+        """Take a turn if one is due or the cluster has changed."""
+        now = self.host.monotonic
+        if self._reload() or now() >= self._due:
+            self._due = now() + EVERY  # after an error
             try:
-                if self._reload() or time.monotonic() >= due:
-                    due = time.monotonic() + EVERY  # after an error
-                    wait = self._turn()
-                    due = time.monotonic() + wait
-            except (HelperError, ValueError, OSError) as error:
-                print(f"address watch: {error}", flush=True)
-            except Exception:  # noqa: BLE001 - a defect; a dead thread would go unnoticed
-                traceback.print_exc()
+                wait = self._turn()
+            except ValueError as error:
+                self.host.log(f"{self.name}: {error}")
+            else:
+                self._due = now() + wait
+        return _POLL
 
     def _turn(self) -> float:
+        host, before = self.host, self.host.report.current.addresses
         if self._view is None:
-            self.report = AddressReport(moves=self.report.moves)
+            host.report.update(addresses=AddressReport(moves=before.moves))
             return EVERY
-        self.report = watcher.report(self.report, self._addresses, self._view, time.time())
+        host.report.update(
+            addresses=watcher.report(before, self._addresses, self._view, host.wall())
+        )
         if self._watcher is None:
             if not (self._addresses or self._has_bans):
                 return EVERY
             name = self._tools.own_name()
             self._watcher = watcher.Watcher(
-                self._tools, name, time.monotonic, time.time, lambda: self.may_act
+                self._tools, name, host.monotonic, host.wall, self._may_act
             )
         return self._watcher.turn(self._addresses, self._view, has_bans=self._has_bans)
+
+    def _may_act(self) -> bool:
+        seen = self.seen
+        return seen.fault is None and rules.may_refresh(seen)
 
     def _reload(self) -> bool:
         """Read the files that were written; return True if anything of interest has changed."""

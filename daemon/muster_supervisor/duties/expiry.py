@@ -1,4 +1,4 @@
-"""Finds monitor failures that expired before Pacemaker acted on them.
+"""Recovers from monitor failures that expired before Pacemaker acted on them.
 
 Pacemaker schedules nothing while an action runs. If that takes longer than `failure-timeout`, it
 drops the failure, and the monitor reports only changes: the dead resource stays "Started".
@@ -7,12 +7,47 @@ drops the failure, and the monitor reports only changes: the dead resource stays
 from collections.abc import Iterator, Mapping
 from xml.etree.ElementTree import Element
 
+from muster_common.model.supervision import Fault, Remedy, Repair
 from muster_common.pacemaker import crm_mon
+from muster_supervisor import readers, rules
+from muster_supervisor.duty import Duty
+from muster_supervisor.host import Host
+from muster_supervisor.observation import Observation
 
 # (node, resource) -> the call id of a failed monitor that no other action has followed.
 Unhandled = Mapping[tuple[str, str], int]
 
 _RECOVERY = {"start", "stop", "promote", "demote", "probe"}
+
+
+class ExpiryWatch(Duty):
+    """Every member follows the failures, because it may be the DC when one expires."""
+
+    name = "expiry"
+
+    def __init__(self, host: Host) -> None:
+        super().__init__(host)
+        self._unhandled: Unhandled = {}
+
+    def is_due(self, seen: Observation) -> bool:
+        """Return True if there is a failure to follow."""
+        return seen.status is not None and (
+            bool(self._unhandled) or crm_mon.has_failures(seen.status)
+        )
+
+    def work(self, seen: Observation) -> None:
+        """Have the DC probe a resource again whose failure has expired without a recovery."""
+        if seen.status is None:
+            return
+        host, before = self.host, self._unhandled
+        self._unhandled, lost = follow(before, seen.status)
+        for node, resource in lost if seen.is_dc else ():
+            if not rules.may_refresh(seen) or resource in readers.unmanaged(seen.status):
+                self._unhandled = {**self._unhandled, (node, resource): before[node, resource]}
+                continue
+            repair = Repair(host.wall(), Fault.FAILURE_EXPIRED, Remedy.REFRESH, (resource, node))
+            host.report.record(repair)
+            host.output("crm_resource", "--refresh", f"--resource={resource}", f"--node={node}")
 
 
 def follow(before: Unhandled, status: Element) -> tuple[Unhandled, list[tuple[str, str]]]:

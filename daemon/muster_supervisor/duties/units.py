@@ -1,7 +1,5 @@
 """Follows the CIB and systemd's configuration, maintains the start guards, and reports."""
 
-import threading
-import time
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from xml.etree.ElementTree import Element
@@ -9,39 +7,40 @@ from xml.etree.ElementTree import Element
 from muster_common.errors import HelperError
 from muster_common.health_checks import SERVICE_AGENT
 from muster_common.host import systemd, unit_state
-from muster_common.host.paths import Paths
-from muster_common.host.runner import Runner
 from muster_common.host.unit_state import State
 from muster_common.model import unit_reports
 from muster_common.model.unit_reports import Report
 from muster_common.pacemaker import crm_mon
 from muster_common.pacemaker.attributes import KILLS, UNIT_NOTICES
 from muster_supervisor import readers
+from muster_supervisor.duty import Duty
+from muster_supervisor.host import ANSWER, Host
+from muster_supervisor.observation import Observation
 from muster_supervisor.units import guards, rules
 from muster_supervisor.units.rules import Service
 
-_ANSWER = 5.0  # seconds for attrd_updater
 _RESTART = 10.0  # seconds after which a restart is reported as an outage
 # systemd recreates a folder in the first at each reload; `systemctl enable` changes the second.
 _CONFIGURATION = ("/run/systemd", guards.FOLDER)
 
 
-class UnitWatch:
+class UnitWatch(Duty):
     """Queries systemd only after a change of the CIB or of its own configuration."""
 
-    def __init__(self, paths: Paths, run: Runner) -> None:
-        self._paths, self._run = paths, run
+    name = "units"
+
+    def __init__(self, host: Host) -> None:
+        super().__init__(host)
+        self._paths, self._run = host.paths, host.run
         self._services: tuple[Service, ...] = ()
         self._notices: list[Report] = []
         self._surveyed: list[int] = []  # the modification times that the notices reflect
         self._needs_reload = False
-        self._thread = threading.Thread()
 
-    def begin_turn(self, status: Element, node: str) -> None:
-        """Run `turn` in a thread: a slow disk or systemd must not delay the supervisor's probes."""
-        if not self._thread.is_alive():
-            self._thread = threading.Thread(target=self.turn, args=(status, node), daemon=True)
-            self._thread.start()
+    def work(self, seen: Observation) -> None:
+        """Take a turn on a working member of a managed cluster."""
+        if seen.status is not None and seen.own_name and seen.managed:
+            self.turn(seen.status, seen.own_name)
 
     def turn(self, status: Element, node: str) -> None:
         """Update the guards, and this node's attributes where crm_mon's status has other values."""
@@ -134,11 +133,10 @@ class UnitWatch:
     def _restarts(self, status: Element) -> Iterator[Report]:
         for each in self._services:
             path = self._paths.below(unit_state.RESTART_FILE.format(resource=each.resource))
-            began = min(unit_state.read_restart(path).values(), default=time.monotonic())
+            now = self.host.monotonic()
+            began = min(unit_state.read_restart(path).values(), default=now)
             # In maintenance no monitor notices the end of a restart.
-            if time.monotonic() - began > _RESTART and each.resource not in readers.unmanaged(
-                status
-            ):
+            if now - began > _RESTART and each.resource not in readers.unmanaged(status):
                 yield Report(unit_reports.RESTARTING, each.unit)
 
     def _show(self, units: Iterable[str]) -> dict[str, State]:
@@ -148,4 +146,4 @@ class UnitWatch:
 
     def _publish(self, name: str, value: str) -> None:
         change = f"--update={value}" if value else "--delete"
-        self._run(("attrd_updater", f"--name={name}", change), timeout=_ANSWER)
+        self._run(("attrd_updater", f"--name={name}", change), timeout=ANSWER)

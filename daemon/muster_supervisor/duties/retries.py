@@ -1,8 +1,6 @@
-"""The retries' I/O. It runs in a thread, because the scheduler can take many seconds."""
+"""Clears the failures of resources, so that they start again. `retry.rules` decides when."""
 
-import time
-from collections.abc import Callable, Sequence
-from concurrent.futures import Future, ThreadPoolExecutor
+from collections.abc import Sequence
 from functools import partial
 from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
@@ -10,15 +8,18 @@ from xml.etree.ElementTree import Element
 from muster_common import patience
 from muster_common.errors import HelperError
 from muster_common.host import simulation
-from muster_common.host.runner import Runner
 from muster_common.model import retries
 from muster_common.model.retries import Outlook
 from muster_common.model.supervision import Fault, Remedy, Repair
 from muster_common.pacemaker import cib_reader, crm_mon
 from muster_common.pacemaker.failure_options import Configuration
 from muster_supervisor import readers
+from muster_supervisor.duty import Duty
+from muster_supervisor.host import Host
+from muster_supervisor.observation import Observation
 from muster_supervisor.retry import cleanup, failures, objections, rules
 from muster_supervisor.retry.failures import Entry, Facts, Failure
+from muster_supervisor.rules import may_refresh
 
 FIRST_EDITION = 3
 TIMEOUT = 30.0  # seconds for a tool
@@ -26,31 +27,33 @@ ROUNDS = 4  # batches that the scheduler may refuse in one step
 RECHECK_PER_SECOND = 30.0  # a refusal is valid for longer where the scheduler is slow
 
 
-class Retrier:
+class Retrier(Duty):
     """Clears the failures that are due, on the DC."""
 
-    def __init__(self, run: Runner, clock: Callable[[], float] = time.monotonic) -> None:
-        self._run, self._clock = run, clock
+    name = "retries"
+
+    def __init__(self, host: Host) -> None:
+        super().__init__(host)
+        self._run, self._clock = host.run, host.monotonic
         self._memory = rules.Memory()
         self._shown = b""  # the status that the facts were read with
         # Not in the memory: it must outlast the election that a deletion can cause.
         self._deleted: dict[retries.Key, tuple[Entry, ...]] = {}
-        self._thread = ThreadPoolExecutor(max_workers=1)
-        self._step: Future[Sequence[Failure]] | None = None
 
-    def turn(self, status: Element, *, in_charge: bool) -> tuple[Repair, ...]:
-        """Begin a step unless one is under way, and return the repairs of the previous one."""
-        if self._step is not None and not self._step.done():
-            return ()
-        step, self._step = self._step, None
+    def is_due(self, seen: Observation) -> bool:
+        """Return True on the DC, and on a former one until it has forgotten its observations."""
+        return seen.status is not None and (seen.is_dc or self._memory != rules.Memory())
+
+    def work(self, seen: Observation) -> None:
+        """Take a step if this node is in charge and there is a failure."""
+        status, in_charge = seen.status, seen.is_dc and may_refresh(seen)
+        if status is None:
+            return
         if in_charge and (crm_mon.has_failures(status) or read_marks(status)):
-            self._step = self._thread.submit(self.step, status)
+            for repair in _repairs(self.step(status), self.host.wall()):
+                self.host.report.record(repair)
         else:
             self._memory, self._shown = rules.Memory(), b""
-        if step is not None and (error := step.exception()) is not None:
-            print(f"retries: {error!r}", flush=True)  # the supervision of the node must go on
-            return ()
-        return _repairs(step.result()) if step is not None else ()
 
     def step(self, status: Element) -> Sequence[Failure]:
         """Publish the outlook of all failures, clear at most one batch, and return that."""
@@ -136,19 +139,19 @@ class Retrier:
         try:
             ran = self._run(argv, timeout=TIMEOUT)
         except HelperError as error:
-            print(error.problem.sentence, flush=True)
+            self.host.log(error.problem.sentence)
             return False
         if ran.code != 0:
-            print(f"{argv[0]} failed: {ran.words()}", flush=True)
+            self.host.log(f"{argv[0]} failed: {ran.words()}")
         return ran.code == 0
 
 
-def _repairs(cleared: Sequence[Failure]) -> tuple[Repair, ...]:
+def _repairs(cleared: Sequence[Failure], at: float) -> tuple[Repair, ...]:
     parts: dict[Remedy, list[str]] = {}
     for each in cleared:
         remedy = Remedy.RETRY if each.outlook is Outlook.RETRY else Remedy.CLEAR
         parts.setdefault(remedy, []).append(" on ".join(each.key))
-    at, fault = time.time(), Fault.RESOURCE_FAILED
+    fault = Fault.RESOURCE_FAILED
     return tuple(Repair(at, fault, remedy, tuple(names)) for remedy, names in parts.items())
 
 

@@ -7,20 +7,18 @@ none. That command runs as a child, which keeps TLS and the spec's loader out of
 
 import json
 import re
-import threading
-import time
-import traceback
-from collections.abc import Callable
 from dataclasses import asdict, dataclass, fields, replace
 from pathlib import Path
 from urllib.parse import quote, unquote
 
 from muster_common.errors import HelperError
-from muster_common.host.paths import Paths
-from muster_common.host.runner import Runner, RunResult
+from muster_common.host.runner import RunResult
 from muster_common.model.backup import BackupReport
 from muster_common.pacemaker import lasting
 from muster_supervisor import readers
+from muster_supervisor.duty import Duty
+from muster_supervisor.host import Host
+from muster_supervisor.observation import Observation
 
 COMMAND = ("muster", "backup", "--s3", "--if-changed", "--json")
 ATTRIBUTE = "muster-backup"  # private: it reaches the members, but not the CIB and the scheduler
@@ -43,38 +41,40 @@ class Role:
     writes: bool = False
 
 
-class BackupWatch(threading.Thread):
-    """Runs beside the supervisor's loop, which must not wait for S3.
+def role_of(seen: Observation) -> Role:
+    """Return this node's part in the backups."""
+    dc = seen.placement.dc if seen.placement is not None else None
+    if dc is None or seen.fault is not None or seen.ring is None or not seen.ring.quorate:
+        return Role()
+    return Role(seen.name_of(dc), writes=seen.managed and seen.is_dc)
 
-    Attributes:
-        role: set by the supervisor's loop.
-        report: the latest one.
-    """
 
-    def __init__(self, paths: Paths, run: Runner, clock: Callable[[], float] = time.monotonic):
-        super().__init__(daemon=True)
-        self.role, self.report = Role(), BackupReport()
-        self._paths, self._run, self._clock = paths, run, clock
+class BackupWatch(Duty):
+    """Writes the backups on the DC, and reports the DC's result on every member."""
+
+    name = "backup"
+
+    def __init__(self, host: Host) -> None:
+        super().__init__(host)
+        self.report = BackupReport()
+        self._paths, self._run, self._clock = host.paths, host.run, host.monotonic
         self._cib = 0, ""  # the file's mtime, and its digest
         self._inputs: tuple[object, ...] | None = None
         self._changed: float | None = None  # the first change that awaits an attempt
         self._due, self._pause, self._ask_at = 0.0, FIRST_PAUSE, 0.0
         self._published = BackupReport()
 
-    def run(self) -> None:
-        """Watch until the process ends."""
-        while True:
-            time.sleep(_POLL)
-            try:
-                self.turn()
-            except (HelperError, OSError) as error:
-                print(f"backup: {error}", flush=True)
-            except Exception:  # noqa: BLE001 - a defect; a dead thread would go unnoticed
-                traceback.print_exc()
+    def work(self, seen: Observation) -> float:
+        """Follow the configuration's files."""
+        try:
+            self.turn(role_of(seen))
+        finally:
+            self.host.report.update(backup=self.report)
+        return _POLL
 
-    def turn(self) -> None:
+    def turn(self, role: Role) -> None:
         """Do what is due. Starts no process unless the spec may name a bucket."""
-        paths, role = self._paths, self.role
+        paths = self._paths
         spec = tuple(map(_content, (paths.user_data, paths.spec, paths.inherited)))
         is_mentioned = any(map(_MENTION.search, spec))
         if is_mentioned and role.writes:
@@ -109,7 +109,7 @@ class BackupWatch(threading.Thread):
         else:
             self._due, self._pause = self._clock() + RECHECK, FIRST_PAUSE
         if self.report not in {before, BackupReport()}:
-            print(f"backup: {self.report.why or self.report.location}", flush=True)
+            self.host.log(f"backup: {self.report.why or self.report.location}")
 
     def _cib_digest(self) -> str:
         """Return that of the CIB on disk; "" until the founding has loaded the configuration."""

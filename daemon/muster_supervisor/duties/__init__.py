@@ -1,0 +1,1 @@
+"""What the supervisor does: one module for each `Duty`."""

@@ -1,0 +1,187 @@
+"""Recovers a hung or failed Pacemaker, Corosync or muster-watch. `rules` decides."""
+
+import signal
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import replace
+from xml.etree.ElementTree import Element
+
+from muster_common.host.systemd import CLUSTER, COROSYNC, PACEMAKER
+from muster_common.model.supervision import Fault, Remedy, Repair
+from muster_common.paths import CRM_MON_FILE
+from muster_supervisor import liveness, observer, own_fence, readers, rules, successor
+from muster_supervisor.announcer import Announcer
+from muster_supervisor.duty import Duty
+from muster_supervisor.host import Host
+from muster_supervisor.observation import Observation
+from muster_supervisor.rules import Decision
+from muster_supervisor.store import Store
+from muster_supervisor.takeover import Takeover
+
+ALERT = 3.0  # seconds between turns while a peer hangs: its kill depends on this node's verdict
+LAG = 15.0  # seconds; crm_mon itself delays a change by two
+NOTICE = 1.5  # seconds for musterd to log a kill; this node may be fenced for it
+LAST_PROBE = 0.5  # seconds for the daemons to avert a kill
+WATCH = ("muster-watch.service", ("crm_mon",))
+TARGETS = {
+    Fault.PACEMAKER_HUNG: (PACEMAKER, tuple(liveness.PACEMAKER)),
+    Fault.COROSYNC_HUNG: (COROSYNC, tuple(liveness.COROSYNC)),
+    Fault.VIEW_STALE: WATCH,
+}
+
+
+class StackWatch(Duty):
+    """`state` announces this node's state to its peers; `observe` makes a new observation."""
+
+    name = "stack"
+
+    def __init__(self, host: Host, state: Announcer, observe: Callable[[], Observation]) -> None:
+        super().__init__(host)
+        self._state, self._successors, self._observe = state, host.announcer(), observe
+        self._store, self._takeover = Store(host.paths), Takeover(host.run)
+        self._memory, repairs = self._store.load(host.monotonic())
+        if not readers.was_respawned(observer.read_units(host)):
+            # A node that was stopped on request has left cleanly, and nobody fences it.
+            self._change_standing(joined=False)
+        self._doubted: tuple[bytes, float] | None = None  # an outdated view, and since when
+        host.report.update(repairs=repairs)
+
+    def work(self, seen: Observation) -> float | None:
+        """Announce this node's state, judge its hung peers, and apply a remedy that is due."""
+        decision = self._decide(seen)
+        if decision.remedy in {Remedy.KILL, Remedy.KILL_FENCER}:  # never on an old observation
+            seen = self._observe()
+            decision = self._decide(seen)
+        self._memory, self._state.group = decision.memory, decision.signal or ""
+        parts = seen.parts if decision.fault else ()
+        self.host.report.update(fault=decision.fault, parts=parts, hold=decision.hold)
+        self._announce_successors(decision, seen)
+        if decision.fault is not None and decision.remedy is not None:
+            self._repair(decision.fault, decision.remedy, seen.parts)
+        elif seen.fault is None:
+            is_paused = rules.is_paused(self._memory, rules.WATCH, seen.now)
+            if self._is_view_stale(seen) and not is_paused:
+                self._memory = rules.paused(self._memory, rules.WATCH, seen.now)
+                self._repair(Fault.VIEW_STALE, Remedy.KILL, WATCH[1])
+        self._save()
+        return ALERT if seen.hung_peers else None
+
+    def _decide(self, seen: Observation) -> Decision:
+        if seen.ring is not None:
+            self._change_standing(has_peers=len(seen.ring.votes) > 1)
+        if seen.silent:  # muster-watch may have seen a start that followed the previous turn
+            self._note_standing(seen, readers.xml(self._read_view()), outdated=True)
+        self._note_standing(seen, seen.status)
+        processes = self.host.processes(*TARGETS[seen.fault]) if seen.fault in TARGETS else ()
+        examined = replace(
+            seen,
+            suspended=any(process.suspended for process in processes),
+            relieves_peers=self._relieves_peers(seen),
+        )
+        return rules.decide(self._memory, examined)
+
+    def _announce_successors(self, decision: Decision, seen: Observation) -> None:
+        """Announce that this node has no successor, or whether its hung peers have one."""
+        verdicts, hung = {}, seen.hung_peers
+        if hung and seen.fault is None and seen.ring is not None:
+            cib = self.host.output("cibadmin", "--query", "--local").encode()
+            down = [*map(seen.name_of, hung | (seen.names.keys() - seen.ring.votes.keys()))]
+            for node in hung:
+                self.host.feed_watchdog()
+                up = [seen.own_name]
+                found = self._takeover.is_possible(cib, seen.name_of(node), down=down, up=up)
+                if found is not None:
+                    verdicts[node] = found
+        held = readers.HELD if decision.lacks_successor else ""
+        self._successors.group = held or readers.verdicts_group(verdicts)
+
+    def _relieves_peers(self, seen: Observation) -> bool:
+        """Return True if the configuration lets the other members take over from the held peers."""
+        if seen.fault is None or seen.ring is None or not seen.held_peers:
+            return False
+        try:
+            cib = self.host.paths.cib.read_bytes()
+        except OSError:
+            return False
+        up = [*map(seen.name_of, seen.ring.votes.keys() - seen.held_peers)]
+        held = map(seen.name_of, seen.held_peers)
+        return all(self._takeover.is_possible(cib, peer, down=(), up=up) for peer in held)
+
+    def _note_standing(
+        self, seen: Observation, status: Element | None, *, outdated: bool = False
+    ) -> None:
+        """Remember what runs here. A status that may be outdated can only add to that."""
+        name, known = seen.own_name or self.host.hostname(), self._memory.standing
+        if status is not None and readers.has_joined(status, name):
+            self._change_standing(
+                joined=True,
+                has_resources=successor.runs_resources(status, name)
+                or (outdated and known.has_resources),
+                serving=name in successor.serving_nodes(status) or (outdated and known.serving),
+            )
+
+    def _change_standing(self, **fields: bool) -> None:
+        known = self._memory.standing
+        if any(getattr(known, name) != value for name, value in fields.items()):
+            self._memory = replace(self._memory, standing=replace(known, **fields))
+
+    def _is_view_stale(self, seen: Observation) -> bool:
+        """Return True if muster-watch has been behind Pacemaker's status for `LAG` seconds."""
+        doubted, self._doubted = self._doubted, None
+        if seen.status is None or seen.ring is None:
+            return False
+        watchers, view, now = self.host.processes(*WATCH), self._read_view(), self.host.monotonic()
+        current = readers.outline(readers.xml(view)) == readers.outline(seen.status)
+        if not watchers or (current and not any(one.suspended for one in watchers)):
+            return False
+        since = doubted[1] if doubted is not None and doubted[0] == view else now
+        if now - since >= LAG:
+            return True
+        self._doubted = view, since
+        return False
+
+    def _read_view(self) -> bytes:
+        try:
+            return self.host.paths.below(CRM_MON_FILE).read_bytes()
+        except OSError:
+            return b""
+
+    def _save(self) -> None:
+        self._store.save(self._memory, self.host.report.current.repairs)
+
+    def _repair(self, fault: Fault, remedy: Remedy, parts: tuple[str, ...]) -> None:
+        host = self.host
+        repair = Repair(host.wall(), fault, remedy, parts)
+        if remedy is Remedy.REBOOT:
+            with suppress(OSError):
+                host.paths.below(own_fence.MARK_FILE).touch()
+        host.report.record(repair)
+        self._save()  # a remedy may restart this unit too
+        if remedy is Remedy.REBOOT:
+            host.output("journalctl", "--sync")
+            host.output(*own_fence.REBOOT)
+        elif remedy is Remedy.START:
+            host.output("systemctl", "reset-failed", *CLUSTER)
+            # A stop that was just requested takes precedence.
+            host.output("systemctl", "start", "--no-block", "--job-mode=fail", *CLUSTER)
+        elif remedy is Remedy.RESUME:
+            host.signal(*TARGETS[fault], signal.SIGCONT)
+        elif fault is Fault.VIEW_STALE:
+            host.signal(*WATCH, signal.SIGKILL)
+        elif not self._kill(repair):
+            host.log("the daemons respond again: nothing was killed")
+            host.report.withdraw(repair)
+
+    def _kill(self, repair: Repair) -> bool:
+        """Kill the hung daemons unless they respond after all, as they may if this turn stalled."""
+        unit, programs = TARGETS[repair.fault]
+        suspects = repair.parts
+        if repair.remedy is Remedy.KILL_FENCER:
+            programs = suspects = (rules.FENCER,)
+        else:
+            self.host.sleep(NOTICE)
+        servers = liveness.PACEMAKER | liveness.COROSYNC
+        if not self.host.unresponsive({name: servers[name] for name in suspects}, LAST_PROBE):
+            return False
+        self.host.signal(unit, programs, signal.SIGKILL)
+        return True

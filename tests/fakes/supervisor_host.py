@@ -1,0 +1,29 @@
+"""A host for one duty of the supervisor: scripted tools, the test's clock, and no threads."""
+
+import threading
+import time
+from pathlib import Path
+from types import SimpleNamespace
+
+from muster_common.host.paths import Paths
+from muster_supervisor.host import Host
+
+
+class ScriptedHost(Host):
+    def __init__(self, run, clock=time.monotonic, paths=None):
+        self.lines, self.announcers = [], []
+        self.monotonic = self.wall = clock
+        super().__init__(paths or Paths(Path("/nonexistent")), run)
+
+    def sleep(self, seconds):
+        pass
+
+    def spawn(self, function):
+        function()
+
+    def log(self, line):
+        self.lines.append(line)
+
+    def announcer(self):
+        self.announcers.append(SimpleNamespace(group="", changed=threading.Event(), changed_at=0.0))
+        return self.announcers[-1]
