@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from muster_agent.postgresql import programs
+from muster_agent.postgresql import programs, sessions
 from muster_agent.postgresql.archive import Archive
 from muster_agent.postgresql.programs import as_postgres, output
 from muster_agent.postgresql.rules import Voters
@@ -50,7 +50,7 @@ def archive(server: Server) -> Archive | None:
         data=server.data,
         socket_directory=SOCKETS,
         port=options.port,
-        run=as_postgres,
+        run=sessions.run_client,
     )
 
 
@@ -97,7 +97,7 @@ def write_access(server: Server) -> None:
         "local all all peer",
         "local replication all peer",
         f"hostssl replication {ROLE} all cert",
-        f"hostssl postgres {ROLE} all cert",
+        f"hostssl {','.join(sessions.DATABASES)} {ROLE} all cert",
         f"host all {ROLE} all reject",
         *(f"host all all {each} scram-sha-256" for each in server.options.clients or ("all",)),
     )

@@ -17,14 +17,14 @@ from muster_common.postgresql_options import secret_name
 
 _RELOAD = 1.0  # seconds for every server process to read a changed setting
 _BLOCKED = 10.0  # seconds without a standby after which blocked commits are reported
-# pg_rewind's functions, and the views that a standby reads on the primary.
-_REPLICATION_ROLE = f"""SET synchronous_commit = local; BEGIN;
-SELECT 'CREATE ROLE {ROLE} LOGIN REPLICATION IN ROLE pg_monitor',
-  'GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean),
-   pg_read_binary_file(text), pg_read_binary_file(text, bigint, bigint, boolean) TO {ROLE}'
-WHERE to_regrole('{ROLE}') IS NULL \\gexec
-COMMIT;
-"""
+# As a superuser it needs no grant, gets a reserved connection, and is out of CREATEROLE's reach.
+REPLICATION_ROLE = f"""SELECT 'CREATE ROLE {ROLE}' WHERE to_regrole('{ROLE}') IS NULL \\gexec
+SELECT format('REVOKE {ROLE} FROM %s', member::regrole) FROM pg_auth_members
+WHERE roleid = '{ROLE}'::regrole \\gexec
+SELECT 'ALTER ROLE {ROLE} SUPERUSER LOGIN REPLICATION CONNECTION LIMIT -1' FROM pg_roles
+WHERE rolname = '{ROLE}'
+AND NOT (rolsuper AND rolcanlogin AND rolreplication AND rolconnlimit = -1) \\gexec
+"""  # noqa: S608 - a constant
 _OVERRIDDEN = """SELECT 1 FROM pg_settings
 WHERE name = 'synchronous_standby_names' AND sourcefile LIKE '%postgresql.auto.conf'"""
 # An error would log its statement, and with it the password.
@@ -47,8 +47,7 @@ def balance(server: Server) -> bool:
         return False
     record = _own_record(server, pacemaker, view)
     standbys = _standbys(server, view)
-    if not standbys:
-        server.query(_REPLICATION_ROLE)
+    server.query(REPLICATION_ROLE)
     wanted = rules.wanted_voters(record, standbys, server.options.min_copies)
     problem = _read(server, "problem")
     if server.query(_OVERRIDDEN):  # nobody knows any more which standby has a commit

@@ -14,7 +14,7 @@ from muster_common import process
 from muster_common.process import Result
 
 USER = "postgres"
-_ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C"}
+ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C"}
 
 
 class StepError(Exception):
@@ -26,7 +26,7 @@ def run(
     timeout: float | None,
     *,
     stdin: str = "",
-    environment: Mapping[str, str] = _ENVIRONMENT,
+    environment: Mapping[str, str] = ENVIRONMENT,
     user: str | None = None,
 ) -> Result:
     """Run a program. A timeout or a missing program is an exit status, too."""

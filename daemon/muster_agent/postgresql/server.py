@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from muster_agent import ocf
-from muster_agent.postgresql import programs
+from muster_agent.postgresql import programs, sessions
 from muster_agent.postgresql.programs import StepError, as_postgres, output
 from muster_agent.postgresql.rules import Position, Standby, parse_lsn
 from muster_common.postgresql_options import Options
@@ -19,12 +19,12 @@ PAF = Path("/usr/lib/ocf/resource.d/heartbeat/pgsqlms")
 RUN_ROOT, SOCKETS = Path("/run/muster-postgresql"), Path("/var/run/postgresql")
 ROLE = "muster_replication"
 _BINARIES = ("usr/lib/postgresql/{}/bin", "usr/pgsql-{}/bin")  # Debian's and PGDG's; else /usr/bin
-_PSQL = ("--no-psqlrc", "--quiet", "--no-align", "--tuples-only", "--set=ON_ERROR_STOP=1")
 _JOURNAL = ("systemd-cat", "--identifier=postgresql")  # the server inherits this as its log
 _STATE = """IDENTIFY_SYSTEM;
 SELECT pg_is_in_recovery(), pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn();"""
 _STANDBYS = """SELECT application_name, state, coalesce(flush_lsn, '0/0'),
-coalesce(extract(epoch FROM replay_lag), 0) FROM pg_stat_replication"""
+coalesce(extract(epoch FROM replay_lag), 0) FROM pg_stat_replication
+WHERE state <> 'startup' ORDER BY backend_start"""
 
 
 @dataclass(frozen=True)
@@ -97,10 +97,11 @@ class Server:
         is_local = host in {"", self.node}
         if is_local and not self.is_running:  # another server may have the port
             raise StepError("the server is not running")
-        target = f"host={SOCKETS} port={self.options.port}" if is_local else self.conninfo(host)
-        target += " dbname=postgres" + (" replication=database" if walsender else "")
-        argv = (self.program("psql"), *_PSQL, "--field-separator=\t", f"--dbname={target}")
-        return [row.split("\t") for row in output(as_postgres(argv, timeout, sql)).splitlines()]
+        logins = [self.conninfo(host or self.node)]
+        if is_local:  # the replication role remains if the role postgres may not log in
+            options = f"options='{sessions.LOCAL_OPTIONS}'"
+            logins.insert(0, f"host={SOCKETS} port={self.options.port} {options}")
+        return sessions.query(self.program("psql"), logins, sql, timeout, walsender=walsender)
 
     def state(self, host: str = "") -> State:
         """Return the state of a member's server. Raises StepError."""
@@ -173,6 +174,8 @@ class Server:
         }
         environment = {**os.environ, **{f"OCF_RESKEY_{n}": str(v) for n, v in options.items()}}
         environment |= {"LC_ALL": "C", "PGCTLTIMEOUT": str(milliseconds // 1000)}
+        if action != "start":
+            environment["PGOPTIONS"] = sessions.OPTIONS
         ran = programs.run([*_JOURNAL, PAF, action], timeout, environment=environment)
         if ran.returncode != ocf.SUCCESS:
             raise StepError(f"PAF's {action} failed: {ran.stderr or f'status {ran.returncode}'}")

@@ -6,6 +6,7 @@ import sys
 
 import pytest
 
+import postgresql_servers
 from muster_agent.postgresql import programs, server, storage
 from muster_common.postgresql_options import Options
 
@@ -32,3 +33,10 @@ def database():
             (data / name).write_bytes(system_id.to_bytes(8, sys.byteorder))
 
     return write
+
+
+@pytest.fixture
+def members(monkeypatch):
+    """Return real servers."""
+    with postgresql_servers.members(monkeypatch) as made:
+        yield made

@@ -1,0 +1,127 @@
+"""Real PostgreSQL servers as the members a, b and c. They listen on Unix sockets only."""
+
+import os
+import pwd
+import shutil
+import subprocess
+import tempfile
+import time
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+
+from muster_agent.postgresql import configuration, primary, programs, server, storage
+from muster_agent.postgresql.rules import Record, Voters
+from muster_agent.postgresql.server import ROLE, Server, system_id
+from muster_common.postgresql_options import Options
+
+PORTS = {"a": 5401, "b": 5402, "c": 5403}
+SETTINGS = """listen_addresses = ''
+fsync = off
+shared_buffers = 2MB
+max_connections = 8
+min_wal_size = 2MB
+max_wal_size = 4MB
+wal_log_hints = on
+wal_retrieve_retry_interval = 100ms
+"""
+
+
+def wait_for(wanted):
+    deadline = time.monotonic() + 120
+    while not wanted():
+        assert time.monotonic() < deadline
+        time.sleep(0.05)
+
+
+class Members:
+    """`a` is a running primary."""
+
+    def __init__(self, root):
+        self.root = root
+        self.a, self.b, self.c = (
+            Server(name, name, Options(str(root / name), port)) for name, port in PORTS.items()
+        )
+
+    def found(self):
+        for each in (self.a, self.b, self.c):
+            each.run.mkdir(parents=True)
+        initdb = (self.a.program("initdb"), "--no-sync", "--auth=trust", "--wal-segsize=1")
+        storage.stage(self.a, lambda to: self.run(*initdb, to)).rename(self.a.data)
+        with (self.a.data / "postgresql.conf").open("a") as file:
+            file.write(f"{SETTINGS}unix_socket_directories = '{self.root}'\n")
+        self.start(self.a, standby=False)
+        self.a.query(primary.REPLICATION_ROLE)
+        self.record = Record(system_id(self.a.data), "aa", "a", Voters.of("bc"), timeline=1)
+
+    def run(self, *argv):
+        return programs.output(programs.as_postgres(argv, 120))
+
+    def start(self, member, *, standby=True):
+        config = member.run / "postgresql.conf"
+        config.write_text(
+            f"include '{member.data}/postgresql.conf'\ndata_directory = '{member.data}'\n"
+            f"hba_file = '{member.data}/pg_hba.conf'\nident_file = '{member.data}/pg_ident.conf'\n"
+            f"port = {member.options.port}\ninclude_if_exists 'slots.conf'\n"
+            "include_if_exists 'replication.conf'\n"
+        )
+        if standby:
+            self.run("touch", member.data / "standby.signal")
+        log = f"--log={self.root}/{member.node}.log"
+        self.run(member.program("pg_ctl"), "start", f"--pgdata={member.run}", log)
+
+    def stop(self, member):
+        if member.is_running:
+            self.run(member.program("pg_ctl"), "stop", f"--pgdata={member.data}")
+
+    def follow(self, member, source):
+        configuration.write_replication(member, source.node)
+        if not member.is_running:
+            self.start(member)
+        end = source.state().replayed
+        wait_for(lambda: member.state().replayed >= end and member.node in source.standbys())
+
+    def write_segments(self, member, count):
+        """Write WAL, and let the server remove what nothing holds."""
+        switch = "SELECT pg_logical_emit_message(false, 'test', ''), pg_switch_wal();"
+        member.query(switch * count + "CHECKPOINT; CHECKPOINT;", timeout=120)
+
+    def user(self, member):
+        """Return a psql of the role app that stays connected, or None if it is refused."""
+        target = f"host={self.root} port={member.options.port} user=app dbname=postgres"
+        pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
+        psql = subprocess.Popen([member.program("psql"), "-XAt", target], text=True, **pipes)
+        try:
+            print("SELECT 1;", file=psql.stdin, flush=True)
+            if psql.stdout.readline():
+                return psql
+        except BrokenPipeError:
+            pass
+        psql.communicate()
+        return None
+
+
+@contextmanager
+def members(monkeypatch):
+    """Yield the members, in a directory that user postgres can reach."""
+    if os.getuid() or not any(Path("/usr/lib/postgresql").glob("*/bin/initdb")):
+        pytest.skip("needs root, and Debian's postgresql")
+    root = Path(tempfile.mkdtemp(prefix="muster-pg-", dir="/tmp"))
+    os.chown(root, *pwd.getpwnam(programs.USER)[2:4])
+    made = Members(root)
+    monkeypatch.setattr(storage, "ROOT", root)
+    monkeypatch.setattr(server, "RUN_ROOT", root / "run")
+    monkeypatch.setattr(server, "SOCKETS", root)
+    monkeypatch.setattr(programs.syslog, "syslog", lambda *_: None)
+    monkeypatch.setattr(
+        Server, "conninfo", lambda _, host: f"host={root} port={PORTS[host]} user={ROLE}"
+    )
+    monkeypatch.setattr(Server, "stop", lambda member, _: made.stop(member))
+    try:
+        made.found()
+        yield made
+    finally:
+        for each in (made.a, made.b, made.c):
+            each.kill()
+        shutil.rmtree(root)
