@@ -17,6 +17,7 @@ from muster_common.replicas.agents import DRBD_FENCE, Instance, Verdict, is_know
 from muster_common.replicas.model import (
     REPORT_PREFIX,
     SCORE_PREFIX,
+    TOPIC,
     Configuration,
     Copy,
     Replica,
@@ -146,7 +147,7 @@ class _Clone:
         if all(one.is_promoted for one in instances):
             copy = _worst(copies)
             return Replica(node.name, ReplicaState.PROMOTED, copy, True, score, ids, reports)
-        copies += [report.copy for report in reports]
+        copies += [one.copy for one in reports if not one.topic or one.copy is not Copy.CURRENT]
         copies += [Copy.BEHIND for ban in bans if ban.id.startswith(DRBD_FENCE)]
         copy = _worst(copies)
         can_take_over: bool | None = False
@@ -178,6 +179,10 @@ class _Clone:
     def _reports(self, entry: ClusterResource) -> Iterator[Report]:
         if text := self._value(entry, REPORT_PREFIX):
             yield Report.parse(_base(entry.id), text)
+        for name, text in sorted(self._attributes(entry).items()):
+            owner, _, topic = name.partition(TOPIC)
+            if text and topic and owner == REPORT_PREFIX + _base(entry.id):
+                yield Report.parse(_base(entry.id), text, topic)
 
     def _instance(self, entry: ClusterResource) -> Instance:
         name = _base(entry.id)

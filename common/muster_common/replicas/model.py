@@ -10,6 +10,7 @@ from enum import StrEnum
 
 SCORE_PREFIX = "master-"  # of the node attribute with a promotion score; the resource's id follows
 REPORT_PREFIX = "muster-replica-"  # of the node attribute with a `Report`
+TOPIC = "#"  # after the resource's id, before the topic of a further report
 
 
 class Copy(StrEnum):
@@ -45,19 +46,21 @@ class Report:
     Attributes:
         resource: the primitive.
         code: a key of `messages.replicas.REPORTS`, or "".
+        topic: "" for the report on its data, which replaces the general findings.
     """
 
     resource: str
     copy: Copy
     code: str = ""
     detail: str = ""
+    topic: str = ""
 
     @classmethod
-    def parse(cls, resource: str, text: str) -> "Report":
+    def parse(cls, resource: str, text: str, topic: str = "") -> "Report":
         """Read the attribute's value; a state that this release does not know is `unknown`."""
         state, code, detail = (*text.split(";", 2), "", "")[:3]
         known = state in {Copy.CURRENT, Copy.COPYING, Copy.BEHIND, Copy.WAITING}
-        return cls(resource, Copy(state) if known else Copy.UNKNOWN, code, detail)
+        return cls(resource, Copy(state) if known else Copy.UNKNOWN, code, detail, topic)
 
 
 @dataclass(frozen=True)

@@ -13,7 +13,7 @@ from muster_common.messages.message import Message
 from muster_common.pacemaker import cib_reader, live
 from muster_common.pacemaker.values import is_false, is_true
 from muster_common.redaction import redact
-from muster_common.replicas.model import REPORT_PREFIX, SCORE_PREFIX
+from muster_common.replicas.model import REPORT_PREFIX, SCORE_PREFIX, TOPIC
 
 PRIMARY, VOTER, NEVER = "1001", "1000", "-INFINITY"  # promotion scores
 # Prefixes of node attributes; the resource's id follows.
@@ -102,6 +102,12 @@ class Pacemaker:
     def publish(self, name: str, value: str | None) -> None:
         """Set one of the resource's transient attributes on this node; None deletes it."""
         TOOLS.run(live.publish(name + self.resource, value))
+
+    def note(self, view: View, topic: str, value: str | None) -> None:
+        """Publish a `report` beside `REPLICA`, unless the view has it already; None deletes it."""
+        name = f"{REPLICA}{self.resource}{TOPIC}{topic}"
+        if (view.members[self.node].attributes.get(name) or None) != value:
+            TOOLS.run(live.publish(name, value))
 
     def set_score(self, node: str, score: str, view: View | None = None) -> None:
         """Set a promotion score, unless the view has it already. It is permanent, as PAF's is."""

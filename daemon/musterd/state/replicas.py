@@ -92,7 +92,8 @@ def _next_change(
     promoted = resource.nodes(ReplicaState.PROMOTED)
     is_running = replica.state is not ReplicaState.STOPPED
     if last is None or last.promoted != promoted or (is_running and not last.is_running):
-        is_inherited = is_scored_by_primary(resource.agent) and not replica.reports
+        is_reported = any(not report.topic for report in replica.reports)
+        is_inherited = is_scored_by_primary(resource.agent) and not is_reported
         last = ReplicaChange(promoted, is_running, now, replica.score if is_inherited else None)
     inherited = last.inherited_score if last.inherited_score == replica.score else None
     is_confirmed = inherited is None and _is_confirmed(resource, replica)

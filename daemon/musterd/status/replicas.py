@@ -60,7 +60,8 @@ def findings(state: NodeState) -> Iterator[Problem]:
         if not settling:
             yield from _without_replica(resource)
         for replica in resource.replicas:
-            if reported := list(_reported(replica)):
+            yield from _reported(replica, on_topics=True)
+            if reported := list(_reported(replica, on_topics=False)):
                 yield from reported
             elif replica.node in settling and replica.state is not ReplicaState.COPYING:
                 seconds = f"{settling_seconds(state, resource):.0f}"
@@ -86,9 +87,9 @@ def _without_replica(resource: ReplicaSet) -> Iterator[Problem]:
         )
 
 
-def _reported(replica: Replica) -> Iterator[Problem]:
+def _reported(replica: Replica, *, on_topics: bool) -> Iterator[Problem]:
     """Yield what the agent itself reports. A code of a later release gets the general message."""
-    for report in replica.reports:
+    for report in (each for each in replica.reports if bool(each.topic) == on_topics):
         where, detail = {"resource": report.resource, "node": replica.node}, report.detail[:_DETAIL]
         severity = Severity.ERROR if report.copy is Copy.WAITING else Severity.WARNING
         if report.code in REPORTS:

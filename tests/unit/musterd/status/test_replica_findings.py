@@ -256,6 +256,14 @@ def test_report_of_an_agent_is_a_finding(cluster, monkeypatch, node, report, fou
     assert [one.params["node"] for one in cluster.problems] == [node]
 
 
+def test_report_on_a_topic_hides_no_other_finding(cluster, monkeypatch):
+    monkeypatch.setattr(Message, "catalogue", {})
+    monkeypatch.setattr(replicas, "REPORTS", {"reported": Message("reported", "{node}: {detail}")})
+    reports = {"muster-replica-db": "copying", "muster-replica-db#space": "current;reported;1 GiB"}
+    cluster.see(PAF, a=1001, b=1000, c=990, attributes={"c": reports})
+    assert cluster.findings == {"reported": "warning", **COPYING}
+
+
 @pytest.mark.parametrize(
     ("promoted", "report", "awaited"),
     [("", "copying", False), ("", "waiting", False), ("", "behind", True), ("a", "copying", True)],
