@@ -26,7 +26,7 @@ FOLDERS = (*source_tree.FOLDERS, "packaging", "tests", "tools")
 LAYERS = {
     "muster_common": """
         paths process polling atomic_files root_paths redaction saved_text durations nvme lease
-        aws.s3_locations shell patience
+        aws.s3_locations shell patience postgresql_settings
         toml_writer proxies address_options health_checks pacemaker.values pacemaker.attributes
         messages toml_text join_spec corosync pacemaker.transition
         errors interruption

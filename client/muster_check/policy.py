@@ -8,6 +8,7 @@ from muster_check import statements
 from muster_check.statements import Scope, Statement
 from muster_common import postgresql_options
 from muster_common.aws.s3_locations import Location
+from muster_spec.cib.pcs import scalar
 from muster_spec.spec.addresses import ALLOCATE, AddressAgent, AddressKind
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import DiscoverySource, SecretSource, Spec
@@ -135,7 +136,7 @@ def _monitoring(spec: Spec, _scope: Scope) -> Iterator[Statement]:
 
 def _database_options(resource: Resource) -> postgresql_options.Options:
     """Return the options that name AWS resources; their syntax admits none of IAM's wildcards."""
-    given = {name: str(resource.options.get(name, "")) for name in ("secret_id", "archive")}
+    given = {name: scalar(resource.options.get(name, "")) for name in ("secret_id", "archive")}
     try:
         return postgresql_options.parse(lambda name: given.get(name, ""), resource.id)
     except postgresql_options.OptionError as invalid:

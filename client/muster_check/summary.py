@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from muster_common import postgresql_options
 from muster_spec.spec import service_mistakes
 from muster_spec.spec.addresses import ALLOCATE, Address, AddressKind
 from muster_spec.spec.schema import DiscoverySource, Spec
@@ -64,6 +65,9 @@ def unchecked(spec: Spec, *, built: bool, subnet_known: bool, why: str) -> Itera
         yield "that the image has the agents of this machine, and that the services start"
     if any(map(service_mistakes.command_of, spec.resource)):
         yield "the programs and the shell syntax of the health checks"
+    databases = (each for each in spec.resource if each.agent == postgresql_options.AGENT)
+    if any(each.options.keys() & {"settings", "extensions"} for each in databases):
+        yield "PostgreSQL's settings and extensions, which `muster plan` tries on a real server"
     yield from _of_infrastructure(spec, subnet_known=subnet_known)
 
 

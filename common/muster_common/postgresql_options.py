@@ -1,28 +1,18 @@
 """The options of ocf:muster:postgresql. The agent and the validation of the spec share this."""
 
 import re
-import shlex
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from ipaddress import ip_network
 
+from muster_common import postgresql_settings
 from muster_common.aws import s3_locations
+from muster_common.pacemaker.values import is_false, is_true
 
 AGENT = "ocf:muster:postgresql"
 DATA_ROOT = "/var/lib/muster-data"
 NO_SECRET = "none"  # noqa: S105 - turns the secret off
 PORT, MIN_COPIES, RETENTION = 5432, 2, 4
-# Settings on which replication and the election depend.
-RESERVED = frozenset(
-    {
-        *("archive_command", "archive_library", "archive_mode", "config_file", "data_directory"),
-        *("fsync", "hba_file", "hot_standby", "include", "include_dir", "include_if_exists"),
-        *("port", "primary_conninfo", "primary_slot_name", "restore_command", "ssl"),
-        *("ssl_ca_file", "ssl_cert_file", "ssl_key_file", "synchronous_standby_names"),
-        *("unix_socket_directories", "wal_log_hints"),
-    }
-)
-_ALLOWED = {"synchronous_commit": ("on", "remote_apply"), "wal_level": ("replica", "logical")}
 _FOLDER = re.compile(r"(?!\.+$)[A-Za-z0-9_.+=@-]+")
 _PATH = r"(?:/[A-Za-z0-9_][A-Za-z0-9_.+-]*)+/?"
 
@@ -47,6 +37,11 @@ class Options:
     secret_id: str = ""
     archive: str = ""
     archive_retention: int = RETENTION
+    extensions: tuple[str, ...] = ()
+    create_roles: bool | None = None  # None: as the cluster's edition has it
+
+
+NAMES = tuple(Options.__dataclass_fields__)
 
 
 def default_directory(resource: str) -> str:
@@ -85,6 +80,8 @@ def parse(option: Callable[[str], str], resource: str) -> Options:
         ),
         _archive(option("archive")),
         number("archive_retention", RETENTION, 9_999),
+        _extensions(option("extensions")),
+        _switch("create_roles", option("create_roles")),
     )
 
 
@@ -120,18 +117,20 @@ def _networks(text: str) -> tuple[str, ...]:
 
 def _settings(text: str) -> Mapping[str, str]:
     try:
-        words = shlex.split(text)
-    except ValueError:
-        raise OptionError("settings", "a quotation is not closed") from None
-    found = {}
-    for word in words:
-        name, equals, value = word.partition("=")
-        name = name.lower()
-        if not (equals and re.fullmatch(r"[a-z_][a-z0-9_.]*", name) and value.isprintable()):
-            raise OptionError("settings", f"{word!r} is not NAME=VALUE")
-        if name in RESERVED or name.startswith("recovery_target"):
-            raise OptionError("settings", f"the agent sets {name} itself")
-        if value not in _ALLOWED.get(name, (value,)):
-            raise OptionError("settings", f"{name} must be {' or '.join(_ALLOWED[name])}")
-        found[name] = value
-    return found
+        return postgresql_settings.parse(text)
+    except ValueError as invalid:
+        raise OptionError("settings", str(invalid)) from None
+
+
+def _extensions(text: str) -> tuple[str, ...]:
+    names = tuple(dict.fromkeys(text.replace(",", " ").split()))
+    for name in names:
+        if not re.fullmatch(r"[A-Za-z0-9_][A-Za-z0-9_-]{0,62}", name):
+            raise OptionError("extensions", f"{name!r} is not the name of an extension")
+    return names
+
+
+def _switch(name: str, text: str) -> bool | None:
+    if text and not (is_true(text) or is_false(text)):
+        raise OptionError(name, "it should be true or false")
+    return is_true(text) if text else None

@@ -12,7 +12,7 @@ from muster_agent.postgresql.programs import as_postgres, output
 from muster_agent.postgresql.rules import Voters
 from muster_agent.postgresql.server import ROLE, SOCKETS, Server
 from muster_common import atomic_files
-from muster_common.postgresql_options import RESERVED
+from muster_common.postgresql_settings import RESERVED
 
 AUTHKEY = Path("/etc/pacemaker/authkey")
 _DEFAULTS = {

@@ -19,6 +19,8 @@ _PARAMETERS = {
     "secret_id": (True, "", "The secret with the login, or none; by default muster/CLUSTER/ID."),
     "archive": (False, "", "Where pgBackRest keeps WAL and backups: s3://BUCKET/PREFIX."),
     "archive_retention": (True, defaults.RETENTION, "The number of full backups to keep."),
+    "extensions": (True, "", "Extensions to create in the application's database."),
+    "create_roles": (True, "", "Whether the application's owner may create roles."),
 }
 _LISTED = "".join(
     _PARAMETER.format(name=name, reloadable=reloadable, default=default, text=text)

@@ -31,7 +31,7 @@ from muster_common.messages.values import (
     SPEC_OVER_LIMIT,
 )
 from muster_spec.shapes import adapter
-from muster_spec.spec import editions, mistakes, option_values, service_mistakes
+from muster_spec.spec import database_options, editions, mistakes, option_values, service_mistakes
 from muster_spec.spec.addresses import ALLOCATE, Address
 from muster_spec.spec.digest import beyond_defaults
 from muster_spec.spec.inherited import FILE_NAME, Inherited
@@ -82,6 +82,7 @@ class Settings:
         """Return the settings in an edition, even if the spec names another."""
         written = self.written or self.spec
         normal = written if edition == editions.FIRST else option_values.normalized(written)
+        normal = database_options.normalized(normal, edition)
         spec = editions.resolved(normal, self.origins.keys(), edition)
         keys = {key: value for key, value in self.keys.items() if key != editions.KEY}
         if mark := editions.fingerprint(spec):
@@ -178,7 +179,9 @@ def _examined(written: Sources) -> tuple[Settings | None, Problems]:
         for path, text in found
     )
     settings = Settings(spec, origins, _hash(said), keys, misread=misread)
-    return settings.resolved(spec.edition) if editions.KEY in origins else settings, ()
+    is_rewritten = database_options.normalized(spec, spec.edition) != spec
+    is_resolved = editions.KEY in origins or is_rewritten
+    return settings.resolved(spec.edition) if is_resolved else settings, ()
 
 
 def _of_valid_part(invalid: ValidationError, values: dict[str, Any]) -> Problems:

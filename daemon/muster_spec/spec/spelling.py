@@ -17,6 +17,7 @@ from typing import Annotated, Any, Literal, Union, get_args, get_origin, get_typ
 
 from muster_common import durations, saved_text
 from muster_common.toml_text import WrittenFloat, folded
+from muster_spec.spec import database_options
 from muster_spec.spec.property_names import former_name
 from muster_spec.spec.schema import Spec
 
@@ -124,6 +125,8 @@ class Respelling:
         self, table: dict[str, Any], keys: Mapping[str, _Types], path: Path
     ) -> dict[str, Any]:
         spellings, found = {folded(key): key for key in keys}, {}
+        if path[:1] == ("resource",):
+            table = database_options.flattened(table, _text)
         for written, value in table.items():
             key = written if written in keys else spellings.get(folded(written), written)
             if key in found:

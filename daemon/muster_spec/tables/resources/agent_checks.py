@@ -7,12 +7,14 @@ reject no more than pcs 0.11 does.
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from muster_common import address_options, postgresql_options
+from muster_common.messages import postgresql as of_postgresql
+from muster_common.messages import postgresql_settings as of_settings
 from muster_common.messages.message import Problem
-from muster_common.messages.postgresql import CLONE_INVALID
 from muster_common.messages.tables import resources as messages
 from muster_common.messages.tables.common import OPTION_UNKNOWN
 from muster_common.messages.tables.fencing import AGENT_REFUSES_OPTION
 from muster_common.pacemaker.values import TRUE
+from muster_common.postgresql_settings import mistakes
 from muster_common.redaction import command_line
 from muster_spec.cib.pcs import pairs, scalar
 from muster_spec.spec.resources import Resource
@@ -96,14 +98,21 @@ def _validate_postgresql(resource: Resource) -> Iterator[Problem]:
     meta = {name: scalar(value).lower() for name, value in clone.items()}
     is_single = {meta.get(name, "1") for name in ("promoted-max", "clone-node-max")} == {"1"}
     if not (is_single and {meta.get("promotable"), meta.get("notify")} <= TRUE):
-        yield from at("clone", CLONE_INVALID(resource=resource.id))
+        yield from at("clone", of_postgresql.CLONE_INVALID(resource=resource.id))
+    for name in sorted(resource.options.keys() - {*postgresql_options.NAMES, *_TRACING}):
+        known = ", ".join(postgresql_options.NAMES)
+        unknown = of_settings.OPTION_UNKNOWN(resource=resource.id, name=name, known=known)
+        yield from at(f"options.{name}", unknown)
     try:
-        postgresql_options.parse(lambda name: scalar(resource.options.get(name, "")), resource.id)
-    except postgresql_options.OptionError as invalid:
-        where, name = f"[[resource]] {resource.id}", invalid.option
-        problem = AGENT_REFUSES_OPTION(
-            where=where, name=name, agent=resource.agent, why=invalid.why
+        options = postgresql_options.parse(
+            lambda name: scalar(resource.options.get(name, "")), resource.id
         )
+        refused = [("settings", why) for why in mistakes(dict(options.settings))]
+    except postgresql_options.OptionError as invalid:
+        refused = [(invalid.option, invalid.why)]
+    for name, why in refused:
+        where = f"[[resource]] {resource.id}"
+        problem = AGENT_REFUSES_OPTION(where=where, name=name, agent=resource.agent, why=why)
         yield from at(f"options.{name}", problem)
 
 
