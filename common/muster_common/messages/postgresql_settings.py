@@ -2,7 +2,7 @@
 
 from muster_common.messages.message import Message
 
-OPTION_UNKNOWN = Message(
+DATABASE_OPTION_UNKNOWN = Message(
     "postgresql-option-unknown",
     "[[resource]] {resource} has the unknown option {name}",
     "the options are {known}",

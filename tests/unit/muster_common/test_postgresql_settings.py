@@ -6,7 +6,7 @@ import pytest
 
 from muster_check import checker
 from muster_common import postgresql_settings
-from muster_common.messages.postgresql_settings import OPTION_UNKNOWN
+from muster_common.messages.postgresql_settings import DATABASE_OPTION_UNKNOWN
 from muster_spec.spec import loader
 from muster_spec.spec.schema import Tags
 
@@ -133,7 +133,7 @@ def test_check_names_the_setting(text, name):
 def test_setting_among_the_options_is_refused_offline():
     content = f'{HEAD}shared_buffers = "512MB"'.encode()
     [problem] = checker.check(content, "muster.toml", checker.Given(), build=False).problems
-    assert problem.code == OPTION_UNKNOWN.code
+    assert problem.code == DATABASE_OPTION_UNKNOWN.code
 
 
 @pytest.mark.parametrize("value", ["false", '"None"'])

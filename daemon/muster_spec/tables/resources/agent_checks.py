@@ -101,7 +101,7 @@ def _validate_postgresql(resource: Resource) -> Iterator[Problem]:
         yield from at("clone", of_postgresql.CLONE_INVALID(resource=resource.id))
     for name in sorted(resource.options.keys() - {*postgresql_options.NAMES, *_TRACING}):
         known = ", ".join(postgresql_options.NAMES)
-        unknown = of_settings.OPTION_UNKNOWN(resource=resource.id, name=name, known=known)
+        unknown = of_settings.DATABASE_OPTION_UNKNOWN(resource=resource.id, name=name, known=known)
         yield from at(f"options.{name}", unknown)
     try:
         options = postgresql_options.parse(
