@@ -1,11 +1,14 @@
 """What the supervisor knows about its node and the cluster in one turn."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from xml.etree.ElementTree import Element
 
 from muster_common.model.supervision import Fault
+from muster_common.safety import holds
+from muster_common.safety.activity import Activities, Activity, Kind
+from muster_common.safety.holds import Action
 
 
 class Signal(StrEnum):
@@ -46,6 +49,12 @@ class Options:
     recent: bool = False  # the peers may not have announced the last change yet
     fabric_fencing: bool = False  # a fence device cuts a node off, and leaves it running
     fallback: bool = False  # the watchdog fallback is on
+
+    @property
+    def activities(self) -> Activities:
+        """Return the options for the table of holds."""
+        kinds = {Kind.MAINTENANCE: self.maintenance, Kind.FENCING_OFF: not self.fencing}
+        return tuple(Activity(kind) for kind, is_set in kinds.items() if is_set)
 
 
 @dataclass(frozen=True)
@@ -89,8 +98,34 @@ class Observation:
     @property
     def hung_peers(self) -> frozenset[int]:
         """Return the other nodes that announce a hung Pacemaker."""
-        hung = frozenset(node for node, signal in self.signals.items() if signal is Signal.HUNG)
-        return hung - {self.ring.own_id} if self.ring is not None else hung
+        return frozenset(node for node, one in self.peer_signals.items() if one is Signal.HUNG)
+
+    @property
+    def peer_signals(self) -> dict[int, Signal]:
+        """Return the announcements of the other nodes."""
+        own_id = self.ring.own_id if self.ring is not None else None
+        return {node: signal for node, signal in self.signals.items() if node != own_id}
+
+    @property
+    def activities(self) -> Activities:
+        """Return the hangs and the maintenance, which are known without Pacemaker's answer.
+
+        The peers' view outranks the CIB on disk, because a hung Pacemaker misses changes.
+        """
+        peers, options = set(self.peer_signals.values()), self.options
+        in_maintenance = Signal.MAINTENANCE in peers or (
+            options.maintenance and (options.recent or Signal.OK not in peers)
+        )
+        hung = [self.name_of(node) for node, one in self.signals.items() if one is Signal.HUNG]
+        return (
+            *([Activity(Kind.MAINTENANCE)] if in_maintenance else ()),
+            *(Activity(Kind.HANG, name) for name in hung),
+            *([Activity(Kind.HANG, self.own_name)] if self.fault is not None else ()),
+        )
+
+    def allows(self, action: Action, others: Iterable[Activity] = ()) -> bool:
+        """Return True if muster is in charge, and no activity, own or given, holds the action."""
+        return self.managed and holds.reason(action, (*self.activities, *others)) is None
 
 
 def node_name(names: Mapping[int, str], node: int) -> str:

@@ -7,7 +7,7 @@ from muster_common.corosync import corosync_conf
 from muster_common.host import cluster_mark
 from muster_common.host.systemd import CLUSTER
 from muster_common.model.supervision import Departure, Fault, Link
-from muster_common.pacemaker import crm_mon
+from muster_common.pacemaker import crm_mon, live
 from muster_supervisor import liveness, own_fence, readers
 from muster_supervisor.announcer import Announcer
 from muster_supervisor.host import ANSWER, Host
@@ -47,7 +47,7 @@ class Observer:
         report.update(links=self._read_links() if ring is not None else ())
         if seen.fault is not None:
             return seen
-        status = readers.xml(self._host.output("crm_mon", "--output-as=xml"))
+        status = readers.xml(self._host.output(*live.query_status()))
         if status is None or not crm_mon.is_connected(status):
             return seen
         if ring is not None:

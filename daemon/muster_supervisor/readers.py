@@ -10,6 +10,7 @@ from muster_common.host.systemd import COROSYNC, PACEMAKER
 from muster_common.model.supervision import Fault
 from muster_common.pacemaker import cib_reader, crm_mon, fallback
 from muster_common.pacemaker.values import is_true
+from muster_common.safety import activity
 from muster_supervisor import successor
 from muster_supervisor.observation import Options, Placement, Ring, Signal
 
@@ -139,11 +140,7 @@ def options(cib: Element | None, *, recent: bool) -> Options:
     """Return the options of a CIB; one that cannot be read allows nothing."""
     if cib is None:
         return Options(maintenance=True, fencing=False, recent=recent)
-    maintenance = cib_reader.may_be_in_maintenance(cib) or any(
-        is_true(value)
-        for node in cib.iterfind("configuration/nodes/node")
-        for value in cib_reader.possible_values(node, "instance_attributes", "maintenance")
-    )
+    maintenance = bool(activity.maintenance(cib))
     fencing = all(
         is_true(value)
         for name in ("stonith-enabled", "fencing-enabled")

@@ -5,6 +5,8 @@ from dataclasses import dataclass, field, replace
 
 from muster_common import patience
 from muster_common.model.supervision import Fault, Hold, Remedy
+from muster_common.safety import holds
+from muster_common.safety.holds import Action
 from muster_supervisor.observation import Observation, Placement, Ring, Signal
 
 # All times are in seconds.
@@ -99,14 +101,6 @@ def decide(memory: Memory, seen: Observation) -> Decision:
     return replace(decision, memory=_after(memory, remedy, seen.now), remedy=remedy)
 
 
-def may_refresh(seen: Observation) -> bool:
-    """Return True if the DC may have a resource probed again.
-
-    An action that a hung node leaves unanswered gets that node fenced.
-    """
-    return seen.managed and not _in_maintenance(seen) and Signal.HUNG not in seen.signals.values()
-
-
 def is_paused(memory: Memory, kind: str, now: float) -> bool:
     """Return True if it is too early for another restart of this kind."""
     return now < memory.pauses.get(kind, Pause()).until
@@ -140,7 +134,7 @@ def _may_have_been_fenced(standing: Standing, seen: Observation) -> bool:
     """Return True if the stack has ended in a way that hides whether the peers have fenced it."""
     if seen.fault is not Fault.UNIT_FAILED or not (standing.joined and standing.has_peers):
         return False
-    if seen.options.maintenance or not seen.options.fencing:
+    if holds.reason(Action.REBOOT_UNCERTAIN, seen.options.activities) is not None:
         return False
     return seen.fatal or (seen.options.fabric_fencing and standing.has_resources)
 
@@ -166,18 +160,13 @@ def _updated(memory: Memory, seen: Observation) -> Memory:
         memory = replace(memory, attempts=0, not_before=0.0)
     ahead = {peer: at for peer, at in memory.ahead.items() if seen.now - at < PEER_RETURN}
     own_id = seen.ring.own_id if seen.ring is not None else 0
-    for peer, signal in _of_peers(seen).items():
+    for peer, signal in seen.peer_signals.items():
         goes_first = signal is Signal.HUNG and peer < own_id and peer not in seen.held_peers
         if signal is Signal.RESTARTED or goes_first:
             ahead[peer] = seen.now
         else:
             ahead.pop(peer, None)
     return replace(memory, ahead=ahead)
-
-
-def _of_peers(seen: Observation) -> dict[int, Signal]:
-    own_id = seen.ring.own_id if seen.ring is not None else None
-    return {node: signal for node, signal in seen.signals.items() if node != own_id}
 
 
 def _signal(memory: Memory, seen: Observation) -> Signal:
@@ -203,7 +192,7 @@ def _remedy(memory: Memory, seen: Observation) -> Remedy:
 def _hold(memory: Memory, seen: Observation, remedy: Remedy) -> Hold | None:
     if not seen.managed:
         return Hold.UNMANAGED
-    if _in_maintenance(seen):
+    if not seen.allows(Action.RESTART_STACK):
         return Hold.MAINTENANCE
     if remedy in {Remedy.KILL, Remedy.KILL_FENCER} and _lacks_successor(memory, seen):
         return Hold.NO_SUCCESSOR
@@ -224,14 +213,6 @@ def _hold(memory: Memory, seen: Observation, remedy: Remedy) -> Hold | None:
 def _lacks_successor(memory: Memory, seen: Observation) -> bool:
     """A serving node needs a peer's verdict; one peer's objection holds any node."""
     return False in seen.verdicts or (memory.standing.serving and not seen.verdicts)
-
-
-def _in_maintenance(seen: Observation) -> bool:
-    """Prefer the peers' view to the CIB on disk: a hung Pacemaker misses changes."""
-    peers = set(_of_peers(seen).values())
-    if Signal.MAINTENANCE in peers:
-        return True
-    return seen.options.maintenance and (seen.options.recent or Signal.OK not in peers)
 
 
 def _may_be_fenced(ring: Ring, placement: Placement | None) -> bool:

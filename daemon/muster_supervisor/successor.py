@@ -1,35 +1,19 @@
 """Whether other nodes could take over a node's services. Pacemaker's own scheduler answers.
 
-`crm_simulate` accounts for standby, constraints, fail counts, promotion scores and unmanaged
+The scheduler accounts for standby, constraints, fail counts, promotion scores and unmanaged
 resources alike. A hung node's CIB is outdated, so its peers simulate, and announce the verdict.
 """
 
-from collections.abc import Collection
 from xml.etree.ElementTree import Element
 
 from muster_common.pacemaker import crm_mon
-
-STATUS = ("crm_simulate", "--xml-pipe", "--output-as=xml")  # of the CIB that it reads
-
-
-def command(*, down: Collection[str], up: Collection[str]) -> tuple[str, ...]:
-    """Return the command that simulates the loss of nodes; it reads a CIB.
-
-    Quorum is assumed, because the rules count the votes separately. The result is read from the
-    saved CIB: Pacemaker 3.0.0 prints no more XML once it has changed a node's state.
-    """
-    return (
-        *("crm_simulate", "--xml-pipe", "--simulate", "--quorum=true"),
-        *(f"--node-up={name}" for name in sorted(up)),
-        *(f"--node-fail={name}" for name in sorted(down)),
-    )
 
 
 def verdict(cib: Element, before: Element | None, after: Element | None, node: str) -> bool | None:
     """Return whether every service of a node would run elsewhere; None if that is unknown.
 
     Args:
-        cib: the input of `command`.
+        cib: the input of the simulation.
         before: its `cluster_status`.
         after: that of the result, with `node` down.
         node: the hung node.

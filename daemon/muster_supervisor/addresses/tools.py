@@ -2,18 +2,17 @@
 
 import socket
 from collections.abc import Iterable, Mapping
-from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
 
 from muster_common.corosync import corosync_conf
 from muster_common.errors import HelperError
-from muster_common.host import pacemaker_environment, simulation
+from muster_common.host import pacemaker_environment
 from muster_common.host.runner import require_success
 from muster_common.messages.cluster.running import COMMAND_FAILED
 from muster_common.model.cloud import Contact
+from muster_common.pacemaker import live
 from muster_common.pacemaker.transition import Action
 from muster_common.tcp_probe import Target
-from muster_supervisor import readers
 from muster_supervisor.addresses import clients
 from muster_supervisor.addresses.witness import PORTS
 from muster_supervisor.host import Host
@@ -24,10 +23,11 @@ _AGENT = "/usr/lib/ocf/resource.d/muster/awsaddress"
 
 
 class Tools:
-    """Methods raise HelperError if a program fails, and ValueError if its output is unusable."""
+    """Methods raise HelperError if a program fails or its output is unusable."""
 
     def __init__(self, host: Host) -> None:
         self._host, self._paths, self._run = host, host.paths, host.run
+        self._pacemaker = live.Tools(host.run, _COMMAND)
 
     def log(self, line: str) -> None:
         """Write to the journal."""
@@ -35,7 +35,7 @@ class Tools:
 
     def own_name(self) -> str:
         """Return this node's name in the cluster."""
-        return self._output("crm_node", "--name").strip()
+        return self._pacemaker.node_name()
 
     def node_address(self, name: str) -> str:
         """Return a member's own address, "" if it is unknown."""
@@ -62,7 +62,8 @@ class Tools:
     def sockets(self, address: str, own_name: str) -> clients.Sockets:
         """Return the TCP sockets at a local address."""
         own = address, self.node_address(own_name)
-        return clients.parse(self._output(*clients.command(address)), own)
+        ran = self._run(clients.command(address), timeout=_COMMAND)
+        return clients.parse(require_success(ran, COMMAND_FAILED(command="ss")).out, own)
 
     def can_use_ec2(self, address: str) -> bool:
         """Return True if EC2 responds to the address agent, run as Pacemaker would run it."""
@@ -76,37 +77,21 @@ class Tools:
 
     def status(self) -> Element:
         """Return crm_mon's XML."""
-        return _parsed(self._output("crm_mon", "--output-as=xml"))
+        return self._pacemaker.status()
 
     def cib(self) -> Element:
         """Return the live CIB with its status."""
-        return _parsed(self._output("cibadmin", "--query"))
+        return self._pacemaker.cib()
 
     def schedule(self, cib: Element) -> tuple[Action, ...]:
         """Return Pacemaker's actions until a CIB has settled."""
-        actions = simulation.predict(self._run, cib)
-        if actions is None:
-            raise ValueError("crm_simulate reported no result")
-        return actions
+        return live.Tools(self._run, live.SIMULATION_TIMEOUT).predict(cib)
 
     def set_attribute(self, name: str, value: str) -> None:
         """Set a transient attribute of this node; "" deletes it."""
-        self._output(
-            "attrd_updater", f"--name={name}", f"--update={value}" if value else "--delete"
-        )
+        self._pacemaker.run(live.publish(name, value or None))
 
     def change_constraint(self, how: str, constraint: Element) -> None:
-        """Apply one of cibadmin's commands: create, replace or delete."""
-        words = ("cibadmin", f"--{how}", "--scope=constraints", "--xml-pipe")
-        self._output(*words, stdin=ElementTree.tostring(constraint))
-
-    def _output(self, *words: str, stdin: bytes = b"") -> str:
-        ran = self._run(words, timeout=_COMMAND, stdin=stdin)
-        return require_success(ran, COMMAND_FAILED(command=words[0])).out
-
-
-def _parsed(document: str) -> Element:
-    root = readers.xml(document)
-    if root is None:
-        raise ValueError("Pacemaker printed no XML")
-    return root
+        """Create, replace or delete a constraint."""
+        command = {"create": live.create, "replace": live.replace, "delete": live.delete}[how]
+        self._pacemaker.run(command("constraints", constraint))

@@ -14,6 +14,8 @@ from muster_common.model.address_watch import (
     KeptBan,
 )
 from muster_common.model.cloud import Contact
+from muster_common.safety import activity
+from muster_common.safety.activity import Activities, Activity, Kind
 from muster_supervisor.addresses import bans, clients, cluster, holder, witness
 from muster_supervisor.addresses.attributes import (
     HOLD,
@@ -43,7 +45,7 @@ class Watcher:
         own_name: its name.
         monotonic: a clock in seconds.
         wall: seconds since 1970.
-        may_act: returns False while a node hangs or is in maintenance, or muster is not in charge.
+        may_act: asks the table of holds, with these activities and the supervisor's own.
     """
 
     def __init__(
@@ -52,7 +54,7 @@ class Watcher:
         own_name: str,
         monotonic: Clock,
         wall: Clock,
-        may_act: Callable[[], bool],
+        may_act: Callable[[Activities], bool],
     ) -> None:
         self._may_act = may_act
         self._tools, self._name, self._now, self._wall = tools, own_name, monotonic, wall
@@ -192,7 +194,8 @@ class Watcher:
 
     def _move(self, address: Address, case: Case, inquiry: Inquiry) -> AddressHold | None:
         """Move the address's group, or return why not. It reads the cluster anew."""
-        tools, view = self._tools, cluster.view(self._tools.status())
+        tools, status = self._tools, self._tools.status()
+        view = cluster.view(status)
         answers, peers = self._answers_to(inquiry, address, view), len(view.members) - 1
         if hold := holder.doubt(case, answers, peers, lambda: tools.works_here(address.ip)):
             return hold
@@ -200,7 +203,8 @@ class Watcher:
             return AddressHold.UNMANAGED
         cib, wall = tools.cib(), self._wall()
         is_here = view.holders.get(address.resource) == self._name
-        if not (view.dc and is_here and self._may_act()) or bans.is_busy(cib, tools.schedule):
+        transition = [Activity(Kind.TRANSITION)] if bans.is_busy(cib, tools.schedule) else []
+        if not (is_here and self._may_act((*activity.of_status(status), *transition))):
             return AddressHold.BUSY
         move = holder.plan(
             address.ip,

@@ -5,7 +5,9 @@ from xml.etree.ElementTree import Element
 
 from muster_common.model.address_watch import AddressReport
 from muster_common.paths import CRM_MON_FILE
-from muster_supervisor import readers, rules
+from muster_common.safety.activity import Activities
+from muster_common.safety.holds import Action
+from muster_supervisor import readers
 from muster_supervisor.addresses import bans, cluster, watcher
 from muster_supervisor.addresses.cluster import Address, View
 from muster_supervisor.addresses.tools import Tools
@@ -39,12 +41,8 @@ class AddressWatch(Duty):
         now = self.host.monotonic
         if self._reload() or now() >= self._due:
             self._due = now() + EVERY  # after an error
-            try:
-                wait = self._turn()
-            except ValueError as error:
-                self.host.log(f"{self.name}: {error}")
-            else:
-                self._due = now() + wait
+            wait = self._turn()
+            self._due = now() + wait
         return _POLL
 
     def _turn(self) -> float:
@@ -64,9 +62,8 @@ class AddressWatch(Duty):
             )
         return self._watcher.turn(self._addresses, self._view, has_bans=self._has_bans)
 
-    def _may_act(self) -> bool:
-        seen = self.seen
-        return seen.fault is None and rules.may_refresh(seen)
+    def _may_act(self, activities: Activities) -> bool:
+        return self.seen.allows(Action.MOVE_ADDRESS, activities)
 
     def _reload(self) -> bool:
         """Read the files that were written; return True if anything of interest has changed."""

@@ -12,9 +12,8 @@ from pathlib import Path
 from urllib.parse import quote, unquote
 
 from muster_common.errors import HelperError
-from muster_common.host.runner import RunResult
 from muster_common.model.backup import BackupReport
-from muster_common.pacemaker import lasting
+from muster_common.pacemaker import lasting, live
 from muster_supervisor import readers
 from muster_supervisor.duty import Duty
 from muster_supervisor.host import Host
@@ -29,7 +28,6 @@ _POLL, _ASK = 2.0, 10.0  # seconds between two looks at the files, and at the DC
 _TIMEOUT = 420.0  # seconds; the command first waits up to 300 for a running `apply`
 _LONGEST = 1000  # characters of each text in the report
 _MENTION = re.compile(rb"backup|\\u", re.IGNORECASE)  # a TOML key may contain escapes
-_VALUE = re.compile(r'\bvalue="([^"]*)"')
 _JOURNAL = "see `sudo journalctl -u muster-supervisor` on the DC"
 
 
@@ -58,6 +56,7 @@ class BackupWatch(Duty):
         super().__init__(host)
         self.report = BackupReport()
         self._paths, self._run, self._clock = host.paths, host.run, host.monotonic
+        self._tools = live.Tools(host.run, _ASK)
         self._cib = 0, ""  # the file's mtime, and its digest
         self._inputs: tuple[object, ...] | None = None
         self._changed: float | None = None  # the first change that awaits an attempt
@@ -86,8 +85,7 @@ class BackupWatch(Duty):
             self.report = BackupReport()
         elif role.dc and self._clock() >= self._ask_at:
             self._ask_at = self._clock() + _ASK
-            found = _VALUE.search(self._attrd("--query", f"--node={role.dc}").out)
-            self.report = _decode(found[1] if found else "")
+            self.report = _decode(self._tools.published(ATTRIBUTE).get(role.dc, ""))
         self._publish(BackupReport())
 
     def _write_if_due(self, spec: tuple[bytes, ...]) -> None:
@@ -143,11 +141,8 @@ class BackupWatch(Duty):
     def _publish(self, report: BackupReport) -> None:
         if report != self._published:
             value = quote(json.dumps(asdict(report)))
-            if self._attrd("--private", f"--update={value}").code == 0:
+            if self._tools.attempt(live.publish(ATTRIBUTE, value, private=True)).code == 0:
                 self._published = report
-
-    def _attrd(self, *words: str) -> RunResult:
-        return self._run(("attrd_updater", f"--name={ATTRIBUTE}", *words), timeout=_ASK)
 
 
 def _content(path: Path) -> bytes:

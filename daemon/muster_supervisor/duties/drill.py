@@ -3,12 +3,11 @@
 import signal
 from xml.etree.ElementTree import Element
 
-from muster_common.errors import HelperError
-from muster_common.host.runner import RunResult
 from muster_common.host.systemd import PACEMAKER
-from muster_common.pacemaker import crm_mon, kill_request
+from muster_common.pacemaker import crm_mon, kill_request, live
 from muster_common.pacemaker.attributes import DRILL_KILL
-from muster_supervisor import readers, rules
+from muster_common.safety import activity
+from muster_common.safety.holds import Action
 from muster_supervisor.duty import Duty
 from muster_supervisor.host import ANSWER, Host
 from muster_supervisor.observation import Observation
@@ -21,6 +20,7 @@ class DrillKill(Duty):
 
     def __init__(self, host: Host) -> None:
         super().__init__(host)
+        self._tools = live.Tools(host.run, ANSWER)
         self._taken = ""  # the status may still show it
 
     def is_due(self, seen: Observation) -> bool:
@@ -31,30 +31,23 @@ class DrillKill(Duty):
         return seen.own_name in requests
 
     def work(self, seen: Observation) -> None:
-        """Perform the request."""
-        if seen.status is not None and rules.may_refresh(seen):
-            self.turn(seen.status, seen.own_name)
-
-    def turn(self, status: Element, node: str) -> None:
-        """Perform the request for this node, if crm_mon's status has one."""
+        """Perform the request for this node, if the status has a valid one."""
+        status, node = seen.status, seen.own_name
+        if status is None or not seen.allows(Action.DRILL_KILL, activity.of_status(status)):
+            return
         value = crm_mon.attribute_values(status, DRILL_KILL).get(node, "")
         resource = kill_request.parse_request(value, self.host.wall()) if value else ""
-        if not resource or value == self._taken or not crm_mon.is_quorate(status):
+        if not resource or value == self._taken:
             return
-        try:
-            if self._attrd("--delete").code != 0:  # first: a restart must not repeat the kill
-                return
-            self._taken = value
-            is_killed = _runs_on(status, resource, node) and self._kill(resource)
-            reply = kill_request.KILLED if is_killed else kill_request.MISSED
-            self.host.log(f"drill: {resource}: {reply}")
-            self._attrd(f"--update={reply}")
-        except HelperError as error:
-            self.host.log(f"drill: {error}")
+        self._tools.run(live.publish(DRILL_KILL, None))  # first: a restart must not repeat the kill
+        self._taken = value
+        is_killed = _runs_on(status, resource, node) and self._kill(resource)
+        reply = kill_request.KILLED if is_killed else kill_request.MISSED
+        self.host.log(f"drill: {resource}: {reply}")
+        self._tools.run(live.publish(DRILL_KILL, reply))
 
     def _kill(self, resource: str) -> bool:
-        cib = readers.xml(self.host.run(("cibadmin", "--query", "--local"), timeout=ANSWER).out)
-        found = kill_request.find_processes(cib, resource) if cib is not None else None
+        found = kill_request.find_processes(self._tools.cib(local=True), resource)
         if found is None:
             return False
         if found.unit:
@@ -63,9 +56,6 @@ class DrillKill(Duty):
         has_processes = bool(self.host.processes(PACEMAKER, found.programs))
         self.host.signal(PACEMAKER, found.programs, signal.SIGKILL)
         return has_processes
-
-    def _attrd(self, action: str) -> RunResult:
-        return self.host.run(("attrd_updater", f"--name={DRILL_KILL}", action), timeout=ANSWER)
 
 
 def _runs_on(status: Element, resource: str, node: str) -> bool:

@@ -8,8 +8,10 @@ from collections.abc import Iterator, Mapping
 from xml.etree.ElementTree import Element
 
 from muster_common.model.supervision import Fault, Remedy, Repair
-from muster_common.pacemaker import crm_mon
-from muster_supervisor import readers, rules
+from muster_common.pacemaker import crm_mon, live
+from muster_common.safety import activity
+from muster_common.safety.holds import Action
+from muster_supervisor import readers
 from muster_supervisor.duty import Duty
 from muster_supervisor.host import Host
 from muster_supervisor.observation import Observation
@@ -42,12 +44,13 @@ class ExpiryWatch(Duty):
         host, before = self.host, self._unhandled
         self._unhandled, lost = follow(before, seen.status)
         for node, resource in lost if seen.is_dc else ():
-            if not rules.may_refresh(seen) or resource in readers.unmanaged(seen.status):
+            may_probe = seen.allows(Action.PROBE, activity.of_status(seen.status))
+            if not may_probe or resource in readers.unmanaged(seen.status):
                 self._unhandled = {**self._unhandled, (node, resource): before[node, resource]}
                 continue
             repair = Repair(host.wall(), Fault.FAILURE_EXPIRED, Remedy.REFRESH, (resource, node))
             host.report.record(repair)
-            host.output("crm_resource", "--refresh", f"--resource={resource}", f"--node={node}")
+            host.output(*live.refresh(resource, node))
 
 
 def follow(before: Unhandled, status: Element) -> tuple[Unhandled, list[tuple[str, str]]]:

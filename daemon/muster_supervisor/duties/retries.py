@@ -1,25 +1,24 @@
 """Clears the failures of resources, so that they start again. `retry.rules` decides when."""
 
 from collections.abc import Sequence
-from functools import partial
+from contextlib import suppress
 from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
 
 from muster_common import patience
 from muster_common.errors import HelperError
-from muster_common.host import simulation
 from muster_common.model import retries
 from muster_common.model.retries import Outlook
 from muster_common.model.supervision import Fault, Remedy, Repair
-from muster_common.pacemaker import cib_reader, crm_mon
+from muster_common.pacemaker import cib_reader, crm_mon, live, transition
 from muster_common.pacemaker.failure_options import Configuration
-from muster_supervisor import readers
+from muster_common.safety import activity
+from muster_common.safety.holds import Action
 from muster_supervisor.duty import Duty
 from muster_supervisor.host import Host
 from muster_supervisor.observation import Observation
 from muster_supervisor.retry import cleanup, failures, objections, rules
 from muster_supervisor.retry.failures import Entry, Facts, Failure
-from muster_supervisor.rules import may_refresh
 
 FIRST_EDITION = 3
 TIMEOUT = 30.0  # seconds for a tool
@@ -34,7 +33,8 @@ class Retrier(Duty):
 
     def __init__(self, host: Host) -> None:
         super().__init__(host)
-        self._run, self._clock = host.run, host.monotonic
+        self._tools, self._clock = live.Tools(host.run, TIMEOUT), host.monotonic
+        self._scheduler = live.Tools(host.run, live.SIMULATION_TIMEOUT)
         self._memory = rules.Memory()
         self._shown = b""  # the status that the facts were read with
         # Not in the memory: it must outlast the election that a deletion can cause.
@@ -46,7 +46,7 @@ class Retrier(Duty):
 
     def work(self, seen: Observation) -> None:
         """Take a step if this node is in charge and there is a failure."""
-        status, in_charge = seen.status, seen.is_dc and may_refresh(seen)
+        status, in_charge = seen.status, seen.is_dc and seen.allows(Action.RETRY)
         if status is None:
             return
         if in_charge and (crm_mon.has_failures(status) or read_marks(status)):
@@ -60,9 +60,7 @@ class Retrier(Duty):
         marks, before = read_marks(status), self._memory.facts
         facts = before
         if (shown := _without_time(status)) != self._shown:
-            if (cib := self._query("cibadmin", "--query")) is None:
-                return ()
-            facts, self._shown = self._facts(status, cib), shown
+            facts, self._shown = self._facts(status, self._tools.cib()), shown
         self._memory = rules.observe(self._memory, facts, marks, self._clock())
         if facts != before:
             return ()  # a write would interrupt Pacemaker's recovery
@@ -74,7 +72,7 @@ class Retrier(Duty):
 
     def _approve(self, status: Element, marks: rules.Marks) -> Sequence[Failure]:
         """Return the failures that are due and that the scheduler has no objection to."""
-        facts, predict = self._memory.facts, partial(simulation.predict, self._run)
+        facts = self._memory.facts
         if not rules.due(self._memory, marks, self._clock()):
             return ()
         if (cib := self._read_unchanged(status)) is None:
@@ -83,7 +81,7 @@ class Retrier(Duty):
             began = self._clock()
             if not (batch := rules.due(self._memory, marks, began)):
                 break
-            if not (found := objections.find(batch, facts, cib, predict)):
+            if not (found := objections.find(batch, facts, cib, self._predict)):
                 return batch if self._read_unchanged(status) is not None else ()
             pause = patience.RETRY_RECHECK.seconds + RECHECK_PER_SECOND * (self._clock() - began)
             self._memory = rules.refused(self._memory, found, self._clock() + pause)
@@ -91,33 +89,35 @@ class Retrier(Duty):
 
     def _read_unchanged(self, before: Element) -> Element | None:
         """Return the CIB, if the facts still hold and the same DC has no transition under way."""
-        status, cib = self._query("crm_mon", "--output-as=xml"), self._query("cibadmin", "--query")
-        if status is None or cib is None or self._facts(status, cib) != self._memory.facts:
-            self._shown = b""
+        with suppress(HelperError):
+            status, cib = self._tools.status(), self._tools.cib()
+            if self._facts(status, cib) == self._memory.facts:
+                return cib if self._tools.is_idle(crm_mon.current_dc(before)) else None
+        self._shown = b""
+        return None
+
+    def _predict(self, cib: Element) -> Sequence[transition.Action] | None:
+        try:
+            return self._scheduler.predict(cib)
+        except HelperError:
             return None
-        dc = crm_mon.current_dc(before)
-        state = self._query("crmadmin", f"--status={dc}", "--output-as=xml")
-        return cib if state is not None and state.find("*[@state='S_IDLE']") is not None else None
 
     def _publish(self, before: rules.Marks, marks: rules.Marks) -> set[str]:
         """Write the marks that have changed, and return the nodes for which that failed."""
         unwritten = set()
         for node in sorted({node for _, node in (*before, *marks)}):
             if (value := retries.value(marks, node)) != retries.value(before, node):
-                attribute = ("--type=status", f"--node={node}", f"--name={retries.RETRIES}")
-                change = f"--update={value}" if value else "--delete"
-                if not self._execute("crm_attribute", *attribute, change):
+                change = live.set_attribute(node, retries.RETRIES, value or None, transient=True)
+                if not self._execute(change):
                     unwritten.add(node)
         return unwritten
 
     def _clear(self, batch: Sequence[Failure]) -> Sequence[Failure]:
         done = []
-        for index, failure in enumerate(batch):
-            if index:  # a large batch takes a while
-                status = self._query("crm_mon", "--output-as=xml")
-                if status is None or not failures.is_calm(status):
-                    break
-            if all(self._execute(*argv) for argv in cleanup.commands(failure)):
+        for failure in batch:
+            if not self._may_clear():
+                break
+            if all(map(self._execute, cleanup.commands(failure))):
                 done.append(failure)
                 if not failure.needs_probe:
                     self._deleted[failure.key], self._shown = failure.entries, b""
@@ -128,22 +128,20 @@ class Retrier(Duty):
             return Facts()
         return rules.with_restored(failures.read(status, cib, Configuration(cib)), self._deleted)
 
-    def _query(self, *argv: str) -> Element | None:
+    def _may_clear(self) -> bool:
+        """Ask again before each failure: the scheduler and a large batch take a while."""
         try:
-            ran = self._run(argv, timeout=TIMEOUT)
+            return self.seen.allows(Action.RETRY, activity.of_status(self._tools.status()))
         except HelperError:
-            return None
-        return readers.xml(ran.out) if ran.code == 0 else None
+            return False
 
-    def _execute(self, *argv: str) -> bool:
+    def _execute(self, command: live.Command) -> bool:
         try:
-            ran = self._run(argv, timeout=TIMEOUT)
+            self._tools.run(command)
         except HelperError as error:
             self.host.log(error.problem.sentence)
             return False
-        if ran.code != 0:
-            self.host.log(f"{argv[0]} failed: {ran.words()}")
-        return ran.code == 0
+        return True
 
 
 def _repairs(cleared: Sequence[Failure], at: float) -> tuple[Repair, ...]:

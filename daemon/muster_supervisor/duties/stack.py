@@ -8,6 +8,7 @@ from xml.etree.ElementTree import Element
 
 from muster_common.host.systemd import CLUSTER, COROSYNC, PACEMAKER
 from muster_common.model.supervision import Fault, Remedy, Repair
+from muster_common.pacemaker import live
 from muster_common.paths import CRM_MON_FILE
 from muster_supervisor import liveness, observer, own_fence, readers, rules, successor
 from muster_supervisor.announcer import Announcer
@@ -84,7 +85,7 @@ class StackWatch(Duty):
         """Announce that this node has no successor, or whether its hung peers have one."""
         verdicts, hung = {}, seen.hung_peers
         if hung and seen.fault is None and seen.ring is not None:
-            cib = self.host.output("cibadmin", "--query", "--local").encode()
+            cib = self.host.output(*live.query_cib(local=True)).encode()
             down = [*map(seen.name_of, hung | (seen.names.keys() - seen.ring.votes.keys()))]
             for node in hung:
                 self.host.feed_watchdog()

@@ -10,7 +10,7 @@ from muster_common.host import systemd, unit_state
 from muster_common.host.unit_state import State
 from muster_common.model import unit_reports
 from muster_common.model.unit_reports import Report
-from muster_common.pacemaker import crm_mon
+from muster_common.pacemaker import crm_mon, live
 from muster_common.pacemaker.attributes import KILLS, UNIT_NOTICES
 from muster_supervisor import readers
 from muster_supervisor.duty import Duty
@@ -145,5 +145,4 @@ class UnitWatch(Duty):
         return {name: State(blocks.get(name, "")) for name in names}
 
     def _publish(self, name: str, value: str) -> None:
-        change = f"--update={value}" if value else "--delete"
-        self._run(("attrd_updater", f"--name={name}", change), timeout=ANSWER)
+        live.Tools(self._run, ANSWER).attempt(live.publish(name, value or None))

@@ -5,28 +5,28 @@ from copy import deepcopy
 from xml.etree.ElementTree import Element, SubElement
 
 from muster_common.model.retries import Outlook
+from muster_common.pacemaker import live
 from muster_supervisor.retry.failures import Entry, Failure
 
 _PAIRS = "transient_attributes/instance_attributes"
 _HISTORIES = "lrm/lrm_resources"
 
 
-def commands(failure: Failure) -> Iterator[tuple[str, ...]]:
+def commands(failure: Failure) -> Iterator[live.Command]:
     """Yield the commands that clear a failure."""
-    node = f"--node={failure.node}"
     if failure.needs_probe:
-        for name in failure.parts:  # without --force it would clean the whole group or clone
-            yield "crm_resource", "--cleanup", "--force", f"--resource={name}", node
+        for name in failure.parts:
+            yield live.cleanup(name, failure.node, alone=True)
         return
     # What the expiry of a failure does; no tool offers it. The call id spares a newer failure.
     for entry in failure.entries:
         history = f"//node_state[@uname='{failure.node}']//lrm_resource[@id='{entry.resource}']"
         path = f"{history}/lrm_rsc_op[@id='{entry.id}'][@call-id='{entry.call}']"
-        yield "cibadmin", "--delete", f"--xpath={path}"
+        yield live.delete_at(path)
         if monitor := _rescheduled(entry):
-            yield "cibadmin", "--delete", f"--xpath={history}/lrm_rsc_op[@id='{monitor}']"
+            yield live.delete_at(f"{history}/lrm_rsc_op[@id='{monitor}']")
     for each in failure.attributes:
-        yield "crm_attribute", "--type=status", node, f"--name={each.name}", "--delete"
+        yield live.set_attribute(failure.node, each.name, None, transient=True)
 
 
 def _rescheduled(entry: Entry) -> str:

@@ -10,6 +10,8 @@ from muster_common.model.retries import Key, Outlook
 from muster_common.pacemaker import crm_mon
 from muster_common.pacemaker.crm_mon import Resource
 from muster_common.pacemaker.failure_options import Configuration
+from muster_common.safety import activity, holds
+from muster_common.safety.holds import Action
 
 _ATTRIBUTE = re.compile(r"(fail-count|last-failure)-(.+)#(.+)_([0-9]+)")
 _UNTIL_CLEANUP = {"block", "stop", "standby", "fence"}  # values of on-fail
@@ -114,28 +116,15 @@ class Facts:
         failures: on online nodes.
         running: resource -> the nodes on which it runs.
         unsettled: resources that are being started, stopped or recovered.
-        calm: see `is_calm`.
+        is_held: the status shows an activity for which retries wait.
         epoch: the version of the configuration.
     """
 
     failures: tuple[Failure, ...] = ()
     running: Mapping[str, frozenset[str]] = field(default_factory=dict)
     unsettled: frozenset[str] = frozenset()
-    calm: bool = True
+    is_held: bool = False
     epoch: str = ""
-
-
-def is_calm(status: Element) -> bool:
-    """Return True with quorum, and without maintenance, a fence, or a node that comes or goes."""
-    return (
-        crm_mon.is_quorate(status)
-        and crm_mon.cluster_option(status, "maintenance-mode") != "true"
-        and not crm_mon.being_fenced(status)
-        and not any(
-            node.unclean or node.pending or node.maintenance or (node.online and node.shutdown)
-            for node in crm_mon.nodes(status)
-        )
-    )
 
 
 def read(status: Element, cib: Element, configuration: Configuration) -> Facts:
@@ -173,8 +162,10 @@ def read(status: Element, cib: Element, configuration: Configuration) -> Facts:
     return Facts(
         failures=tuple(failures),
         running={name: nodes for name, nodes in running.items() if nodes},
-        unsettled=frozenset(name for name, all_ in instances.items() if any(map(_is_busy, all_))),
-        calm=is_calm(status),
+        unsettled=frozenset(
+            name for name, all_ in instances.items() if any(map(_is_unsettled, all_))
+        ),
+        is_held=holds.reason(Action.RETRY, activity.of_status(status)) is not None,
         epoch=f"{cib.get('admin_epoch')}.{cib.get('epoch')}",
     )
 
@@ -213,7 +204,7 @@ def _is_missing(instance: Resource) -> bool:
     return instance.role == "Stopped" and not instance.disabled
 
 
-def _is_busy(instance: Resource) -> bool:
+def _is_unsettled(instance: Resource) -> bool:
     return instance.failed or not (instance.is_running or instance.role == "Stopped")
 
 

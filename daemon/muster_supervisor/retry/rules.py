@@ -124,7 +124,7 @@ def due(memory: Memory, marks: Marks, now: float) -> tuple[Failure, ...]:
     batch: dict[str, Failure] = {}
     for each in sorted(filter(is_due, memory.facts.failures), key=order):
         batch.setdefault(each.component, each)
-    return tuple(batch.values())[:BATCH] if memory.facts.calm else ()
+    return () if memory.facts.is_held else tuple(batch.values())[:BATCH]
 
 
 def refused(memory: Memory, outlooks: Mapping[Failure, Outlook], until: float) -> Memory:

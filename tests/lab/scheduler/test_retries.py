@@ -13,6 +13,7 @@ import pytest
 from file_cluster import MONITOR, FileCluster
 from muster_common.model.retries import Outlook
 from muster_supervisor.duties.retries import Retrier, read_marks
+from muster_supervisor.observation import Observation
 from muster_supervisor.retry import objections
 from supervisor_host import ScriptedHost
 
@@ -30,6 +31,7 @@ class Supervised(FileCluster):
 
     def change_dc(self):
         self.retrier = Retrier(ScriptedHost(self, lambda: self.now))
+        self.retrier.seen = Observation(0, 0)
 
     def step(self, seconds=LONG):
         """Let time pass; return what was cleared, and the actions that disturbed something."""

@@ -14,6 +14,7 @@ from muster_common.messages.host import PROGRAM_NOT_INSTALLED
 from muster_common.model.address_watch import BAN_PREFIX, AddressHold, AddressReport
 from muster_common.model.cloud import Contact
 from muster_common.pacemaker.transition import Action
+from muster_common.safety import holds
 from muster_supervisor.addresses import bans, cluster, holder, watcher
 from muster_supervisor.addresses.clients import Sockets
 from muster_supervisor.addresses.cluster import Address
@@ -40,7 +41,10 @@ class Cluster:
 
     def restart(self, name):
         clocks = (lambda: self.now), (lambda: EPOCH + self.now)
-        self.watchers[name] = watcher.Watcher(Node(self, name), name, *clocks, lambda: self.may_act)
+        self.watchers[name] = watcher.Watcher(Node(self, name), name, *clocks, self.allows)
+
+    def allows(self, activities):
+        return self.may_act and not holds.reason(holds.Action.MOVE_ADDRESS, activities)
 
     def run(self, seconds, step=STEP):
         for _ in range(int(seconds / step)):

@@ -52,9 +52,8 @@ class Node:
             return self.result
         value = argv[-1].partition("=")[2]
         if "--query" in argv:
-            return RunResult(
-                0, f'name="n" host="{value}" value="{self.attributes.get(value, "")}"', ""
-            )
+            lines = (f'name="n" host="{k}" value="{v}"' for k, v in self.attributes.items())
+            return RunResult(0, "\n".join(lines), "")
         assert "--private" in argv  # an ordinary attribute would start a transition
         self.attributes[self.name] = value
         return RunResult(0, "", "")

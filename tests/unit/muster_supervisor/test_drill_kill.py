@@ -8,6 +8,8 @@ from muster_common.host.runner import RunResult
 from muster_common.pacemaker import kill_request
 from muster_supervisor import liveness
 from muster_supervisor.duties.drill import DrillKill
+from muster_supervisor.loop import Worker
+from muster_supervisor.observation import Observation, Ring
 from played_drill import DB, WEB, Played
 from supervisor_host import ScriptedHost
 
@@ -18,7 +20,8 @@ KILL = ("systemctl", "kill", "--signal=SIGKILL", "--", "site.service")
 def status(resource="site", at=NOW, asked="a", runs="a", flags="", quorum="true"):
     value = kill_request.format_request(resource, at)
     return ElementTree.XML(f"""<r><summary><current_dc name="a" with_quorum="{quorum}"/></summary>
-    <resources><resource id="{resource}" role="Started" {flags}><node name="{runs}"/></resource>
+    <nodes/><resources>
+    <resource id="{resource}" role="Started" {flags}><node name="{runs}"/></resource>
     </resources><node_attributes><node name="{asked}">
     <attribute name="muster-drill-kill" value="{value}"/></node></node_attributes></r>""")
 
@@ -31,9 +34,11 @@ def turns(*statuses, code=0):
         ran.append(words[-1] if words[0] == "attrd_updater" else words)
         return RunResult(code, cib, "")
 
-    killer = DrillKill(ScriptedHost(run, lambda: NOW))
+    killer = Worker(DrillKill(ScriptedHost(run, lambda: NOW)))
     for each in statuses:
-        killer.turn(each, "a")
+        killer.offer(
+            Observation(0, 0, ring=Ring(1, {1: 1}, 1, 1, True), names={1: "a"}, status=each)
+        )
     return [words for words in ran if words[0] != "cibadmin"]
 
 

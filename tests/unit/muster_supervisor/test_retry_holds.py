@@ -1,16 +1,19 @@
 """What keeps the supervisor from clearing a failure. tests/lab/scheduler has the real scheduler."""
 
+from contextlib import suppress
 from pathlib import Path
 from xml.etree.ElementTree import fromstring, tostring
 
 import pytest
 
+from muster_common.errors import HelperError
 from muster_common.host.runner import RunResult
 from muster_common.model import retries
 from muster_common.model.retries import Outlook, RetryMark
 from muster_common.pacemaker import cluster_state
 from muster_common.pacemaker.failure_options import Configuration
 from muster_supervisor.duties.retries import Retrier, read_marks
+from muster_supervisor.observation import Observation
 from muster_supervisor.retry import cleanup, failures
 from supervisor_host import ScriptedHost
 
@@ -34,6 +37,12 @@ CIB = """<cib epoch="1"><configuration><crm_config/><resources><group id="g">
 START = '<rsc_action action="start" resource="web" node="n1"/>'
 MOVE = '<rsc_action action="move" resource="db" source="n2" dest="n1"/>'
 DB = '<resource id="db" role="Started"><node name="n2"/></resource>'
+
+
+def retrier_of(cluster, clock):
+    retrier = Retrier(ScriptedHost(cluster, clock))
+    retrier.seen = Observation(0, 0)
+    return retrier
 
 
 class Cluster:
@@ -74,9 +83,10 @@ class Cluster:
     def outlook(self):
         """Return the outlook that is published after a long time, None if there is none."""
         now = [0.0]
-        retrier = Retrier(ScriptedHost(self, lambda: now[0]))
+        retrier = retrier_of(self, lambda: now[0])
         for now[0] in (0.0, 1e6):
-            retrier.step(fromstring(tostring(self.status)))
+            with suppress(HelperError):
+                retrier.step(fromstring(tostring(self.status)))
         written = [argv[-1] for argv in self.commands if argv[0] == "crm_attribute"]
         return Outlook(written[-1].split(",")[1]) if written else None
 
@@ -99,8 +109,8 @@ def meta(name, value, rule=""):
 
 def test_a_failed_start_is_counted_and_then_retried(cluster):
     assert cluster.is_retried()
-    counting, cleaning = cluster.commands[-2:]
-    assert counting[-1] == "--update=web,retry,1,0"
+    counting, _, cleaning = cluster.commands[-3:]
+    assert counting[-1] == "web,retry,1,0"
     assert cleaning == ("crm_resource", "--cleanup", "--force", "--resource=web", "--node=n1")
 
 
@@ -274,7 +284,7 @@ def restoring(cluster):
 def play(cluster, meanwhile=lambda: None):
     """Return the number of deleted records and the last outlook, after a long time."""
     now = [0.0]
-    retrier = Retrier(ScriptedHost(cluster, lambda: now[0]))
+    retrier = retrier_of(cluster, lambda: now[0])
     for step in range(12):
         now[0] = step * 1000.0
         if step == 6:

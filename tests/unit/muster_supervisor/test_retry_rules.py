@@ -63,8 +63,8 @@ def test_a_resource_is_stable_only_from_its_start():
     assert rules.due(memory, {}, 150.0) == ()
 
 
-def test_nothing_is_due_unless_the_cluster_is_calm():
-    assert rules.due(seen(DOWN, calm=False), {}, 1e6) == ()
+def test_nothing_is_due_during_a_hold():
+    assert rules.due(seen(DOWN, is_held=True), {}, 1e6) == ()
 
 
 def test_a_failure_that_pacemaker_has_yet_to_recover_is_not_due():

@@ -6,13 +6,13 @@ from itertools import pairwise
 import pytest
 
 from muster_common.model.supervision import Fault, Hold, Remedy
+from muster_common.safety.holds import Action
 from muster_supervisor.observation import Observation, Options, Placement, Ring, Signal
 from muster_supervisor.rules import (
     LONGEST_PAUSE,
     Memory,
     Standing,
     decide,
-    may_refresh,
 )
 
 OWN = 2
@@ -258,5 +258,5 @@ def test_fencer_that_hangs_again_and_again_is_killed_with_growing_pauses():
     ],
 )
 def test_refresh_is_held_back(seen):
-    assert may_refresh(HEALTHY)
-    assert not may_refresh(seen)
+    assert HEALTHY.allows(Action.PROBE)
+    assert not seen.allows(Action.PROBE)

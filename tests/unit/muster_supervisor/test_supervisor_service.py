@@ -12,6 +12,8 @@ from muster_common.host import cluster_mark
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
 from muster_common.model.supervision import REPORT_FILE
+from muster_common.pacemaker import kill_request
+from muster_common.pacemaker.attributes import DRILL_KILL
 from muster_common.paths import CRM_MON_FILE
 from muster_supervisor import liveness, own_fence
 from muster_supervisor.duties import backups
@@ -298,14 +300,21 @@ def test_only_a_working_dc_of_our_cluster_writes_backups(node, hold, monkeypatch
     assert backups.role_of(node.drill.seen).writes is (not hold)
 
 
-def test_drill_kills_nothing_beside_a_hung_peer_or_in_a_foreign_cluster(node, monkeypatch):
-    asked = []
-    monkeypatch.setattr(DrillKill, "is_due", lambda *_: True)
-    monkeypatch.setattr(DrillKill, "turn", lambda _self, _status, name: asked.append(name))
-    node.play(10)
+def test_drill_kills_nothing_beside_a_hung_peer_or_in_a_foreign_cluster(node):
+    def request():
+        value = kill_request.format_request("web", node.now)
+        attribute = f'<node name="a"><attribute name="{DRILL_KILL}" value="{value}"/></node>'
+        node.status = status(holder="a").replace(
+            "</r>", f"<node_attributes>{attribute}</node_attributes></r>"
+        )
+        node.status = node.status.replace("<current_dc", '<current_dc with_quorum="true"')
+        node.play(10)
+        return any(line.startswith("drill: web") for line in node.drill.host.lines)
+
     node.peer_group = "muster-hung"
-    node.play(10)
+    assert not request()
     node.peer_group = "muster-ok"
     node.paths.cluster_mark.unlink()
-    node.play(10)
-    assert asked == ["a"]
+    assert not request()
+    cluster_mark.write(node.paths, UUID)
+    assert request()
