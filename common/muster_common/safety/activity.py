@@ -30,12 +30,17 @@ class Kind(StrEnum):
     REMOTE_AWAY = "remote-away"  # a remote node runs no resources
     LEAVE = "leave"
     REBOOT = "reboot"  # from the drain on
+    EVENT = "event"  # the node is drained before EC2 interrupts it
     ROLL = "roll"
     DRILL = "drill"
     APPLY = "apply"
     # Pacemaker's status does not show the following ones.
     MANUAL_MODE = "manual-mode"
     JOIN = "join"
+    UNHEARD = "unheard"  # its musterd has not reported that it is formed
+    LAST_VOTE = "last-vote"  # without the quorum device's vote, no member can be spared
+    UNPROMOTED = "unpromoted"  # the subject is a promotable resource
+    LAUNCH_PAUSE = "launch-pause"
     HANG = "hang"  # of Pacemaker or Corosync
     TRANSITION = "transition"  # Pacemaker runs an action, or has one to run
 
@@ -53,12 +58,17 @@ _DESCRIPTIONS = {
     Kind.STANDBY: "{node} is on standby",
     Kind.REMOTE_AWAY: "the remote node {node} is offline or on standby",
     Kind.LEAVE: "{node} is leaving",
-    Kind.REBOOT: "{node} is being rebooted",
+    Kind.REBOOT: "{node} is drained for its reboot",
+    Kind.EVENT: "{node} is drained for an EC2 event",
     Kind.ROLL: "a roll is replacing the nodes",
     Kind.DRILL: "a drill is running on {node}",
     Kind.APPLY: "a plan is being applied on {node}",
     Kind.MANUAL_MODE: '[replace] mode is "manual"',
     Kind.JOIN: "{node} is joining",
+    Kind.UNHEARD: "musterd on {node} is not ready",
+    Kind.LAST_VOTE: "the quorum device does not vote",
+    Kind.UNPROMOTED: "{node} is not promoted anywhere",
+    Kind.LAUNCH_PAUSE: "the pause after failed launches has not ended",
     Kind.HANG: "Pacemaker or Corosync hangs on {node}",
     Kind.TRANSITION: "Pacemaker has actions to finish",
 }
@@ -121,8 +131,8 @@ def _of_nodes(cluster: ClusterState) -> Iterator[Activity]:
     yield from (Activity(Kind.FENCE, name) for name in sorted(cluster.being_fenced))
     yield from (Activity(Kind.LEAVE, name) for name in cluster.leaving)
     for name, mark in cluster.reboots.items():
-        if mark.stage is not Stage.ASKED and not mark.event:
-            yield Activity(Kind.REBOOT, name)
+        if mark.stage is not Stage.ASKED:
+            yield Activity(Kind.EVENT if mark.event else Kind.REBOOT, name)
     for name, takeover in cluster.takeovers.items():
         if takeover is Takeover.BEGUN:
             yield Activity(Kind.ROLL, name)

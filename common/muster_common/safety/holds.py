@@ -22,26 +22,31 @@ class Action(StrEnum):
     REBOOT_UNCERTAIN = "reboot a node that may have been fenced"
     RESTORE_QUORUM = "remove lost members, or restart a hung majority"
     GIVE_UP_INSTANCE = "have the Auto Scaling group replace an instance"
+    ABANDON_LAUNCH = "give up a new instance that has failed"
     DRAIN_FOR_EVENT = "move resources off a node before EC2 interrupts it"
 
     DRAIN = "move resources off a node for its reboot"
     REBOOT = "reboot a drained node"
     TAKE_OVER = "move services to a new member in a roll"
+    COMPLETE_LAUNCH = "put a new instance into service in a roll"
     DEPART = "remove a member that its group is to terminate"
     FENCE_TEST = "fence a node as a test"
     DRILL_KILL = "kill a service for a drill"
 
     VACATE = "accept `muster standby` or `muster move`"
     REQUEST_REBOOT = "accept `muster reboot`"
+    ADOPT = "adopt a cluster"
     DRILL = "run a drill"
     APPLY = "apply a plan"
     ROLL = "replace the next instance in `muster image roll`"
 
 
-_MEMBER_DOWN = (Kind.NO_QUORUM, Kind.FENCE, Kind.OFFLINE, Kind.START_OR_STOP)
-_MEMBER_AWAY = (*_MEMBER_DOWN, Kind.STANDBY)
-_NODE_AWAY = (*_MEMBER_AWAY, Kind.REMOTE_AWAY)
-_OF_NODE = frozenset({*_NODE_AWAY, Kind.REBOOT, Kind.JOIN, Kind.LEAVE})
+_MEMBER_DOWN = (Kind.FENCE, Kind.OFFLINE, Kind.START_OR_STOP)
+_NO_VOTE_TO_SPARE = (*_MEMBER_DOWN, Kind.NO_QUORUM, Kind.LAST_VOTE)
+_NODE_AWAY = (*_NO_VOTE_TO_SPARE, Kind.STANDBY, Kind.REMOTE_AWAY)
+_TURN_TAKEN = (*_NODE_AWAY, Kind.REBOOT, Kind.EVENT, Kind.JOIN, Kind.UNHEARD)
+_OF_NODE = frozenset({*_MEMBER_DOWN, Kind.STANDBY, Kind.REMOTE_AWAY, Kind.REBOOT})
+_ABSENT = _OF_NODE | {Kind.EVENT, Kind.JOIN, Kind.UNHEARD}
 
 # In each row, the first activity is the reason that is reported.
 REPAIRS: Mapping[Action, tuple[Kind, ...]] = {
@@ -52,31 +57,34 @@ REPAIRS: Mapping[Action, tuple[Kind, ...]] = {
     Action.REBOOT_UNCERTAIN: (Kind.MAINTENANCE, Kind.FENCING_OFF),
     Action.RESTORE_QUORUM: (Kind.MANUAL_MODE, Kind.MAINTENANCE, Kind.FENCING_OFF),
     Action.GIVE_UP_INSTANCE: (Kind.MANUAL_MODE, Kind.MAINTENANCE),
-    Action.DRAIN_FOR_EVENT: _NODE_AWAY,
+    Action.ABANDON_LAUNCH: (Kind.MANUAL_MODE, Kind.MAINTENANCE, Kind.LAUNCH_PAUSE),
+    Action.DRAIN_FOR_EVENT: _TURN_TAKEN,
 }
 """What answers a fault. These rows never contain `activity.MARKED`."""
 
 PLANNED: Mapping[Action, tuple[Kind, ...]] = {
-    Action.DRAIN: (*_NODE_AWAY, Kind.REBOOT, Kind.JOIN, Kind.DRILL, Kind.APPLY),
+    Action.DRAIN: (*_TURN_TAKEN, Kind.DRILL, Kind.APPLY),
     Action.REBOOT: (*_NODE_AWAY, Kind.APPLY),
     Action.TAKE_OVER: (
-        *(Kind.MANUAL_MODE, Kind.MAINTENANCE, *_MEMBER_AWAY),
-        *(Kind.LEAVE, Kind.DRILL, Kind.APPLY),
+        *(Kind.MANUAL_MODE, Kind.MAINTENANCE, *_NO_VOTE_TO_SPARE),
+        *(Kind.STANDBY, Kind.LEAVE, Kind.DRILL, Kind.APPLY),
     ),
+    Action.COMPLETE_LAUNCH: (Kind.UNPROMOTED,),  # the group then gives up an old member for good
     Action.DEPART: (*_MEMBER_DOWN, Kind.DRILL, Kind.APPLY),
-    Action.FENCE_TEST: (*_MEMBER_DOWN, Kind.REMOTE_AWAY, Kind.MAINTENANCE, Kind.APPLY),
+    Action.FENCE_TEST: (*_NO_VOTE_TO_SPARE, Kind.REMOTE_AWAY, Kind.MAINTENANCE, Kind.APPLY),
     Action.DRILL_KILL: (Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCE, Kind.HANG),
 }
 """The steps of planned work."""
 
 COMMANDS: Mapping[Action, tuple[Kind, ...]] = {
-    Action.VACATE: (Kind.REBOOT, *_MEMBER_AWAY),
-    Action.REQUEST_REBOOT: (Kind.REBOOT, *_NODE_AWAY),
+    Action.VACATE: (Kind.REBOOT, *_MEMBER_DOWN, Kind.STANDBY),
+    Action.REQUEST_REBOOT: (Kind.REBOOT, *_MEMBER_DOWN, Kind.STANDBY, Kind.REMOTE_AWAY),
+    Action.ADOPT: _NO_VOTE_TO_SPARE,
     Action.DRILL: (
-        *(Kind.DRILL, Kind.APPLY, Kind.ROLL, Kind.MAINTENANCE, Kind.FENCING_OFF),
-        *(Kind.LEAVE, *_NODE_AWAY),
+        *(Kind.APPLY, Kind.ROLL, Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCING_OFF),
+        *(*_MEMBER_DOWN, Kind.STANDBY, Kind.REMOTE_AWAY, Kind.LEAVE),
     ),
-    Action.APPLY: (Kind.DRILL, Kind.APPLY),
+    Action.APPLY: (Kind.DRILL,),
     Action.ROLL: (Kind.DRILL, Kind.APPLY),
 }
 """What an administrator starts."""
@@ -92,8 +100,7 @@ def reasons(
     Args:
         action: its row.
         activities: what the caller sees.
-        ignore: nodes whose own state does not count, such as the one that is to reboot. Their
-            marks and maintenance still count.
+        ignore: nodes whose absence does not count, such as the one that is to reboot.
     """
     row = TABLE[action]
     found = {
@@ -109,6 +116,11 @@ def reason(
 ) -> Activity | None:
     """Return the first of `reasons`, None if the action may go ahead."""
     return next(iter(reasons(action, activities, ignore=ignore)), None)
+
+
+def absent_nodes(activities: Iterable[Activity]) -> list[str]:
+    """Return the nodes that these activities keep from running resources, sorted."""
+    return sorted({one.node for one in activities if one.kind in _ABSENT})
 
 
 def waiting(action: Action, activity: Activity) -> Problem:

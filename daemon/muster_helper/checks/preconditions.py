@@ -1,15 +1,23 @@
 """Checks which node may change the running cluster, and with which spec."""
 
+import time
+from collections.abc import Callable
+
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.running import NOT_DC
-from muster_common.model.placement import NodeCondition
-from muster_common.pacemaker.crm_mon import being_fenced, current_dc, is_quorate
-from muster_common.pacemaker.placement import node_states, remote_states
+from muster_common.messages.message import Problem
+from muster_common.pacemaker import cluster_state
+from muster_common.pacemaker.crm_mon import current_dc
+from muster_common.safety import activity, holds
+from muster_common.safety.activity import Activities, Activity, Kind
+from muster_common.safety.holds import Action
 from muster_helper.checks.guards import if_found, own_spec, unless_of_cluster, unless_running
 from muster_helper.checks.snapshot import Snapshot
 from muster_spec.protocol.helper_protocol import AddRemoteParams, AdmitParams, ExpelParams
 from muster_spec.spec.schema import Spec
 from muster_spec.tables.fencing import stonith
+
+_VOTES = {Kind.NO_QUORUM: "quorum", Kind.LAST_VOTE: "the vote of the quorum device"}
 
 
 def acting(found: Snapshot, params: AdmitParams | AddRemoteParams | ExpelParams) -> Spec:
@@ -38,19 +46,48 @@ def unless_dc(found: Snapshot) -> None:
         raise HelperError(NOT_DC(dc=dc or "not elected yet"), refused=False)
 
 
-def missing(found: Snapshot, node: str = "") -> str:
-    """Return why a node ("" for any member) cannot be taken offline now, or "" if it can.
+def activities(found: Snapshot, node: str = "") -> Activities:
+    """Return what is under way, by root's own reads.
 
-    The reason names offline members, nodes being fenced, or missing votes. A remote node has no
-    vote to lose.
+    Args:
+        found: a snapshot of a member.
+        node: the node that is to be taken offline, if any. Its own drain does not count.
     """
-    shown = found.cluster
-    away = {node for node, state in node_states(shown).items() if state is not NodeCondition.ONLINE}
-    away |= being_fenced(shown)
-    if away:
-        return ", ".join(sorted(away))
-    if not is_quorate(shown):
-        return "quorum"
-    if node in remote_states(shown) or found.device.lets_one_go(len(found.nodes)):
-        return ""
-    return "the vote of the quorum device"
+    cluster = cluster_state.read_nodes(found.cluster)
+    if cluster is None:
+        return (Activity(Kind.NO_QUORUM),)
+    own = {Activity(kind, node) for kind in (Kind.STANDBY, Kind.REBOOT, Kind.EVENT)}
+    # Only musterd knows which remote nodes are expected to run.
+    shown = activity.of_cluster(cluster, time.time())
+    seen = [one for one in shown if one not in own and one.kind is not Kind.REMOTE_AWAY]
+    just_added = found.nodes.keys() - {*cluster.online, *cluster.offline}
+    seen += [Activity(Kind.OFFLINE, name) for name in just_added]
+    if not (cluster.node(node).is_remote or found.device.lets_one_go(len(found.nodes))):
+        seen.append(Activity(Kind.LAST_VOTE))
+    return tuple(seen)
+
+
+def missing(reasons: Activities) -> str:
+    """Return the absent nodes among an action's holds, or else the missing votes; "" for none."""
+    votes = (_VOTES[one.kind] for one in reasons if one.kind in _VOTES)
+    return ", ".join(holds.absent_nodes(reasons)) or next(votes, "")
+
+
+def require_no_hold(
+    found: Snapshot, action: Action, unsafe: Callable[[str], Problem], node: str = ""
+) -> None:
+    """Hold a step back while the table of holds says so.
+
+    Args:
+        found: a snapshot of a member.
+        action: the step.
+        unsafe: returns the error for the result of `missing`.
+        node: as for `activities`.
+
+    Raises:
+        HelperError: it must wait. musterd repeats the step.
+    """
+    if reasons := holds.reasons(action, activities(found, node)):
+        absent = missing(reasons)
+        problem = unsafe(absent) if absent else holds.refusal(action, reasons[0])
+        raise HelperError(problem, refused=False)

@@ -11,6 +11,8 @@ from muster_common.messages.message import Problem
 from muster_common.model.config_diff import Part, Place
 from muster_common.pacemaker import cib_reader
 from muster_common.pacemaker.values import is_false
+from muster_common.safety import holds
+from muster_common.safety.holds import Action
 from muster_helper.checks import preconditions
 from muster_helper.checks.guards import unless_running
 from muster_helper.checks.snapshot import Snapshot
@@ -89,7 +91,7 @@ def obstacles(found: Snapshot, live: Live, spec: Spec) -> Iterator[Problem]:
         yield messages.UUID_MISSING()
     if len(members) not in SIZES:
         yield messages.SIZE_UNFIT(count=len(members))
-    away = preconditions.missing(found)
+    away = preconditions.missing(holds.reasons(Action.ADOPT, preconditions.activities(found)))
     if away:
         yield messages.NODES_NOT_ONLINE(nodes=away, first=away.partition(",")[0])
     properties = cib_reader.properties(live.root)

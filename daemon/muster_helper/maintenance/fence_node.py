@@ -13,6 +13,7 @@ from muster_common.messages.cluster.running import (
 )
 from muster_common.messages.fallback import TEST_ONLY_ASSUMED
 from muster_common.pacemaker import cluster_state
+from muster_common.safety.holds import Action
 from muster_common.safety.last_copy import Request
 from muster_helper.checks import last_copy, members, preconditions
 from muster_helper.checks.guards import own_spec, refuse, unless_ours, unless_running
@@ -41,8 +42,12 @@ def fence(host: Host, params: FenceParams) -> Done:
     if target.name == host.name:
         refuse(FENCE_OF_ITSELF(node=host.name))
     # Another node may have requested a different fence.
-    if missing := preconditions.missing(found, target.name):
-        raise HelperError(FENCE_UNSAFE(node=target.name, missing=missing), refused=False)
+    preconditions.require_no_hold(
+        found,
+        Action.FENCE_TEST,
+        lambda missing: FENCE_UNSAFE(node=target.name, missing=missing),
+        target.name,
+    )
     last_copy.require_for_step(found, target.name, Request.FENCE_TEST)
     last_copy.withdraw_override(found, target.name, Request.FENCE_TEST)
     host.say(f"Pacemaker is fencing {target.name}")

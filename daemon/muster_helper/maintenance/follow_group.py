@@ -20,7 +20,7 @@ from muster_common.pacemaker import cluster_state
 from muster_common.pacemaker.attributes import LEAVES, TAKEOVER
 from muster_common.pacemaker.placement import services
 from muster_common.pacemaker.transition import Action
-from muster_common.safety import pinned
+from muster_common.safety import holds, pinned
 from muster_common.safety.last_copy import Request
 from muster_helper.checks import last_copy, preconditions
 from muster_helper.checks.guards import own_spec, refuse, unless_of_cluster, unless_running
@@ -49,7 +49,7 @@ def depart(host: Host, params: DepartParams) -> Done:
     if all(one.kind != interruption.GROUP for one in announced):
         raise HelperError(messages.DEPARTURE_REFUSED(node=host.name), refused=False)
     cluster = _cluster(found, host.name)
-    _require_other_members(found, cluster)
+    _require_other_members(found)
     last_copy.require_for_step(found, host.name, Request.LEAVE)
     if host.name not in cib.leaving(found.cib):
         if problem := pinned.on_nodes(cluster, [host.name], f"remove {host.name}"):
@@ -89,11 +89,11 @@ def take_over(host: Host, params: TakeOverParams) -> Done:
                 pcs_cluster.end_move(host, resource)
         found = found.again()
     cluster = _cluster(found, params.source)
-    is_whole = not (preconditions.missing(found) or cluster.standby or cluster.leaving)
-    if not is_whole or (progress is None and len(found.nodes) <= spec.cluster.size):
+    if progress is None and len(found.nodes) <= spec.cluster.size:
         raise HelperError(refusal, refused=False)
     if problem := pinned.on_nodes(cluster, [params.source], f"move resources to {node}"):
         raise HelperError(problem, refused=False)
+    preconditions.require_no_hold(found, holds.Action.TAKE_OVER, lambda _missing: refusal)
     moves = dict(_feasible_moves(found, cluster, params.source, node))
     pcs_cluster.set_attribute(host, node, TAKEOVER, Takeover.BEGUN)
     has_arrived = _move(found, moves, node)
@@ -116,14 +116,16 @@ def _cluster(found: Snapshot, node: str) -> ClusterState:
     return cluster
 
 
-def _require_other_members(found: Snapshot, cluster: ClusterState) -> None:
+def _require_other_members(found: Snapshot) -> None:
     """Keep this node's vote while a member is offline, also one that has just been added."""
     own = found.host.name
     if len(found.nodes) <= _PAIR:
         raise HelperError(LAST_PAIR(member=own), refused=False)
-    if offline := sorted(found.nodes.keys() - set(cluster.online)):
-        missed = LEAVE_MISSED(member=own, missing=", ".join(offline), first=offline[0])
-        raise HelperError(missed, refused=False)
+    preconditions.require_no_hold(
+        found,
+        holds.Action.DEPART,
+        lambda absent: LEAVE_MISSED(member=own, missing=absent, first=absent.partition(",")[0]),
+    )
 
 
 # --- predictions ---------------------------------------------------------------------------------

@@ -23,8 +23,8 @@ from muster_common.messages.cluster.running import (
 from muster_common.model.reboot_mark import Stage
 from muster_common.pacemaker.attributes import REBOOTS
 from muster_common.pacemaker.cluster_state import read
-from muster_common.pacemaker.placement import on_standby
 from muster_common.safety import pinned
+from muster_common.safety.holds import Action
 from muster_common.safety.last_copy import Request
 from muster_helper.checks import last_copy, preconditions
 from muster_helper.checks.guards import refuse, unless_ours, unless_running
@@ -67,14 +67,15 @@ def drain(host: Host, params: RebootParams) -> Done:
     mark = cib.reboot_mark(found.cib, params.node)
     if mark is None or mark.stage is not Stage.ASKED:
         return Done()  # done, or cancelled since musterd saw the mark
-    _unless_safe(found, params.node)
+    action = Action.DRAIN_FOR_EVENT if mark.event else Action.DRAIN
+    _require_no_hold(found, action, params.node)
     if not mark.event:  # before an EC2 event, move whatever can move
         _unless_movable(found, params.node)
     last_copy.require_for_drain(found, params.node, mark)
     changed = tuple(pcs_cluster.standby(host, params.node))
     host.reach("drain:middle")
     try:  # another member may have been lost, or put on standby, meanwhile
-        _unless_safe(found.again(), params.node)
+        _require_no_hold(found.again(), action, params.node)
     except HelperError:
         pcs_cluster.unstandby(host, params.node)
         raise
@@ -104,7 +105,7 @@ def reboot(host: Host, params: RebootParams) -> Done:
         refuse(NOT_ASKED_TO_REBOOT(node=host.name))
     if not systemd.units(host.run, (UNIT,))[UNIT].stopped:  # its program still runs
         return Done()
-    _unless_safe(found, host.name)
+    _require_no_hold(found, Action.REBOOT, host.name)
     pcs_cluster.unless_empty(found.cluster, host.name)
     _unless_movable(found, host.name)
     _unless_roots(host, mark.program)
@@ -161,11 +162,10 @@ def _ended(host: Host) -> Path:
     return host.paths.state / "reboot-program-ended"
 
 
-def _unless_safe(found: Snapshot, node: str) -> None:
-    """Refuse while another member is missing, or runs no resources. Raises HelperError."""
-    idle = on_standby(found.cluster) - {node}
-    if missing := preconditions.missing(found, node) or ", ".join(sorted(idle)):
-        raise HelperError(REBOOT_UNSAFE(node=node, missing=missing), refused=False)
+def _require_no_hold(found: Snapshot, action: Action, node: str) -> None:
+    preconditions.require_no_hold(
+        found, action, lambda missing: REBOOT_UNSAFE(node=node, missing=missing), node
+    )
 
 
 def _unless_movable(found: Snapshot, node: str) -> None:

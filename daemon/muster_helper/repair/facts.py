@@ -8,8 +8,11 @@ from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import ClusterState
 from muster_common.replicas.count import count
 from muster_common.replicas.model import Configuration, ReplicaSet
+from muster_common.safety import activity, holds
+from muster_common.safety.activity import Activity, Kind
+from muster_common.safety.holds import Action
 from muster_spec.protocol.members import Member
-from muster_spec.spec.schema import Replace
+from muster_spec.spec.schema import Replace, ReplaceMode
 
 PAIR = 2  # members for which Corosync has its own rules (votequorum(5), two_node)
 
@@ -130,10 +133,12 @@ class Facts:
         """Whether this node is Pacemaker's DC, with or without quorum."""
         return self.cluster.dc == self.own
 
-    @property
-    def is_in_maintenance(self) -> bool:
-        """Whether the cluster or one of its nodes is in maintenance mode."""
-        return self.cluster.maintained or any(node.maintenance for node in self.cluster.nodes)
+    @cached_property
+    def held_by(self) -> frozenset[Kind]:
+        """What the repairs wait for, by the table of holds."""
+        manual = [Activity(Kind.MANUAL_MODE)] if self.policy.mode is not ReplaceMode.AUTO else []
+        under_way = (*activity.of_cluster(self.cluster, self.wall), *manual)
+        return frozenset(one.kind for one in holds.reasons(Action.RESTORE_QUORUM, under_way))
 
     @property
     def is_half_of_pair(self) -> bool:

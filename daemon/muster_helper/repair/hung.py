@@ -10,11 +10,11 @@ from collections.abc import Callable
 from muster_common.messages.cluster import repairs as messages
 from muster_common.messages.message import Problem
 from muster_common.model.cloud import InstanceState
+from muster_common.safety.activity import Kind
 from muster_helper.repair import memory as proof
 from muster_helper.repair.facts import Facts, named
 from muster_helper.repair.memory import Memory
 from muster_spec.protocol.members import Member
-from muster_spec.spec.schema import ReplaceMode
 
 # Seconds for which every read must repeat the verdict. EC2 checks once a minute, and a read may be
 # out of date.
@@ -100,18 +100,19 @@ def keeps_its_data(facts: Facts, _: Memory, member: Member) -> Problem | None:
 
 def fencing_is_enabled(facts: Facts, memory: Memory, _: Member) -> Problem | None:
     """The administrator allows fences."""
-    return _held(facts, memory, "fencing is disabled") if facts.cluster.unfenced else None
+    is_disabled = Kind.FENCING_OFF in facts.held_by
+    return _held(facts, memory, "fencing is disabled") if is_disabled else None
 
 
 def is_managed(facts: Facts, memory: Memory, _: Member) -> Problem | None:
     """Neither the cluster nor a node is in maintenance mode."""
     why = "the cluster or a node is in maintenance mode"
-    return _held(facts, memory, why) if facts.is_in_maintenance else None
+    return _held(facts, memory, why) if Kind.MAINTENANCE in facts.held_by else None
 
 
 def is_automatic(facts: Facts, memory: Memory, _: Member) -> Problem | None:
     """The spec leaves repairs to muster."""
-    if facts.policy.mode is ReplaceMode.AUTO:
+    if Kind.MANUAL_MODE not in facts.held_by:
         return None
     return _held(facts, memory, '`[replace] mode = "manual"` disables automatic recovery')
 

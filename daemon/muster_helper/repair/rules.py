@@ -14,12 +14,12 @@ from muster_common.messages.message import Problem
 from muster_common.model.cloud import InstanceState
 from muster_common.model.placement import NodeCondition
 from muster_common.safety import last_copy
+from muster_common.safety.activity import Kind
 from muster_helper.repair import hung
 from muster_helper.repair import memory as proof
 from muster_helper.repair.facts import Facts, named
 from muster_helper.repair.memory import Memory
 from muster_spec.protocol.members import Member
-from muster_spec.spec.schema import ReplaceMode
 
 # Seconds for which EC2 must list no possible successor; a young instance may be missing from it.
 LISTED_WITHIN = 120.0
@@ -148,19 +148,19 @@ def _by_hand(facts: Facts) -> str:
 
 def is_automatic(facts: Facts, _: Memory) -> Problem | None:
     """The spec leaves repairs to muster."""
-    if facts.policy.mode is ReplaceMode.AUTO:
+    if Kind.MANUAL_MODE not in facts.held_by:
         return None
     return messages.REPAIR_MANUAL(commands=_by_hand(facts))
 
 
 def is_managed(facts: Facts, _: Memory) -> Problem | None:
     """Neither the cluster nor a node is in maintenance mode."""
-    return messages.REPAIR_IN_MAINTENANCE() if facts.is_in_maintenance else None
+    return messages.REPAIR_IN_MAINTENANCE() if Kind.MAINTENANCE in facts.held_by else None
 
 
 def has_plain_quorum(facts: Facts, _: Memory) -> Problem | None:
     """An absent member cannot get quorum alone, and Pacemaker fences."""
-    if facts.votes.is_plain and not facts.cluster.unfenced:
+    if facts.votes.is_plain and Kind.FENCING_OFF not in facts.held_by:
         return None
     return messages.REPAIR_UNSUPPORTED(members=named(facts.absent))
 

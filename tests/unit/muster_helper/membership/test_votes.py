@@ -69,7 +69,10 @@ def test_removal_is_refused_while_a_silent_devices_vote_is_needed(conductor: Fak
 def test_no_member_may_be_away_while_the_device_is_silent(
     conductor: FakeMember,
 ) -> None:
+    def missing():
+        return preconditions.missing(preconditions.activities(Snapshot(conductor.host())))
+
     conductor.answers["corosync-quorumtool"] = SILENT
-    assert preconditions.missing(Snapshot(conductor.host())) == "the vote of the quorum device"
+    assert missing() == "the vote of the quorum device"
     conductor.answers["corosync-quorumtool"] = VOTES
-    assert preconditions.missing(Snapshot(conductor.host())) == ""
+    assert missing() == ""
