@@ -263,6 +263,18 @@ class FindingStatus:
 
 
 @dataclass(frozen=True)
+class ActivityStatus:
+    """Work that is under way in the cluster, and that other actions may wait for."""
+
+    kind: str
+    """maintenance, fence, join, leave, reboot, event, roll, drill or apply. More may be added."""
+    node: str
+    """The node that it concerns or runs on; empty for the whole cluster."""
+    what: str
+    """The same in words."""
+
+
+@dataclass(frozen=True)
 class Status:
     """`GET /v1/status`, and the content of the status file."""
 
@@ -304,6 +316,8 @@ class Status:
     """The code of the most significant message in the reason (docs/messages.md)."""
     replicas: tuple[ReplicaStatus, ...] = ()
     """The replicas of the promotable resources."""
+    activities: tuple[ActivityStatus, ...] = ()
+    """What is under way."""
 
 
 @dataclass(frozen=True)

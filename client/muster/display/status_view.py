@@ -103,6 +103,8 @@ def _head(document: Document, screen: Screen, unreachable: str, most: int) -> No
     listed = {text(each, "code") for each in rows(document, "findings")} - {""}
     if text(document, "next") and text(document, "code") not in listed:
         screen.line("Next", text(document, "next"))
+    if under_way := dict.fromkeys(text(each, "what") for each in rows(document, "activities")):
+        screen.line("Under way", "; ".join(under_way), ODD)
     _findings(document, screen, most)
     _unseen(document, screen)
     if own:

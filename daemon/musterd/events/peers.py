@@ -111,11 +111,13 @@ class ClusterSeen(Event):
     cluster: ClusterState | None
     here: Set[str]
     supervision: Supervision | None = None
+    clock_offset: float = 0.0
 
     def _after(self, state: NodeState) -> NodeState:
         after = evolve(
             state,
             cluster=self.cluster,
+            clock_offset=self.clock_offset,
             supervision=self.supervision,
             # Survey again if the membership changed, the cluster stopped, or a temporary state was
             # set (to learn by whom).

@@ -17,11 +17,18 @@ from muster_common.replicas.model import Copy, ReplicaState
 from muster_common.safety import last_copy, pinned
 from muster_spec.protocol.members import Member
 from muster_spec.spec.addresses import AddressKind
-from muster_spec.spec.schema import ReplaceMode
 from muster_spec.tables.constraints import relations
 from musterd.lifecycle import bootstrap, membership, scaling_rules
 from musterd.lifecycle.scaling_rules import Decision, ScalingInputs, Subject
-from musterd.state import balancers, cluster_peers, fences, needed_copies, queries, repairs
+from musterd.state import (
+    activities,
+    balancers,
+    cluster_peers,
+    fences,
+    needed_copies,
+    queries,
+    repairs,
+)
 from musterd.state.node_state import NodeState, Topic, once
 
 # EC2's own answers to a start. A denial, or no answer, says nothing about the instance.
@@ -93,7 +100,7 @@ def inputs_of(state: NodeState) -> ScalingInputs | None:
         is_new_group=state.scaling.is_new,
         has_quorum=cluster is not None,
         is_conductor=cluster is not None and cluster_peers.conducts(state),
-        brake=_brake(state),
+        activities=activities.of(state),
         serving=frozenset(one.instance_id for one in state.members if one.name in serving),
         join_timeout=spec.auto_scaling.join_timeout_s,
         start_timeout=spec.replace.start_timeout_s,
@@ -103,15 +110,6 @@ def inputs_of(state: NodeState) -> ScalingInputs | None:
 def _quorate_cluster(state: NodeState) -> ClusterState | None:
     cluster = state.cluster if state.formed and not state.removed else None
     return cluster if cluster is not None and cluster.quorate and cluster.dc else None
-
-
-def _brake(state: NodeState) -> Problem | None:
-    if queries.spec_of(state).replace.mode is ReplaceMode.MANUAL:
-        return messages.MANUAL_MODE()
-    cluster = state.cluster
-    if cluster is not None and (cluster.maintained or any(n.maintenance for n in cluster.nodes)):
-        return messages.IN_MAINTENANCE()
-    return None
 
 
 def _subject(state: NodeState, group: ScalingGroup, instance: GroupInstance) -> Subject:

@@ -17,6 +17,9 @@ from muster_common.model.scaling_group import (
     ScalingGroup,
     Takeover,
 )
+from muster_common.safety import holds
+from muster_common.safety.activity import Activities, Activity, Kind
+from muster_common.safety.holds import Action
 
 PROVEN_AFTER = 30.0  # seconds for which a new member must run what it has taken over
 OFFLINE_FOR = 120.0  # seconds for an offline member to be removed in order, or to finish a reboot
@@ -104,7 +107,7 @@ class ScalingInputs:
         is_new_group: every instance was still launching when this node first read the group.
         has_quorum: this node is a member, and sees the cluster with quorum.
         is_conductor: and it is the DC.
-        brake: maintenance mode or manual replacement; nothing that exists is then given up.
+        activities: what is under way.
         serving: the instance ids of the members that are online and not on standby.
         join_timeout: seconds that a new instance may be unhealthy.
         start_timeout: seconds that a member may be unstartable.
@@ -117,7 +120,7 @@ class ScalingInputs:
     is_new_group: bool = False
     has_quorum: bool = False
     is_conductor: bool = False
-    brake: Problem | None = None
+    activities: Activities = ()
     serving: frozenset[str] = frozenset()
     join_timeout: float = 0.0
     start_timeout: float = 0.0
@@ -151,13 +154,21 @@ def decide(inputs: ScalingInputs) -> Iterator[Decision]:
 
 def is_overdue(inputs: ScalingInputs, one: Subject) -> bool:
     """Return True while the time counts that an instance has for its present lifecycle state."""
-    if not inputs.has_quorum or inputs.brake is not None:
+    if not inputs.has_quorum or _held(inputs, Action.GIVE_UP_INSTANCE):
         return False
     if one.lifecycle is Lifecycle.LAUNCH_WAIT:
         return one.fault is not None and one.excuse is None
     if one.lifecycle is Lifecycle.TERMINATION_WAIT:
         return not (one.is_online or one.is_expected)
     return one.is_unstartable
+
+
+def _held(inputs: ScalingInputs, action: Action, *more: Activity) -> Problem | None:
+    """Return what an action waits for, None if it may go ahead."""
+    if (reason := holds.reason(action, (*inputs.activities, *more))) is None:
+        return None
+    warnings = {Kind.MANUAL_MODE: messages.MANUAL_MODE, Kind.MAINTENANCE: messages.IN_MAINTENANCE}
+    return warnings[reason.kind]() if reason.kind in warnings else holds.waiting(action, reason)
 
 
 def _terminated(one: Subject) -> Iterator[Decision]:
@@ -196,8 +207,9 @@ def _launch(inputs: ScalingInputs, one: Subject) -> Decision:
         return wait(obstacle)
     if one.takeover is Takeover.BEGUN or (one.source and one.takeover is None):
         why = messages.TAKES_OVER(node=one.name, source=one.source or "an old member")
-        may_move = inputs.is_conductor and inputs.brake is None
-        return Decision(Act.TAKE_OVER, one.id, why) if may_move else wait(inputs.brake or why)
+        held = _held(inputs, Action.TAKE_OVER)
+        may_move = inputs.is_conductor and held is None
+        return Decision(Act.TAKE_OVER, one.id, why) if may_move else wait(held or why)
     if one.takeover is Takeover.DONE and one.proven_for < PROVEN_AFTER:
         return wait(messages.TAKEOVER_OBSERVED(seconds=f"{PROVEN_AFTER:.0f}"))
     done = messages.LAUNCH_COMPLETED(instance=one.id)
@@ -220,7 +232,7 @@ def _give_up(inputs: ScalingInputs, one: Subject, failure: Problem) -> Decision:
     if group.is_rolling:
         cancelled = messages.ROLL_CANCELLED(group=group.name, instance=one.id, why=why)
         return Decision(Act.CANCEL, one.id, cancelled)
-    if held := inputs.brake or one.needed:
+    if held := _held(inputs, Action.ABANDON_LAUNCH) or one.needed:
         waits = messages.LAUNCH_WAITS(instance=one.id, why=f"{why}; {held.sentence}")
         return Decision(Act.WAIT, one.id, waits)
     return Decision(Act.ABANDON, one.id, messages.LAUNCH_ABANDONED(instance=one.id, why=why))
@@ -255,7 +267,8 @@ def _termination(inputs: ScalingInputs, one: Subject) -> Decision:
     if first is not one:
         return _hold(inputs, one, messages.DEPARTURE_AWAITED(instance=first.id))
     if one.id == inputs.own_id and (inputs.is_conductor or not one.is_leaving):
-        return Decision(Act.DEPART, one.id, departs)
+        held = _held(inputs, Action.DEPART)
+        return _hold(inputs, one, held) if held else Decision(Act.DEPART, one.id, departs)
     return _hold(inputs, one, departs)
 
 
@@ -269,9 +282,10 @@ def _obstacle(inputs: ScalingInputs, one: Subject) -> Problem | None:
         return one.needed
     if not one.is_online:
         is_late = not one.name or one.overdue_for >= OFFLINE_FOR
-        if is_late and not one.is_expected and not (one.name and inputs.brake):
+        held = _held(inputs, Action.GIVE_UP_INSTANCE)
+        if is_late and not one.is_expected and not (one.name and held):
             return None
-        return inputs.brake or messages.OFFLINE_MEMBER_AWAITED(node=one.name or one.id)
+        return held or messages.OFFLINE_MEMBER_AWAITED(node=one.name or one.id)
     # One that was given up has no successor to wait for: those would be given up in turn.
     wanted = PAIR if one.is_fresh else max(inputs.group.desired, PAIR)
     passing = {

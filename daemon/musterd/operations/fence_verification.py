@@ -15,12 +15,15 @@ from muster_common.messages.cluster import running as messages
 from muster_common.messages.cluster.membership import MEMBER_UNKNOWN
 from muster_common.messages.message import Problems, sentence
 from muster_common.messages.phases import MEMBERS_AWAITED
-from muster_common.model.cluster import ClusterState, Phase
+from muster_common.model.cluster import Phase
+from muster_common.safety import holds
+from muster_common.safety.activity import Activities
+from muster_common.safety.holds import Action
 from muster_common.safety.last_copy import Request
 from muster_spec.protocol.members import Member
 from muster_spec.tables import resource_ids
 from musterd.lifecycle import bootstrap, completion, next_step
-from musterd.state import cluster_peers, fencing_proofs, needed_copies, queries
+from musterd.state import activities, cluster_peers, fencing_proofs, needed_copies, queries
 from musterd.state.evolve import evolve
 from musterd.state.node_state import FenceTest, NodeState, Topic, Trouble, once
 
@@ -84,9 +87,8 @@ def disturbance(state: NodeState) -> Problems:
         names = {member.instance_id: member.name for member in _nodes(state)}
         gone = ", ".join(names.get(instance_id, instance_id) for instance_id in fenced)
         return (messages.FENCED_AWAITED(members=gone),)
-    shown = state.cluster
-    lost = [node.name for node in _nodes(state) if shown is not None and _is_away(shown, node)]
-    if lost:
+    reasons = _holds(state)
+    if lost := holds.absent_nodes(reasons):
         return (MEMBERS_AWAITED(members=", ".join(lost)),)
     if state.formed:
         waiting = bootstrap.settled(state.cluster, resource_ids.wanted_ids(queries.spec_of(state)))
@@ -94,6 +96,8 @@ def disturbance(state: NodeState) -> Problems:
         waiting = completion.unready(state)
     if waiting:
         return waiting
+    if reasons:
+        return (holds.waiting(Action.FENCE_TEST, reasons[0]),)
     others = [member for member in _nodes(state) if member.instance_id != state.own_id]
     unknown = [member.name for member in others if not _boot_of(state, member)]
     return (messages.BOOT_AWAITED(members=", ".join(unknown)),) if unknown else ()
@@ -256,10 +260,11 @@ def _awaited_by_others(state: NodeState) -> Iterator[str]:
             yield from heard.hello.awaits
 
 
-def _is_away(cluster: ClusterState, node: Member) -> bool:
-    """Return True if Pacemaker lists the node, and can run nothing there."""
-    listed = node.name in {*cluster.offline, *(remote.name for remote in cluster.remotes)}
-    return listed and node.name not in cluster.usable
+def _holds(state: NodeState) -> Activities:
+    """Return what a fence waits for. A terminated node does not come back."""
+    nodes = cluster_peers.everybody(state)
+    gone = [node.name for node in nodes if node.instance_id in state.candidates.gone]
+    return holds.reasons(Action.FENCE_TEST, activities.of(state), ignore=gone)
 
 
 def _boot_of(state: NodeState, member: Member) -> str:

@@ -17,9 +17,11 @@ from muster_common.messages.message import Problems
 from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import ClusterResource, ResourceState
 from muster_common.model.reboot_mark import Stage
-from muster_common.safety import last_copy, pinned
+from muster_common.safety import holds, last_copy, pinned
+from muster_common.safety.activity import Kind
+from muster_common.safety.holds import Action
 from muster_spec.protocol.members import Member
-from musterd.state import cluster_peers, needed_copies, queries
+from musterd.state import activities, cluster_peers, needed_copies, queries
 from musterd.state.node_state import NodeState
 
 MARKED = 60.0  # seconds for root's reboot mark to appear in Pacemaker
@@ -61,7 +63,7 @@ def checked(state: NodeState, request: Request) -> Request:
     if request.target:
         request = replace(request, target=_named(cluster_peers.everybody(state), request.target))
     if request.work in {Work.STANDBY, Work.REBOOT} and request.target not in cluster.standby:
-        _unless_safe(state, cluster, request, but=request.target)
+        _require_other_nodes(state, request, but=request.target)
     if request.work is Work.REBOOT:
         _unless_asked(cluster, request)
         nodes = [request.target] if request.target else cluster.usable
@@ -157,32 +159,22 @@ def _checked_move(state: NodeState, cluster: ClusterState, request: Request) -> 
         raise MusterError(problem)
     if to and cluster.node(to).maintenance:
         raise MusterError(WORK_NODE_IN_MAINTENANCE(what=f"move {resource}", node=to))
-    _unless_safe(state, cluster, request, but=left)
+    _require_other_nodes(state, request, but=left)
     return replace(request, to=to, left=left)
 
 
-def _unless_safe(state: NodeState, cluster: ClusterState, request: Request, but: str) -> None:
-    """Refuse while another member runs no resources, or is being rebooted.
+def _require_other_nodes(state: NodeState, request: Request, but: str) -> None:
+    """Refuse while another node runs no resources, or is being rebooted.
 
     Raises:
-        MusterError: it names the members that are unavailable.
+        MusterError: it names the nodes that are unavailable.
     """
     what = f"{request.work} {request.target}".strip()
-    rebooting = sorted(
-        node
-        for node, mark in cluster.reboots.items()
-        if node != but and mark.stage is not Stage.ASKED and not mark.event
-    )
-    if rebooting:
+    action = Action.REQUEST_REBOOT if request.work is Work.REBOOT else Action.VACATE
+    reasons = holds.reasons(action, activities.of(state), ignore=[but])
+    if rebooting := [one.node for one in reasons if one.kind is Kind.REBOOT]:
         raise MusterError(messages.WORK_UNDER_WAY(what=what, other=", ".join(rebooting)))
-    # Planned reboots go from node to node, and each waits for all others.
-    nodes = cluster_peers.everybody(state) if request.work is Work.REBOOT else state.members
-    away = [
-        node.name
-        for node in nodes
-        if node.name != but and (node.name not in cluster.usable or node.name in cluster.standby)
-    ]
-    if away:
+    if away := holds.absent_nodes(reasons):
         raise MusterError(messages.WORK_UNSAFE(what=what, away=", ".join(away), first=away[0]))
 
 

@@ -11,15 +11,17 @@ turn comes first; EC2 does the rest, and afterwards the node takes resources aga
 
 from muster_common.messages.aws import EVENT_IMMINENT, EVENT_OVER
 from muster_common.messages.cluster import running as messages
-from muster_common.model.cluster import ClusterState, Phase
+from muster_common.model.cluster import ClusterState
 from muster_common.model.reboot_mark import Stage
 from muster_common.model.steps import NextStep, Step, Verb
-from muster_common.safety import pinned
+from muster_common.safety import holds, pinned
+from muster_common.safety.activity import Activities
+from muster_common.safety.holds import Action
 from muster_spec.spec.schema import ScheduledEventsMode
 from muster_spec.tables import resource_ids
 from musterd.lifecycle import bootstrap, next_step
 from musterd.operations import maintenance
-from musterd.state import cluster_peers, needed_copies, queries
+from musterd.state import activities, cluster_peers, needed_copies, queries
 from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState, Topic, once
 
@@ -67,7 +69,7 @@ def _own(state: NodeState, cluster: ClusterState) -> Step | None:
     if mark.stage is Stage.REBOOTING and mark.boot_id != state.facts.boot_id:
         return Step(Verb.RESUME, messages.REBOOT_OVER(node=name), name)
     begun = state.reboot_begun or mark.stage not in {Stage.DRAINED, Stage.REBOOTING}
-    if begun or _away(state, cluster, name):
+    if begun or holds.reason(Action.REBOOT, activities.of(state), ignore=[name]):
         return None
     return Step(Verb.REBOOT, messages.REBOOT_DRAINED(node=name), name)
 
@@ -86,23 +88,25 @@ def _avoided(state: NodeState, cluster: ClusterState) -> Step | None:
 
 def _next(state: NodeState, cluster: ClusterState) -> NextStep:
     """Return which node the conductor prepares for its reboot, or what it waits for."""
-    everybody = cluster_peers.everybody(state)
-    names = [node.name for node in everybody]
+    names = [node.name for node in cluster_peers.everybody(state)]
     if failed := maintenance.failures(cluster, names):
         return NextStep(blocked=failed)
-    under_way = [name for name, mark in cluster.reboots.items() if mark.stage is not Stage.ASKED]
-    asked = [name for name in names if name in cluster.reboots]
-    if not asked:
+    reasons = {
+        name: _drain_holds(state, cluster, name) for name in names if name in cluster.reboots
+    }
+    if not reasons:
         return NextStep()
-    joining = [
-        node.name
-        for node in everybody
-        if node.instance_id != state.own_id and not _is_formed(state, node.instance_id)
+    asked = [
+        name
+        for name, found in reasons.items()
+        if not found and cluster.reboots[name].stage is Stage.ASKED
     ]
-    # A node already on standby goes next, so that two are never on standby at once.
-    asked = [name for name in asked if name in cluster.standby] or asked
-    if waiting := {*under_way, *_away(state, cluster, asked[0]), *joining}:
-        return NextStep(waiting_for=(messages.REBOOTS_AWAITED(nodes=", ".join(sorted(waiting))),))
+    if not asked:
+        begun = (name for name in reasons if cluster.reboots[name].stage is not Stage.ASKED)
+        first = min(reasons.values(), key=len)
+        if nodes := ", ".join(sorted({*begun, *holds.absent_nodes(first)})):
+            return NextStep(waiting_for=(messages.REBOOTS_AWAITED(nodes=nodes),))
+        return NextStep(waiting_for=(holds.waiting(Action.DRAIN, first[0]),))
     wanted = resource_ids.wanted_ids(queries.spec_of(state))
     if unsettled := bootstrap.settled(cluster, wanted):
         return NextStep(waiting_for=unsettled)
@@ -129,12 +133,7 @@ def _next(state: NodeState, cluster: ClusterState) -> NextStep:
     return NextStep(Step(Verb.DRAIN, messages.REBOOT_NEXT(node=node), node))
 
 
-def _away(state: NodeState, cluster: ClusterState, but: str) -> list[str]:
-    """Return the other nodes that are not online, or run no resources."""
-    names = (node.name for node in cluster_peers.everybody(state) if node.name != but)
-    return [name for name in names if name not in cluster.usable or name in cluster.standby]
-
-
-def _is_formed(state: NodeState, instance_id: str) -> bool:
-    heard = state.hellos.get(instance_id)
-    return heard is not None and heard.hello.phase is Phase.FORMED
+def _drain_holds(state: NodeState, cluster: ClusterState, node: str) -> Activities:
+    """Return what a node's drain waits for. One that is on standby already can go next."""
+    action = Action.DRAIN_FOR_EVENT if cluster.reboots[node].event else Action.DRAIN
+    return holds.reasons(action, activities.of(state), ignore={node} & cluster.usable)

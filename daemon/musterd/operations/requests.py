@@ -8,10 +8,13 @@ from muster_api.models import Operation
 from muster_common.errors import MusterError
 from muster_common.messages.cluster.running import NOT_DC, PLAN_APPLYING, PLAN_UNDER_WAY
 from muster_common.messages.message import Problem, sentence
+from muster_common.safety import holds
+from muster_common.safety.holds import Action
 from musterd.interfaces.ports import Random
 from musterd.lifecycle import membership_inputs, next_step
 from musterd.operations import fence_verification, maintenance
 from musterd.operations.history import Operations
+from musterd.state import activities
 from musterd.state.node_state import ApplyRequest, FenceTest, NodeState
 
 
@@ -61,13 +64,15 @@ class Requests:
         """Return the operation that applies exactly this plan, and its request.
 
         Raises:
-            MusterError: another apply is in progress, or another node is the conductor.
+            MusterError: another apply or a drill is in progress, or another node is the conductor.
         """
         if self.operations.running("apply") is not None:
             raise MusterError(PLAN_UNDER_WAY())
         if not next_step.conductor(state):
             dc = state.cluster.dc if state.cluster is not None else ""
             raise MusterError(NOT_DC(dc=dc or "not known here"))
+        if reason := holds.reason(Action.APPLY, activities.of(state)):
+            raise MusterError(holds.refusal(Action.APPLY, reason))
         doing = PLAN_APPLYING(plan=plan[:12]).sentence
         operation = self._new("apply", asked_by, "running", doing)
         return operation, ApplyRequest(operation.id, plan, restart)

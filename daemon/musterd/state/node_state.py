@@ -362,6 +362,7 @@ class NodeState:
     # The spec last applied to the cluster: dotted key -> short hash.
     applied: Mapping[str, str] = field(default_factory=dict)
     cluster: ClusterState | None = None
+    clock_offset: float = 0.0  # wall minus monotonic seconds, for the expiry of its marks
     supervision: Supervision | None = None  # None: not read yet
     outages: Mapping[str, Outage] = field(default_factory=dict)  # by address or name
     recent_fences: Mapping[str, float] = field(default_factory=dict)  # node -> when first seen

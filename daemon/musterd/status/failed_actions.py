@@ -8,6 +8,8 @@ from muster_common.messages.cluster import retries as messages
 from muster_common.messages.message import Problem
 from muster_common.model.cluster import ClusterState
 from muster_common.model.retries import Outlook, Retry
+from muster_common.safety import activity, holds
+from muster_common.safety.holds import Action
 
 _ADVICE = {
     Outlook.RETRY: messages.RETRY_PLANNED,
@@ -46,8 +48,7 @@ def _advised(problem: Problem, retry: Retry | None, cluster: ClusterState) -> Pr
     """Return a problem with the advice as its fix, and the advice's code as parameter `retry`."""
     if retry is None or retry.outlook not in _ADVICE:
         return problem  # an earlier edition, or the DC's supervisor has not seen the failure yet
-    maintenance = cluster.maintained or any(node.maintenance for node in cluster.nodes)
-    suspended = maintenance or not cluster.quorate or cluster.unclean or cluster.being_fenced
+    suspended = holds.reason(Action.RETRY, activity.of_cluster(cluster, 0.0))  # no mark holds it
     waits = suspended and retry.outlook in {Outlook.RETRY, Outlook.CLEAR}
     message = messages.RETRY_SUSPENDED if waits else _ADVICE[retry.outlook]
     advice = message(resource=retry.resource, node=retry.node)

@@ -1,6 +1,7 @@
 """The state of this node as the public status shows it."""
 
 from muster_api.models import (
+    ActivityStatus,
     CheckStatus,
     ClusterStatus,
     FencingStatus,
@@ -13,13 +14,14 @@ from muster_api.models import (
     Status,
     ZoneVerdict,
 )
+from muster_common.safety.activity import Kind
 from muster_spec.shapes import adapter
 from muster_spec.spec.loader import public
 from muster_spec.tables.fencing import stonith
 from musterd.lifecycle import next_step
 from musterd.preflight.checks import loss_noticed
 from musterd.preflight.observations import Examination
-from musterd.state import fencing_proofs, queries
+from musterd.state import activities, fencing_proofs, queries
 from musterd.state.node_state import NodeState
 from musterd.status import balancers
 from musterd.status.addresses import addresses, names
@@ -27,6 +29,12 @@ from musterd.status.nodes import nodes
 from musterd.status.problems import findings, unseen
 from musterd.status.replicas import replicas
 from musterd.status.timestamps import rfc3339
+
+# The other activities are states of nodes, which status lists anyway.
+_WORK = (
+    *(Kind.FENCE, Kind.MAINTENANCE, Kind.DRILL, Kind.APPLY, Kind.ROLL),
+    *(Kind.REBOOT, Kind.EVENT, Kind.JOIN, Kind.LEAVE),
+)
 
 
 def status_of(state: NodeState, wall: float) -> Status:
@@ -55,6 +63,7 @@ def status_of(state: NodeState, wall: float) -> Status:
         resources=_resources(state),
         replicas=replicas(state),
         held=_held(state),
+        activities=_activities(state),
         findings=findings(state, wall),
         unseen=unseen(state),
         written=rfc3339(wall),
@@ -110,6 +119,16 @@ def _resources(state: NodeState) -> tuple[ResourceStatus, ...]:
             health=checks.get(one.id, ""),
         )
         for one in (state.cluster.resources if state.cluster is not None else ())
+    )
+
+
+def _activities(state: NodeState) -> tuple[ActivityStatus, ...]:
+    found = sorted(activities.of(state)) if state.formed and not state.removed else ()
+    return tuple(
+        ActivityStatus(kind.value, one.node, one.description)
+        for kind in _WORK
+        for one in found
+        if one.kind is kind
     )
 
 
