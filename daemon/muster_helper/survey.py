@@ -16,6 +16,7 @@ from muster_common.messages.host import (
     STUB_CLUSTER_FOUND,
 )
 from muster_common.messages.message import Problem
+from muster_common.pacemaker.live import query_version
 from muster_helper.bootstrap import full_restart
 from muster_helper.bootstrap.authorize_pcs import outdated_remotes, trusted
 from muster_helper.bootstrap.build_cib import kept
@@ -67,7 +68,7 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
     missing = tuple(requirements.missing(host, settings.spec if settings else None))
     unsuitable = () if missing or settings is None else _unsuitable(host, settings.spec)
     spec = settings.spec if settings else None
-    left, pacemaker = unprepared(found, spec), _printed(host, ["pacemakerd", "--features"])
+    left, pacemaker = unprepared(found, spec), _printed(host, [*query_version(features=True)])
     system, monitor, alerts = operating_system.examine(host, spec)
     facts = NodeFacts(
         instance_id=_instance_id(host, params),

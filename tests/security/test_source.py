@@ -64,7 +64,6 @@ ARGUED = {
     # pcsd's certificate is self-signed, and pcs sends the same token there without verifying it.
     "context.check_hostname, context.verify_mode = False, ssl.CERT_NONE",
     'return ("crm_node", "--force", "--remove", node)',
-    'host.run(["crm_node", "--force", "--remove", name], timeout=_TIMEOUT),',
     'fix="type `crm_node --force --remove {node}` on this node; " + _AGAIN,',
     # ADR 41: it only fetches pcsd's certificate, from an address that EC2 has confirmed.
     "return ssl.get_server_certificate((address, port), timeout=_TIMEOUT)",

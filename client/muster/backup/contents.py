@@ -12,6 +12,7 @@ from muster.errors import ClientError
 from muster_api.constants import SPEC_FILE
 from muster_common import paths, saved_text
 from muster_common.corosync import corosync_conf
+from muster_common.pacemaker import live
 
 CIB, SPEC, USER_DATA = "cib.xml", "muster.toml", "user-data.toml"
 COROSYNC = "corosync.conf"
@@ -45,7 +46,7 @@ def collect() -> dict[str, str]:
     if SPEC not in found and USER_DATA in found:
         found[SPEC] = found[USER_DATA]  # a new node accepts either
     try:
-        found[CIB] = programs.output("cibadmin", "--query", "--local")
+        found[CIB] = programs.pacemaker().run(live.query_cib(local=True))
     except ClientError as stopped:
         try:
             found[CIB] = plain_files.read(CIB_ON_DISK)

@@ -17,6 +17,7 @@ from muster.errors import ClientError
 from muster_api.constants import Work
 from muster_common import process
 from muster_common.health_checks import STOP_WAIT
+from muster_common.pacemaker import live
 from muster_common.pacemaker.attributes import ACCEPTS_LOSS, ACKNOWLEDGED, LEAVES, REBOOTS
 from muster_common.paths import HELPER_STATE, REMOTE_WITHDRAWN
 from muster_common.redaction import command_line, redact
@@ -32,7 +33,7 @@ _DELETABLE = frozenset(
     }
 )
 _TIMEOUT = 240.0  # seconds; typically 0.5, but pcs waits for a busy cluster
-_AWAIT_RESOURCES = ("pcs cluster stop", "pcs resource delete", "crm_resource --wait")
+_AWAIT_RESOURCES = ("pcs cluster stop", "pcs resource delete", " ".join(live.wait_for_idle(0)[:2]))
 
 Show = Callable[[str], object]
 
@@ -68,22 +69,22 @@ def allow_joining() -> None:
 
 def mark_leaving(member: Trusted) -> None:
     """Mark a member as leaving. Idempotent. Raises ClientError."""
-    run(_mark(member, LEAVES, "--update", "true"))
+    run(_mark(member, LEAVES, "true"))
 
 
 def accept_loss(member: Trusted, request: Trusted) -> Command:
     """Return the command that lets a request take away the last current copy on a node."""
-    return _mark(member, ACCEPTS_LOSS, "--update", request)
+    return _mark(member, ACCEPTS_LOSS, request)
 
 
 def withdraw_loss(member: Trusted) -> Command:
     """Return the command that undoes `accept_loss`."""
-    return _mark(member, ACCEPTS_LOSS, "--delete")
+    return _mark(member, ACCEPTS_LOSS, None)
 
 
 def acknowledge(member: Trusted, moment: float) -> Command:
     """Return the command that acknowledges the history up to a given time."""
-    return _mark(member, ACKNOWLEDGED, "--update", f"{moment:.0f}")
+    return _mark(member, ACKNOWLEDGED, f"{moment:.0f}")
 
 
 def commands(
@@ -102,7 +103,7 @@ def commands(
             return [Command(["pcs", "node", "standby", target])]
         case Work.UNSTANDBY:  # it also ends a planned reboot
             return [
-                _mark(target, REBOOTS, "--delete"),
+                _mark(target, REBOOTS, None),
                 Command(["pcs", "node", "unstandby", target]),
             ]
         case Work.MAINTENANCE_ON | Work.MAINTENANCE_OFF:
@@ -111,12 +112,7 @@ def commands(
                 return [Command(["pcs", "node", "maintenance" if on else "unmaintenance", target])]
             return [Command(["pcs", "property", "set", f"maintenance-mode={str(on).lower()}"])]
         case Work.MOVE:
-            where = [*(["--node", to] if to else []), *(["--promoted"] if promoted else [])]
-            return [
-                Command(
-                    ["crm_resource", "--move", "--resource", target, *where, "--lifetime", LIFETIME]
-                )
-            ]
+            return [Command([*live.move(target, to, promoted=promoted, lifetime=LIFETIME)])]
     raise AssertionError(f"no command known for {work}")
 
 
@@ -137,7 +133,7 @@ def deletion(kind: Trusted, name: Trusted) -> Command | None:
 
 def await_idle(seconds: float) -> Command:
     """Return the command that waits until Pacemaker has no actions left."""
-    return Command(["crm_resource", "--wait", f"--timeout={min(max(seconds, 1), STOP_WAIT):.0f}s"])
+    return Command([*live.wait_for_idle(min(max(seconds, 1), STOP_WAIT))])
 
 
 def stop(member: Trusted) -> Command:
@@ -157,17 +153,13 @@ def user() -> Trusted:
 
 
 def clear_move(constraint: Trusted) -> Command:
-    """Return the command that deletes the constraint of a move, if it exists.
-
-    `crm_resource --clear` would delete an administrator's bans too.
-    """
-    element = f'<rsc_location id="{constraint}"/>'
-    return Command(["cibadmin", "--delete", "--scope", "constraints", "--xml-text", element])
+    """Return the command that deletes the constraint of a move, if it exists."""
+    return Command([*live.delete_location(constraint)])
 
 
 def clear_failures(resource: Trusted, node: Trusted) -> Command:
     """Return the command that clears the failures of a resource's group or clone on one node."""
-    return Command(["crm_resource", "--cleanup", f"--resource={resource}", f"--node={node}"])
+    return Command([*live.cleanup(resource, node)])
 
 
 def ask_reboot(member: Trusted, by: Trusted, since: float, program: Trusted) -> Command:
@@ -179,13 +171,13 @@ def ask_reboot(member: Trusted, by: Trusted, since: float, program: Trusted) -> 
         since: seconds since 1970.
         program: an absolute path without spaces, run before the reboot; "" for none.
     """
-    return _mark(member, REBOOTS, "--update", f"asked {since:.0f} {by} - {program or '-'}")
+    return _mark(member, REBOOTS, f"asked {since:.0f} {by} - {program or '-'}")
 
 
 def cancel_reboot(member: Trusted) -> Command:
     """Return the command that removes the reboot mark."""
-    return _mark(member, REBOOTS, "--delete")
+    return _mark(member, REBOOTS, None)
 
 
-def _mark(member: Trusted, attribute: str, *words: str) -> Command:
-    return Command(["crm_attribute", "--node", member, "--name", attribute, *words])
+def _mark(member: Trusted, attribute: str, value: str | None) -> Command:
+    return Command([*live.set_attribute(member, attribute, value)])

@@ -12,18 +12,17 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from muster.cluster.programs import output
+from muster.cluster.programs import pacemaker
 from muster.cluster.trusted import Trusted
 from muster.errors import ClientError
 from muster_common import polling
-from muster_common.pacemaker import kill_request
+from muster_common.pacemaker import kill_request, live
 from muster_common.pacemaker.attributes import DRILL, DRILL_KILL, DRILL_STOP
 from muster_common.paths import HELPER_STATE
 
 LOCK = Path(HELPER_STATE, "drill.lock")
 VALID = 90.0  # seconds for which a claim outlives a drill that was killed
 _SECONDS = 10.0  # for attrd_updater
-_VALUE = re.compile(r'host="([^"]+)" value="([^"]*)"')
 _CLAIM = re.compile(r"([0-9]+):([0-9a-f]+)")
 
 
@@ -40,7 +39,7 @@ class Claim:
     def renew(self) -> None:
         """Extend it, if a third of its time has passed."""
         if abs(time.time() - self._renewed) > VALID / 3:
-            _attrd(DRILL, "--private", f"--update={time.time() + VALID:.0f}:{self.name}")
+            _publish(DRILL, f"{time.time() + VALID:.0f}:{self.name}", private=True)
             self._renewed = time.time()
 
     def is_stopped(self) -> bool:
@@ -77,7 +76,7 @@ def claimed(node: str) -> Iterator[Claim]:
             yield claim
         finally:
             with suppress(ClientError):  # it expires
-                _attrd(DRILL, "--private", "--delete")
+                _publish(DRILL, None, private=True)
 
 
 def running() -> dict[Trusted, str]:
@@ -94,7 +93,7 @@ def request_stop() -> list[Trusted]:
     """Ask the running drill to stop; return its node, if there is one. Raises ClientError."""
     found = running()
     for node, name in found.items():
-        _attrd(DRILL_STOP, "--private", f"--node={node}", f"--update={name}")
+        _publish(DRILL_STOP, name, node=node, private=True)
     return list(found)
 
 
@@ -103,15 +102,15 @@ def killing(resource: Trusted, node: Trusted) -> Iterator[None]:
     """Ask a member's supervisor to kill a resource, while the block runs. Raises ClientError."""
     try:
         request = kill_request.format_request(resource, time.time())
-        _attrd(DRILL_KILL, f"--node={node}", "--delete")  # the reply to a drill that was killed
+        _publish(DRILL_KILL, None, node=node)  # the reply to a drill that was killed
         for _ in polling.attempts(time.monotonic() + _SECONDS, 0.1):
             if not kill_reply(node):
                 break
-        _attrd(DRILL_KILL, f"--node={node}", f"--update={request}")
+        _publish(DRILL_KILL, request, node=node)
         yield
     finally:
         with suppress(ClientError):  # it expires
-            _attrd(DRILL_KILL, f"--node={node}", "--delete")
+            _publish(DRILL_KILL, None, node=node)
 
 
 def kill_reply(node: Trusted) -> str:
@@ -122,9 +121,8 @@ def kill_reply(node: Trusted) -> str:
 
 def _values(name: str) -> dict[str, str]:
     """Return node -> value. A query that fails finds nothing, and so confirms no claim or kill."""
-    # The exit status for an attribute that was never set differs between releases.
-    return dict(_VALUE.findall(_attrd(name, "--query", "--all", codes=frozenset(range(256)))))
+    return pacemaker(_SECONDS).published(name)
 
 
-def _attrd(name: str, *words: str, codes: frozenset[int] = frozenset({0})) -> str:
-    return output("attrd_updater", f"--name={name}", *words, codes=codes, seconds=_SECONDS)
+def _publish(name: str, value: str | None, *, node: str = "", private: bool = False) -> None:
+    pacemaker(_SECONDS).run(live.publish(name, value, node=node, private=private))

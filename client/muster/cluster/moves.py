@@ -11,8 +11,8 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from xml.etree.ElementTree import Element, SubElement
 
-from muster.cluster import names, simulation
-from muster.cluster.status import query_status
+from muster.cluster import names
+from muster.cluster.programs import pacemaker
 from muster.cluster.trusted import Trusted
 from muster.errors import ClientError
 from muster_common.pacemaker import crm_mon
@@ -64,8 +64,8 @@ def prepare(resource: Trusted, to: Trusted, now: float, warn: Callable[[str], ob
         ClientError: the resource would not arrive or would move back, or a constraint would be
             deleted.
     """
-    cib = names.cib()
-    move = _resolved(cib, query_status(), resource, to)
+    cib = pacemaker().cib()
+    move = _resolved(cib, pacemaker().status(), resource, to)
     moving = deepcopy(cib)
     _make_way(moving, move, now)
     actions: list[Action] = []
@@ -151,9 +151,9 @@ def _simulated(cib: Element, move: Move, predicted: list[Action]) -> ClientError
     SubElement(
         section, "rsc_location", role, id=move.constraint, rsc=move.resource, node=node, score=score
     )
-    actions, moved = simulation.settled(cib)
+    actions, moved = pacemaker().step(cib)
     if move.promoted or any(one.action == "demote" for one in actions):
-        more, moved = simulation.settled(moved)  # a promotion may take a second transition
+        more, moved = pacemaker().step(moved)  # a promotion may take a second transition
         actions += more
     predicted += actions
     arrived = _destination(actions, move)
@@ -165,7 +165,7 @@ def _simulated(cib: Element, move: Move, predicted: list[Action]) -> ClientError
         constraints[:] = [each for each in constraints if each.get("id") != move.constraint]
     if move.promoted:
         _swap_scores(moved, move, arrived)
-    if back := _destination(simulation.settled(moved)[0], move):
+    if back := _destination(pacemaker().pending(moved), move):
         way = "back" if back == move.source else "on"
         why = f"it would move {way} to {back} as soon as the move's constraint is removed"
         return _refusal(why, moved, move, arrived, back, arrives=True)

@@ -3,12 +3,11 @@
 import os
 import re
 from contextlib import suppress
-from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
 
 from muster.cluster import root_helper
-from muster.cluster.programs import output
-from muster.cluster.status import online_nodes, query_status
+from muster.cluster.programs import pacemaker
+from muster.cluster.status import online_nodes
 from muster.cluster.trusted import Trusted
 from muster.errors import ClientError
 from muster_common.pacemaker import crm_mon
@@ -95,7 +94,7 @@ def cluster() -> Trusted:
 
 def online() -> list[Trusted]:
     """Return the members and remote nodes that are online. Raises ClientError."""
-    return [Trusted(name) for name in online_nodes(query_status())]
+    return [Trusted(name) for name in online_nodes(pacemaker().status())]
 
 
 def with_attribute(name: str, value: str) -> set[str]:
@@ -110,7 +109,7 @@ def with_attribute(name: str, value: str) -> set[str]:
 
 def is_dc(name: Trusted) -> bool:
     """Return True if this member is Pacemaker's DC. Raises ClientError."""
-    return crm_mon.current_dc(query_status()) == name
+    return crm_mon.current_dc(pacemaker().status()) == name
 
 
 def _aliased(configuration: Element, typed: str, known: set[str]) -> set[str]:
@@ -142,10 +141,7 @@ def _mapped(configuration: Element, instance_id: str) -> set[str]:
 
 def cib() -> Element:
     """Return the running CIB. Raises ClientError."""
-    try:
-        return ElementTree.fromstring(output("cibadmin", "--query"))  # noqa: S314 (Pacemaker's own)
-    except ElementTree.ParseError as error:
-        raise ClientError("cannot read the CIB", why=str(error), fix="sudo pcs status") from error
+    return pacemaker().cib()
 
 
 def _configuration() -> Element:

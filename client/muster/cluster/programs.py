@@ -1,9 +1,15 @@
-"""Runs Pacemaker's command-line tools."""
+"""Runs programs, and Pacemaker's tools, in the user's environment."""
 
 import os
+from collections.abc import Mapping, Sequence
 
 from muster.errors import ClientError
 from muster_common import process
+from muster_common.pacemaker import live
+
+TYPE_CHECKING = False  # typing's own constant costs 4 ms of import
+if TYPE_CHECKING:
+    from muster_common.host.runner import RunResult
 
 SECONDS = 60.0
 
@@ -18,7 +24,6 @@ def output(
     stdin: str = "",
     codes: frozenset[int] = frozenset({0}),
     seconds: float = SECONDS,
-    folder: str | None = None,
 ) -> str:
     """Run a program and return its output.
 
@@ -27,16 +32,44 @@ def output(
         stdin: its standard input.
         codes: the exit codes of success.
         seconds: its timeout.
-        folder: its working directory.
 
     Raises:
         ClientError: it failed or timed out.
     """
-    line = " ".join(words)
-    try:
-        done = process.run(words, timeout=seconds, stdin=stdin, env=environment(), cwd=folder)
-    except OSError as error:
-        raise ClientError(f"`{line}` failed", why=str(error), fix=f"sudo {line}") from error
+    done = _process(words, seconds, stdin, {})
     if done.returncode not in codes:
-        raise ClientError(f"`{line}` failed", why=done.stderr.strip()[-500:], fix=f"sudo {line}")
+        raise _failure(words, done.stderr.strip()[-500:])
     return done.stdout
+
+
+def pacemaker(seconds: float = SECONDS) -> live.Tools:
+    """Return Pacemaker's tools with a timeout. Their methods raise ClientError."""
+    return live.Tools(_run, seconds, _failure)
+
+
+def _run(
+    argv: Sequence[str],
+    *,
+    timeout: float,
+    stdin: bytes = b"",
+    environment: Mapping[str, str] | None = None,
+) -> "RunResult":
+    from muster_common.host.runner import RunResult
+
+    done = _process(argv, timeout, stdin.decode(), environment or {})
+    return RunResult(done.returncode, done.stdout, done.stderr)
+
+
+def _process(
+    words: Sequence[str], seconds: float, stdin: str, added: Mapping[str, str]
+) -> process.Result:
+    try:
+        return process.run(words, timeout=seconds, stdin=stdin, env={**environment(), **added})
+    except OSError as error:
+        raise _failure(words, str(error)) from error
+
+
+def _failure(words: Sequence[str], why: str) -> ClientError:
+    line = " ".join(words)
+    fix = "pcs status" if "--xml-pipe" in words else line  # a user cannot repeat the input
+    return ClientError(f"`{line}` failed", why=why, fix=f"sudo {fix}")

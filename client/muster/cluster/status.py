@@ -1,27 +1,16 @@
-"""Queries Pacemaker directly through crm_mon."""
+"""Read-only access to Pacemaker, for modules that also read musterd's responses."""
 
-from muster.cluster.programs import SECONDS, output
-from muster.errors import ClientError
+from muster.cluster.programs import pacemaker
 from muster_common.pacemaker import crm_mon
-
-COMMAND = ("crm_mon", "--one-shot", "--output-as=xml", "--fence-history=3")
 
 TYPE_CHECKING = False  # typing's own constant costs 4 ms of import
 if TYPE_CHECKING:
     from xml.etree.ElementTree import Element
 
 
-def query_status(seconds: float = SECONDS) -> "Element":
+def query_status() -> "Element":
     """Return the cluster state with the full fencing history. Raises ClientError."""
-    from xml.etree import ElementTree  # lazy import: it takes 10 ms
-
-    document = output(*COMMAND, seconds=seconds)
-    try:
-        return ElementTree.fromstring(document)  # noqa: S314 (Pacemaker's own output)
-    except ElementTree.ParseError as error:
-        raise ClientError(
-            "cannot query Pacemaker", why=str(error), fix="sudo crm_mon -1"
-        ) from error
+    return pacemaker().status(fence_history=True)
 
 
 def idle_members(root: "Element") -> list[str]:

@@ -5,7 +5,7 @@ from contextlib import suppress
 from pathlib import Path
 from xml.etree import ElementTree
 
-from muster.cluster.status import query_status
+from muster.cluster.programs import pacemaker
 from muster.errors import ClientError
 from muster_common import paths, polling
 from muster_common.pacemaker import cluster_state
@@ -32,7 +32,7 @@ def _is_current() -> bool:
         watched = ElementTree.fromstring(FILE.read_bytes())  # noqa: S314 (Pacemaker's own output)
     except ElementTree.ParseError:  # being rewritten
         return False
-    return _validated(watched) == _validated(query_status(SECONDS))
+    return _validated(watched) == _validated(pacemaker(SECONDS).status(fence_history=True))
 
 
 def _validated(root: ElementTree.Element) -> object:

@@ -13,7 +13,7 @@ from typing import TextIO
 from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.cluster import names, programs
-from muster.cluster.status import query_status
+from muster.cluster.programs import pacemaker
 from muster.cluster.trusted import Trusted
 from muster.errors import ClientError
 from muster.jobs import protocol
@@ -86,7 +86,7 @@ def _run_in(folder: Path, request: Request, output: TextIO) -> int:
 def _print_reboots(context: Context, typed: Trusted) -> Exit:
     """Print the planned reboots of a node, or of all. Without quorum, the CIB may be outdated."""
     try:
-        cluster = cluster_state.read(query_status())
+        cluster = cluster_state.read(pacemaker().status(fence_history=True))
         wanted = names.node(typed) if typed else ""
     except ClientError as error:
         context.complain(*error.lines())

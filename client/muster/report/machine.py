@@ -9,6 +9,7 @@ from muster.client import plain_files
 from muster.cluster.programs import output
 from muster.errors import ClientError
 from muster.report.parts import Source
+from muster_common.pacemaker import live
 from muster_common.paths import COROSYNC_CONF
 
 LINES = 50_000  # the latest of a journal
@@ -30,11 +31,10 @@ MUSTER_UNITS = (
     "muster-imds-guard",
 )
 CLUSTER_UNITS = ("corosync", "pacemaker", "pacemaker_remote", "pcsd")
-CRM_MON = ("crm_mon", "--one-shot", "--inactive", "--failcounts", "--fence-history=3")
 VERSIONS = (
     ("muster", "--version"),
     ("corosync", "-v"),
-    ("pacemakerd", "--version"),
+    live.query_version(),
     ("pcs", "--version"),
     ("uname", "--kernel-release", "--machine"),
     ("systemctl", "--version"),
@@ -55,13 +55,17 @@ def sources(since: float) -> list[Source]:
             "journal of Corosync, Pacemaker and pcsd",
             partial(logs, CLUSTER_UNITS),
         ),
-        Source("crm_mon.txt", "Pacemaker's status as text", partial(output, *CRM_MON)),
+        Source(
+            "crm_mon.txt",
+            "Pacemaker's status as text",
+            partial(output, *live.query_full_status(xml=False)),
+        ),
         Source(
             "crm_mon.xml",
             "Pacemaker's status, with the fencing history",
-            partial(output, *CRM_MON, "--output-as=xml"),
+            partial(output, *live.query_full_status(xml=True)),
         ),
-        Source("cib.xml", "Pacemaker's configuration", partial(output, "cibadmin", "--query")),
+        Source("cib.xml", "Pacemaker's configuration", partial(output, *live.query_cib())),
         Source("corosync.conf", "Corosync's configuration", corosync_conf),
         Source("versions.txt", "versions of the installed software", versions),
     ]

@@ -7,13 +7,12 @@ format is defined in `muster_common.model.spec_offer`.
 import time
 
 from muster.cluster import cluster_change
-from muster.cluster.programs import output
-from muster.cluster.status import query_status
+from muster.cluster.programs import pacemaker
 from muster.cluster.trusted import Command
 from muster.errors import ClientError, SpecConflictError, TimedOutError
 from muster_common import polling, toml_text
 from muster_common.model.spec_offer import ANY, HELD, MISSED, OFFER, SpecOffer, digest
-from muster_common.pacemaker import crm_mon
+from muster_common.pacemaker import crm_mon, live
 
 PATIENCE = 60.0  # seconds; typically a few
 REMOTE_PATIENCE = 30.0  # seconds more for remote nodes; those added by hand never answer
@@ -43,21 +42,19 @@ def push(content: bytes, show: cluster_change.Show, seen: str = "") -> list[str]
     here, nodes = _nodes()
     new = digest(content)
     offer = SpecOffer(ANY, new, content)
-    mark = ["crm_attribute", "--node", here, "--name", OFFER]
     try:
         if not seen:
-            cluster_change.run(Command([*mark, "--update", offer.value]))
+            _set(here, OFFER, offer.value)
             seen = _common(nodes, new)
-        # One argument: crm_attribute would parse the "-" of a missing file as options.
-        cluster_change.run(Command([*mark, f"--update={SpecOffer(seen, new, content).value}"]))
+        _set(here, OFFER, SpecOffer(seen, new, content).value)
         _wait(nodes, seen, new)
     except SpecConflictError:  # no node installed it; after other errors, a late one may
-        cluster_change.run(Command([*mark, "--delete"]))
+        _set(here, OFFER, None)
         raise
     taken, missed = _remotes(new)
-    missed |= {node.name for node in crm_mon.members(query_status())} - nodes
+    missed |= {node.name for node in crm_mon.members(pacemaker().status())} - nodes
     _leave_for(missed, offer.value)
-    cluster_change.run(Command([*mark, "--delete"]))
+    _set(here, OFFER, None)
     show(f"muster.toml is the same on {', '.join(sorted(nodes | taken))}")
     return sorted(missed)
 
@@ -76,17 +73,20 @@ def require_distributable(content: bytes) -> None:
 
 def _leave_for(nodes: set[str], offer: str) -> None:
     """Leave an offer for these nodes, and withdraw earlier ones from all others."""
-    earlier = set(crm_mon.attribute_values(query_status(), MISSED))
+    earlier = set(crm_mon.attribute_values(pacemaker().status(), MISSED))
     for name in sorted(nodes | earlier):
-        change = ["--update", offer] if name in nodes else ["--delete"]
-        cluster_change.run(Command(["crm_attribute", "--node", name, "--name", MISSED, *change]))
+        _set(name, MISSED, offer if name in nodes else None)
+
+
+def _set(node: str, name: str, value: str | None) -> None:
+    cluster_change.run(Command([*live.set_attribute(node, name, value)]))
 
 
 def _remotes(new: str) -> tuple[set[str], set[str]]:
     """Wait for the remote nodes that are online; return those with the new file, and the others."""
     deadline = time.monotonic() + REMOTE_PATIENCE
     while True:
-        status = query_status()
+        status = pacemaker().status()
         online = {node.name: node.online for node in crm_mon.remotes(status)}
         held = crm_mon.attribute_values(status, HELD)
         taken = {name for name in online if held.get(name) == new}
@@ -161,13 +161,13 @@ def _wait_for(late: list[str], deadline: float) -> None:
 
 def _held(nodes: set[str]) -> dict[str, str]:
     """Return the members that have reported their file, with its digest."""
-    held = crm_mon.attribute_values(query_status(), HELD)
+    held = crm_mon.attribute_values(pacemaker().status(), HELD)
     return {name: value for name, value in held.items() if name in nodes}
 
 
 def _nodes() -> tuple[str, set[str]]:
     """Return this node's name and those of the online members. Raises ClientError."""
-    status, here = query_status(), output("crm_node", "--name").strip()
+    status, here = pacemaker().status(), pacemaker().node_name()
     nodes = {node.name for node in crm_mon.members(status) if node.online}
     if here not in nodes:
         raise ClientError(

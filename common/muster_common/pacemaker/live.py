@@ -4,12 +4,14 @@ The functions return commands, which a caller can print, plan or give to `Tools.
 `Tools` query the cluster and the scheduler. Agents load this module, so it imports little.
 """
 
-from collections.abc import Callable, Collection
-from typing import TYPE_CHECKING
-from xml.etree import ElementTree
-from xml.etree.ElementTree import Element
+from __future__ import annotations
 
+from collections.abc import Callable, Collection
+
+TYPE_CHECKING = False  # typing's own constant costs 4 ms of import, and ElementTree 10
 if TYPE_CHECKING:
+    from xml.etree.ElementTree import Element
+
     from muster_common.host.runner import Runner, RunResult
     from muster_common.messages.message import Problem
     from muster_common.pacemaker.transition import Action
@@ -95,7 +97,9 @@ def set_admin_epoch(epoch: int) -> Command:
 
 
 def _text(element: Element) -> str:
-    return ElementTree.tostring(element, encoding="unicode").replace(" />", "/>")
+    from xml.etree.ElementTree import tostring
+
+    return tostring(element, encoding="unicode").replace(" />", "/>")
 
 
 # --- resources ------------------------------------------------------------------------------------
@@ -116,6 +120,8 @@ def move(resource: str, node: str, *, promoted: bool, lifetime: str) -> Command:
 
 def delete_location(constraint: str) -> Command:
     """Delete one location constraint; `crm_resource --clear` would delete all bans too."""
+    from xml.etree.ElementTree import Element
+
     return delete("constraints", Element("rsc_location", id=constraint))
 
 
@@ -143,7 +149,8 @@ def cleanup(resource: str, node: str, *, alone: bool = False) -> Command:
 
 def refresh(resource: str, node: str = "") -> Command:
     """Forget a resource's history and probe it again; "" stands for all nodes."""
-    return ("crm_resource", "--refresh", "--resource", resource, *(("--node", node) * bool(node)))
+    where = ("--node", node) if node else ()
+    return ("crm_resource", "--refresh", "--resource", resource, *where)
 
 
 # --- nodes ----------------------------------------------------------------------------------------
@@ -201,7 +208,7 @@ def verify(file: str) -> Command:
 # --- running them ---------------------------------------------------------------------------------
 
 
-def failing_with(problem: "Problem") -> Failure:
+def failing_with(problem: Problem) -> Failure:
     """Return the `Failure` that makes a HelperError with this problem."""
     from muster_common.errors import HelperError
 
@@ -221,7 +228,7 @@ class Tools:
     is unusable. By default both are HelperError.
     """
 
-    def __init__(self, run: "Runner", timeout: float, failure: Failure = _command_failed) -> None:
+    def __init__(self, run: Runner, timeout: float, failure: Failure = _command_failed) -> None:
         """Use a timeout in seconds for each command."""
         self._run, self._timeout, self._failure = run, timeout, failure
 
@@ -229,7 +236,7 @@ class Tools:
         """Run a command that must succeed, and return its output."""
         return self._checked(command, self.attempt(command, stdin))
 
-    def attempt(self, command: Command, stdin: bytes = b"") -> "RunResult":
+    def attempt(self, command: Command, stdin: bytes = b"") -> RunResult:
         """Run a command, whatever its exit status."""
         if stdin:
             return self._run(command, timeout=self._timeout, stdin=stdin)
@@ -299,25 +306,25 @@ class Tools:
 
     # The scheduler assumes that every action succeeds, and that every probe finds nothing running.
 
-    def pending(self, cib: Element) -> tuple["Action", ...]:
+    def pending(self, cib: Element) -> tuple[Action, ...]:
         """Return the actions of a CIB's next transition."""
         return self._transition(cib, saves=False)[0]
 
-    def caused(self, before: Element, after: Element) -> tuple["Action", ...]:
+    def caused(self, before: Element, after: Element) -> tuple[Action, ...]:
         """Return the actions that follow from a change of the CIB, and are not pending already."""
         pending = self.pending(before)
         return tuple(each for each in self.pending(after) if each not in pending)
 
-    def step(self, cib: Element) -> tuple[tuple["Action", ...], Element]:
+    def step(self, cib: Element) -> tuple[tuple[Action, ...], Element]:
         """Return the actions of the next transition, and a new CIB with their results."""
         return self._transition(cib, saves=True)
 
-    def predict(self, cib: Element) -> tuple["Action", ...]:
+    def predict(self, cib: Element) -> tuple[Action, ...]:
         """Return the actions of the next two transitions: scores depend on where resources run."""
         first, between = self.step(cib)
         return (*first, *self.pending(between)) if first else ()
 
-    def settle(self, cib: Element) -> tuple[tuple["Action", ...], Element]:
+    def settle(self, cib: Element) -> tuple[tuple[Action, ...], Element]:
         """Return what `predict` does, and a new CIB with the results."""
         first, between = self.step(cib)
         second, after = self.step(between) if first else ((), between)
@@ -344,7 +351,9 @@ class Tools:
             raise self._failure(command, ran.words())
         return saved
 
-    def _transition(self, cib: Element, *, saves: bool) -> tuple[tuple["Action", ...], Element]:
+    def _transition(self, cib: Element, *, saves: bool) -> tuple[tuple[Action, ...], Element]:
+        from xml.etree import ElementTree
+
         from muster_common.pacemaker import transition
 
         command = ("crm_simulate", "--xml-pipe", "--run", "--output-as=xml")
@@ -358,7 +367,7 @@ class Tools:
             return actions, cib
         return actions, self._parsed(command, saved if saved or actions else given)
 
-    def _simulate(self, command: Command, cib: bytes, *, saves: bool) -> tuple["RunResult", bytes]:
+    def _simulate(self, command: Command, cib: bytes, *, saves: bool) -> tuple[RunResult, bytes]:
         """Return crm_simulate's result, and the CIB that it has saved, if any."""
         from pathlib import Path
         from tempfile import TemporaryDirectory
@@ -376,7 +385,7 @@ class Tools:
         except OSError as error:
             raise self._failure(command, str(error)) from None
 
-    def _checked(self, command: Command, ran: "RunResult") -> str:
+    def _checked(self, command: Command, ran: RunResult) -> str:
         if ran.code != 0:
             raise self._failure(command, ran.words())
         return ran.out
@@ -385,6 +394,8 @@ class Tools:
         return self._parsed(command, self.run(command))
 
     def _parsed(self, command: Command, document: str | bytes) -> Element:
+        from xml.etree import ElementTree
+
         try:
             return ElementTree.fromstring(document)  # noqa: S314 - Pacemaker's own output
         except ElementTree.ParseError as error:

@@ -3,7 +3,6 @@
 Format: crm_simulate-*.rng in Pacemaker's API schemas.
 """
 
-from collections.abc import Callable
 from dataclasses import dataclass
 from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
@@ -68,18 +67,3 @@ def _action(element: Element) -> Action:
         element.get("dest", "") if element.get("dest") != node else "",
         element.get("reason", ""),
     )
-
-
-def caused(before: Element, after: Element, simulate: Callable[[bytes], str]) -> tuple[Action, ...]:
-    """Return the actions that follow from a change of the CIB, and are not pending already.
-
-    Args:
-        before: the running CIB, with its status section.
-        after: the same with the change.
-        simulate: runs `COMMAND` with a CIB as input, and returns its output.
-
-    Raises:
-        ValueError: as `actions`.
-    """
-    pending, found = (actions(simulate(ElementTree.tostring(cib))) for cib in (before, after))
-    return tuple(each for each in found if each not in pending)

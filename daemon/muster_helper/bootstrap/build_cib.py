@@ -17,6 +17,7 @@ from muster_common.messages.cluster.running import (
 )
 from muster_common.messages.message import Severity
 from muster_common.model.config_diff import PcsCommand, Scope
+from muster_common.pacemaker import live
 from muster_helper.checks.ec2_resources import find_resources
 from muster_helper.checks.guards import if_found, own_spec, refuse, unless_ours
 from muster_helper.checks.snapshot import Snapshot
@@ -96,7 +97,7 @@ def made_of(host: Host, seed: bytes, commands: Sequence[PcsCommand]) -> bytes:
             [command.argv for command in commands],
             lambda words: host.say(f"configuration: {' '.join(words[:3])}"),
         )
-        verified = host.run(["crm_verify", "--xml-file", str(draft)], timeout=offline.TIMEOUT)
+        verified = host.run(live.verify(str(draft)), timeout=offline.TIMEOUT)
         if ONLY_WARNS.search(f"{verified.out}\n{verified.err}"):
             host.say(f"configuration: {verified.words()}")
         else:

@@ -15,6 +15,7 @@ from muster_common.messages.cluster.running import (
     CONFIGURED_OTHERWISE,
 )
 from muster_common.pacemaker import cib_reader
+from muster_common.pacemaker.live import Tools, failing_with
 from muster_helper.bootstrap import node_attributes
 from muster_helper.bootstrap.build_cib import first_built, kept, wanted
 from muster_helper.checks.guards import refuse, unless_ours, unless_running
@@ -101,20 +102,7 @@ def push(host: Host, before: bytes, after: bytes) -> None:
         old, new = folder / "before.xml", folder / "after.xml"
         old.write_bytes(before)
         new.write_bytes(after)
-        difference = host.run(
-            ["crm_diff", "--no-version", "--original", str(old), "--new", str(new)],
-            timeout=_CIB_TIMEOUT,
-        )
-    # crm_diff(8) exits 1 when the files differ, like diff(1)
-    if difference.code != 1 or not difference.out.strip():
-        raise HelperError(
-            CONFIGURATION_NOT_PUSHED().because(f"crm_diff: {difference.words()}"), refused=False
-        )
-    require_success(
-        host.run(
-            ["cibadmin", "--patch", "--sync-call", "--xml-pipe"],
-            timeout=_CIB_TIMEOUT,
-            stdin=difference.out.encode(),
-        ),
-        CONFIGURATION_NOT_PUSHED(),
-    )
+        tools = Tools(host.run, _CIB_TIMEOUT, failing_with(CONFIGURATION_NOT_PUSHED()))
+        if not tools.push_difference(str(old), str(new)):
+            problem = CONFIGURATION_NOT_PUSHED().because("crm_diff finds no difference")
+            raise HelperError(problem, refused=False)

@@ -15,6 +15,7 @@ from muster_common.messages.cluster.files import SPEC_CHANGED
 from muster_common.messages.cluster.running import CONFIGURATION_REFUSED
 from muster_common.messages.message import Problem, Problems
 from muster_common.model.config_diff import PcsCommand, Scope
+from muster_common.pacemaker import live
 from muster_helper.bootstrap.build_cib import ONLY_WARNS
 from muster_helper.checks import services
 from muster_helper.checks.guards import refuse
@@ -93,7 +94,7 @@ def refusals(
                 found += _located(error.problem, command, spec, facts)
         if found:
             return tuple(found)
-        ran = host.run(["crm_verify", "--xml-file", str(draft)], timeout=offline.TIMEOUT)
+        ran = host.run(live.verify(str(draft)), timeout=offline.TIMEOUT)
     if ran.code == 0 or ONLY_WARNS.search(f"{ran.out}\n{ran.err}"):
         return ()
     return (CONFIGURATION_REFUSED().because(ran.words()),)

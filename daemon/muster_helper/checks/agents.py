@@ -12,6 +12,7 @@ from muster_common.messages.host import (
     UNIT_UNUSABLE,
 )
 from muster_common.messages.message import Problem
+from muster_common.pacemaker import live
 from muster_helper.cluster import agent_metadata
 from muster_helper.system.node import Host
 from muster_spec.spec.resources import Resource
@@ -59,4 +60,4 @@ def _unit_missing(host: Host, name: str, absent: Problem) -> Iterator[Problem]:
 
 def _list_agents(host: Host, standard: str) -> list[str]:
     """Return the agents that Pacemaker has of another standard, such as nagios."""
-    return host.run(["crm_resource", "--list-agents", standard], timeout=_ASK).out.split()
+    return live.Tools(host.run, _ASK).agents(standard)

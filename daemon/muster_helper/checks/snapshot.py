@@ -11,7 +11,6 @@ from muster_common.errors import HelperError
 from muster_common.host import systemd
 from muster_common.messages.cluster.files import COROSYNC_CONF_BROKEN
 from muster_helper.cluster import cib, pcs_tokens
-from muster_helper.cluster.status import query_status
 from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import Identity
 from muster_spec.protocol.members import NO_DEVICE, DeviceVote
@@ -183,4 +182,4 @@ class Snapshot:
     @cached_property
     def cluster(self) -> ElementTree.Element:
         """The running cluster's state: crm_mon's XML. Raises HelperError."""
-        return query_status(self.host)
+        return self.host.cluster_status()

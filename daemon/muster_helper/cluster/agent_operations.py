@@ -2,6 +2,7 @@
 
 from xml.etree import ElementTree
 
+from muster_common.pacemaker import live
 from muster_helper.cluster import agent_metadata
 from muster_helper.system.node import Host
 from muster_spec.tables.facts import Metadata
@@ -14,8 +15,7 @@ _NOT_FOR_PACEMAKER = frozenset({"meta-data", "status", "validate-all"})  # pcs l
 
 def described(host: Host, agent: str) -> tuple[Metadata | None, Recommended]:
     """Return an agent's metadata, None if it has none here, and its default operations."""
-    ran = host.run(["crm_resource", f"--show-metadata={agent}"], timeout=_TIMEOUT)
-    return parsed(ran.out)
+    return parsed(live.Tools(host.run, _TIMEOUT).agent_metadata(agent) or "")
 
 
 def parsed(printed: str) -> tuple[Metadata | None, Recommended]:

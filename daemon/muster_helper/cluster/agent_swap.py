@@ -12,6 +12,7 @@ from xml.etree.ElementTree import Element, SubElement
 from muster_common.health_checks import SERVICE_AGENT, unit_name
 from muster_common.model.config_diff import Difference, PlannedCommand
 from muster_common.pacemaker import cib_reader
+from muster_common.pacemaker.live import Command, refresh, replace_from_input, set_property
 from muster_common.redaction import redact_value
 from muster_spec.cib.resources import agent_of
 from muster_spec.cib.states import STATES
@@ -83,10 +84,7 @@ def planned(live: Element, wanted: Element, spec: Spec, changed: Collection[str]
     for each, difference in zip(found, differences, strict=True):
         why = f"{each.what} is {difference.live}, becomes {difference.wanted}"
         reasons.setdefault(each.element, []).append(why)
-    commands = [
-        PlannedCommand(("--replace", "--xml-pipe"), "; ".join(why), program="cibadmin", element=id_)
-        for id_, why in reasons.items()
-    ]
+    commands = [_planned(replace_from_input(), "; ".join(why), id_) for id_, why in reasons.items()]
     orphans = [name for each in found for name in each.orphans]
     keys = frozenset(key for each in found for key in each.keys)
     return Swap(after, (*bans, *_without_stopping(live, orphans, commands)), differences, keys)
@@ -213,15 +211,17 @@ def _without_stopping(
     if not orphans:
         yield from commands
         return
-    before, option = cib_reader.properties(live).get(_STOP_ORPHANS), ("--name", _STOP_ORPHANS)
+    before = cib_reader.properties(live).get(_STOP_ORPHANS)
     why = f"{', '.join(orphans)} must not release the address in EC2"
-    yield PlannedCommand((*option, "--update", "false"), why, program="crm_attribute")
+    yield _planned(set_property(_STOP_ORPHANS, "false"), why)
     yield from commands
     for name in orphans:
-        why = f"Pacemaker forgets {name}"
-        yield PlannedCommand(("--refresh", "--resource", name), why, program="crm_resource")
-    restore = ("--delete",) if before is None else ("--update", before)
-    yield PlannedCommand((*option, *restore), f"restores {_STOP_ORPHANS}", program="crm_attribute")
+        yield _planned(refresh(name), f"Pacemaker forgets {name}")
+    yield _planned(set_property(_STOP_ORPHANS, before), f"restores {_STOP_ORPHANS}")
+
+
+def _planned(command: Command, why: str, element: str = "") -> PlannedCommand:
+    return PlannedCommand(command[1:], why, program=command[0], element=element)
 
 
 def _difference(replacement: _Replacement) -> Difference:

@@ -10,13 +10,13 @@ from enum import StrEnum
 from xml.etree import ElementTree
 
 from muster_common.errors import HelperError
-from muster_common.host.runner import require_success
 from muster_common.messages.cluster.files import CIB_INVALID
-from muster_common.messages.cluster.running import CIB_NOT_SHOWN, COMMAND_FAILED
+from muster_common.messages.cluster.running import CIB_NOT_SHOWN
 from muster_common.model.reboot_mark import RebootMark
 from muster_common.model.spec_offer import MISSED, OFFER, SpecOffer
 from muster_common.pacemaker.attributes import LEAVES, REBOOTS
 from muster_common.pacemaker.cib_reader import pairs, properties
+from muster_common.pacemaker.live import Tools, failing_with, query_cib
 from muster_helper.system.node import Host
 
 SEED_OPTIONS = {"stonith-enabled": "true", "dc-deadtime": "2s"}
@@ -39,10 +39,7 @@ def seed(host: Host) -> bytes:
     Raises:
         HelperError: `cibadmin` failed.
     """
-    empty = require_success(
-        host.run(["cibadmin", "--empty"], timeout=15), COMMAND_FAILED(command="cibadmin --empty")
-    )
-    root = parse(empty.out)
+    root = Tools(host.run, 15).empty_cib()
     if root.find("configuration/crm_config") is None:
         raise HelperError(CIB_INVALID(why="`cibadmin --empty` prints none"), refused=False)
     options = ElementTree.SubElement(root[0][0], "cluster_property_set", id=_ID)
@@ -69,11 +66,8 @@ def live(host: Host, *, local: bool = False) -> ElementTree.Element:
     Raises:
         HelperError: Pacemaker did not return it.
     """
-    ran = require_success(
-        host.run(["cibadmin", "--query", *(("--local",) if local else ())], timeout=60),
-        CIB_NOT_SHOWN(),
-    )
-    return parse(ran.out)
+    tools = Tools(host.run, 60, failing_with(CIB_NOT_SHOWN()))
+    return parse(tools.run(query_cib(local=local)))
 
 
 def device_option(root: ElementTree.Element, device: str, name: str) -> str | None:

@@ -11,6 +11,7 @@ from xml.etree import ElementTree
 
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.running import PCS_REFUSED
+from muster_common.pacemaker import live
 from muster_helper.cluster import cib, stencil
 from muster_helper.cluster.cib_index import Index
 from muster_helper.system.node import Host
@@ -52,7 +53,7 @@ def run(
             raise PcsRefusedError(words, ran.words())
 
     def installed(agent: str) -> bool:
-        return host.run(["crm_resource", "--show-metadata", agent], timeout=TIMEOUT).code == 0
+        return live.Tools(host.run, TIMEOUT).agent_metadata(agent) is not None
 
     if len(commands) <= MANY:
         for words in commands:

@@ -1,7 +1,7 @@
 """Runs `pcs cluster`; drains nodes, disconnects remote nodes and marks reboots."""
 
 from collections.abc import Iterator
-from xml.etree.ElementTree import Element, tostring
+from xml.etree.ElementTree import Element
 
 from muster_common.errors import HelperError
 from muster_common.health_checks import STOP_WAIT
@@ -11,9 +11,8 @@ from muster_common.messages.cluster.membership import RESOURCES_STAYED, STANDBY_
 from muster_common.messages.cluster.running import COMMAND_FAILED, REBOOT_MARK_NOT_SET
 from muster_common.messages.message import abbreviate
 from muster_common.model.reboot_mark import RebootMark
-from muster_common.pacemaker import crm_mon
+from muster_common.pacemaker import crm_mon, live
 from muster_common.pacemaker.attributes import REBOOTS
-from muster_helper.cluster.status import query_status
 from muster_helper.system.node import Host
 
 _CONSTRAINTS, _RESOURCES = "/cib/configuration/constraints", "/cib/configuration/resources"
@@ -38,26 +37,24 @@ def standby(host: Host, name: str) -> Iterator[str]:
         STANDBY_FAILED(node=name),
     )
     await_idle(host, name)
-    unless_empty(query_status(host), name)  # --wait also succeeds when nothing may move
+    unless_empty(host.cluster_status(), name)  # --wait also succeeds when nothing may move
     yield f"{name} runs nothing any more"
 
 
 def await_idle(host: Host, source: str) -> None:
     """Wait until Pacemaker has finished moving resources away from a node."""
-    wait = ["crm_resource", "--wait", f"--timeout={STOP_WAIT:.0f}"]
-    require_success(host.run(wait, timeout=STOP_WAIT + 30), RESOURCES_STAYED(node=source))
+    ran = host.run(live.wait_for_idle(STOP_WAIT), timeout=STOP_WAIT + 30)
+    require_success(ran, RESOURCES_STAYED(node=source))
 
 
 def begin_move(host: Host, resource: str, node: str, *, promoted: bool) -> None:
     """Add the constraint that moves a resource or its promoted role; it expires if it is left."""
-    words = ("--resource", resource, "--node", node, *(("--promoted",) if promoted else ()))
-    _run(host, "crm_resource", "--move", *words, "--lifetime", "PT15M")
+    _run(host, live.move(resource, node, promoted=promoted, lifetime="PT15M"))
 
 
 def end_move(host: Host, resource: str) -> None:
-    """Delete that constraint; `crm_resource --clear` would delete an administrator's bans too."""
-    element = tostring(Element("rsc_location", id=f"cli-prefer-{resource}"), encoding="unicode")
-    _run(host, "cibadmin", "--delete", "--scope", "constraints", "--xml-text", element)
+    """Delete that constraint."""
+    _run(host, live.delete_location(f"cli-prefer-{resource}"))
 
 
 def unless_empty(status: Element, name: str) -> None:
@@ -68,7 +65,7 @@ def unless_empty(status: Element, name: str) -> None:
         raise HelperError(problem, refused=False)
 
 
-def disconnect(host: Host, live: Element, name: str, *, runs: bool) -> None:
+def disconnect(host: Host, cib: Element, name: str, *, runs: bool) -> None:
     """Disconnect a remote node that no longer runs resources. Idempotent.
 
     Call `forget_remote` next.
@@ -80,34 +77,29 @@ def disconnect(host: Host, live: Element, name: str, *, runs: bool) -> None:
 
     Args:
         host: a member.
-        live: the running cluster's configuration.
+        cib: the running cluster's configuration.
         name: the remote node's name.
         runs: whether the cluster is connected to it.
     """
     if runs:
-        stopped = ("--meta", "--set-parameter", "target-role", "--parameter-value", "Stopped")
-        _run(host, "crm_resource", "--resource", name, *stopped)
-        _run(host, "crm_resource", "--wait", f"--timeout={_QUICK:.0f}")
-    for constraint in live.iterfind("configuration/constraints/*"):
+        _run(host, live.disable(name))
+        _run(host, live.wait_for_idle(_QUICK))
+    for constraint in cib.iterfind("configuration/constraints/*"):
         named = {constraint.get(role) for role in ("rsc", "with-rsc", "first", "then")}
         if name in named | {one.get("id") for one in constraint.iter("resource_ref")}:
             where = f"{_CONSTRAINTS}/*[@id='{constraint.get('id')}']"
-            _run(host, "cibadmin", "--delete", "--xpath", where)
-    _run(host, "cibadmin", "--delete", "--xpath", f"{_RESOURCES}/primitive[@id='{name}']")
+            _run(host, live.delete_at(where))
+    _run(host, live.delete_at(f"{_RESOURCES}/primitive[@id='{name}']"))
 
 
 def forget_remote(host: Host, name: str) -> None:
     """Remove Pacemaker's records of a remote node, such as its standby. Idempotent."""
-    _run(host, "crm_resource", "--wait", f"--timeout={_QUICK:.0f}")  # members clean up first
-    require_success(
-        host.run(["crm_node", "--force", "--remove", name], timeout=_TIMEOUT),
-        COMMAND_FAILED(command="crm_node --remove"),
-    )
+    _run(host, live.wait_for_idle(_QUICK))  # members clean up first
+    _run(host, live.forget_node(name), _TIMEOUT)
 
 
-def _run(host: Host, program: str, *words: str) -> None:
-    failed = COMMAND_FAILED(command=f"{program} {words[0]}")
-    require_success(host.run([program, *words], timeout=2 * _QUICK), failed)
+def _run(host: Host, command: live.Command, timeout: float = 2 * _QUICK) -> None:
+    live.Tools(host.run, timeout).run(command)
 
 
 def unstandby(host: Host, name: str) -> None:
@@ -120,14 +112,10 @@ def unstandby(host: Host, name: str) -> None:
 
 def set_attribute(host: Host, node: str, name: str, value: str | None) -> None:
     """Set a permanent attribute of a node; None deletes it."""
-    words = ["--update", value] if value is not None else ["--delete"]
-    _run(host, "crm_attribute", "--node", node, "--name", name, *words)
+    _run(host, live.set_attribute(node, name, value))
 
 
 def mark_reboot(host: Host, node: str, mark: RebootMark | None) -> None:
     """Set the mark that shows a node's reboot progress to all members; None removes it."""
-    words = ["--update", mark.text] if mark is not None else ["--delete"]
-    require_success(
-        host.run(["crm_attribute", "--node", node, "--name", REBOOTS, *words], timeout=_QUICK),
-        REBOOT_MARK_NOT_SET(node=node),
-    )
+    command = live.set_attribute(node, REBOOTS, None if mark is None else mark.text)
+    require_success(host.run(command, timeout=_QUICK), REBOOT_MARK_NOT_SET(node=node))

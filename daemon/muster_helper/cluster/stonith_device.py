@@ -8,6 +8,7 @@ from muster_common.host.runner import require_success
 from muster_common.messages.cluster.running import COMMAND_FAILED, FENCE_FAILED, HOST_MAP_WRONG
 from muster_common.messages.message import Problem
 from muster_common.pacemaker import cib_reader
+from muster_common.pacemaker.live import fence as fence_command
 from muster_helper.cluster import agent_metadata, cib
 from muster_helper.system.node import Host
 from muster_spec.protocol.members import Member
@@ -31,7 +32,7 @@ def fence(host: Host, name: str) -> None:
     Raises:
         HelperError: it failed.
     """
-    asked = ["stonith_admin", "--reboot", name, f"--timeout={_FENCE_TIMEOUT}"]
+    asked = fence_command(name, _FENCE_TIMEOUT)
     require_success(host.run(asked, timeout=_FENCE_TIMEOUT + _GRACE), FENCE_FAILED(node=name))
 
 

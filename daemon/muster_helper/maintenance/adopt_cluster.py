@@ -17,6 +17,7 @@ from muster_common.messages.cluster.running import COMMAND_FAILED
 from muster_common.model.config_diff import Owner
 from muster_common.model.placement import ResourceState
 from muster_common.pacemaker import cluster_state
+from muster_common.pacemaker.live import replace_from_input, wait_for_idle
 from muster_helper.bootstrap import node_attributes
 from muster_helper.bootstrap.build_cib import facts_for, wanted
 from muster_helper.checks.guards import refuse, unless_ours, unless_running
@@ -87,7 +88,7 @@ def _fencing(found: Snapshot, params: ConfigureParams, spec: Spec) -> Iterator[s
     # In an opt-in cluster the new device starts only with the locations of the old one.
     _replace(host, (each for each in moved if each.tag == "rsc_location"))
     host.say(f"waiting until {device} has started")
-    host.run(["crm_resource", "--wait", f"--timeout={_START}"], timeout=_START + _TIMEOUT)
+    host.run(wait_for_idle(_START), timeout=_START + _TIMEOUT)
     shown = cluster_state.read(found.again().cluster)
     started = shown.resources if shown is not None else ()
     if not any(one.id == device and one.state is ResourceState.STARTED for one in started):
@@ -100,9 +101,7 @@ def _fencing(found: Snapshot, params: ConfigureParams, spec: Spec) -> Iterator[s
 
 def _replace(host: Host, elements: Iterable[Element]) -> None:
     for each in elements:
-        ran = host.run(
-            ["cibadmin", "--replace", "--xml-pipe"], timeout=_TIMEOUT, stdin=tostring(each)
-        )
+        ran = host.run(replace_from_input(), timeout=_TIMEOUT, stdin=tostring(each))
         require_success(ran, COMMAND_FAILED(command=f"cibadmin --replace {each.get('id')}"))
 
 

@@ -18,7 +18,7 @@ from muster_common.safety.last_copy import Request
 from muster_helper.checks import last_copy, members, preconditions
 from muster_helper.checks.guards import own_spec, refuse, unless_ours, unless_running
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import status, stonith_device
+from muster_helper.cluster import stonith_device
 from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import Done, FenceParams
 from muster_spec.spec.schema import Tags
@@ -53,7 +53,7 @@ def fence(host: Host, params: FenceParams) -> Done:
     host.say(f"Pacemaker is fencing {target.name}")
     host.reach("fence:middle")
     stonith_device.fence(host, target.name)
-    shown = cluster_state.read(status.query_status(host)) if spec.fencing.has_fallback else None
+    shown = cluster_state.read(host.cluster_status()) if spec.fencing.has_fallback else None
     if shown is not None and target.name in shown.assumed:
         raise HelperError(TEST_ONLY_ASSUMED(node=target.name), refused=False)
     return Done((f"{target.name} is fenced",))

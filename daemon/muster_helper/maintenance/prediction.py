@@ -7,14 +7,12 @@ from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
 
 from muster_common.errors import HelperError
-from muster_common.host.runner import require_success
 from muster_common.messages.cluster.running import (
-    COMMAND_FAILED,
     PREDICTION_TOO_SLOW,
     WHOLE_CLUSTER_RESTARTS,
 )
 from muster_common.model.config_diff import PlannedCommand
-from muster_common.pacemaker import cluster_state, transition
+from muster_common.pacemaker import cluster_state, live
 from muster_common.pacemaker.transition import Action
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import cib, offline
@@ -45,15 +43,11 @@ def effects(
         if time.monotonic() > deadline:
             raise HelperError(PREDICTION_TOO_SLOW(count=len(commands)), refused=False)
 
-    def simulate(given: bytes) -> str:
-        ran = host.run(list(transition.COMMAND), timeout=_TIMEOUT, stdin=given)
-        return require_success(ran, COMMAND_FAILED(command="crm_simulate")).out
-
     try:
         # The commands before the last replacement are part of `swapped`.
         first = max((n + 1 for n, each in enumerate(commands) if each.element), default=0)
         after = applied(host, swapped, [*filter(changes_cib, commands[first:])], in_time)
-        actions = transition.caused(found.cib, after, simulate)
+        actions = live.Tools(host.run, _TIMEOUT).caused(found.cib, after)
         if any(each.restart for each in commands):
             actions += tuple(_restarts(found, {each.resource for each in actions}))
     except HelperError as error:

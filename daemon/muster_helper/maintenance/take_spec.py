@@ -7,8 +7,6 @@ writes: see `muster_common.model.spec_offer`.
 from collections.abc import Iterator
 
 from muster_common.errors import HelperError
-from muster_common.host.runner import require_success
-from muster_common.messages.cluster.running import COMMAND_FAILED
 from muster_common.messages.cluster.spreading import (
     SPEC_MEMBERS_AWAITED,
     SPEC_NOT_AS_SEEN,
@@ -16,6 +14,7 @@ from muster_common.messages.cluster.spreading import (
 )
 from muster_common.model.placement import NodeCondition
 from muster_common.model.spec_offer import ANY, HELD, MISSED, SpecOffer, digest
+from muster_common.pacemaker import live
 from muster_common.pacemaker.crm_mon import attribute_values
 from muster_common.pacemaker.placement import node_states
 from muster_helper.checks.guards import refuse, unless_ours
@@ -63,7 +62,7 @@ def _catch_up(found: Snapshot, cluster: str) -> Iterator[str]:
         _unless_of_cluster(host, offer, cluster)
         spec_file.write(host, offer.content, backup=True)
         yield f"{host.paths.spec} is the one that root has spread while this node was away"
-    _attribute(host, MISSED, "--delete")
+    live.Tools(host.run, _TIMEOUT).run(live.set_attribute(host.name, MISSED, None))
 
 
 def _take(found: Snapshot, cluster: str, *, is_remote: bool) -> Iterator[str]:
@@ -110,9 +109,4 @@ def _unless_of_cluster(host: Host, offer: SpecOffer, cluster: str) -> None:
 
 def _publish_digest(host: Host, own: str) -> None:
     """Publish the digest of this node's file to the other members, until the node stops."""
-    _attribute(host, HELD, "--lifetime", "reboot", "--update", own)
-
-
-def _attribute(host: Host, name: str, *words: str) -> None:
-    ran = host.run(["crm_attribute", "--node", host.name, "--name", name, *words], timeout=_TIMEOUT)
-    require_success(ran, COMMAND_FAILED(command="crm_attribute"))
+    live.Tools(host.run, _TIMEOUT).run(live.set_attribute(host.name, HELD, own, transient=True))

@@ -6,9 +6,7 @@ that instance's. It would then start the newcomer again when an administrator st
 
 from collections.abc import Iterator
 
-from muster_common.host.runner import require_success
-from muster_common.messages.cluster.running import COMMAND_FAILED
-from muster_common.pacemaker import cluster_state
+from muster_common.pacemaker import cluster_state, live
 from muster_helper.checks.snapshot import Snapshot
 from muster_spec.protocol.members import Member
 from muster_spec.spec.schema import Spec
@@ -26,7 +24,5 @@ def forget(found: Snapshot, spec: Spec, newcomer: Member) -> Iterator[str]:
     if cluster is None or newcomer.name not in cluster.fenced or not stops_instances(spec):
         return
     if cluster.fenced[newcomer.name] >= host.instance(newcomer.instance_id, host.region()).launched:
-        command = ["stonith_admin", "--history", newcomer.name, "--cleanup"]
-        problem = COMMAND_FAILED(command=" ".join(command))
-        require_success(host.run(command, timeout=_TIMEOUT), problem)
+        live.Tools(host.run, _TIMEOUT).run(live.clear_fence_history(newcomer.name))
         yield f"cleared the fence history of the previous {newcomer.name}"

@@ -11,6 +11,7 @@ from muster_common.messages.cluster.membership import (
     STILL_ONLINE,
 )
 from muster_common.model.placement import NodeCondition
+from muster_common.pacemaker import live
 from muster_common.pacemaker.crm_mon import being_fenced
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.snapshot import Snapshot
@@ -27,7 +28,7 @@ def confirm(host: Host, name: str, instance_id: str) -> str:
     fence_aws cannot stop a terminated instance, so fencing would never complete.
     """
     require_success(
-        host.run(["stonith_admin", "--confirm", name], timeout=_MON_TIMEOUT),
+        host.run(live.confirm_fence(name), timeout=_MON_TIMEOUT),
         FENCE_NOT_CONFIRMED(node=name),
     )
     return f"{name} is confirmed to be off: {instance_id} is terminated in EC2"

@@ -12,7 +12,7 @@ from pathlib import Path
 from muster_common.errors import HelperError
 from muster_common.host.runner import require_success
 from muster_common.messages.cluster.membership import STALE_NODE_NOT_REMOVED, STALE_NODES_LEFT
-from muster_common.messages.cluster.running import COMMAND_FAILED
+from muster_common.pacemaker import live
 from muster_helper.system.node import Host
 
 _TIMEOUT = 30.0  # seconds; typically 50 ms
@@ -41,7 +41,7 @@ def forget(host: Host, listed: Collection[str]) -> Iterator[str]:
             # If this fails, crm_node's own request may still arrive.
             host.run([sys.executable, "-IS", str(_PROGRAM), name], timeout=_TIMEOUT)
             require_success(
-                host.run(["crm_node", "--force", "--remove", name], timeout=_TIMEOUT),
+                host.run(live.forget_node(name), timeout=_TIMEOUT),
                 STALE_NODE_NOT_REMOVED(node=name),
             )
         left = _cached_stale_nodes(host, listed)
@@ -52,13 +52,5 @@ def forget(host: Host, listed: Collection[str]) -> Iterator[str]:
 
 
 def _cached_stale_nodes(host: Host, listed: Collection[str]) -> tuple[str, ...]:
-    """Return the stale nodes that this node's controller knows.
-
-    Source: crm_node(8), --list: a line is id, name, state; nodes of Pacemaker Remote are not in it.
-    """
-    ran = require_success(
-        host.run(["crm_node", "--list"], timeout=_TIMEOUT),
-        COMMAND_FAILED(command="crm_node --list"),
-    )
-    names = {words[1] for line in ran.out.splitlines() if len(words := line.split()) > 1}
-    return tuple(sorted(names - set(listed)))
+    """Return the stale nodes that this node's controller knows."""
+    return tuple(sorted(live.Tools(host.run, _TIMEOUT).known_nodes() - set(listed)))

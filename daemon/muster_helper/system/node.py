@@ -15,11 +15,14 @@ from ipaddress import IPv4Address, IPv4Network
 from pathlib import Path
 from shutil import rmtree
 from tempfile import mkdtemp
+from xml.etree.ElementTree import Element
 
 from muster_common.errors import HelperError
 from muster_common.host.paths import Paths
 from muster_common.host.runner import Runner
+from muster_common.messages.cluster.running import STATE_NOT_SHOWN
 from muster_common.messages.host import CLUSTER_USER_MISSING, SUBNET_UNKNOWN
+from muster_common.pacemaker import live
 from muster_helper.repair.facts import StatusCheck
 from muster_helper.system import ec2_instance, imds, pcsd, pcsd_key, stored_edition
 from muster_helper.system.ec2_instance import Described, Owned
@@ -156,6 +159,10 @@ class Host:
         except KeyError:
             problem = CLUSTER_USER_MISSING(user=self.paths.cluster_user)
             raise HelperError(problem, refused=False) from None
+
+    def cluster_status(self) -> Element:
+        """Return crm_mon's XML. Raises HelperError."""
+        return live.Tools(self.run, 30.0, live.failing_with(STATE_NOT_SHOWN())).status()
 
     @contextmanager
     def scratch(self) -> Iterator[Path]:

@@ -7,6 +7,7 @@ import pytest
 
 from muster.cluster import moves
 from muster.errors import ClientError
+from muster_common.pacemaker.live import Tools
 from muster_common.pacemaker.transition import Action
 
 NOW = 1_767_225_600  # 2026-01-01
@@ -27,9 +28,10 @@ def prepare(monkeypatch):
         parts = f"{resources}<constraints>{constraints}</constraints>"
         cib = fromstring(f"<cib><configuration>{parts}</configuration></cib>")
         ahead = iter(transitions)
-        monkeypatch.setattr(moves.names, "cib", lambda: cib)
-        monkeypatch.setattr(moves, "query_status", lambda: fromstring(SHOWN))
-        monkeypatch.setattr(moves.simulation, "settled", lambda given: (next(ahead), given))
+        monkeypatch.setattr(Tools, "cib", lambda _: cib)
+        monkeypatch.setattr(Tools, "status", lambda _: fromstring(SHOWN))
+        monkeypatch.setattr(Tools, "step", lambda _, given: (next(ahead), given))
+        monkeypatch.setattr(Tools, "pending", lambda *_: next(ahead))
         return moves.prepare("app", to, NOW, pytest.fail)
 
     return run

@@ -6,11 +6,12 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from muster.cli.context import Context, require_root
-from muster.cluster.programs import output
+from muster.cluster.programs import pacemaker
 from muster.display import predictions
 from muster.errors import ClientError
 from muster_api.constants import Exit
 from muster_common.aws import s3_locations
+from muster_common.pacemaker import live
 
 EXAMPLE = """examples, on any member:
   sudo muster restore --dry-run web.tar.gz
@@ -23,7 +24,6 @@ backup's muster.toml first: it then gets what it lacks. The output lists each
 change, its effect on the resources, and everything that is not restored."""
 
 # crm_diff(8) exits 1 when the files differ, like diff(1).
-_DIFFER = frozenset({0, 1})
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
@@ -43,11 +43,10 @@ def run(options: argparse.Namespace, context: Context) -> int:
     from xml.etree import ElementTree  # lazy import: it takes 10 ms
 
     from muster.backup import contents, merging
-    from muster.cluster import simulation
 
     require_root("change the cluster")
     backup = contents.read(options.file, _download(options))
-    text = output("cibadmin", "--query")
+    text = pacemaker().run(live.query_cib())
     try:
         running = ElementTree.fromstring(text)  # noqa: S314 (Pacemaker's own output)
         kept = ElementTree.fromstring(backup[contents.CIB])  # noqa: S314 (root's own)
@@ -60,7 +59,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     context.say(*(lines or ["nothing is restored" if left_out else f"the cluster {same}"]))
     if lines:
         try:
-            actions, unknown = [*map(asdict, simulation.caused(running, wanted))], ""
+            actions, unknown = [*map(asdict, pacemaker().caused(running, wanted))], ""
         except ClientError as error:
             actions, unknown = [], f"{error.what}: {error.why}"
         context.say(*predictions.draw(actions, unknown, context.screen()))
@@ -77,10 +76,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
         before, after = Path(folder, "running.xml"), Path(folder, "wanted.xml")
         before.write_text(text, encoding="utf-8")
         after.write_bytes(ElementTree.tostring(wanted))
-        files = ("--original", str(before), "--new", str(after))
-        patch = output("crm_diff", "--no-version", *files, codes=_DIFFER)
-    # Atomic, and preserves Pacemaker's own changes in the meantime.
-    output("cibadmin", "--patch", "--sync-call", "--xml-pipe", stdin=patch)
+        pacemaker().push_difference(str(before), str(after))
     context.say("restored", "  next: muster status --watch")
     return Exit.OK
 

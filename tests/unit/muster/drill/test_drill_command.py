@@ -21,6 +21,8 @@ from muster.drill.services import Probe
 from muster.errors import ClientError
 from muster_api.constants import Exit
 from muster_common import process
+from muster_common.host.runner import RunResult
+from muster_common.pacemaker import live
 from muster_common.polling import attempts
 from played_drill import Played
 
@@ -32,14 +34,15 @@ def attrd(monkeypatch, tmp_path):
     """Pacemaker's attributes, by name and node; this is node a."""
     values = {}
 
-    def update(_program, *words, **_):
+    def update(words, **_):
         given = dict(word.removeprefix("--").partition("=")[::2] for word in words)
         own = values.setdefault(given["name"], {})
         if "query" not in given:
             own[given.get("node", "a")] = given.get("update", "")
-        return "\n".join(f'name="n" host="{node}" value="{value}"' for node, value in own.items())
+        lines = (f'name="n" host="{node}" value="{value}"' for node, value in own.items())
+        return RunResult(0, "\n".join(lines), "")
 
-    monkeypatch.setattr(drill_marks, "output", update)
+    monkeypatch.setattr(drill_marks, "pacemaker", lambda seconds: live.Tools(update, seconds))
     monkeypatch.setattr(drill_marks, "LOCK", tmp_path / "lock")
     return values
 

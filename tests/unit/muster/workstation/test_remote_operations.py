@@ -241,7 +241,9 @@ def test_reboots_are_done_only_when_a_node_says_so(stages, code, monkeypatch):
 def test_node_that_is_down_has_not_finished_its_reboot(online, quorum, expected, monkeypatch):
     shown = f"""<r><summary><current_dc name="db1" with_quorum="{quorum}"/></summary><nodes>
     <node name="db1" online="true"/><node name="db2" online="{online}"/></nodes></r>"""
-    monkeypatch.setattr(runner, "query_status", lambda: ElementTree.fromstring(shown))
+    monkeypatch.setattr(
+        "muster_common.pacemaker.live.Tools.status", lambda *_, **__: ElementTree.fromstring(shown)
+    )
     code = runner._print_reboots(Context(out=(out := io.StringIO())), "")
     nodes = None if code else [one["node"] for one in json.loads(out.getvalue())["reboots"]]
     assert (code, nodes) == expected

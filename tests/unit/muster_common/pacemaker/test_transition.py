@@ -4,7 +4,8 @@ from xml.etree.ElementTree import Element
 
 import pytest
 
-from muster_common.pacemaker import transition
+from muster_common.host.runner import RunResult
+from muster_common.pacemaker import live, transition
 from muster_common.pacemaker.transition import Action
 
 PENDING = '<rsc_action action="start" resource="late" node="a"/>'
@@ -22,7 +23,8 @@ def printed(actions):
 
 def test_only_effects_of_the_change_are_predicted():
     outputs = iter([printed(PENDING), printed(PENDING + CAUSED)])
-    assert transition.caused(Element("cib"), Element("cib"), lambda _: next(outputs)) == (
+    tools = live.Tools(lambda *_, **__: RunResult(0, next(outputs), ""), 1)
+    assert tools.caused(Element("cib"), Element("cib")) == (
         Action("fence", "", "c", why="node is unclean"),
         Action("move", "app", "b", "a"),
         Action("promote", "db", "a"),
