@@ -50,6 +50,9 @@ REPAIR_ABSENT = Period(60.0, floor=12.0)  # while a member is absent
 START_PAUSE = Period(30.0, floor=15.0)  # the first one; it doubles
 FENCES_FORGOTTEN = Period(900.0, floor=180.0)  # from a start without another fence
 
+# Before a failed instance is given up, after a launch that has failed too; it doubles
+LAUNCH_PAUSE = Period(300.0, floor=30.0)
+
 # The supervisor
 SUPERVISOR_TURN = Period(10.0, floor=5.0)  # from one observation to the next
 RESTARTS_FORGOTTEN = Period(600.0, floor=120.0)  # without a fault; resets the pauses

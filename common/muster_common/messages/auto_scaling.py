@@ -102,6 +102,15 @@ ROLL_STOPPED = Message(
     " start another refresh",
     Severity.WARNING,
 )
+LAUNCHES_FAIL = Message(
+    "scaling-launches-fail",
+    "the Auto Scaling group {group} cannot replace an instance; failed launches in a row: {count}",
+    "each one may leave a data volume behind, so a failed instance is kept for {pause} before the"
+    " group launches the next",
+    "find the cause in `muster history`, correct the launch template or go back to the old image,"
+    " and start an instance refresh. Then delete the unattached volumes of the failed instances",
+    Severity.WARNING,
+)
 
 # --- a new instance ---
 

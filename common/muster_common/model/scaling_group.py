@@ -100,6 +100,17 @@ class ScalingGroup:
         """Return True during an instance refresh."""
         return self.refresh is not None and self.refresh.is_active
 
+    @property
+    def lacks_instances(self) -> bool:
+        """Return True while fewer than the desired instances are in service, and healthy."""
+        serving = (one for one in self.instances if one.lifecycle is Lifecycle.IN_SERVICE)
+        return sum(one.is_healthy for one in serving) < self.desired
+
+    @property
+    def displaces_instances(self) -> bool:
+        """Return True if a completed launch makes the group terminate another instance."""
+        return self.is_rolling or not self.lacks_instances
+
 
 class Takeover(StrEnum):
     """The progress of a new member's takeover of an old one's resources; a node attribute."""

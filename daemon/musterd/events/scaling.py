@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
-from muster_common.model.scaling_group import ScalingGroup, Takeover
+from muster_common.model.scaling_group import Lifecycle, ScalingGroup, Takeover
 from musterd.events.event import Event
 from musterd.lifecycle import scaling_inputs, scaling_rules
 from musterd.state.evolve import evolve
@@ -34,9 +34,21 @@ class GroupRead(Event):
             or (one.lifecycle.is_terminating and one.instance_id in before.fresh)
         )
         is_new = len(fresh) == len(instances) and (before.is_new or before.group is None)
-        memory = GroupMemory(self.group, state.now, fresh, is_new)
+        failed = _failed_launches(before, self.group)
+        memory = GroupMemory(self.group, state.now, fresh, is_new, failed_launches=failed)
         passed = min(state.now - before.read_at, _LONGEST_GAP)
         return _with_clocks(evolve(state, scaling=memory), before, unchanged, passed)
+
+
+def _failed_launches(before: GroupMemory, group: ScalingGroup) -> int:
+    """Count the launches that have ended out of service, and that the group will repeat."""
+    known = before.group.instances if before.group is not None else ()
+    states = {one.instance_id: one.lifecycle for one in group.instances}
+    launched = (one.instance_id for one in known if one.lifecycle.is_launching)
+    results = [states.get(one, Lifecycle.TERMINATING) for one in launched]
+    if Lifecycle.IN_SERVICE in results or not group.lacks_instances:
+        return 0
+    return before.failed_launches + sum(one.is_terminating for one in results)
 
 
 def _with_clocks(

@@ -101,6 +101,7 @@ def inputs_of(state: NodeState) -> ScalingInputs | None:
         has_quorum=cluster is not None,
         is_conductor=cluster is not None and cluster_peers.conducts(state),
         activities=activities.of(state),
+        failed_launches=state.scaling.failed_launches,
         serving=frozenset(one.instance_id for one in state.members if one.name in serving),
         join_timeout=spec.auto_scaling.join_timeout_s,
         start_timeout=spec.replace.start_timeout_s,
@@ -124,6 +125,7 @@ def _subject(state: NodeState, group: ScalingGroup, instance: GroupInstance) -> 
         is_fresh=instance_id in memory.fresh,
         is_heard=_phase(state, instance_id) not in {None, Phase.FAILED},
         needed=last_copy.objection(copies, name or instance_id, last_copy.Request.LEAVE),
+        predates_roll=_predates_roll(state, group, instance_id),
         overdue_for=memory.overdue.get(instance_id, 0.0),
         proven_for=memory.proven.get(instance_id, 0.0),
     )
@@ -188,7 +190,7 @@ def _as_newcomer(
         return replace(one, fault=unjoined)
     if one.name in cluster.standby:
         return replace(one, excuse=messages.ON_STANDBY())
-    for lag, is_excused in _lagging_replicas(state, one.name):
+    for lag, is_excused in _lagging_replicas(state, group, one.name):
         return replace(one, fault=lag, excuse=lag if is_excused else None)
     down = bootstrap.not_running(cluster, relations.needs(queries.spec_of(state)))
     if missing := ", ".join(_missing_clones(cluster, one.name, set(down))):
@@ -234,15 +236,20 @@ def _incomplete(state: NodeState, cluster: ClusterState, but: str) -> Problem | 
     return phases.MEMBERS_AWAITED(members=names) if names else None
 
 
-def _lagging_replicas(state: NodeState, node: str) -> Iterator[tuple[Problem, bool]]:
+def _lagging_replicas(
+    state: NodeState, group: ScalingGroup, node: str
+) -> Iterator[tuple[Problem, bool]]:
     """Yield each of a node's replicas that is not current, and whether that is to be expected."""
     for resource in needed_copies.confirmed(state):
+        if resource.is_held and not group.displaces_instances:
+            continue
         for one in resource.replicas:
             has_no_copy = one.copy is Copy.NONE or one.state is ReplicaState.EXCLUDED
-            if one.node != node or one.is_current or has_no_copy or resource.is_held:
+            if one.node != node or one.is_current or has_no_copy:
                 continue
             lag = messages.REPLICA_LAGS(resource=resource.resource, state=one.state)
-            yield lag, one.copy is Copy.COPYING or not resource.nodes(ReplicaState.PROMOTED)
+            has_no_source = resource.is_held or not resource.nodes(ReplicaState.PROMOTED)
+            yield lag, one.copy is Copy.COPYING or has_no_source
 
 
 def _missing_clones(cluster: ClusterState, node: str, incomplete: set[str]) -> list[str]:
@@ -260,14 +267,17 @@ def _source(state: NodeState, cluster: ClusterState, group: ScalingGroup, new: S
     refresh = group.refresh
     if refresh is None or len(state.members) <= queries.spec_of(state).cluster.size:
         return ""
-    created = {one.instance_id: one.created for one in state.candidates.known}
-    began = refresh.started - _CLOCK_MARGIN
     old = {
         one.instance_id
         for one in group.instances
         if one.template != new.instance.template
-        or (not refresh.skips_matching and created.get(one.instance_id, 0.0) < began)
+        or (not refresh.skips_matching and _predates_roll(state, group, one.instance_id))
     }
     names = {one.name for one in state.members if one.instance_id in old} - {new.name}
     load = Counter(one.node for one in services(cluster.resources) if one.node in names)
     return max(sorted(load), key=load.__getitem__, default="")
+
+
+def _predates_roll(state: NodeState, group: ScalingGroup, instance_id: str) -> bool:
+    created = (one.created for one in state.candidates.known if one.instance_id == instance_id)
+    return group.refresh is not None and next(created, 0.0) < group.refresh.started - _CLOCK_MARGIN

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from enum import StrEnum
 
+from muster_common import patience
 from muster_common.messages import auto_scaling as messages
 from muster_common.messages.message import Problem, Severity
 from muster_common.model.scaling_group import (
@@ -23,6 +24,7 @@ from muster_common.safety.holds import Action
 
 PROVEN_AFTER = 30.0  # seconds for which a new member must run what it has taken over
 OFFLINE_FOR = 120.0  # seconds for an offline member to be removed in order, or to finish a reboot
+LONGEST_PAUSE = 21_600.0  # seconds after failed launches; AWS ends a hook after 48 hours
 PAIR = 2  # members; nobody leaves a cluster of that size
 
 
@@ -60,6 +62,7 @@ class Subject:
         has_failures: that fault is a failed resource.
         excuse: what it waits for through no fault of its own.
         source: during a roll, the old member whose resources it is to take over.
+        predates_roll: it was launched before the present instance refresh.
         takeover: how far that has got.
         overdue_for: seconds for which `is_overdue` has held in this lifecycle state.
         proven_for: seconds for which it has been healthy since its takeover.
@@ -80,6 +83,7 @@ class Subject:
     has_failures: bool = False
     excuse: Problem | None = None
     source: str = ""
+    predates_roll: bool = False
     takeover: Takeover | None = None
     overdue_for: float = 0.0
     proven_for: float = 0.0
@@ -108,6 +112,7 @@ class ScalingInputs:
         has_quorum: this node is a member, and sees the cluster with quorum.
         is_conductor: and it is the DC.
         activities: what is under way.
+        failed_launches: since an instance last went into service.
         serving: the instance ids of the members that are online and not on standby.
         join_timeout: seconds that a new instance may be unhealthy.
         start_timeout: seconds that a member may be unstartable.
@@ -121,6 +126,7 @@ class ScalingInputs:
     has_quorum: bool = False
     is_conductor: bool = False
     activities: Activities = ()
+    failed_launches: int = 0
     serving: frozenset[str] = frozenset()
     join_timeout: float = 0.0
     start_timeout: float = 0.0
@@ -163,6 +169,12 @@ def is_overdue(inputs: ScalingInputs, one: Subject) -> bool:
     return one.is_unstartable
 
 
+def launch_pause(failed: int) -> float:
+    """Return the seconds for which a failed instance is kept, so that no other is launched."""
+    doubled = patience.LAUNCH_PAUSE.seconds * (1 << min(failed, 16)) / 2
+    return min(doubled, LONGEST_PAUSE) if failed else 0.0
+
+
 def _held(inputs: ScalingInputs, action: Action, *more: Activity) -> Problem | None:
     """Return what an action waits for, None if it may go ahead."""
     if (reason := holds.reason(action, (*inputs.activities, *more))) is None:
@@ -203,7 +215,8 @@ def _launch(inputs: ScalingInputs, one: Subject) -> Decision:
 
     if (failure := _failure(inputs, one)) is not None:
         return _give_up(inputs, one, failure) if inputs.is_conductor else wait(failure)
-    if obstacle := one.fault or one.excuse or _predecessor(inputs):
+    held = _held(inputs, Action.COMPLETE_LAUNCH) if inputs.group.displaces_instances else None
+    if obstacle := one.fault or one.excuse or held or _predecessor(inputs):
         return wait(obstacle)
     if one.takeover is Takeover.BEGUN or (one.source and one.takeover is None):
         why = messages.TAKES_OVER(node=one.name, source=one.source or "an old member")
@@ -229,10 +242,15 @@ def _failure(inputs: ScalingInputs, one: Subject) -> Problem | None:
 def _give_up(inputs: ScalingInputs, one: Subject, failure: Problem) -> Decision:
     """Stop the roll first: otherwise the group launches the same image again, for an hour."""
     group, why = inputs.group, failure.sentence
-    if group.is_rolling:
+    # A roll may be the cure for the image of an instance that is kept for its pause.
+    is_superseded = group.is_rolling and one.predates_roll and inputs.failed_launches > 0
+    if group.is_rolling and not is_superseded:
         cancelled = messages.ROLL_CANCELLED(group=group.name, instance=one.id, why=why)
         return Decision(Act.CANCEL, one.id, cancelled)
-    if held := _held(inputs, Action.ABANDON_LAUNCH) or one.needed:
+    is_early = one.overdue_for < inputs.join_timeout + launch_pause(inputs.failed_launches)
+    is_paused = inputs.failed_launches and is_early and one.takeover is None and not is_superseded
+    pause = [Activity(Kind.LAUNCH_PAUSE)] if is_paused else []
+    if held := _held(inputs, Action.ABANDON_LAUNCH, *pause) or one.needed:
         waits = messages.LAUNCH_WAITS(instance=one.id, why=f"{why}; {held.sentence}")
         return Decision(Act.WAIT, one.id, waits)
     return Decision(Act.ABANDON, one.id, messages.LAUNCH_ABANDONED(instance=one.id, why=why))

@@ -3,10 +3,11 @@
 from collections.abc import Iterator
 
 from muster_common.model.cluster import ClusterState, Phase
+from muster_common.replicas.model import ReplicaState
 from muster_common.safety import activity
 from muster_common.safety.activity import Activities, Activity, Kind
 from muster_spec.spec.schema import ReplaceMode
-from musterd.state import cluster_peers
+from musterd.state import cluster_peers, replicas
 from musterd.state.node_state import NodeState, once
 
 # These count only for the cluster's own nodes. Pacemaker may also list a removed or foreign one.
@@ -18,7 +19,7 @@ def of(state: NodeState) -> Activities:
     """Return the activities; without a view of the cluster, it has no quorum."""
     found = [Activity(Kind.NO_QUORUM)]
     if state.cluster is not None:
-        found = [*_of_cluster(state, state.cluster), *_of_peers(state)]
+        found = [*_of_cluster(state, state.cluster), *_of_peers(state), *_of_replicas(state)]
     if state.settings is not None and state.settings.spec.replace.mode is ReplaceMode.MANUAL:
         found.append(Activity(Kind.MANUAL_MODE))
     if state.apply_request is not None and state.apply_request.state == "running":
@@ -48,3 +49,9 @@ def _of_peers(state: NodeState) -> Iterator[Activity]:
         phase = heard.hello.phase if heard is not None else None
         if node.instance_id != state.own_id and phase is not Phase.FORMED:
             yield Activity(Kind.JOIN if phase is Phase.JOINING else Kind.UNHEARD, node.name)
+
+
+def _of_replicas(state: NodeState) -> Iterator[Activity]:
+    for resource in replicas.replica_sets(state):
+        if not resource.nodes(ReplicaState.PROMOTED):
+            yield Activity(Kind.UNPROMOTED, resource.resource)

@@ -260,6 +260,7 @@ class GroupMemory:
     # Seconds by instance id; see `scaling_rules.Subject`.
     overdue: Mapping[str, float] = field(default_factory=dict)
     proven: Mapping[str, float] = field(default_factory=dict)
+    failed_launches: int = 0  # since an instance last went into service
 
 
 @dataclass(frozen=True)

@@ -6,7 +6,7 @@ from muster_common.messages import auto_scaling as messages
 from muster_common.messages.message import Problem, Problems, Severity
 from muster_common.model.scaling_group import Lifecycle
 from musterd.lifecycle import scaling_inputs
-from musterd.lifecycle.scaling_rules import Act
+from musterd.lifecycle.scaling_rules import Act, launch_pause
 from musterd.preflight import group_checks
 from musterd.state import cluster_peers, queries
 from musterd.state.node_state import NodeState
@@ -22,6 +22,9 @@ def findings(state: NodeState) -> Iterator[Problem]:
     yield from group_checks.faults(group, queries.spec_of(state).cluster.size)
     if group.refresh is not None and group.refresh.has_stopped:
         yield messages.ROLL_STOPPED(group=group.name, status=group.refresh.status)
+    if count := state.scaling.failed_launches:
+        pause = f"{launch_pause(count) / 60:.0f} min"
+        yield messages.LAUNCHES_FAIL(group=group.name, count=count, pause=pause)
     listed = {one.instance_id for one in state.candidates.known} | state.candidates.gone
     listed |= {one.instance_id for one in state.members}
     for one in group.instances:
