@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from muster_agent.postgresql import configuration, primary, programs, server, storage
+from muster_agent.postgresql import configuration, primary, processes, programs, server, storage
 from muster_agent.postgresql.rules import Record, Voters
 from muster_agent.postgresql.server import ROLE, Server, system_id
 from muster_common.postgresql_options import Options
@@ -112,12 +112,13 @@ def members(monkeypatch):
     made = Members(root)
     monkeypatch.setattr(storage, "ROOT", root)
     monkeypatch.setattr(server, "RUN_ROOT", root / "run")
+    logged = ("sh", "-c", 'exec "$@" >>"$0" 2>&1')
+    monkeypatch.setattr(processes, "systemd_command", lambda name: (*logged, f"{root}/{name}.log"))
     monkeypatch.setattr(server, "SOCKETS", root)
     monkeypatch.setattr(programs.syslog, "syslog", lambda *_: None)
     monkeypatch.setattr(
         Server, "conninfo", lambda _, host: f"host={root} port={PORTS[host]} user={ROLE}"
     )
-    monkeypatch.setattr(Server, "stop", lambda member, _: made.stop(member))
     try:
         made.found()
         yield made

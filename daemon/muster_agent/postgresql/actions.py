@@ -12,7 +12,8 @@ from muster_agent import ocf
 from muster_agent.postgresql import programs
 from muster_agent.postgresql.programs import Job, StepError
 from muster_agent.postgresql.rules import MAX_LAG
-from muster_agent.postgresql.server import PAF, SOCKETS, Server
+from muster_agent.postgresql.server import SOCKETS, Server
+from muster_common import polling
 from muster_common.errors import AgentError
 from muster_common.messages import postgresql as messages
 
@@ -22,6 +23,7 @@ THEN (SELECT status FROM pg_stat_wal_receiver)
 ELSE (SELECT string_agg(concat(application_name, state, replay_lag > '{MAX_LAG} s' IS TRUE), ''
       ORDER BY application_name) FROM pg_stat_replication) END"""  # noqa: S608 - a constant
 _REBALANCE, _MAINTAIN, _RETRY = 30.0, 300.0, 20.0  # seconds
+_RESTART, _LAST_SEGMENTS = 30.0, 15.0  # seconds for a demoted server to return, and to archive
 
 
 class Instance:
@@ -34,6 +36,7 @@ class Instance:
         self._balance = Job(server.run / "balance.lock")
         self._maintain = Job(server.run / "maintain.lock")
         self._promoted = server.run / "promoted"
+        self._unresponsive = server.run / "unresponsive"
 
     def start(self) -> int:
         """Begin the standby's job. The server follows in the background, however long it takes."""
@@ -63,7 +66,7 @@ class Instance:
 
         server = self._server
         self._stop_jobs()
-        server.stop(self._timeout * 0.7)
+        server.stop(0 if self._unresponsive.exists() else self._timeout * 0.7)
         if server.run.exists():
             shutil.rmtree(server.run)
             cluster = pacemaker.Pacemaker(server.resource, server.node)
@@ -93,6 +96,7 @@ class Instance:
                 if not server.is_running or self._left(0.5) < 1:
                     raise self._failure(silent) from None
                 time.sleep(0.5)
+        self._unresponsive.unlink(missing_ok=True)
         if in_recovery == "t":
             is_following = summary == "streaming" and (server.run / "following").exists()
             if not is_following and not is_probe and server.run.exists():
@@ -110,8 +114,11 @@ class Instance:
         server = self._server
         cluster = pacemaker.Pacemaker(server.resource, server.node)
         try:
-            if server.state().is_primary and self._promoted.exists():
+            if self._promoted.exists() and server.state().is_primary:
                 return ocf.SUCCESS
+            until = time.monotonic() + _RESTART  # it may have been demoted a moment ago
+            while self._standby.is_running and not server.is_ready and polling.pause(0.1, until):
+                pass
             self._stop_jobs()
             election.promote(server, self._began + self._timeout * 0.9)
         except StepError as refused:
@@ -125,37 +132,48 @@ class Instance:
 
     def demote(self) -> int:
         """Shut down, and restart as a standby in the background. A failed server is killed."""
-        from muster_agent.postgresql import pacemaker
+        from muster_agent.postgresql import demotion
 
         server = self._server
+
+        def restart() -> None:
+            server.stop(_LAST_SEGMENTS)
+            self._follow()
+
         self._stop_jobs()
         for name in ("promoted", "balanced", "maintained", "problem", "blocked", "login"):
             (server.run / name).unlink(missing_ok=True)
-        try:
-            server.query("SELECT 1", timeout=2)
-            server.paf("stop", self._left(0.7))
-            self._standby.start(self._follow)
-        except (StepError, OSError):
-            server.kill()
-            with suppress(StepError):  # so that Pacemaker promotes a standby, not this one again
-                cluster = pacemaker.Pacemaker(server.resource, server.node)
-                cluster.set_score(server.node, pacemaker.NEVER)
+        with suppress(StepError, OSError):
+            if not self._unresponsive.exists():
+                demotion.shut_down(server, self._left(0.7))
+                self._standby.start(restart)
+                return ocf.SUCCESS
+        server.kill()
+        with suppress(StepError):  # so that Pacemaker promotes a standby, not this one again
+            from muster_agent.postgresql import pacemaker
+
+            cluster = pacemaker.Pacemaker(server.resource, server.node)
+            cluster.set_score(server.node, pacemaker.NEVER)
         return ocf.SUCCESS
 
     def notify(self) -> int:
-        """Follow a new primary at once: its commits wait for a standby. The address need not."""
+        """Follow a new primary at once: its commits wait for a standby.
+
+        packaging/ocf/postgresql runs this in the background, as the job `repoint`.
+        """
+        from muster_agent.postgresql import configuration, pacemaker, replay, storage
+
         server = self._server
-
-        def repoint() -> None:
-            from muster_agent.postgresql import configuration, pacemaker, storage
-
+        (server.run / "following").unlink(missing_ok=True)
+        for _ in polling.attempts(time.monotonic() + _RESTART, 0.25):
             record = pacemaker.Pacemaker(server.resource, server.node).read().record
-            if record is not None and storage.is_usable(server, record):
-                configuration.write_replication(server, record.primary)
-
-        if server.is_running and not self._promoted.exists():
-            self._repoint.start(repoint)
-            (server.run / "following").unlink(missing_ok=True)
+            if record is None or not (server.is_running and storage.is_usable(server, record)):
+                break
+            configuration.write_replication(server, record.primary)
+            time.sleep(0.5)
+            if server.state().replayed.timeline >= record.timeline:
+                break
+            replay.unblock(server)
         return ocf.SUCCESS
 
     def reload_agent(self) -> int:
@@ -224,11 +242,13 @@ class Instance:
     def _failure(self, silent: StepError) -> AgentError:
         note = self._server.run / "failure"
         why = note.read_text("utf-8") if note.exists() else silent
+        with suppress(OSError):
+            self._unresponsive.touch()
         status = ocf.FAILED_PROMOTED if self._promoted.exists() else ocf.ERR_GENERIC
         return AgentError(messages.UNRESPONSIVE(resource=self._server.resource, why=why), status)
 
     def _require_software(self) -> None:
-        needed = [PAF, Path("/usr/bin/openssl")]
+        needed = [Path("/usr/bin/openssl")]
         needed += [Path("/usr/bin/pgbackrest")] if self._server.options.archive else []
         missing = [str(each) for each in needed if not each.exists()]
         if not self._server.data.exists() and not self._server.program("initdb").exists():

@@ -5,7 +5,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
-from muster_agent.postgresql import configuration, rules, storage
+from muster_agent.postgresql import configuration, replay, rules, storage
 from muster_agent.postgresql.pacemaker import NEVER, OVERRIDE, PRIMARY, VOTER, Pacemaker, View
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.rules import Position, Record
@@ -57,12 +57,15 @@ def obstacles(
 def promote(server: Server, deadline: float) -> None:
     """Promote this node, or raise StepError. Pacemaker has demoted or fenced the former primary."""
     pacemaker = Pacemaker(server.resource, server.node)
-    pacemaker.skip_paf_election()
     view, record = _take_record(server, pacemaker, deadline)
     configuration.write_replication(server, voters=record.voters)
-    server.paf("promote", deadline - time.monotonic())
+    server.query("SELECT pg_promote(wait => false)")
     with suppress(StepError):  # the primary's job sets them again
         set_scores(pacemaker, view, record, set())
+    while server.query("SELECT pg_is_in_recovery()", timeout=30) != [["f"]]:
+        if not polling.pause(0.02, deadline):
+            raise StepError("it did not finish replaying its WAL")
+        replay.unblock(server)
 
 
 def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple[View, Record]:
@@ -75,6 +78,7 @@ def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple
     while known[node] < known[source]:
         if not polling.pause(0.05, deadline):
             raise StepError(f"it did not catch up with {source}")
+        replay.unblock(server)
         known[node] = server.state().position or known[node]
     min_copies = server.options.min_copies
     record = rules.promoted(record, node, known, min_copies, new_generation(), view.online)

@@ -32,7 +32,7 @@ TEXT = f"""\
 <resource-agent name="postgresql" version="1.0">
 <version>1.1</version>
 <longdesc lang="en">Creates a PostgreSQL database once, copies it to every node, and promotes a
-standby only with all acknowledged commits. It needs PAF, and a promotable clone with
+standby only with all acknowledged commits. It needs a promotable clone with
 notify=true.</longdesc>
 <shortdesc lang="en">PostgreSQL with synchronous replication</shortdesc>
 <parameters>

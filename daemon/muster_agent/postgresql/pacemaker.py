@@ -110,14 +110,10 @@ class Pacemaker:
             TOOLS.run(live.publish(name, value))
 
     def set_score(self, node: str, score: str, view: View | None = None) -> None:
-        """Set a promotion score, unless the view has it already. It is permanent, as PAF's is."""
+        """Set a promotion score, unless the view has it already. It is permanent."""
         name = SCORE + self.resource
         if view is None or view.members[node].attributes.get(name) != score:
             TOOLS.run(live.set_attribute(node, name, score))
-
-    def skip_paf_election(self) -> None:
-        """Set PAF's mark for a node that needs no election; its own would wait for a checkpoint."""
-        TOOLS.run(live.publish(f"recover_master-{self.resource}", "1", private=True))
 
     def write(self, record: Record) -> None:
         """Replace the record. Only the promoted instance may, which Pacemaker keeps unique."""

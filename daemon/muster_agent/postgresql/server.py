@@ -1,6 +1,5 @@
 """The local PostgreSQL server: its files, its processes, and queries to it and to its peers."""
 
-import os
 import re
 import signal
 import sys
@@ -9,17 +8,16 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from muster_agent import ocf
-from muster_agent.postgresql import programs, sessions
+from muster_agent.postgresql import processes, sessions
 from muster_agent.postgresql.programs import StepError, as_postgres, output
 from muster_agent.postgresql.rules import Position, Standby, parse_lsn
+from muster_common import polling
 from muster_common.postgresql_options import Options
 
-PAF = Path("/usr/lib/ocf/resource.d/heartbeat/pgsqlms")
 RUN_ROOT, SOCKETS = Path("/run/muster-postgresql"), Path("/var/run/postgresql")
 ROLE = "muster_replication"
 _BINARIES = ("usr/lib/postgresql/{}/bin", "usr/pgsql-{}/bin")  # Debian's and PGDG's; else /usr/bin
-_JOURNAL = ("systemd-cat", "--identifier=postgresql")  # the server inherits this as its log
+_REACTION = 2.0  # seconds for the postmaster to act on a signal
 _STATE = """IDENTIFY_SYSTEM;
 SELECT pg_is_in_recovery(), pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn();"""
 _STANDBYS = """SELECT application_name, state, coalesce(flush_lsn, '0/0'),
@@ -127,73 +125,84 @@ class Server:
         """Whether the postmaster of this data directory exists."""
         return self._postmaster() is not None
 
+    @property
+    def is_ready(self) -> bool:
+        """Whether the postmaster accepts connections, by its own account."""
+        return self.is_running and self._status() == "ready"
+
+    def is_shut_down(self) -> bool:
+        """Return True if the data's last WAL record is a primary's shutdown checkpoint."""
+        return self.control()["Database cluster state"] == "shut down"
+
+    def has_process(self, pid: int) -> bool:
+        """Return True if this is a live process of the server."""
+        return processes.is_server(pid, self.resource, self.data)
+
     def reload(self) -> None:
         """Have a running server read its configuration."""
-        if (pid := self._postmaster()) is not None:
-            with suppress(ProcessLookupError):
-                os.kill(pid, signal.SIGHUP)
+        self._signal(signal.SIGHUP)
 
-    def start(self) -> None:
-        """Start as a standby, and wait for connections to be accepted. Raises StepError."""
+    def start(self, *, as_primary: bool = False) -> None:
+        """Start, and wait for connections to be accepted. Raises StepError.
+
+        As a standby it recovers from a crash without writing WAL, however long that takes. Only
+        a primary that has shut down cleanly, and is still the promoted one, may start as such.
+        """
         self.kill()
-        output(as_postgres(["rm", "-f", self.data / "postmaster.pid"], 30))
-        if self.control()["Database cluster state"].startswith("shut down"):
-            self.paf("start", None)
-            return
-        # PAF refuses crashed data. As a standby it recovers without writing new WAL.
-        output(as_postgres(["touch", self.data / "standby.signal"], 30))
+        self._remove_locks()
+        if not as_primary:
+            output(as_postgres(["touch", self.data / "standby.signal"], 30))
+        elif not self.is_shut_down() or (self.data / "standby.signal").exists():
+            raise StepError("the data is not that of a primary that has shut down cleanly")
         start = (self.program("pg_ctl"), "start", f"--pgdata={self.run}", "--timeout=86400")
-        output(as_postgres([*_JOURNAL, *start]))
+        # With any other value, a standby would not follow the next primary.
+        processes.launch(self.resource, [*start, "--options=-c recovery_target_timeline=latest"])
+
+    def begin_shutdown(self) -> bool:
+        """Request a fast shutdown. Return False if the postmaster is missing or does not react."""
+        if not self._signal(signal.SIGINT):
+            return False
+        return any(
+            self._status() == "stopping" or not self.is_running
+            for _ in polling.attempts(time.monotonic() + _REACTION, 0.005)
+        )
 
     def stop(self, patience: float) -> None:
         """Shut down; what is left after `patience` seconds is killed."""
-        with suppress(StepError):
-            self.query("SELECT 1", timeout=2)
-            self.paf("stop", patience)
+        deadline = time.monotonic() + patience
+        if self.begin_shutdown():
+            while self.is_running and polling.pause(0.02, deadline):
+                pass
         self.kill()
 
     def kill(self) -> None:
-        """End the server's processes. Acknowledged commits are in the WAL."""
-        while pids := [name for name in os.listdir("/proc") if self._is_ours(name)]:
-            for pid in pids:
-                with suppress(ProcessLookupError):
-                    os.kill(int(pid), signal.SIGKILL)
-            time.sleep(0.05)
+        """End every process of the server. Acknowledged commits are in the WAL."""
+        processes.kill(self.resource, self.data)
 
-    def paf(self, action: str, timeout: float | None) -> None:
-        """Run an action of PAF. Raises StepError."""
-        milliseconds = int((timeout or 86_400) * 1000)
-        options = {
-            "bindir": self.program("pg_ctl").parent,
-            "pgdata": self.run,
-            "datadir": self.data,
-            "pghost": SOCKETS,
-            "pgport": self.options.port,
-            "CRM_meta_master_max": 1,
-            "CRM_meta_timeout": milliseconds,
-        }
-        environment = {**os.environ, **{f"OCF_RESKEY_{n}": str(v) for n, v in options.items()}}
-        environment |= {"LC_ALL": "C", "PGCTLTIMEOUT": str(milliseconds // 1000)}
-        if action != "start":
-            environment["PGOPTIONS"] = sessions.OPTIONS
-        ran = programs.run([*_JOURNAL, PAF, action], timeout, environment=environment)
-        if ran.returncode != ocf.SUCCESS:
-            raise StepError(f"PAF's {action} failed: {ran.stderr or f'status {ran.returncode}'}")
+    def _signal(self, number: signal.Signals) -> bool:
+        pid = self._postmaster()
+        processes.send([pid] if pid else [], number)
+        return pid is not None
 
     def _postmaster(self) -> int | None:
-        try:
-            pid = (self.data / "postmaster.pid").read_bytes().partition(b"\n")[0]
-        except OSError:
-            return None
-        return int(pid) if pid.isdigit() and self._is_ours(pid.decode()) else None
+        pid, *_ = _lines(self.data / "postmaster.pid")
+        return int(pid) if pid.isdecimal() and self.has_process(int(pid)) else None
 
-    def _is_ours(self, pid: str) -> bool:
-        """Return True for a server process: all of them work in the data directory."""
-        try:
-            is_server = Path(f"/proc/{pid}/exe").readlink().name.startswith("postgres")
-            return is_server and Path(f"/proc/{pid}/cwd").samefile(self.data)
-        except OSError:
-            return False
+    def _status(self) -> str:
+        return "".join(_lines(self.data / "postmaster.pid")[7:8]).strip()
+
+    def _remove_locks(self) -> None:
+        """Remove a dead server's lock files: their pid may belong to another process by now."""
+        socket = SOCKETS / f".s.PGSQL.{self.options.port}.lock"
+        own = [socket] if _lines(socket)[1:2] == [str(self.data)] else []
+        output(as_postgres(["rm", "-f", self.data / "postmaster.pid", *own], 30))
+
+
+def _lines(path: Path) -> list[str]:
+    try:
+        return path.read_text("utf-8", "replace").split("\n")
+    except OSError:
+        return [""]
 
 
 def system_id(data: Path) -> str:
