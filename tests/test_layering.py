@@ -73,14 +73,9 @@ LAYERS = {
         __main__
     """,
     "muster_agent": """
-        ocf kernel description grace
-        aws_cli
-        fence_options cluster
-        attempts
-        ec2 monitor
-        power readiness
-        actions balancer fence service postgresql watchdog
-        aws_command aws_text __main__
+        ocf
+        cluster ec2
+        address balancer fence service postgresql watchdog
     """,
     "muster_supervisor": """
         observation liveness own_fence successor rejoin_delay report announcer

@@ -1,1 +1,1 @@
-"""The resource agent `ocf:muster:awsaddress`: one floating address, from EC2 to the kernel."""
+"""The resource agents, the fence agents and the watchdog, with the modules that they share."""

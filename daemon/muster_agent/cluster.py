@@ -7,6 +7,7 @@ from xml.etree import ElementTree
 
 from muster_agent import ocf
 from muster_common import process
+from muster_common.pacemaker import live
 
 if TYPE_CHECKING:
     from muster_common.corosync.quorumtool import Membership
@@ -20,8 +21,8 @@ def disabled() -> bool:
 
     After a node's departure, a standby or a failure, the address is left for the next start.
     """
-    query = ("--resource", ocf.resource(), "--meta", "--get-parameter", "target-role")
-    return _run("crm_resource", *query).strip().lower() == "stopped"
+    query = live.query_meta_attribute(ocf.resource(), "target-role")
+    return _run(*query).strip().lower() == "stopped"
 
 
 def last_candidate() -> bool:
@@ -52,23 +53,23 @@ def is_managed(resource: str) -> bool | None:
 
 def publish(attribute: str, value: str) -> None:
     """Set a transient attribute of this node, if Pacemaker accepts it within a second."""
-    _run("attrd_updater", f"--name={attribute}", f"--update={value}", timeout=1)
+    _run(*live.publish(attribute, value), timeout=1)
 
 
 def fail() -> None:
     """Report the resource as failed on this node, so that Pacemaker restarts it."""
-    _run("crm_resource", "--fail", "--resource", ocf.resource(), "--node", _node())
+    _run(*live.fail(ocf.resource(), _node()))
 
 
 @contextmanager
 def rescheduling() -> Iterator[None]:
     """Make Pacemaker reschedule after the current action, by changing a node attribute."""
-    name = ("--name", f"muster-probing-{ocf.resource()}")
-    _run("attrd_updater", *name, "--update", "1")
+    name = f"muster-probing-{ocf.resource()}"
+    _run(*live.publish(name, "1"))
     try:
         yield
     finally:
-        _run("attrd_updater", *name, "--delete")
+        _run(*live.publish(name, None))
 
 
 def membership() -> "Membership | None":
@@ -82,13 +83,12 @@ def report_fence_error(target: str, error: str) -> None:
     """Tell all nodes why this one cannot fence a node; "" withdraws the report."""
     from muster_common.fence_options import ERROR_ATTRIBUTE
 
-    change = (f"--update={error}",) if error else ("--delete",)
-    _run("attrd_updater", f"--name={ERROR_ATTRIBUTE}{target}", *change)
+    _run(*live.publish(ERROR_ATTRIBUTE + target, error or None))
 
 
 def _status() -> ElementTree.Element | None:
     try:
-        return ElementTree.fromstring(_run("crm_mon", "--output-as=xml"))  # noqa: S314 - root's
+        return ElementTree.fromstring(_run(*live.query_status()))  # noqa: S314 - root's
     except ElementTree.ParseError:
         return None
 

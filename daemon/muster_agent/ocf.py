@@ -7,6 +7,8 @@ SUCCESS, ERR_GENERIC, ERR_ARGS, ERR_UNIMPLEMENTED = 0, 1, 2, 3
 ERR_PERM, ERR_INSTALLED, ERR_CONFIGURED, NOT_RUNNING = 4, 5, 6, 7
 RUNNING_PROMOTED, FAILED_PROMOTED = 8, 9
 
+STATE = "/run/resource-agents"  # where all resource agents keep state until the next boot
+
 
 def parameter(name: str) -> str:
     """Return an option of the resource, "" if it has none."""

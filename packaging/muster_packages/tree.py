@@ -67,7 +67,7 @@ USER_DATA = f"{STARTED}/muster-user-data"
 # reader of user data the distribution's PyYAML as well.
 LAUNCHERS = {
     "/usr/bin/muster": ("muster.__main__", [APPLICATION]),
-    "/usr/sbin/fence_muster": ("muster_agent.fence", [APPLICATION]),
+    "/usr/sbin/fence_muster": ("muster_agent.fence.__main__", [APPLICATION]),
     "/usr/sbin/fence_muster_watchdog": ("muster_agent.watchdog.fence", [APPLICATION]),
     "/usr/sbin/musterd": ("musterd.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-data-volume": (
@@ -85,9 +85,9 @@ LAUNCHERS = {
         f"{STARTED}/muster-alert-{kind}": ("muster_monitor.alerts.__main__", [APPLICATION])
         for kind in ("eventbridge", "sns", "webhook")
     },
-    f"{STARTED}/muster-aws-text": ("muster_agent.aws_text", [APPLICATION]),
-    f"{STARTED}/muster-aws": ("muster_agent.aws_command", [APPLICATION]),
-    "/usr/lib/ocf/resource.d/muster/awsaddress": ("muster_agent.__main__", [APPLICATION]),
+    f"{STARTED}/muster-aws-text": ("muster_agent.address.aws_text", [APPLICATION]),
+    f"{STARTED}/muster-aws": ("muster_agent.address.aws_command", [APPLICATION]),
+    "/usr/lib/ocf/resource.d/muster/awsaddress": ("muster_agent.address.__main__", [APPLICATION]),
     "/usr/lib/ocf/resource.d/muster/balancer": ("muster_agent.balancer.__main__", [APPLICATION]),
     f"{STARTED}/muster-balancer": ("muster_agent.balancer.__main__", [APPLICATION]),
     "/usr/lib/ocf/resource.d/muster/health": ("muster_agent.service.__main__", [APPLICATION]),

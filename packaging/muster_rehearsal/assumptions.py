@@ -34,7 +34,7 @@ class Assumption:
         return measured <= self.expected
 
 
-_POWER = "daemon/muster_agent/power.py"
+_POWER = "daemon/muster_agent/fence/power.py"
 _REPAIR = "daemon/muster_helper/repair/memory.py"
 _EC2 = "daemon/musterd/adapters/aws/ec2.py"
 _WATCHDOG = "daemon/muster_agent/watchdog/device.py"

@@ -11,7 +11,7 @@ from typing import Any
 from muster.aws import Answer, Aws, RefusedByAwsError
 from muster.errors import ClientError, TimedOutError
 from muster.workstation.ssm import is_transient
-from muster_agent.power import STOP_DATE
+from muster_agent.fence.power import STOP_DATE
 from muster_common.aws.aws_errors import DENIED, IDENTITY
 from muster_rehearsal.assumptions import ACCEPTED, ASSUMPTIONS, NO, OF_EC2, YES
 from muster_rehearsal.clock import Clock

@@ -98,7 +98,7 @@ def test_node_policy_allows_the_calls_of_daemon_and_agents(recorded: Recorded) -
 
 def test_node_policy_allows_the_calls_of_musters_agents() -> None:
     """They sign their calls themselves, so botocore records none of them."""
-    sources = (AWS.parents[1] / "daemon" / "muster_agent").glob("*.py")
+    sources = (AWS.parents[1] / "daemon" / "muster_agent").rglob("*.py")
     text = "".join(path.read_text(encoding="utf-8") for path in sources)
     called = {f"ec2:{action}" for action in re.findall(r'\.call\(\s*"(\w+)"', text)}
     assert AGENTS["fence_aws"] < called <= allowed(shipped("node-policy.json"))

@@ -14,8 +14,9 @@ import pytest
 
 from fake_ec2 import Instance, Region, addressing
 from fake_ec2.model import Route
-from muster_agent import __main__ as agent
-from muster_agent import actions, aws_command, ec2, grace, kernel
+from muster_agent import ec2, ocf
+from muster_agent.address import __main__ as agent
+from muster_agent.address import actions, aws_command, kernel
 from muster_common.aws import imds
 
 IP = "127.10.0.100"
@@ -37,7 +38,7 @@ def lenient_timeouts(region: Region) -> Iterator[None]:
 
 @dataclass
 class FakeKernel:
-    """The addresses of one kernel, in place of `muster_agent.kernel`."""
+    """The addresses of one kernel, in place of `muster_agent.address.kernel`."""
 
     mac: str
     held: set[str] = field(default_factory=set)
@@ -115,7 +116,7 @@ class Node:
         self.patch.setenv("OCF_RESOURCE_INSTANCE", "vip")
         self.patch.setattr(actions, "_SEEN", 1.5)
         self.patch.setattr(actions, "_QUICK", self.quick)
-        self.patch.setattr(grace, "FOLDER", str(self.folder / self.instance.instance_id))
+        self.patch.setattr(ocf, "STATE", str(self.folder / self.instance.instance_id))
         self.patch.setattr(sys, "argv", ["agent", *arguments])
         with lenient_timeouts(self.region):
             return await asyncio.to_thread(main)

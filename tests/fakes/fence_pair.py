@@ -12,7 +12,7 @@ import pytest
 from agent_node import lenient_timeouts
 from fake_ec2 import Instance, Region, views
 from fake_ec2.faults import Fault
-from muster_agent import fence
+from muster_agent.fence import __main__ as fence
 
 
 @dataclass

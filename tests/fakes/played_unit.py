@@ -6,7 +6,7 @@ import sys
 import time
 from dataclasses import dataclass, field
 
-from muster_agent import cluster, grace
+from muster_agent import cluster, ocf
 from muster_agent.service import __main__ as agent
 from muster_agent.service import processes, systemd
 from muster_common import health_probes, process
@@ -78,7 +78,7 @@ class Node:
             (processes, "send", self.send),
             (cluster, "publish", self.attributes.__setitem__),
             (systemd, "is_upgrading", lambda: self.now < self.upgrades_until),
-            (grace, "FOLDER", str(folder / "state")),
+            (ocf, "STATE", str(folder / "state")),
             (unit_state, "RUNTIME", folder / "system"),
             (unit_state, "RESTART_FILE", str(folder / "restart")),
             (unit_state, "KILLS_FILE", str(folder / "kills")),

@@ -163,6 +163,8 @@ class Node:
         self.calls.append(tuple(argv))
         self.on_call(argv)
         given = dict(word.partition("=")[::2] for word in argv[1:])
+        if argv[0] == "crm_attribute":
+            given = dict(zip(argv[1::2], argv[2::2], strict=False))
         node, out = int(given.get("--node", "n1")[1:]), ""
         if argv[0] == "crm_attribute":
             path = f"configuration/nodes/node[@id='{node}']/instance_attributes"

@@ -16,7 +16,7 @@ import pytest
 import source_tree
 from muster.aws import RefusedByAwsError
 from muster.errors import ClientError, TimedOutError
-from muster_agent import grace
+from muster_agent.address import grace
 from muster_check.checker import Given, check
 from muster_common import fence_options
 from muster_rehearsal import deployment, main, nodes, options, programs, removal, with_profile

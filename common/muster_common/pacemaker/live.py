@@ -195,6 +195,11 @@ def query_full_status(*, xml: bool) -> Command:
     return ("crm_mon", "--one-shot", *shown, *(("--output-as=xml",) if xml else ()))
 
 
+def query_meta_attribute(resource: str, name: str) -> Command:
+    """Print a resource's meta attribute, which it may inherit."""
+    return ("crm_resource", "--resource", resource, "--meta", "--get-parameter", name)
+
+
 def query_version(*, features: bool = False) -> Command:
     """Print Pacemaker's version, on request with the features of its build."""
     return ("pacemakerd", "--features" if features else "--version")
@@ -275,11 +280,6 @@ class Tools:
         # The exit status for an attribute that was never set differs between releases.
         printed = self.attempt(("attrd_updater", f"--name={name}", "--query", "--all")).out
         return dict(re.findall(r'host="([^"]+)" value="([^"]*)"', printed))
-
-    def meta_attribute(self, resource: str, name: str) -> str:
-        """Return a resource's meta attribute, which it may inherit; "" if it has none."""
-        command = ("crm_resource", "--resource", resource, "--meta", "--get-parameter", name)
-        return self.attempt(command).out.strip()
 
     def agents(self, standard: str) -> list[str]:
         """Return the installed agents of a standard."""

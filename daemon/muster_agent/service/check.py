@@ -3,7 +3,7 @@
 import os
 import time
 
-from muster_agent import grace, ocf
+from muster_agent import ocf
 from muster_common import health_checks, health_probes
 from muster_common.health_checks import Target
 
@@ -30,7 +30,7 @@ class Results:
     """
 
     def __init__(self) -> None:
-        self._path = f"{grace.FOLDER}/muster-{ocf.resource()}.health"
+        self._path = f"{ocf.STATE}/muster-{ocf.resource()}.health"
         self.passed_at, self.failures, self.timed_out = 0.0, 0, False
         self.exists = os.path.exists(self._path)
         try:
@@ -44,7 +44,7 @@ class Results:
     def save(self) -> bool:
         """Return False if the results cannot be stored."""
         try:
-            os.makedirs(grace.FOLDER, exist_ok=True)
+            os.makedirs(ocf.STATE, exist_ok=True)
             with open(self._path, "w", encoding="ascii") as file:
                 file.write(f"{self.passed_at} {self.failures} {int(self.timed_out)}")
         except OSError:

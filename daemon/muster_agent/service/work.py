@@ -5,7 +5,7 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
-from muster_agent import grace, ocf
+from muster_agent import ocf
 from muster_agent.service import launchers, processes
 from muster_agent.service.processes import Process, Table
 from muster_common.host import unit_state
@@ -25,7 +25,7 @@ _SHARED_GROUPS = re.compile(r"user@\d+\.service/init\.scope|podman-pause|rootles
 
 def record_path() -> Path:
     """Return the file of the current resource; the agent's shell script looks for it too."""
-    return Path(f"{grace.FOLDER}/muster-{ocf.resource()}.work")
+    return Path(f"{ocf.STATE}/muster-{ocf.resource()}.work")
 
 
 class Work:

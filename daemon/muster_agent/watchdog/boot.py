@@ -4,7 +4,7 @@ import time
 from collections.abc import Callable
 
 from muster_agent.ec2 import Ec2
-from muster_agent.power import Instances
+from muster_agent.fence.power import Instances
 from muster_agent.watchdog import device
 from muster_agent.watchdog.files import Files
 from muster_common import atomic_files, fence_options, lease

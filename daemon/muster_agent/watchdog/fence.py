@@ -8,7 +8,6 @@ import time
 from contextlib import suppress
 from xml.etree.ElementTree import Element
 
-from muster_agent.watchdog import tools
 from muster_agent.watchdog.corosync import Connection
 from muster_agent.watchdog.files import Files
 from muster_common import fence_options, lease, polling
@@ -18,9 +17,10 @@ from muster_common.host.paths import Paths
 from muster_common.host.runner import HardenedRunner, Runner
 from muster_common.lease import Fence
 from muster_common.messages.fallback import FILE_UNUSABLE, NOT_ASSUMED
-from muster_common.pacemaker import fallback
+from muster_common.pacemaker import fallback, live
 from muster_common.pacemaker.attributes import ASSUMED, NOT_ASSUMED_AT
 
+_TOOL = 10.0  # seconds
 _PAUSE = 0.25  # seconds between probes
 _METADATA = f"""\
 <?xml version="1.0" ?>
@@ -56,7 +56,8 @@ class Assumption:
     """
 
     def __init__(self, files: Files, corosync: Connection, run: Runner, target: int) -> None:
-        self._files, self._corosync, self._run, self._target = files, corosync, run, target
+        self._files, self._corosync, self._target = files, corosync, target
+        self._tools = live.Tools(run, _TOOL)
         self._conf = files.read_conf()
         self._names = corosync_conf.names_by_id(self._conf)
 
@@ -94,8 +95,7 @@ class Assumption:
         name = f"{ASSUMED}{self._names[self._target]}"
         for node in joined & self._names.keys():
             times = fallback.with_time(fallback.transient(cib, node).get(name, ""), time.time())
-            where = (f"--node={self._names[node]}", f"--name={name}")
-            tools.call(self._run, "attrd_updater", *where, f"--update={times}")
+            self._tools.run(live.publish(name, times, node=self._names[node]))
         self._corosync.announce_fence(self._target, ring.number)
         facts = self._observe(cib)
         return ("ring-confirmed",) if facts is None else lease.unmet(lease.ASSUME, facts)
@@ -104,7 +104,7 @@ class Assumption:
         """Return the CIB, None until this node has joined: its own copy may be old."""
         if not self._corosync.own_id:
             self._corosync.probe()
-        cib = tools.read_cib(self._run)
+        cib = self._tools.cib()
         return cib if self._corosync.own_id in fallback.joined(cib) else None
 
     def _observe(self, cib: Element) -> Fence | None:
@@ -151,7 +151,7 @@ def _request_retry(run: Runner) -> None:
     Pacemaker waits for a change or for cluster-recheck-interval (`tengine_stonith_callback`).
     """
     with suppress(MusterError, OSError):
-        tools.call(run, "attrd_updater", f"--name={NOT_ASSUMED_AT}", f"--update={time.time_ns()}")
+        live.Tools(run, _TOOL).run(live.publish(NOT_ASSUMED_AT, str(time.time_ns())))
 
 
 def _fence(node: str) -> None:

@@ -11,18 +11,19 @@ from collections.abc import Callable
 from contextlib import suppress
 from xml.etree.ElementTree import Element
 
-from muster_agent.watchdog import stop_rules, tools
+from muster_agent.watchdog import stop_rules
 from muster_agent.watchdog.corosync import Connection
 from muster_agent.watchdog.files import Files, Report
-from muster_agent.watchdog.planned_stop import PlannedStop
+from muster_agent.watchdog.planned_stop import PlannedStop, save_cib
 from muster_common import atomic_files, lease, polling
 from muster_common.corosync import corosync_conf, timeouts
 from muster_common.errors import AgentError, HelperError, MusterError
-from muster_common.host.runner import Runner
+from muster_common.host.runner import Runner, require_success
 from muster_common.host.systemd import PACEMAKER, WATCHDOG
 from muster_common.lease import Disarming, Probe, Terms
 from muster_common.messages import fallback as messages
-from muster_common.pacemaker import fallback
+from muster_common.messages.cluster.running import COMMAND_FAILED
+from muster_common.pacemaker import fallback, live
 from muster_common.pacemaker.attributes import ARMED, UNARMED
 
 # All in seconds.
@@ -31,6 +32,7 @@ _WITHDRAWAL = 30.0  # for which a stop tries to withdraw the promise
 _CONNECTS = 5.0  # for a feeder to connect to Corosync
 _SAVED = 0.5  # for the other members to write their CIB
 _REJOIN = 3600.0  # for the feeder's start; systemd's limit for Pacemaker's ends before
+_TOOL = 10.0
 _PAUSE = 0.2
 # Signs that Pacemaker has ended with resources active, or without its controller (2.0 to 3.0).
 _ABANDONED = re.compile(
@@ -43,6 +45,7 @@ class Promise:
 
     def __init__(self, files: Files, corosync: Connection, run: Runner) -> None:
         self._files, self._corosync, self._run = files, corosync, run
+        self._tools = live.Tools(run, _TOOL)
         self._stop = PlannedStop(files, corosync, run)
 
     def reconcile(self) -> bool:
@@ -50,7 +53,7 @@ class Promise:
         is_active = self._is_pacemaker_active()
         if not (is_active or self._files.stopping.exists()):
             return True
-        cib, conf = tools.read_cib(self._run), self._files.read_conf()
+        cib, conf = self._tools.cib(), self._files.read_conf()
         ring = self._require_majority(cib).ring
         if is_active:
             cib = self._stop.clear(cib)
@@ -83,7 +86,7 @@ class Promise:
         files = self._files
         if files.read_promise() is None:
             return
-        tools.call(self._run, "systemctl", "start", WATCHDOG, timeout=_REJOIN)
+        self._call("systemctl", "start", WATCHDOG, timeout=_REJOIN)
         with files.locked():
             files.stopping.unlink(missing_ok=True)
             if (promised := files.read_promise()) is None:
@@ -133,7 +136,7 @@ class Promise:
     def _prepare_own_stop(self) -> None:
         """Withdraw the promise if the stop may leave a resource running."""
         try:
-            status = tools.query(self._run, "crm_mon", "--output-as=xml")
+            status = self._tools.status()
         except MusterError:
             status = Element("unknown")
         name = self._own_name()
@@ -143,7 +146,7 @@ class Promise:
                 return
         for _ in polling.attempts(time.monotonic() + _WITHDRAWAL, lease.INTERVAL):
             with suppress(MusterError, ConnectionError):
-                self._suspend(tools.read_cib(self._run), stop_rules.UNMANAGED)
+                self._suspend(self._tools.cib(), stop_rules.UNMANAGED)
                 return
 
     def _suspend(self, cib: Element, why: str = stop_rules.NO_MAJORITY) -> None:
@@ -161,25 +164,25 @@ class Promise:
         try:
             # A member that has begun its stop since `cib` was read has taken this one for disarmed.
             self._explain(cib, "")
-            if not self._stop.observe(tools.read_cib(self._run)).leave_majority:
+            if not self._stop.observe(self._tools.cib()).leave_majority:
                 raise AgentError(messages.RECORD_AWAITS_MAJORITY(), 1)
             self._files.write_promise(terms)
         finally:
             if self._files.read_promise() is None:
                 self._disarm()
-        self._change_record(self._corosync.own_id, f"--update={fallback.format_terms(terms)}")
+        self._change_record(self._corosync.own_id, fallback.format_terms(terms))
 
     def _withdraw(self) -> None:
         """Remove the record from the CIB of a majority, and only then disarm."""
-        before = self._require_majority(tools.read_cib(self._run))
-        self._change_record(self._corosync.own_id, "--delete")
+        before = self._require_majority(self._tools.cib())
+        self._change_record(self._corosync.own_id, None)
         # An absent member may return with the record, in a CIB that has had more changes.
         # Others may be raising the epoch too, so only a value from after the deletion will do.
-        epoch = int(tools.read_cib(self._run).get("admin_epoch", "0")) + 1
-        tools.call(self._run, "cibadmin", "--modify", "--xml-text", f'<cib admin_epoch="{epoch}"/>')
-        tools.save_cib(self._run, self._own_name())
+        epoch = int(self._tools.cib().get("admin_epoch", "0")) + 1
+        self._tools.run(live.set_admin_epoch(epoch))
+        save_cib(self._tools, self._own_name())
         time.sleep(_SAVED)
-        cib = tools.read_cib(self._run)
+        cib = self._tools.cib()
         is_gone = fallback.record(cib, self._corosync.own_id) is None
         withdrawn = is_gone and self._require_majority(cib).ring == before.ring
         if lease.unmet(lease.DISARM, Disarming(idle=False, withdrawn=withdrawn)):
@@ -198,7 +201,7 @@ class Promise:
             if not suspects:
                 return
         for node in suspects:
-            self._change_record(node, "--delete")
+            self._change_record(node, None)
 
     def _require_majority(self, cib: Element) -> Probe:
         """Return a probe of a ring in which a majority shares this CIB."""
@@ -248,15 +251,18 @@ class Promise:
     def _has_abandoned(self, since: str) -> bool:
         """Return True if Pacemaker has logged that its stop was incomplete."""
         try:
-            tools.call(self._run, "journalctl", "--sync")
-            log = tools.call(
-                self._run,
+            self._call("journalctl", "--sync")
+            log = self._call(
                 *("journalctl", "--no-pager", "--quiet", "--output=cat", "--priority=warning"),
                 *(f"--since=@{int(since) - 1}", f"--unit={PACEMAKER}"),
             )
         except HelperError:
             return True
         return _ABANDONED.search(log) is not None
+
+    def _call(self, *argv: str, timeout: float = _TOOL) -> str:
+        ran = self._run(argv, timeout=timeout)
+        return require_success(ran, COMMAND_FAILED(command=argv[0])).out
 
     def _own_name(self) -> str:
         if not self._corosync.own_id:
@@ -266,15 +272,13 @@ class Promise:
     def _name(self, node: int) -> str:
         return corosync_conf.names_by_id(self._files.read_conf()).get(node, "")
 
-    def _change_record(self, node: int, change: str) -> None:
-        where = ("--type=nodes", f"--node={self._name(node)}", f"--name={ARMED}")
-        tools.call(self._run, "crm_attribute", *where, change)
+    def _change_record(self, node: int, terms: str | None) -> None:
+        self._tools.run(live.set_attribute(self._name(node), ARMED, terms))
 
     def _explain(self, cib: Element, why: str) -> None:
         """Tell status why this node is not armed; "" withdraws the reason."""
         if fallback.transient(cib, self._corosync.own_id).get(UNARMED, "") != why:
-            change = f"--update={why}" if why else "--delete"
-            tools.call(self._run, "attrd_updater", f"--name={UNARMED}", change)
+            self._tools.run(live.publish(UNARMED, why or None))
 
 
 def _terms(conf: corosync_conf.Section) -> Terms:

@@ -11,7 +11,9 @@ from agent_node import FakeKernel, Node
 from fake_ec2 import Region, Timing, testing
 from fake_ec2.testing import ca_directory as ca_directory
 from fence_pair import Pair
-from muster_agent import aws_command, cluster, grace, power
+from muster_agent import cluster, ocf
+from muster_agent.address import aws_command
+from muster_agent.fence import power
 from muster_common.aws import imds, resolver
 
 
@@ -19,7 +21,7 @@ from muster_common.aws import imds, resolver
 def own_folders(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Keep the agents from this machine's state and programs."""
     monkeypatch.setattr(cluster, "TOOLS", str(tmp_path))
-    monkeypatch.setattr(grace, "FOLDER", str(tmp_path))
+    monkeypatch.setattr(ocf, "STATE", str(tmp_path))
     monkeypatch.setattr(resolver, "FOLDER", str(tmp_path))
 
 

@@ -6,7 +6,8 @@ import pytest
 
 from agent_node import IP, Node
 from fake_ec2 import Fault, Region
-from muster_agent import actions, grace, ocf
+from muster_agent import ocf
+from muster_agent.address import actions, grace
 from muster_common.aws import imds
 from muster_common.messages import aws
 from muster_common.messages.cluster import running as running_cluster

@@ -7,8 +7,9 @@ from types import SimpleNamespace
 import pytest
 
 from fake_ec2.model import State
-from muster_agent import attempts, cluster
-from muster_agent.attempts import Attempts
+from muster_agent import cluster
+from muster_agent.fence import attempts
+from muster_agent.fence.attempts import Attempts
 from muster_common.corosync.quorumtool import Membership
 
 DENIED = {"action": "StopInstances", "code": "UnauthorizedOperation", "status": 403}

@@ -4,7 +4,7 @@ import pytest
 
 from agent_node import IP
 from fake_ec2 import Fault
-from muster_agent import aws_command, grace
+from muster_agent.address import aws_command, grace
 
 DESCRIBE = ("ec2", "describe-instances")
 FAILED = "--fail --resource vip --node here\n"
@@ -68,8 +68,8 @@ async def test_only_a_probe_makes_pacemaker_plan_anew(holder):
     assert changed.read_text() == ""
     holder.interval = 0
     await holder.aws("monitor", *DESCRIBE)
-    assert [line.split()[2] for line in changed.read_text().splitlines()] == [
-        "--update",
+    assert [line.split()[1] for line in changed.read_text().splitlines()] == [
+        "--update=1",
         "--delete",
     ]
 

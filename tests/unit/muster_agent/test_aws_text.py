@@ -7,9 +7,9 @@ import sys
 
 import pytest
 
-from muster_agent import aws_cli
+from muster_agent.address import aws_cli
 
-COMMAND = "from muster_agent import aws_text; aws_text._PAUSE = 0; exit(aws_text.main())"
+COMMAND = "from muster_agent.address import aws_text; aws_text._PAUSE = 0; exit(aws_text.main())"
 AGENT = f"""#!/bin/sh
 said="$({sys.executable} -c '{COMMAND}' route53 change-resource-record-sets 2>&1)"
 exit 0

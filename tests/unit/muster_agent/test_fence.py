@@ -6,7 +6,7 @@ from xml.etree import ElementTree
 import pytest
 
 from fake_ec2.model import State
-from muster_agent import power
+from muster_agent.fence import power
 from muster_common.messages import aws
 from muster_common.messages import fence_agent as messages
 

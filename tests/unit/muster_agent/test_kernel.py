@@ -10,7 +10,7 @@ import source_tree
 
 STORY = """
 import subprocess
-from muster_agent import kernel
+from muster_agent.address import kernel
 
 def ip(words):
     return subprocess.run(["ip", *words.split()], check=True, capture_output=True, text=True).stdout

@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from muster_agent import cluster, grace, ocf
+from muster_agent import cluster, ocf
 from muster_agent.service import systemd
 from muster_common import health_checks
 from muster_common.host import unit_state
@@ -46,7 +46,7 @@ def test_only_consecutive_failures_fail_the_monitor(started, capsys):
 
 
 def test_failures_are_counted_without_a_writable_state_folder(started):
-    started.patch.setattr(grace, "FOLDER", "/dev/null/state")
+    started.patch.setattr(ocf, "STATE", "/dev/null/state")
     started.now += 100
     started.failure = HANGS
     assert (started.run("monitor"), started.run("stop")) == (ocf.ERR_GENERIC, ocf.SUCCESS)

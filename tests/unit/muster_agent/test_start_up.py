@@ -9,7 +9,7 @@ import source_tree
 LOADED = f"""
 import sys
 sys.path[:0] = {source_tree.SYS_PATH}
-import muster_agent.__main__
+import muster_agent.address.__main__
 print(*sys.modules)
 """
 REQUEST = """
@@ -26,17 +26,17 @@ def test_a_monitor_loads_neither_libraries_nor_the_catalogue() -> None:
     command = [sys.executable, "-IS", "-c", LOADED]
     done = subprocess.run(command, capture_output=True, text=True, check=True)
     loaded = set(done.stdout.split())
-    assert "muster_agent.monitor" in loaded
+    assert "muster_agent.address.monitor" in loaded
     assert loaded & HEAVY == set()
     shared = {name for name in loaded if name.startswith("muster_common")}
     assert shared == {"muster_common", "muster_common.aws", "muster_common.aws.imds"}
 
 
 def test_a_fence_loads_nothing_that_only_its_failure_or_a_proxy_needs() -> None:
-    command = [sys.executable, "-IS", "-c", LOADED.replace("__main__", "fence")]
+    command = [sys.executable, "-IS", "-c", LOADED.replace("address", "fence")]
     done = subprocess.run(command, capture_output=True, text=True, check=True)
     loaded = set(done.stdout.split())
-    assert "muster_agent.power" in loaded
+    assert "muster_agent.fence.power" in loaded
     assert loaded & {"argparse", "pathlib", "subprocess", "muster_common.aws.tunnel"} == set()
 
 

@@ -10,8 +10,8 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from muster_agent import __main__ as address_agent
-from muster_agent import fence
+from muster_agent.address import __main__ as address_agent
+from muster_agent.fence import __main__ as fence
 from muster_check.checker import Given, check
 from muster_common.messages.tables.fencing import AGENT_REFUSES_OPTION, FENCE_LIMIT_SHORT
 from muster_spec.cib.pcs import scalar

@@ -11,7 +11,8 @@ import syslog
 import time
 from contextlib import suppress
 
-from muster_agent import aws_cli, ocf
+from muster_agent import ocf
+from muster_agent.address import aws_cli
 
 AWS = "aws"
 _AGENT = b"/aws-vpc-route53"

@@ -14,8 +14,8 @@ from datetime import UTC, datetime
 from xml.etree.ElementTree import Element
 
 from muster_agent import ocf
-from muster_agent.attempts import Attempts
 from muster_agent.ec2 import Ec2, Ec2Error
+from muster_agent.fence.attempts import Attempts
 from muster_common.errors import AgentError
 from muster_common.fence_options import Options
 from muster_common.messages import aws

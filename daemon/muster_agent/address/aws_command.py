@@ -7,7 +7,8 @@ It reads the calling agent's options from the environment.
 
 import sys
 
-from muster_agent import actions, aws_cli, cluster, grace, kernel, monitor, ocf
+from muster_agent import cluster, ocf
+from muster_agent.address import actions, aws_cli, grace, kernel, monitor
 from muster_common.address_options import Address, route_tables
 from muster_common.aws.imds import Metadata
 from muster_common.errors import AgentError

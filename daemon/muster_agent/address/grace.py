@@ -7,14 +7,15 @@ once instance metadata shows the address.
 import os
 import time
 
-FOLDER = "/run/resource-agents"  # where all resource agents keep state until the next boot
+from muster_agent import ocf
+
 PERIOD = 60.0  # seconds
 
 
 def begin(ip: str) -> None:
     """Record that the address was just requested. Without this record there is no grace period."""
     try:
-        os.makedirs(FOLDER, exist_ok=True)
+        os.makedirs(ocf.STATE, exist_ok=True)
         with open(_note(ip), "w", encoding="ascii") as note:
             note.write(str(time.monotonic()))
     except OSError:
@@ -39,4 +40,4 @@ def end(ip: str) -> None:
 
 
 def _note(ip: str) -> str:
-    return f"{FOLDER}/muster-{ip}.started"
+    return f"{ocf.STATE}/muster-{ip}.started"

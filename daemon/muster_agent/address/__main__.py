@@ -5,7 +5,8 @@ Slow modules are imported lazily, because a monitor seldom needs them.
 
 import sys
 
-from muster_agent import monitor, ocf
+from muster_agent import ocf
+from muster_agent.address import monitor
 
 _ACTIONS = ("start", "stop", "monitor", "validate-all", "meta-data", "usage")
 
@@ -18,7 +19,7 @@ def main() -> int:
         if running is not None:
             return ocf.SUCCESS if running else ocf.NOT_RUNNING
     if action == "meta-data":
-        from muster_agent.description import METADATA
+        from muster_agent.address.description import METADATA
 
         print(METADATA, end="")
         return ocf.SUCCESS
@@ -29,7 +30,7 @@ def main() -> int:
 
 
 def _perform(action: str) -> int:
-    from muster_agent import actions, readiness
+    from muster_agent.address import actions, readiness
     from muster_common.errors import AgentError
 
     try:

@@ -11,7 +11,8 @@ import sys
 import time
 from xml.etree.ElementTree import Element
 
-from muster_agent import cluster, grace, kernel, monitor, ocf
+from muster_agent import cluster, ocf
+from muster_agent.address import grace, kernel, monitor
 from muster_agent.ec2 import Ec2, Ec2Error
 from muster_common import address_options, polling
 from muster_common.address_options import Address

@@ -6,7 +6,8 @@ time, compared with 100 ms for the modules that call EC2.
 
 import time
 
-from muster_agent import grace, kernel, ocf
+from muster_agent import ocf
+from muster_agent.address import grace, kernel
 from muster_common.aws.imds import Metadata
 
 ROUTES_EVERY = 300  # seconds; instance metadata does not know route tables

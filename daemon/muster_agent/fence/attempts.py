@@ -10,7 +10,7 @@ from contextlib import suppress
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from muster_agent import grace
+from muster_agent import ocf
 
 if TYPE_CHECKING:
     from muster_common.corosync.quorumtool import Membership
@@ -38,7 +38,7 @@ class Attempts:
 
     def __init__(self, target: str, node: str) -> None:
         self._target, self._node = target, node
-        self._path = f"{grace.FOLDER}/muster-fence-{target}"
+        self._path = f"{ocf.STATE}/muster-fence-{target}"
         self._first = time.monotonic()
         self.began: float | None = None
         if node:
@@ -72,7 +72,7 @@ class Attempts:
         ring = self._membership.ring if self._membership else 0
         note = f"{ring} {self._first} {time.monotonic()} {began or 0}\n"
         with suppress(OSError):
-            os.makedirs(grace.FOLDER, exist_ok=True)
+            os.makedirs(ocf.STATE, exist_ok=True)
             atomic_files.replace(Path(self._path), note.encode(), 0o600)
         cluster.report_fence_error(self._node, " ".join(error.split())[:_LONGEST])
 

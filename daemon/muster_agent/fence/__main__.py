@@ -6,9 +6,9 @@ The exit status is 0 for success, 1 for any failure, and 2 where `status` finds 
 import sys
 import time
 
-from muster_agent import power
-from muster_agent.attempts import Attempts
 from muster_agent.ec2 import Ec2
+from muster_agent.fence import power
+from muster_agent.fence.attempts import Attempts
 from muster_common import polling
 from muster_common.aws.imds import Metadata
 from muster_common.errors import AgentError
@@ -23,14 +23,14 @@ def main() -> int:
     """Perform one action and return its exit status."""
     try:
         if sys.argv[1:]:
-            from muster_agent.fence_options import from_arguments  # Pacemaker needs no argparse
+            from muster_agent.fence.options import from_arguments  # Pacemaker needs no argparse
 
             given = from_arguments(sys.argv[1:])
         else:
             given = from_lines(sys.stdin)
         options = validate(given)
         if options.action == "metadata":
-            from muster_agent.fence_options import metadata
+            from muster_agent.fence.options import metadata
 
             print(metadata())
         elif options.action != "validate-all":

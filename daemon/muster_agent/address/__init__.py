@@ -1,0 +1,1 @@
+"""The resource agent `ocf:muster:awsaddress`: one floating address, from EC2 to the kernel."""
