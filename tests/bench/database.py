@@ -1,22 +1,26 @@
-"""`make bench-postgresql`: a switchover and a crash of the primary, with muster and with Patroni.
+"""`make bench-postgresql`: switchovers and crashes of the primary, with muster and with Patroni.
 
-The sides take turns in the same lab, with fresh nodes each time and the same client. The exit code
-is 1 if muster misses a goal.
+Each side's cluster is founded once, in the same lab and with the same client. Results are printed
+as they arrive, and the table also after an interruption. A missed goal gives the exit code 1.
 """
 
 import random
 import signal
 import sys
 import time
+from argparse import Namespace
+from collections.abc import Iterator
+from contextlib import ExitStack
 
 from fake_ec2.ports import MachineError
-from muster_bench import database_table, mustered_database, options, patroni, tables
-from muster_bench.commits import committing, longest_pause
-from muster_bench.database_table import SIDES, Result
+from muster_bench import database_table, mustered_database, options, patroni, pgbench, tables
+from muster_bench.commits import Commits, committing, longest_pause
+from muster_bench.database_table import CONDITIONS, EVENTS, IDLE, LOADED, SIDES, SLOW, Result
 from muster_bench.failures import recovery_parts
 from muster_bench.rounds import LIMIT, load
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.image import newest_package
+from muster_lab.views import Node
 from observe import PACES
 from postgresql import lost_rows
 
@@ -25,72 +29,111 @@ Cluster = mustered_database.Mustered | patroni.Patroni
 
 def main() -> int:
     """Measure, print the results, and write them if requested."""
-    parser = options.parser("database", __doc__, "benchsql")
-    parser.add_argument("--rounds", type=int, default=3, help="of each side (default 3)")
-    parser.add_argument("--side", choices=SIDES, help="only this one")
-    parser.add_argument("--pace", choices=PACES, default="quick", help="the lab's, or EC2's own")
-    asked = parser.parse_args()
-    if asked.rounds < 1:
-        parser.error("--rounds must be at least 1")
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("database: stopped"))  # and end the lab
-    lab, found = Lab(asked.name), []
+    asked = _arguments()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # and end the lab
+    lab, found, is_complete = Lab(asked.name), [], False
     try:
-        for number in range(asked.rounds):
-            # Each round draws from its own part of Patroni's loop, so that few rounds cover it.
-            delay = patroni.LOOP * (number + random.random()) / asked.rounds
-            for side in [asked.side] if asked.side else SIDES:
-                if side == "muster":
-                    package = asked.deb or newest_package(CHECKOUT)
-                    forming = mustered_database.formed(lab, asked.pace, package)
-                else:
-                    forming = patroni.formed(lab, asked.pace)
-                with forming as cluster:
-                    found.append(measure(lab, side, cluster, delay))
-                print(found[-1], file=sys.stderr, flush=True)
-    except (MachineError, AssertionError) as wrong:
-        print(f"database: {wrong}", file=sys.stderr)
-        return 1
-    text = database_table.table(found, asked.pace)
-    print(text)
-    if asked.write:
-        tables.write("postgresql", text)
+        for side in [asked.side] if asked.side else SIDES:
+            if side == "muster":
+                forming = mustered_database.formed(lab, asked.deb or newest_package(CHECKOUT))
+            else:
+                forming = patroni.formed(lab)
+            with forming as cluster, committing(lab, cluster.hosts, cluster.login) as commits:
+                for result in Series(lab, side, cluster, commits).run(asked):
+                    found.append(result)
+                    print(result, file=sys.stderr, flush=True)
+        is_complete = True
+    except (MachineError, AssertionError, KeyboardInterrupt) as wrong:
+        print(f"database: {str(wrong) or 'stopped'}", file=sys.stderr)
+    if found:
+        print(text := database_table.table(found))
+        if asked.write and is_complete:
+            tables.write("postgresql", text)
     if missed := database_table.missed(found):
-        print(f"database: muster misses its goal for: {', '.join(missed)}", file=sys.stderr)
-    return 1 if missed else 0
+        print(f"database: muster misses its goal for: {'; '.join(missed)}", file=sys.stderr)
+    return 0 if is_complete and not missed else 1
 
 
-def measure(lab: Lab, side: str, cluster: Cluster, delay: float) -> Result:
-    """Switch over, and crash the new primary `delay` seconds after the cluster has settled."""
-    with committing(lab, cluster.hosts, cluster.login) as commits:
-        first, second = cluster.settle()
-        commits.wait_for_commits(timeout=LIMIT)
+def _arguments() -> Namespace:
+    parser = options.parser("database", __doc__, "benchsql")
+    parser.add_argument("--rounds", type=int, default=3, help="of each scenario (default 3)")
+    parser.add_argument("--slow-rounds", type=int, default=1, help=f"of {SLOW} (default 1)")
+    parser.add_argument("--side", choices=SIDES, help="only this one")
+    parser.add_argument("--events", nargs="+", choices=EVENTS, default=EVENTS)
+    parser.add_argument("--conditions", nargs="+", choices=CONDITIONS, default=CONDITIONS)
+    asked = parser.parse_args()
+    if min(asked.rounds, asked.slow_rounds) < 1:
+        parser.error("the number of rounds must be at least 1")
+    return asked
+
+
+class Series:
+    """One side's measurements."""
+
+    def __init__(self, lab: Lab, side: str, cluster: Cluster, commits: Commits) -> None:
+        self._lab, self._side, self._cluster, self._commits = lab, side, cluster, commits
+        self._crashed: Node | None = None
+
+    def run(self, asked: Namespace) -> Iterator[Result]:
+        """Yield the results of the scenarios that were asked for."""
+        for condition in (each for each in CONDITIONS if each in asked.conditions):
+            if condition == SLOW and self._side != "muster":
+                continue  # Patroni does not wait for EC2
+            rounds = asked.slow_rounds if condition == SLOW else asked.rounds
+            with ExitStack() as stack:
+                if condition == LOADED:
+                    self._settle(IDLE)
+                    cluster = self._cluster
+                    stack.enter_context(pgbench.running(self._lab, cluster.hosts, cluster.login))
+                for number in range(rounds):
+                    if "switchover" in asked.events and condition != SLOW:
+                        yield self._switch_over(condition)
+                    if "crash" in asked.events:
+                        yield self._crash(condition, (number + random.random()) / rounds)
+
+    def _settle(self, condition: str) -> tuple[Node, Node]:
+        if self._crashed is not None:
+            self._lab.pace(*PACES["quick"])
+            self._cluster.bring_back(self._crashed)
+            self._crashed = None
+        primary, standby = self._cluster.settle()
+        if condition == LOADED:
+            pgbench.wait_for_load(self._lab, primary, self._cluster.login["dbname"])
+        self._commits.wait_for_commits(timeout=LIMIT)
+        return primary, standby
+
+    def _switch_over(self, condition: str) -> Result:
+        first, second = self._settle(condition)
         busy, commanded = load(), time.time()
-        cluster.switch_over(first, second)
-        commits.wait_for_commits(timeout=LIMIT)
-        stopped, resumed = longest_pause(commits.acknowledged(), commanded)
-        primary, _ = cluster.settle()
-        if primary != second:
-            raise MachineError(f"{side} did not switch over to {second.hostname}")
+        self._cluster.switch_over(first, second)
+        self._commits.wait_for_commits(timeout=LIMIT)
+        stopped, resumed = longest_pause(self._commits.acknowledged(), commanded)
+        if self._cluster.successor(first) != second:
+            raise MachineError(f"{self._side} did not switch over to {second.hostname}")
+        seconds = {"pause": resumed - stopped, "switchover": resumed - commanded}
+        return self._result(condition, seconds, second, busy)
 
-        commits.wait_for_commits(timeout=LIMIT)
-        time.sleep(delay)
-        crashed = time.time()
-        lab.kill(primary.instance_id)
-        commits.wait_for_commits(timeout=LIMIT)
-        _, recovered = longest_pause(commits.acknowledged(), crashed)
-        last = cluster.successor(primary)
-        lost = lost_rows(lab, last.instance_id, cluster.login["dbname"], commits)
-        survivors = [node for node in lab.nodes() if node.instance_id != primary.instance_id]
-        return Result(
-            side,
-            crash=recovered - crashed,
-            pause=resumed - stopped,
-            switchover=resumed - commanded,
-            acknowledged=len(commits.acknowledged()),
-            lost=len(lost),
-            parts=recovery_parts(lab, survivors, primary, crashed, recovered),
-            load=busy,
-        )
+    def _crash(self, condition: str, phase: float) -> Result:
+        """Crash the primary; `phase`, from 0 to 1, lets few rounds cover Patroni's whole loop."""
+        primary, standby = self._settle(condition)
+        self._cluster.prepare_crash(standby, phase)
+        self._lab.pace(*PACES["own" if condition == SLOW else "quick"])
+        busy, crashed, self._crashed = load(), time.time(), primary
+        self._lab.kill(primary.instance_id)
+        self._commits.wait_for_commits(timeout=LIMIT)
+        _, recovered = longest_pause(self._commits.acknowledged(), crashed)
+        survivors = [node for node in self._lab.nodes() if node.instance_id != primary.instance_id]
+        parts = recovery_parts(self._lab, survivors, primary, crashed, recovered)
+        seconds = {"crash": recovered - crashed, **parts}
+        return self._result(condition, seconds, self._cluster.successor(primary), busy)
+
+    def _result(
+        self, condition: str, seconds: dict[str, float], primary: Node, busy: float
+    ) -> Result:
+        dbname, commits = self._cluster.login["dbname"], self._commits
+        lost = lost_rows(self._lab, primary.instance_id, dbname, commits)
+        rounded = {name: round(each, 2) for name, each in seconds.items()}
+        return Result(self._side, condition, rounded, len(commits.acknowledged()), len(lost), busy)
 
 
 if __name__ == "__main__":

@@ -5,29 +5,40 @@ from dataclasses import replace
 import pytest
 
 from muster_bench.commits import Row, longest_pause
-from muster_bench.database_table import Result, missed, table
+from muster_bench.database_table import IDLE, LOADED, SLOW, Result, missed, table
 
-PARTS = {"detection": 6.0, "fence": 3.0, "agents": 3.0}
-OURS = Result("muster", 12.0, 1.0, 3.0, acknowledged=600, lost=0, parts=PARTS, load=1.0)
-THEIRS = Result("patroni", 25.0, 2.0, 3.0, acknowledged=400, lost=0, parts={}, load=1.0)
+TIMES = {"crash": 10.0, "pause": 1.0, "switchover": 3.0}
+OURS = Result("muster", IDLE, TIMES, acknowledged=600, lost=0, load=1.0)
+THEIRS = Result("patroni", IDLE, TIMES | {"crash": 25.0}, acknowledged=400, lost=0, load=1.0)
 
 
 def test_the_sides_are_compared_by_their_medians():
-    text = table([OURS, THEIRS, replace(OURS, crash=18.0, lost=2), THEIRS], "quick")
-    assert "| 15.0 (12.0 to 18.0) | 25.0 (25.0 to 25.0) | **0.60** |" in text
-    assert "| 2 of 1,200 | 0 of 800 |" in text
+    later = replace(OURS, seconds={"crash": 20.0}, acknowledged=1200, lost=2)
+    text = table([OURS, later, THEIRS, THEIRS])
+    assert "| 2 | 15.0 (10.0 to 20.0) | 25.0 (25.0 to 25.0) | **0.60** |" in text
+    assert "| 2 of 1,200 | 0 of 400 |" in text
 
 
 def test_one_side_alone_has_no_ratio_and_misses_nothing():
-    assert "| - | 25.0 | - |" in table([THEIRS], "quick")
+    assert "| - | 25.0 | - |" in table([THEIRS])
     assert missed([THEIRS]) == missed([OURS]) == missed([OURS, THEIRS]) == []
 
 
-@pytest.mark.parametrize(
-    ("name", "value"), [("crash", 15.1), ("pause", 2.1), ("switchover", 3.1), ("lost", 1)]
-)
-def test_each_goal_can_be_missed(name, value):
-    assert missed([replace(OURS, **{name: value}), THEIRS]) == [name]
+def test_slow_stop_is_compared_with_patronis_idle_crash_and_has_no_goal():
+    found = [replace(OURS, condition=SLOW, seconds={"crash": 30.0}), THEIRS]
+    assert "| 30.0 | 25.0 | **1.20** | - |" in table(found)
+    assert missed(found) == []
+
+
+@pytest.mark.parametrize("condition", [IDLE, LOADED])
+@pytest.mark.parametrize("name", TIMES)
+def test_each_goal_can_be_missed(condition, name):
+    ours = replace(OURS, condition=condition, seconds={name: TIMES[name] + 0.1})
+    assert missed([ours, replace(THEIRS, condition=condition)]) == [f"{name}, {condition}"]
+
+
+def test_a_lost_row_misses_the_goal():
+    assert missed([replace(OURS, lost=1)]) == ["lost rows"]
 
 
 def test_a_commit_just_after_the_crash_does_not_end_the_outage():

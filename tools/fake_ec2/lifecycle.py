@@ -11,6 +11,7 @@ The transitions of one instance are serialized.
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Iterable
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from functools import partial
 
@@ -188,6 +189,10 @@ class Lifecycle:
             self._follow(instance, partial(self._power_off_hung, instance, seconds))
         else:
             self._follow(instance, partial(self._power_off, instance, force=force))
+
+    def set_pace(self, stop: float, start: float) -> None:
+        """Change the seconds in which instances stop and start."""
+        self._timing = replace(self._timing, stop=stop, start=start)
 
     def reboot(self, instance: Instance) -> None:
         """Reboot one instance gracefully; its state stays `running` throughout.

@@ -498,6 +498,10 @@ class Lab:
         """Let exactly these zones have no capacity to launch or start an instance."""
         self._ask("PUT", "/v1/exhausted-zones", list(zones))
 
+    def pace(self, stop: float, start: float) -> None:
+        """Change the seconds in which EC2 stops and starts an instance."""
+        self._ask("PUT", "/v1/pace", {"stop": stop, "start": start})
+
     def differ(self, *assumptions: str) -> None:
         """Let the region contradict exactly these assumptions (`fake_ec2.deviations.NAMES`)."""
         self._ask("PUT", "/v1/deviations", list(assumptions))

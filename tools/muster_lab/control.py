@@ -83,6 +83,7 @@ class Control:
                 web.get("/v1/calls", self.calls),
                 web.put("/v1/policy", self.set_policy),
                 web.put("/v1/exhausted-zones", self.exhaust),
+                web.put("/v1/pace", self.pace),
                 web.put("/v1/deviations", self.differ),
                 web.put("/v1/lost-zones/{zone}", self.lose_zone),
                 web.delete("/v1/lost-zones/{zone}", self.restore_zone),
@@ -293,6 +294,12 @@ class Control:
     async def exhaust(self, request: web.Request) -> web.Response:
         """Set the zones without capacity."""
         self._region.estate.exhausted_zones = set(await request.json())
+        return web.json_response({})
+
+    async def pace(self, request: web.Request) -> web.Response:
+        """Set the seconds in which instances stop and start."""
+        given = await request.json()
+        self._region.lifecycle.set_pace(float(given["stop"]), float(given["start"]))
         return web.json_response({})
 
     async def differ(self, request: web.Request) -> web.Response:

@@ -3,74 +3,88 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from muster_bench.failover_table import PACES
 from muster_bench.tables import ratio, spread
 
 SIDES = {"muster": "muster", "patroni": "Patroni"}
-# A field of `Result`, its row, and the highest ratio to Patroni that meets the goal.
+EVENTS = ("switchover", "crash")
+CONDITIONS = IDLE, LOADED, SLOW = ("idle", "pgbench", "slow-stop")
+_PARTS = ("detection", "fence", "agents")
+# A condition, a key of `Result.seconds`, its row, and the highest ratio that meets the goal.
 ROWS = (
-    ("crash", "from the crash of the primary to the next commit", 0.6),
-    ("pause", "switchover: the pause between commits", 1.0),
-    ("switchover", "switchover: from the command to the end of that pause", 1.0),
+    (IDLE, "crash", "from the crash of the primary to the next commit", 0.4),
+    (LOADED, "crash", "the same under pgbench", 0.4),
+    (SLOW, "crash", "the same, idle, if EC2 takes 20 s to stop the instance", None),
+    (IDLE, "pause", "switchover: the pause between commits", 1.0),
+    (LOADED, "pause", "the same under pgbench", 1.0),
+    (IDLE, "switchover", "switchover: from the command to the end of that pause", 1.0),
+    (LOADED, "switchover", "the same under pgbench", 1.0),
 )
 
 
 @dataclass(frozen=True)
 class Result:
-    """One side's round. Times are seconds; `ROWS` describes them.
+    """One switchover or crash.
 
     Attributes:
-        acknowledged: the rows that the client had committed at the end.
-        lost: those of them that the last primary did not have.
-        parts: of a crash under Pacemaker: detection, fence and agents.
-        load: the load average before the switchover.
+        seconds: the times of `ROWS`; for a crash under Pacemaker, also its parts.
+        acknowledged: the rows that the client has committed since the cluster's founding.
+        lost: those of them that the new primary does not have.
+        load: the load average before the event.
     """
 
     side: str
-    crash: float
-    pause: float
-    switchover: float
+    condition: str
+    seconds: dict[str, float]
     acknowledged: int
     lost: int
-    parts: dict[str, float]
     load: float
 
 
-def table(found: Sequence[Result], pace: str) -> str:
+def table(found: Sequence[Result]) -> str:
     """Return the comparison; a side without results has dashes."""
-    sides = [[one for one in found if one.side == side] for side in SIDES]
     lines = [
-        f"Rounds of each: {max(map(len, sides))}. {PACES[pace]};"
+        "EC2 stops an instance in 2 s, unless the row says otherwise;"
         f" load average {spread([one.load for one in found])}.",
         "",
-        f"| seconds | {' | '.join(SIDES.values())} | ratio of medians | goal |",
-        "|---|---|---|---|---|",
+        f"| seconds | rounds | {' | '.join(SIDES.values())} | ratio of medians | goal |",
+        "|---|---|---|---|---|---|",
     ]
-    for name, words, goal in ROWS:
-        seconds = _seconds(found, name)
-        shown = " | ".join(spread(each) if each else "-" for each in seconds)
-        compared = f"**{ratio(*seconds):.2f}**" if all(seconds) else "-"
-        lines.append(f"| {words} | {shown} | {compared} | at most {goal} |")
+    for condition, name, words, goal in ROWS:
+        if any(seconds := _seconds(found, condition, name)):
+            shown = " | ".join(spread(each) if each else "-" for each in seconds)
+            compared = f"**{ratio(*seconds):.2f}**" if all(seconds) else "-"
+            rounds, wanted = min(map(len, filter(None, seconds))), goal and f"at most {goal}"
+            lines.append(f"| {words} | {rounds} | {shown} | {compared} | {wanted or '-'} |")
     lost = (
-        f"{sum(one.lost for one in side)} of {sum(one.acknowledged for one in side):,}"
-        for side in sides
+        f"{max(one.lost for one in own)} of {own[-1].acknowledged:,}" if own else "-"
+        for own in ([one for one in found if one.side == side] for side in SIDES)
     )
-    lines.append(f"| acknowledged rows that were lost | {' | '.join(lost)} | | none |")
-    if known := [one.parts for one in found if one.parts]:
-        parts = (f"{name} {spread([each[name] for each in known])}" for name in known[0])
-        lines += ["", f"muster's seconds after a crash: {', '.join(parts)}."]
+    lines.append(f"| acknowledged rows that were lost | | {' | '.join(lost)} | | none |")
+    parts = {name: _seconds(found, IDLE, name)[0] for name in _PARTS}
+    if all(parts.values()):
+        listed = ", ".join(f"{name} {spread(each)}" for name, each in parts.items())
+        lines += ["", f"muster's seconds after an idle primary's crash: {listed}."]
     return "\n".join(lines)
 
 
 def missed(found: Sequence[Result]) -> list[str]:
-    """Return the fields of `Result` in which muster misses its goal."""
+    """Return the measurements in which muster misses its goal."""
     slow = [
-        name
-        for name, _, goal in ROWS
-        if all(seconds := _seconds(found, name)) and ratio(*seconds) > goal
+        f"{name}, {condition}"
+        for condition, name, _, goal in ROWS
+        if goal and all(seconds := _seconds(found, condition, name)) and ratio(*seconds) > goal
     ]
-    return slow + ["lost"] * any(one.lost for one in found if one.side == "muster")
+    return slow + ["lost rows"] * any(one.lost for one in found if one.side == "muster")
 
 
-def _seconds(found: Sequence[Result], name: str) -> list[list[float]]:
-    return [[getattr(one, name) for one in found if one.side == side] for side in SIDES]
+def _seconds(found: Sequence[Result], condition: str, name: str) -> list[list[float]]:
+    # Patroni does not wait for EC2, so its idle crash stands for the one with a slow stop.
+    wanted = {"muster": condition, "patroni": IDLE if condition == SLOW else condition}
+    return [
+        [
+            one.seconds[name]
+            for one in found
+            if (one.side, one.condition) == (side, wanted[side]) and name in one.seconds
+        ]
+        for side in SIDES
+    ]

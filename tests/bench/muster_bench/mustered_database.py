@@ -8,7 +8,7 @@ from pathlib import Path
 from muster_bench.rounds import LIMIT
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.views import Node
-from observe import PACES, said
+from observe import said
 from postgresql import PACKAGES, RESOURCE, Database
 
 EXAMPLE = CHECKOUT / "packaging/examples/postgresql.toml"
@@ -42,6 +42,12 @@ class Mustered:
     def switch_over(self, primary: Node, standby: Node) -> None:
         said(self.database.lab, primary.instance_id, "muster", "move", RESOURCE, standby.hostname)
 
+    def prepare_crash(self, _standby: Node, _phase: float) -> None:
+        """Do nothing: Corosync's timeout does not depend on the moment."""
+
+    def bring_back(self, _node: Node) -> None:
+        """Do nothing: muster starts a fenced node again."""
+
     def successor(self, lost: Node) -> Node:
         """Return the primary that followed a node."""
         self.database.until(lambda: self.database.primary() != lost, "another primary", LIMIT)
@@ -49,13 +55,12 @@ class Mustered:
 
 
 @contextmanager
-def formed(lab: Lab, pace: str, package: Path) -> Iterator[Mustered]:
+def formed(lab: Lab, package: Path) -> Iterator[Mustered]:
     """Form a cluster of fresh nodes; remove the lab afterwards."""
     lab.down()
     try:
-        stop, start = PACES[pace]
         built = lab.prepare(package=package, extra=PACKAGES)
-        lab.start(built, stop=stop, start=start)
+        lab.start(built)
         database = Database(lab, built, EXAMPLE.read_text(encoding="utf-8"))
         database.launch(database.size)
         lab.wait_boot()

@@ -2,6 +2,7 @@
 
 import json
 import secrets
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -10,7 +11,7 @@ from typing import Any
 from muster_bench.rounds import LIMIT, SIZE, everywhere
 from muster_lab.client import Lab
 from muster_lab.views import Node
-from observe import PACES, said, wait_until
+from observe import said, wait_until
 from postgresql import psql
 
 PACKAGES = ("postgresql", "patroni", "etcd-server", "etcd-client", "python3-etcd")
@@ -59,10 +60,21 @@ class Patroni:
         command = ("patronictl", "-c", _CONFIGURATION, "switchover", "--force", *names, SCOPE)
         said(self.lab, primary.instance_id, *command)
 
+    def prepare_crash(self, standby: Node, phase: float) -> None:
+        """Move etcd's leader off the primary, and wait for this share of the loop."""
+        self._lead_etcd(standby)  # an election in etcd would renew the lease
+        time.sleep(LOOP * phase)
+
+    def bring_back(self, node: Node) -> None:
+        """Boot a crashed node."""
+        self.lab.boot(node.instance_id)
+        self.lab.wait_boot(node.instance_id)
+        everywhere(self.lab, [node], "systemctl start etcd patroni")
+
     def successor(self, lost: Node) -> Node:
         """Return the primary that followed a node."""
         query = "select pg_is_in_recovery()"
-        others = (node for node in self.nodes if node != lost)
+        others = (node for node in self.nodes if node.instance_id != lost.instance_id)
         [found] = (
             one for one in others if psql(self.lab, one.instance_id, query, check=False) == "f"
         )
@@ -75,7 +87,7 @@ class Patroni:
         members = json.loads(shown or "{}").get("members", [])
         return {one["role"]: named[one["name"]] for one in members if one["state"] == "running"}
 
-    def lead_etcd(self, node: Node) -> None:
+    def _lead_etcd(self, node: Node) -> None:
         """Make a node etcd's leader."""
         status = said(self.lab, node.instance_id, "etcdctl", "endpoint", "status")
         endpoints = ",".join(f"{host}:2379" for host in self.hosts)
@@ -86,12 +98,11 @@ class Patroni:
 
 
 @contextmanager
-def formed(lab: Lab, pace: str) -> Iterator[Patroni]:
+def formed(lab: Lab) -> Iterator[Patroni]:
     """Form a cluster of fresh nodes; remove the lab afterwards."""
     lab.down()
     try:
-        stop, start = PACES[pace]
-        lab.start(lab.prepare(package=None, extra=PACKAGES), stop=stop, start=start)
+        lab.start(lab.prepare(package=None, extra=PACKAGES))
         nodes = lab.launch(SIZE)
         lab.wait_boot()
         everywhere(lab, nodes, _CLEAR)
@@ -106,10 +117,9 @@ def formed(lab: Lab, pace: str) -> Iterator[Patroni]:
         everywhere(lab, nodes, "systemctl start etcd; systemctl start patroni")
         made = Patroni(lab, nodes, {"user": "app", "password": password, "dbname": "app"})
         primary, _ = made.settle()
-        # Its successor is the one to crash. An election in etcd would then renew that one's lease.
-        made.lead_etcd(primary)
         psql(lab, primary.instance_id, f"create role app login password '{password}'")
         psql(lab, primary.instance_id, "create database app owner app")
+        lab.sync(*(node.instance_id for node in nodes))  # a crash is a power cut
         yield made
     finally:
         lab.down()
