@@ -138,7 +138,6 @@ PROGRAMS = {
     "dnf": """case "$*" in
         *repolist*--enabled) echo "$REPOSITORIES";;
         *repolist*--disabled) echo "$DISABLED";;
-        *-paf) [ -z "$NO_PAF" ] || grep -q pgdg asked;;
         esac""",
     "python3.12": '[ -z "$OLD_EXPAT" ] || grep -q "upgrade expat" asked',
     "dpkg-query": """case "$2" in */nginx.service) echo "nginx-common: $2"; exit;;
@@ -270,11 +269,11 @@ def test_expat_is_upgraded_only_if_python_cannot_load_it(old, tmp_path):
     assert (code, "dnf --assumeyes upgrade expat" in asked) == (0, bool(old))
 
 
-@pytest.mark.parametrize("missing", ["", "yes"])
-def test_foreign_repository_is_added_only_if_rhel_lacks_paf(missing, tmp_path):
+def test_postgresql_on_rhel_needs_no_foreign_repository(tmp_path):
     (tmp_path / "setup").write_text(SERVICES["postgresql"].rhel.script)
-    code, asked, _ = provision(tmp_path, RHEL9, SCRIPT="setup", NO_PAF=missing)
-    assert (code, "pgdg" in "".join(asked)) == (0, bool(missing))
+    code, asked, _ = provision(tmp_path, RHEL9, SCRIPT="setup")
+    assert (code, "pgdg" in "".join(asked)) == (0, False)
+    assert any("install postgresql-server" in each for each in asked)
 
 
 def test_debian_installs_without_recommendations_and_despite_a_missing_suite(tmp_path):

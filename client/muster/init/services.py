@@ -57,20 +57,14 @@ _DATA_VOLUME = """
 
 _POSTGRESQL_ON_RHEL = """\
 #!/bin/sh
-# Installs PostgreSQL and PAF. Not tested on RHEL.
+# Installs PostgreSQL. Not tested on RHEL. For an archive, add pgbackrest from the PostgreSQL
+# project's repository.
 set -eu
 
 major=$(rpm --eval '%{rhel}')
 # RHEL 8's default is too old.
 [ "$major" != 8 ] || dnf --assumeyes module enable postgresql:16
 dnf --assumeyes install postgresql-server policycoreutils-python-utils
-
-# Not every release packages PAF. The PostgreSQL project does, and also has pgbackrest.
-if ! dnf --assumeyes install resource-agents-paf; then
-    repository=https://download.postgresql.org/pub/repos/yum/reporpms/EL-$major-$(uname -m)
-    dnf --assumeyes install "$repository/pgdg-redhat-repo-latest.noarch.rpm"
-    dnf --assumeyes install resource-agents-paf
-fi
 
 directory='/var/lib/muster-data/db(/.*)?'
 semanage fcontext --modify --type postgresql_db_t "$directory" 2>/dev/null ||
@@ -85,7 +79,7 @@ SERVICES = {
         "postgres",
         5432,
         _POSTGRESQL,
-        debian=Setup(packages=("postgresql", "resource-agents-paf", "pgbackrest")),
+        debian=Setup(packages=("postgresql", "pgbackrest")),
         rhel=Setup(script=_POSTGRESQL_ON_RHEL),
         inputs=_DATA_VOLUME,
     ),

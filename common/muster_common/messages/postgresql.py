@@ -40,7 +40,7 @@ NOT_INSTALLED = Message(
     "postgresql-not-installed",
     "this node lacks software for PostgreSQL",
     "missing: {missing}",
-    "put postgresql and resource-agents-paf on the image, and pgbackrest for an archive",
+    "put postgresql on the image, and pgbackrest for an archive",
 )
 UNRESPONSIVE = Message("postgresql-unresponsive", "{resource} does not answer", "{why}", _LOG)
 NOT_PROMOTED = Message(

@@ -169,7 +169,7 @@ def _availability_group(instance: Instance) -> Verdict:
 # By the agent's type, of any provider.
 _READERS: Mapping[str, Callable[[Instance], Verdict]] = {
     "pgsqlms": _paf,
-    "postgresql": _paf,  # ocf:muster:postgresql wraps pgsqlms
+    "postgresql": _paf,  # ocf:muster:postgresql has the same scores
     "pgsql": _pgsql,
     "drbd": _drbd,
     "SAPHana": _hana,

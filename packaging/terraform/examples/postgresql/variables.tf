@@ -5,7 +5,7 @@ variable "name" {
 }
 
 variable "image_id" {
-  description = "An AMI with muster, PostgreSQL, PAF and pgBackRest installed."
+  description = "An AMI with muster, PostgreSQL and pgBackRest installed."
   type        = string
 }
 

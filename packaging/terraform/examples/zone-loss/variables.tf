@@ -5,7 +5,7 @@ variable "name" {
 }
 
 variable "image_id" {
-  description = "An AMI with muster, PostgreSQL, PAF and nftables installed."
+  description = "An AMI with muster, PostgreSQL and nftables installed."
   type        = string
 }
 
