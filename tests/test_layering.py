@@ -75,7 +75,9 @@ LAYERS = {
     "muster_agent": """
         ocf
         cluster ec2
-        address balancer fence service postgresql watchdog
+        postgresql
+        handover
+        address balancer fence service watchdog
     """,
     "muster_supervisor": """
         observation liveness own_fence successor rejoin_delay report announcer

@@ -11,7 +11,7 @@ import sys
 import time
 from xml.etree.ElementTree import Element
 
-from muster_agent import cluster, ocf
+from muster_agent import cluster, handover, ocf
 from muster_agent.address import grace, kernel, monitor
 from muster_agent.ec2 import Ec2, Ec2Error
 from muster_common import address_options, polling
@@ -78,6 +78,7 @@ def stop(address: Address) -> None:
     """
     if not address_options.is_address(address.ip):
         return  # cannot be configured; an invalid option must not get the node fenced
+    handover.prepare()
     # Query this first: once the address is removed, any delay prolongs the outage.
     release = not address.route_tables and cluster.disabled()
     try:

@@ -7,7 +7,7 @@ import re
 import sys
 from contextlib import suppress
 
-from muster_agent import ocf
+from muster_agent import handover, ocf
 from muster_agent.balancer import redirects
 from muster_agent.balancer.redirects import Redirect, Redirects
 
@@ -64,6 +64,8 @@ def main() -> int:
         return _fail(None)
     if action in {"validate-all", "reload-agent"}:
         return ocf.SUCCESS
+    if action == "stop":
+        handover.prepare()
     try:
         with redirects.locked() as known:
             if action == "monitor":

@@ -11,7 +11,7 @@ from pathlib import Path
 from muster_agent import ocf
 from muster_agent.postgresql import programs
 from muster_agent.postgresql.programs import Job, StepError
-from muster_agent.postgresql.rules import MAX_LAG
+from muster_agent.postgresql.rules import LAG_STEPS, MAX_LAG
 from muster_agent.postgresql.server import SOCKETS, Server
 from muster_common import polling
 from muster_common.errors import AgentError
@@ -20,8 +20,9 @@ from muster_common.messages import postgresql as messages
 # The role, and a text that changes when a job has something to do.
 _MONITOR = f"""SELECT pg_is_in_recovery(), CASE WHEN pg_is_in_recovery()
 THEN (SELECT status FROM pg_stat_wal_receiver)
-ELSE (SELECT string_agg(concat(application_name, state, replay_lag > '{MAX_LAG} s' IS TRUE), ''
-      ORDER BY application_name) FROM pg_stat_replication) END"""  # noqa: S608 - a constant
+ELSE (SELECT string_agg(concat(application_name, state, width_bucket(
+        coalesce(extract(epoch FROM replay_lag), 0)::float8, ARRAY{[*LAG_STEPS, MAX_LAG]}::float8[]
+      )), '' ORDER BY application_name) FROM pg_stat_replication WHERE state <> 'startup') END"""  # noqa: S608 - a constant
 _REBALANCE, _MAINTAIN, _RETRY = 30.0, 300.0, 20.0  # seconds
 _RESTART, _LAST_SEGMENTS = 30.0, 15.0  # seconds for a demoted server to return, and to archive
 

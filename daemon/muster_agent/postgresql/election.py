@@ -2,11 +2,20 @@
 
 import secrets
 import time
+from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 from muster_agent.postgresql import configuration, replay, rules, storage
-from muster_agent.postgresql.pacemaker import NEVER, OVERRIDE, PRIMARY, VOTER, Pacemaker, View
+from muster_agent.postgresql.pacemaker import (
+    NEVER,
+    OVERRIDE,
+    PRIMARY,
+    SCORE,
+    VOTER,
+    Pacemaker,
+    View,
+)
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.rules import Position, Record
 from muster_agent.postgresql.server import Server, State
@@ -61,7 +70,7 @@ def promote(server: Server, deadline: float) -> None:
     configuration.write_replication(server, voters=record.voters)
     server.query("SELECT pg_promote(wait => false)")
     with suppress(StepError):  # the primary's job sets them again
-        set_scores(pacemaker, view, record, set())
+        set_scores(pacemaker, view, record, {})
     while server.query("SELECT pg_is_in_recovery()", timeout=30) != [["f"]]:
         if not polling.pause(0.02, deadline):
             raise StepError("it did not finish replaying its WAL")
@@ -89,14 +98,22 @@ def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple
     return view, record
 
 
-def set_scores(pacemaker: Pacemaker, view: View, record: Record, connected: set[str]) -> None:
-    """Give a promotable score only to the primary and to the voters that are connected."""
+def set_scores(pacemaker: Pacemaker, view: View, record: Record, lags: Mapping[str, float]) -> None:
+    """Give a promotable score only to the primary and to the connected voters in `lags`."""
     pacemaker.set_score(pacemaker.node, PRIMARY, view)
     for name in view.members.keys() - {pacemaker.node}:
         if name not in record.voters.names:
             pacemaker.set_score(name, NEVER, view)
-        elif name in connected:
-            pacemaker.set_score(name, VOTER, view)
+        elif name in lags:
+            pacemaker.set_score(name, str(rules.candidate_score(lags[name])), view)
+
+
+def own_score(pacemaker: Pacemaker, view: View) -> str:
+    """Return the score of a node that may be promoted; one that its lag has lowered stays."""
+    score = pacemaker.attribute(view, pacemaker.node, SCORE) or ""
+    return (
+        score if score in {str(rules.candidate_score(each)) for each in rules.LAG_STEPS} else VOTER
+    )
 
 
 def _gather(server: Server, pacemaker: Pacemaker) -> tuple[View, Record, dict[str, Position]]:

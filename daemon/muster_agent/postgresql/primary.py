@@ -59,7 +59,8 @@ def balance(server: Server) -> bool:
         pacemaker.publish(REPLICA, report("waiting", messages.SECRET_FAILED, failed))
         return False
     record = _change_voters(server, pacemaker, record, wanted)
-    election.set_scores(pacemaker, view, record, standbys.keys() & set(wanted.names))
+    lags = {name: each.lag for name, each in standbys.items() if name in wanted.names}
+    election.set_scores(pacemaker, view, record, lags)
     is_blocked = len(standbys.keys() & set(wanted.names)) < wanted.acks
     since = server.run / "blocked"
     if not is_blocked:

@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 NO_DATA, OTHER_DATA = "none", "other"  # what a node holds, unless it is a system identifier
 MAX_LAG = 60.0  # seconds of replay after which a standby gives way to the others
+LAG_STEPS = (5, 20)  # seconds of replay; at each, a standby becomes a worse candidate
 
 
 class Position(NamedTuple):
@@ -110,6 +111,11 @@ def missing_holders(record: Record, node: str, positions: Mapping[str, Position]
     if has_proof and max(known.values()) >= record.floor:
         return set()
     return absent or {"the archive"}
+
+
+def candidate_score(lag: float) -> int:
+    """Return a voter's promotion score. It must replay its WAL first, so a lag lowers it."""
+    return 1000 - 10 * sum(lag >= each for each in LAG_STEPS)
 
 
 def most_advanced(record: Record, node: str, positions: Mapping[str, Position]) -> str:

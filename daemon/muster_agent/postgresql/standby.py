@@ -7,7 +7,7 @@ import time
 from contextlib import suppress
 from functools import partial
 
-from muster_agent.postgresql import configuration, election, rules, secret, storage
+from muster_agent.postgresql import configuration, election, replay, rules, secret, storage
 from muster_agent.postgresql.archive import ArchiveError, Contents
 from muster_agent.postgresql.pacemaker import (
     HOLDING,
@@ -16,7 +16,6 @@ from muster_agent.postgresql.pacemaker import (
     PRIMARY,
     REPLICA,
     SCORE,
-    VOTER,
     Pacemaker,
     View,
     report,
@@ -183,6 +182,7 @@ class Standby:
         primary = server.state(record.primary)
         timeline, history = primary.replayed.timeline, ""
         if timeline != state.replayed.timeline:
+            replay.unblock(server)
             path = f"pg_wal/{timeline:08X}.history"
             sql = f"SELECT convert_from(pg_read_binary_file('{path}', 0, 1000000, true), 'UTF8')"
             history = "\n".join(" ".join(row) for row in server.query(sql, record.primary))
@@ -222,7 +222,8 @@ class Standby:
         if positions is None:  # a promotion has just ended
             return self._reported or report("current")
         missing = election.obstacles(self._pacemaker, view, record, positions)
-        self._pacemaker.set_score(self._server.node, NEVER if missing else VOTER, view)
+        score = NEVER if missing else election.own_score(self._pacemaker, view)
+        self._pacemaker.set_score(self._server.node, score, view)
         if not missing:
             return report("current")
         if self._server.node not in positions:

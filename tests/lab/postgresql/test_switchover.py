@@ -1,0 +1,109 @@
+"""What must not hold up a switchover or a failover, and where the server's processes run."""
+
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from kinds.databases import POSTGRESQL
+from observe import said
+from postgresql import DIRECTORY, RESOURCE, journal, sh
+
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(POSTGRESQL)]
+
+POSTMASTER = f"$(head -1 {DIRECTORY}/data/postmaster.pid)"
+READER = """systemd-run --quiet --collect --uid=postgres psql --host=/var/run/postgresql \
+--port=5432 --command='select pg_sleep(3600) from (select count(*) from report) as locked'"""
+REPLAY_WAITS = "select 1 from pg_stat_activity where backend_type = 'startup' and wait_event_type"
+
+
+def pid_of(db, node, condition):
+    return db.psql(node, f"select pid from pg_stat_activity where {condition} limit 1")
+
+
+def score(db, node):
+    query = f"crm_attribute --node {node.hostname} --name master-{RESOURCE} --query --quiet"
+    return int(sh(db, node, query))
+
+
+def set_delay(db, node, value):
+    db.psql(node, f"alter system set max_standby_streaming_delay = {value}")
+    db.psql(node, "select pg_reload_conf()")
+
+
+def start_report(cluster, db, standby):
+    """Start a long query that replay will wait for without limit."""
+    cluster.defer(set_delay, db, standby, "default")
+    set_delay(db, standby, -1)
+    db.until(lambda: db.psql(standby, "select to_regclass('report')"), "it has the table")
+    sh(db, standby, READER)
+    db.until(lambda: pid_of(db, standby, "wait_event = 'PgSleep'"), "the report runs")
+
+
+def test_server_runs_outside_pacemaker_and_survives_a_killed_backend(db, commits):
+    primary = db.primary()
+    for node in db.nodes:
+        unit = sh(db, node, f"ps -o unit= -p {POSTMASTER}")
+        assert unit.startswith(f"muster-postgresql-{RESOURCE}-")
+        for each in (unit, "pacemaker"):
+            assert sh(db, node, f"systemctl show --value -p OOMPolicy {each}") == "continue"
+    before = sh(db, primary, f"echo {POSTMASTER}; systemctl show -p InvocationID pacemaker")
+    backend = pid_of(db, primary, f"usename = '{db.login()['user']}'")
+    assert sh(db, primary, f"cat /proc/{backend}/oom_score_adj") == "0"
+    if sh(db, primary, "choom -n -900 echo permitted", check=False):  # not in every container
+        assert sh(db, primary, f"cat /proc/{POSTMASTER}/oom_score_adj") == "-900"
+    sh(db, primary, f"kill -KILL {backend}")
+    db.assert_recovers(commits)
+    assert sh(db, primary, f"echo {POSTMASTER}; systemctl show -p InvocationID pacemaker") == before
+
+
+def test_clients_commit_during_the_checkpoint_of_a_switchover(cluster, db, commits):
+    former, began = db.primary(), time.time()
+    target = db.others(former)[0]
+    checkpointer = pid_of(db, former, "backend_type = 'checkpointer'")
+    cluster.defer(sh, db, former, f"kill -CONT {checkpointer} || true")
+    # A program of the server's, as COPY starts one; it must end with the server.
+    db.psql(former, "copy (select) to program 'setsid sleep 4321 <&- >&- 2>&- & cat >/dev/null'")
+    sh(db, former, f"kill -STOP {checkpointer}")
+    with ThreadPoolExecutor() as pool:
+        move = ("muster", "move", RESOURCE, target.hostname)
+        moving = pool.submit(said, db.lab, former.instance_id, *move)
+        waits = "query = 'CHECKPOINT' and wait_event = 'CheckpointStart'"
+        db.until(lambda: sh(db, former, "pgrep -f 'awsaddress sto[p]'", check=False), "it begins")
+        db.until(lambda: pid_of(db, former, waits), "a checkpoint is requested")
+        commits.wait_for_commits(timeout=30)
+        assert db.psql(former, "select pg_is_in_recovery()") == "f"
+        sh(db, former, f"kill -CONT {checkpointer}")
+        moving.result()
+    assert db.primary() == target
+    db.assert_recovers(commits)
+    assert not sh(db, former, "pgrep -fx 'sleep 4321'", check=False)
+    assert "killing the server" not in journal(db, former, began)
+    assert "rewinding" not in journal(db, former, began)
+
+
+def test_failover_prefers_the_idle_standby_and_waits_for_no_report(cluster, db, commits):
+    lost, began = db.primary(), time.time()
+    busy, idle = db.others(lost)
+    db.psql(lost, "drop table if exists report; create table report ()")
+    start_report(cluster, db, busy)
+    db.psql(lost, "alter table report add n int")
+    db.until(lambda: score(db, busy) < score(db, idle), "the busy standby is second choice")
+    db.lab.kill(lost.instance_id)
+    assert db.primary() == idle
+    db.assert_recovers(commits)
+    assert "replay waits for readers" in journal(db, busy, began)
+
+
+@pytest.mark.soak
+def test_switchover_to_a_busy_standby_ends_its_report(cluster, db, commits):
+    former, began = db.primary(), time.time()
+    busy = db.others(former)[0]
+    db.psql(former, "drop table if exists report; create table report ()")
+    start_report(cluster, db, busy)
+    db.psql(former, "alter table report add n int")
+    db.until(lambda: db.psql(busy, f"{REPLAY_WAITS} = 'Lock'"), "replay waits")
+    said(db.lab, former.instance_id, "muster", "move", RESOURCE, busy.hostname)
+    assert db.primary() == busy
+    db.assert_recovers(commits)
+    assert "replay waits for readers" in journal(db, busy, began)
