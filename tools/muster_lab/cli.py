@@ -188,6 +188,7 @@ def _add_disks(add: _Verbs) -> None:
     for verb, text in (
         ("stall-disk", "block all writes to a disk"),
         ("slow-disk", "throttle the writes to a disk"),
+        ("fail-disk", "make all I/O of a data disk or volume fail"),
         ("fill-disk", "take a disk's free space"),
     ):
         fault = add.add_parser(verb, help=text)

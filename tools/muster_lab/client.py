@@ -440,6 +440,10 @@ class Lab:
         """Throttle the node's units on the disk at `path`, until a repair or reboot."""
         self._act_on_disks([node], "slow", path=path)
 
+    def fail_disk(self, node: str, path: str) -> None:
+        """Make all I/O of the data disk or volume at `path` fail, until it is mounted again."""
+        self._act_on_disks([node], "fail", path=path)
+
     def fill_disk(self, node: str, path: str = "/", leave: int = 0) -> None:
         """Take all but `leave` bytes of the disk at `path`, until a repair."""
         self._act_on_disks([node], "fill", path=path, leave=leave)

@@ -181,6 +181,8 @@ class Control:
                 await asyncio.to_thread(storage(instance_id).stall, **options)
             case "slow":
                 await asyncio.to_thread(storage(instance_id).slow, **options)
+            case "fail":
+                await asyncio.to_thread(storage(instance_id).fail, **options)
             case "fill":
                 await asyncio.to_thread(storage(instance_id).fill, **options)
             case other:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from fake_ec2.ports import MachineError
 from muster_lab import cgroups, loop_mounts, space
-from muster_lab.disks import Disks
+from muster_lab.disks import DATA_DIRECTORY, Disks
 from muster_lab.loop_mounts import LoopMount
 from muster_lab.writeback import Writeback
 
@@ -29,6 +29,7 @@ class Storage:
         self._lock = threading.RLock()
         self._stalled: dict[str, LoopMount] = {}
         self._slow: set[str] = set()
+        self._failed: set[Path] = set()  # they cannot even be opened
         booted = time.time() - 1
         self._writebacks: dict[str, Writeback] = defaultdict(lambda: Writeback(booted))
         self._powered = True
@@ -39,7 +40,7 @@ class Storage:
     def write_back(self) -> None:
         """Write out expired changes. Volumes wait for a power cut: an open one cannot unmount."""
         with self._lock:
-            for point in self._disks.mounted() if self._powered else ():
+            for point in self._working() if self._powered else ():
                 with LoopMount(self._disks.layout, point) as mount:
                     self._write_back(mount)
 
@@ -63,6 +64,16 @@ class Storage:
         with self._lock, self._open(path) as mount:
             cgroups.throttle(self._group, mount.device, SLOW_OPERATIONS, SLOW_BYTES)
             self._slow.add(mount.device)
+
+    def fail(self, path: str) -> None:
+        """Shut a file system down, as the kernel does after an I/O error."""
+        if path == "/":
+            raise MachineError("cannot fail the root disk; use `lab stall-disk`")
+        with self._lock, self._open(path) as mount:
+            self._write_back(mount)
+            mount.shut_down()
+            if path == DATA_DIRECTORY:
+                self._failed.add(self._disks.data)
 
     def fill(self, path: str, leave: int) -> None:
         """Allocate all but `leave` bytes of a disk."""
@@ -103,9 +114,12 @@ class Storage:
             else:
                 self.cut_power()
             os.close(self._overlay)
-            if not self._powered:
+            if not self._powered or self._failed:
                 self._disks.remount()
             self._powered = False
+
+    def _working(self) -> list[Path]:
+        return [point for point in self._disks.mounted() if point not in self._failed]
 
     def _write_back(self, mount: LoopMount) -> None:
         if mount.device not in self._stalled:
@@ -141,5 +155,5 @@ class Storage:
             mounts = []
             if self._powered:
                 mounts = loop_mounts.open_all(layout, self._leader)
-                mounts += [LoopMount(layout, point) for point in self._disks.mounted()]
+                mounts += [LoopMount(layout, point) for point in self._working()]
             yield list({each.device: stack.enter_context(each) for each in mounts}.values())

@@ -166,6 +166,8 @@ def disk(lab: Lab, options: argparse.Namespace) -> int:
             lab.stall_disk(options.node, options.path)
         case "slow-disk":
             lab.slow_disk(options.node, options.path)
+        case "fail-disk":
+            lab.fail_disk(options.node, options.path)
         case "fill-disk":
             lab.fill_disk(options.node, options.path, options.leave * 2**20)
     return 0

@@ -105,6 +105,14 @@ def _free_data(t: Target) -> None:
         t.lab.repair_disks(*t.workload.mounted(t.lab))
 
 
+def _reset_if_failed(t: Target) -> None:
+    """Only a new mount ends an I/O error. A fence or a move may have brought one."""
+    statfs = partial(t.lab.run, t.id, "stat", "--file-system", f"{t.workload.data}/.", check=False)
+    if t.now.machine == "up" and "Input/output error" in statfs().stderr:
+        _cut_power(t)
+        t.lab.boot(t.id)
+
+
 def _kill(pids: str, **more: object) -> Action:
     return Action("process", f"pids=$({pids}); kill -KILL $pids", lasts=INSTANT, **more)
 
@@ -222,6 +230,10 @@ ACTIONS = {
     "partition-out": _partition(direction="out"),
     "stall-root": _disk(Lab.stall_disk, data=False, survivable=True),
     "stall-data": _disk(Lab.stall_disk, data=True, roles=HOLDER, survivable=True),
+    "fail-data": replace(
+        _disk(Lab.fail_disk, data=True, roles=HOLDER, claims="member vote", survivable=True),
+        end=_reset_if_failed,
+    ),
     "slow-data": _disk(Lab.slow_disk, data=True, roles=HOLDER),
     "fill-root": _disk(Lab.fill_disk, data=False),
     "fill-data": replace(_disk(Lab.fill_disk, data=True, roles=HOLDER), end=_free_data),
