@@ -9,12 +9,9 @@ import select
 import threading
 import time
 
-_OK, _DISPATCH_ALL = 1, 2  # cs_error_t, cs_dispatch_flags_t
+from muster_common.corosync.cpg import DISPATCH_ALL, LIBRARY, OK, Name
+
 _RETRY = 1.0  # seconds
-
-
-class _Name(ctypes.Structure):
-    _fields_ = (("length", ctypes.c_uint32), ("value", ctypes.c_char * 128))
 
 
 class Announcer(threading.Thread):
@@ -29,7 +26,7 @@ class Announcer(threading.Thread):
     def __init__(self) -> None:
         """Raises OSError if libcpg is not installed."""
         super().__init__(daemon=True)
-        self._cpg = ctypes.CDLL("libcpg.so.4")
+        self._cpg = ctypes.CDLL(LIBRARY)
         self.group = ""
         self.changed = threading.Event()
         self.changed_at = time.monotonic()
@@ -46,16 +43,16 @@ class Announcer(threading.Thread):
     def _stay_in(self, group: str) -> None:
         cpg, handle, descriptor = self._cpg, ctypes.c_uint64(), ctypes.c_int()
         no_callbacks = (ctypes.c_void_p * 2)()
-        if cpg.cpg_initialize(ctypes.byref(handle), no_callbacks) != _OK:
+        if cpg.cpg_initialize(ctypes.byref(handle), no_callbacks) != OK:
             return
-        name = _Name(len(group), group.encode())
+        name = Name(len(group), group.encode())
         connected = (
-            cpg.cpg_join(handle, ctypes.byref(name)) == _OK
-            and cpg.cpg_fd_get(handle, ctypes.byref(descriptor)) == _OK
+            cpg.cpg_join(handle, ctypes.byref(name)) == OK
+            and cpg.cpg_fd_get(handle, ctypes.byref(descriptor)) == OK
         )
         while connected and group == self.group:
             if select.select([descriptor.value], [], [], _RETRY)[0]:
                 self.changed_at = time.monotonic()
-                connected = cpg.cpg_dispatch(handle, _DISPATCH_ALL) == _OK
+                connected = cpg.cpg_dispatch(handle, DISPATCH_ALL) == OK
                 self.changed.set()
         cpg.cpg_finalize(handle)

@@ -11,13 +11,13 @@ import os
 import re
 import select
 import time
-from ctypes import POINTER, byref, c_size_t, c_uint32, c_uint64, c_void_p
+from ctypes import POINTER, byref, c_uint32, c_uint64, c_void_p
 
 from muster_common import lease
+from muster_common.corosync.cpg import DISPATCH_ALL, LIBRARY, OK, TRY_AGAIN, Name, OnMessage, send
 from muster_common.lease import Probe, Ring
 
-_OK, _TRY_AGAIN = 1, 6  # cs_error_t
-_DISPATCH_ALL, _TRACK_CURRENT_AND_CHANGES, _AGREED = 2, 3, 2
+_TRACK_CURRENT_AND_CHANGES = 3
 _MESSAGES = 3
 _MOST_PROCESSES = 128  # CPG_MEMBERS_MAX; each is a node id, a process id and a reason
 _RESET = re.compile(rb"reset ([0-9]+) ([0-9]+)")
@@ -26,15 +26,6 @@ _CONTROLLERS = b"crmd\0"  # Pacemaker counts the terminator as part of the name
 _PAUSE = 0.05  # seconds, while Corosync accepts no message
 
 _OnQuorum = ctypes.CFUNCTYPE(None, c_uint64, c_uint32, c_uint64, c_uint32, POINTER(c_uint32))
-_OnMessage = ctypes.CFUNCTYPE(None, c_uint64, c_void_p, c_uint32, c_uint32, c_void_p, c_size_t)
-
-
-class _Name(ctypes.Structure):
-    _fields_ = (("length", c_uint32), ("value", ctypes.c_char * 128))
-
-
-class _Buffer(ctypes.Structure):
-    _fields_ = (("base", ctypes.c_char_p), ("length", c_size_t))
 
 
 class Connection:
@@ -51,10 +42,10 @@ class Connection:
 
     def __init__(self) -> None:
         """Raises OSError if the libraries are not installed."""
-        self._cpg, self._quorum = ctypes.CDLL("libcpg.so.4"), ctypes.CDLL("libquorum.so.5")
+        self._cpg, self._quorum = ctypes.CDLL(LIBRARY), ctypes.CDLL("libquorum.so.5")
         self._group, self._tracker, self._descriptor = c_uint64(), c_uint64(), ctypes.c_int(-1)
         # ctypes frees a callback that nothing refers to.
-        self._callbacks = _OnQuorum(self._on_quorum), _OnMessage(self._on_message)
+        self._callbacks = _OnQuorum(self._on_quorum), OnMessage(self._on_message)
         self._awaited, self._count = b"", 0
         self.own_id = 0
         self.ring: Ring | None = None
@@ -101,8 +92,8 @@ class Connection:
 
     def _nodes_in(self, group: bytes) -> frozenset[int]:
         listed, count = (c_uint32 * 3 * _MOST_PROCESSES)(), ctypes.c_int(_MOST_PROCESSES)
-        name = _Name(len(group), group)
-        if self._cpg.cpg_membership_get(self._group, byref(name), listed, byref(count)) != _OK:
+        name = Name(len(group), group)
+        if self._cpg.cpg_membership_get(self._group, byref(name), listed, byref(count)) != OK:
             raise ConnectionError("Corosync does not list its process groups")
         return frozenset(each[0] for each in listed[: count.value])
 
@@ -110,44 +101,43 @@ class Connection:
         cpg, quorum, kind, own = self._cpg, self._quorum, c_uint32(), c_uint32()
         on_quorum, on_message = (ctypes.cast(each, c_void_p) for each in self._callbacks)
         tracker, group = c_uint64(), c_uint64()  # a failed call leaves a dead handle in them
-        if quorum.quorum_initialize(byref(tracker), (c_void_p * 1)(on_quorum), byref(kind)) != _OK:
+        if quorum.quorum_initialize(byref(tracker), (c_void_p * 1)(on_quorum), byref(kind)) != OK:
             return False
         self._tracker = tracker
-        if cpg.cpg_initialize(byref(group), (c_void_p * 2)(on_message, None)) != _OK:
+        if cpg.cpg_initialize(byref(group), (c_void_p * 2)(on_message, None)) != OK:
             return False
         self._group = group
-        if cpg.cpg_local_get(group, byref(own)) != _OK:
+        if cpg.cpg_local_get(group, byref(own)) != OK:
             return False
         self.own_id = own.value
         return bool(
-            quorum.quorum_trackstart(tracker, _TRACK_CURRENT_AND_CHANGES) == _OK
-            and cpg.cpg_join(group, byref(_Name(len(_GROUP), _GROUP))) == _OK
-            and cpg.cpg_fd_get(group, byref(self._descriptor)) == _OK
+            quorum.quorum_trackstart(tracker, _TRACK_CURRENT_AND_CHANGES) == OK
+            and cpg.cpg_join(group, byref(Name(len(_GROUP), _GROUP))) == OK
+            and cpg.cpg_fd_get(group, byref(self._descriptor)) == OK
         )
 
     def _echo(self, deadline: float) -> bool:
         self._count += 1
         self._awaited = f"{self.own_id} {os.getpid()} {self._count}".encode()
-        status = _TRY_AGAIN
+        status = TRY_AGAIN
         while self._awaited and (left := deadline - time.monotonic()) > 0:
-            if status == _TRY_AGAIN:
+            if status == TRY_AGAIN:
                 status = self._send(self._awaited)
-            if status not in {_OK, _TRY_AGAIN}:
+            if status not in {OK, TRY_AGAIN}:
                 raise ConnectionError
-            select.select([self._descriptor.value], [], [], left if status == _OK else _PAUSE)
+            select.select([self._descriptor.value], [], [], left if status == OK else _PAUSE)
             self._dispatch()
         return not self._awaited
 
     def _send(self, message: bytes) -> int:
-        buffer = _Buffer(message, len(message))
-        return int(self._cpg.cpg_mcast_joined(self._group, _AGREED, byref(buffer), 1))
+        return send(self._cpg, self._group, message)
 
     def _dispatch(self) -> None:
         statuses = (
-            self._cpg.cpg_dispatch(self._group, _DISPATCH_ALL),
-            self._quorum.quorum_dispatch(self._tracker, _DISPATCH_ALL),
+            self._cpg.cpg_dispatch(self._group, DISPATCH_ALL),
+            self._quorum.quorum_dispatch(self._tracker, DISPATCH_ALL),
         )
-        if statuses != (_OK, _OK):
+        if statuses != (OK, OK):
             raise ConnectionError
 
     def _on_quorum(
