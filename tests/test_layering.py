@@ -81,9 +81,12 @@ LAYERS = {
     """,
     "muster_supervisor": """
         observation liveness own_fence successor rejoin_delay report announcer
+        disks.selection disks.notes disks.channel
+        disks.health
+        disks.probe
         rules host
         readers store duty
-        takeover addresses retry units observer
+        takeover addresses retry units observer disks
         duties
         loop
         service

@@ -16,6 +16,8 @@ from muster_common.model.cloud import Contact
 from muster_common.tcp_probe import Target
 from muster_supervisor import liveness
 from muster_supervisor.announcer import Announcer
+from muster_supervisor.disks.channel import Channel
+from muster_supervisor.disks.probe import Prober
 from muster_supervisor.report import Report
 
 ANSWER = 5.0  # seconds for a daemon or a tool to respond
@@ -65,6 +67,14 @@ class Host:
         announcer = Announcer()
         announcer.start()
         return announcer
+
+    def channel(self) -> Channel:
+        """Return a new channel for notes about disks. Call it at the start: it loads a library."""
+        return Channel()
+
+    def prober(self) -> Prober:
+        """Return a new prober of disks."""
+        return Prober()
 
     def hostname(self) -> str:
         """Return the kernel's name of this node."""

@@ -5,6 +5,7 @@ from enum import StrEnum
 
 from muster_common.model.address_watch import AddressReport
 from muster_common.model.backup import BackupReport
+from muster_common.model.disks import NodeDisks
 
 REPORT_FILE = "/run/muster-supervisor/report.json"
 
@@ -19,6 +20,7 @@ class Fault(StrEnum):
     VIEW_STALE = "view-stale"  # muster-watch no longer follows the cluster
     FAILURE_EXPIRED = "failure-expired"  # before Pacemaker had acted on it
     RESOURCE_FAILED = "resource-failed"
+    DISK_FAILED = "disk-failed"  # on a peer
 
     @property
     def stack(self) -> str:
@@ -35,6 +37,7 @@ class Remedy(StrEnum):
     START = "start"
     REBOOT = "reboot"
     REFRESH = "refresh"  # Pacemaker probes a resource again
+    FENCE = "fence"  # the peer has suspended its Corosync
     RETRY = "retry"  # a failure is cleared, so that its resource starts again
     CLEAR = "clear"  # the failure of a resource that has recovered
 
@@ -95,6 +98,7 @@ class Supervision:
         votes: of this node's partition: present, and needed for quorum.
         addresses: those that other nodes cannot reach, in the whole cluster.
         backup: the state of the automatic backup.
+        disks: of the members whose disks have a trouble.
     """
 
     running: bool = True
@@ -109,3 +113,4 @@ class Supervision:
     votes: tuple[int, int] | None = None
     addresses: AddressReport = field(default_factory=AddressReport)
     backup: BackupReport = field(default_factory=BackupReport)
+    disks: tuple[NodeDisks, ...] = ()

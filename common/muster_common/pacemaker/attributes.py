@@ -57,6 +57,9 @@ DRILL_STOP = "muster-drill-stop"
 DRILL_KILL = "muster-drill-kill"
 """The transient node attribute with a drill's `kill_request`, and then the supervisor's reply."""
 
+DISK_STANDBY = "muster-disk-standby"
+"""The transient node attribute of a member that has put itself on standby for a bad disk."""
+
 KILLS = "muster-kills"
 """The transient node attribute with the latest kills of its units (`model.unit_reports`)."""
 

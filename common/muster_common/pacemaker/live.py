@@ -161,6 +161,11 @@ def fence(node: str, seconds: float) -> Command:
     return ("stonith_admin", "--reboot", node, f"--timeout={seconds:.0f}")
 
 
+def monitor_fence_device(device: str) -> Command:
+    """Run a fence device's monitor on this node; it fails unless the device responds."""
+    return ("stonith_admin", "--query", device)
+
+
 def confirm_fence(node: str) -> Command:
     """Declare that a node is off. The caller must have proof."""
     return ("stonith_admin", "--confirm", node)

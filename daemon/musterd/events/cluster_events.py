@@ -6,10 +6,11 @@ from dataclasses import dataclass, field
 from muster_common.messages.cluster import health, retries
 from muster_common.messages.cluster import running as messages
 from muster_common.messages.cluster.address_moves import UNREACHABLE_MOVED
+from muster_common.messages.disk_space import DISK_FENCED
 from muster_common.messages.fallback import NODE_ASSUMED
 from muster_common.messages.message import Problem
 from muster_common.model.cluster import ClusterState, PastFence
-from muster_common.model.supervision import Fault, Remedy
+from muster_common.model.supervision import Fault, Remedy, Repair
 from muster_common.model.unit_reports import describe_kill
 from muster_common.pacemaker import cluster_state
 from muster_spec.tables import resource_ids
@@ -68,7 +69,9 @@ def _repairs(before: NodeState, after: NodeState) -> Iterator[ClusterEvent]:
     """Yield the supervisor's new repairs; after a start of musterd, all that it remembers."""
     known = before.supervision.repairs if before.supervision is not None else ()
     for one in after.supervision.repairs if after.supervision is not None else ():
-        if one not in known:
+        if one not in known and one.fault is Fault.DISK_FAILED:
+            yield _disk_fence(one, after.own_name)
+        elif one not in known:
             message = _REMEDIES[one.remedy]
             message = health.VIEW_RESTARTED if one.fault is Fault.VIEW_STALE else message
             node, parts = after.own_name or "this node", ", ".join(one.parts)
@@ -76,6 +79,15 @@ def _repairs(before: NodeState, after: NodeState) -> Iterator[ClusterEvent]:
             repair = message(stack=one.fault.stack, node=node, parts=parts)
             fields = Repaired(repair, after.own_name).fields
             yield ClusterEvent("repair", repair, {**fields, "when": f"{one.at:.3f}"})
+
+
+def _disk_fence(fence: Repair, own_name: str) -> ClusterEvent:
+    """Every peer records it, and one of them notifies."""
+    node, mounts, reporter = fence.parts
+    repair = DISK_FENCED(node=node, mounts=mounts)
+    fields = {**Repaired(repair, node).fields, "when": f"{fence.at:.3f}"}
+    relayed = {} if reporter == own_name else {"relayed": "true"}
+    return ClusterEvent("repair", repair, fields | relayed)
 
 
 def _address_moves(before: NodeState, after: NodeState) -> Iterator[ClusterEvent]:

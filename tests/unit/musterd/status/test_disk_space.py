@@ -8,7 +8,9 @@ from pathlib import Path
 import pytest
 
 from muster_common.messages import disk_space as messages
-from muster_spec.protocol.disk_space import DiskAlarm, Filesystem, alarms
+from muster_common.model.disks import Alarm, DiskHold, Filesystem, NodeDisks, Trouble
+from muster_common.model.supervision import Supervision
+from muster_spec.protocol.disk_space import DiskAlarm, alarms
 from musterd.adapters.node import filesystems
 from musterd.interfaces.peer_protocol import hello_body, read_hello
 from musterd.status import disk_space
@@ -76,3 +78,19 @@ def test_a_file_system_that_has_shut_down_is_not_writable(tmp_path, monkeypatch)
 
     monkeypatch.setattr(os, "statvfs", fail)
     assert read(tmp_path, "8:1 / / rw - xfs /dev/sda1 rw") == [("/", False)]
+
+
+@pytest.mark.parametrize("trouble", Trouble)
+@pytest.mark.parametrize("hold", DiskHold)
+def test_every_report_of_a_supervisor_is_a_finding(trouble, hold):
+    alarm = Alarm("/srv", trouble, is_critical=trouble is not Trouble.UNCHECKED)
+    report = Supervision(disks=(NodeDisks("db2", (alarm,), hold),))
+    shown = list(disk_space.findings(replace(MEMBER, supervision=report)))
+    assert [one.params["node"] for one in shown] == ["db2", "db2"]
+
+
+def test_a_shortage_that_both_programs_report_is_shown_once():
+    report = Supervision(disks=(NodeDisks(NAMES[0], (Alarm("/", Trouble.SPACE, 99),)),))
+    older = (DiskAlarm("/", "space", 90, is_critical=False),)
+    [shown] = disk_space.findings(replace(MEMBER, supervision=report, disk_alarms=older))
+    assert shown.code == messages.DISK_FULL.code

@@ -1,0 +1,54 @@
+"""The mount table (proc_pid_mountinfo(5)), as a sandboxed service sees it."""
+
+import re
+from collections.abc import Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+TABLE = Path("/proc/self/mountinfo")
+_READ_ONLY = {"ro", "emergency_ro", "shutdown"}  # ext4 shows the last two after an error
+_ESCAPE = re.compile(r"\\([0-7]{3})")
+
+
+class Mount(NamedTuple):
+    """One mount; `device` is `MAJOR:MINOR`."""
+
+    point: Path
+    device: str
+    type: str
+    is_writable: bool  # by its superblock, which a sandbox does not change
+    is_read_only_mount: bool
+
+
+def read(table: Path = TABLE) -> str:
+    """Return the table's text, "" if it cannot be read."""
+    try:
+        return table.read_text(encoding="utf-8", errors="surrogateescape")
+    except OSError:
+        return ""
+
+
+def parse(text: str) -> tuple[Mount, ...]:
+    """Return the mounts, in the order in which they were made."""
+    return tuple(
+        Mount(
+            Path(_ESCAPE.sub(lambda match: chr(int(match[1], 8)), row[4])),
+            row[2],
+            row[row.index("-", 6) + 1],
+            _READ_ONLY.isdisjoint(row[-1].split(",")),
+            "ro" in row[5].split(","),
+        )
+        for row in (line.split(" ") for line in text.split("\n") if line)
+    )
+
+
+def holding(mounts: Sequence[Mount], path: Path) -> Mount | None:
+    """Return the mount that holds a resolved path; a later mount hides an earlier one."""
+    above = (each for each in reversed(mounts) if path.is_relative_to(each.point))
+    return max(above, key=lambda each: len(each.point.parts), default=None)
+
+
+def name(mounts: Sequence[Mount], mount: Mount) -> str:
+    """Return the outermost mount point of the same device, because a sandbox adds bind mounts."""
+    same = (each.point for each in mounts if each.device == mount.device)
+    return str(min(point for point in same if mount.point.is_relative_to(point)))
