@@ -37,6 +37,7 @@ class View:
         dc: the name of the DC, "" without one or without quorum.
         holders: the node of each primitive that is started on exactly one, and has not failed.
         unmanaged: the nodes that run a resource which Pacemaker may not touch.
+        unmanaged_groups: the groups that contain such a resource.
         attributes: of each member in `members`.
         bans: for each group that has one of our bans, the banned nodes.
     """
@@ -45,6 +46,7 @@ class View:
     dc: str
     holders: Mapping[str, str]
     unmanaged: frozenset[str]
+    unmanaged_groups: frozenset[str]
     attributes: Mapping[str, Mapping[str, str]]
     bans: Mapping[str, tuple[str, ...]]
 
@@ -81,12 +83,13 @@ def view(status: Element) -> View:
         for node in crm_mon.nodes(status)
         if node.type == "member" and node.online and not node.unclean
     )
-    holders, unmanaged = {}, set[str]()
+    holders, unmanaged, groups = {}, set[str](), set[str]()
     for resource in crm_mon.resources(status):
         if len(resource.nodes) == 1 and resource.role == "Started" and not resource.failed:
             holders[resource.id] = resource.nodes[0]
         if not resource.managed and not resource.is_fence_device:
             unmanaged.update(resource.nodes)
+            groups.add(resource.parents[0].id if resource.parents else resource.id)
     attributes = {
         name: values for name, values in crm_mon.node_attributes(status).items() if name in members
     }
@@ -95,7 +98,7 @@ def view(status: Element) -> View:
         if ban.id.startswith(BAN_PREFIX):
             bans[ban.resource] = (*bans.get(ban.resource, ()), ban.node)
     dc = crm_mon.current_dc(status) if crm_mon.is_quorate(status) else ""
-    return View(members, dc, holders, frozenset(unmanaged), attributes, bans)
+    return View(members, dc, holders, frozenset(unmanaged), frozenset(groups), attributes, bans)
 
 
 def _uncloned(cib: Element) -> Iterator[tuple[Element, Element]]:

@@ -3,6 +3,7 @@
 import secrets
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from xml.etree.ElementTree import Element
 
 from muster_common import patience
 from muster_common.errors import HelperError
@@ -216,6 +217,8 @@ class Watcher:
         )
         if isinstance(move, AddressHold):
             return move
+        if not self._may_act(activity.of_status(tools.status())):  # the scheduler may be slow
+            return AddressHold.BUSY
         self._tools.log(f"{address.ip} is unreachable: moving {address.group}")
         self._series[address.group] = move.series
         tools.set_attribute(SERIES + address.group, str(move.series))  # first: it bounds the moves
@@ -261,12 +264,18 @@ class Watcher:
         cib = self._tools.cib()
         is_busy = bans.is_busy(cib, self._tools.schedule)
         for group, ban in bans.find_all(cib).items():
-            if not is_busy and not bans.is_needed(cib, group, self._tools.schedule):
+            if not is_busy and self._may_lift(cib, group):
                 self._tools.log(f"removing the ban of {group}")
                 self._tools.change_constraint("delete", ban)
             elif (renewed := bans.renewal(ban, self._wall())) is not None:
                 self._tools.change_constraint("replace", renewed)
         self._reviewed = view, self._now() + (0.0 if is_busy else patience.BAN_REVIEW.seconds)
+
+    def _may_lift(self, cib: Element, group: str) -> bool:
+        """The scheduler moves no unmanaged group, so in maintenance no ban would seem needed."""
+        if bans.is_needed(cib, group, self._tools.schedule):
+            return False
+        return group not in cluster.view(self._tools.status()).unmanaged_groups
 
 
 def _stored(group: str, view: View) -> Iterator[Series]:
