@@ -392,7 +392,8 @@ SIM_PYTHON ?= $(BIN)/python
 SIM := PYTHONPATH=tests/sim:tests/fakes:tests/bench:common:daemon:client nice $(SIM_PYTHON) -m muster_sim
 
 # Complete daemons in virtual time, in SEEDS=2000 random failure scenarios. These are foundings, or with
-# SCENARIO=mixed foundings amid membership changes, with lives formed clusters, with hard lost majorities.
+# SCENARIO=mixed foundings amid membership changes, with lives formed clusters, with hard lost majorities,
+# with supervised the supervisor amid planned work.
 .PHONY: sim
 sim: venv
 	$(SIM) $(SCENARIO:%=--%) --seeds $(SEEDS) $(PROCESSES:%=--processes %) $(KEEP:%=--keep %)

@@ -12,6 +12,7 @@ from muster_sim import broken, cost, hard_life, many, report, spaces
 from muster_sim.explore import Explorer
 from muster_sim.life import live
 from muster_sim.run import Verdict, run
+from muster_sim.supervised import life as supervised
 
 TELL_EVERY = 30.0  # seconds
 
@@ -29,6 +30,7 @@ def main(argv: list[str] | None = None) -> int:
     parser.add_argument("--transcript", action="store_true", help="with --seed: tell what happens")
     parser.add_argument("--lives", action="store_true", help="of day two, not of the founding")
     parser.add_argument("--hard", action="store_true", help="lives with lost majorities")
+    parser.add_argument("--supervised", action="store_true", help="lives of the supervisor")
     parser.add_argument("--mixed", action="store_true", help="with day two in the stories")
     parser.add_argument("--explore", action="store_true", help="explore the large spaces instead")
     parser.add_argument("--broken", action="store_true", help="find what is written wrongly")
@@ -56,6 +58,8 @@ def main(argv: list[str] | None = None) -> int:
 
 
 def _runner(asked: argparse.Namespace) -> Callable[..., Verdict]:
+    if asked.supervised:
+        return supervised.live
     if asked.hard:
         return hard_life.live
     return live if asked.lives else partial(run, mixed=asked.mixed)
@@ -76,9 +80,9 @@ def _told(found: Iterable[many.Result]) -> Iterator[many.Result]:
 def _reported(
     asked: argparse.Namespace, found: Sequence[many.Result], commits: Iterable[str]
 ) -> int:
-    told = report.lives if asked.lives or asked.hard else report.summary
+    told = report.lives if asked.lives or asked.hard or asked.supervised else report.summary
     table = "lives" if asked.lives else "mixed" if asked.mixed else "seeds"
-    table = "hard" if asked.hard else table
+    table = "hard" if asked.hard else "supervised" if asked.supervised else table
     text = told(found, commits)
     print(text)
     if asked.write is not None:

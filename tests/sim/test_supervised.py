@@ -1,0 +1,141 @@
+"""The real supervisors amid faults and planned work; and what goes wrong without each hold."""
+
+import pytest
+
+from muster_common.safety import holds
+from muster_common.safety.activity import Kind
+from muster_common.safety.holds import Action
+from muster_sim.supervised.life import live, new_life
+
+
+def play(script):
+    """Three nodes; a runs both services, and b is the DC."""
+
+    def run(life):
+        life.world.cib.dc, life.patience = "b", 400
+        script(life, *life.nodes)
+
+    with new_life() as life:
+        return life.play(run), "\n".join(life.world.transcript)
+
+
+def confine_database(life, node):
+    """Leave a node with a service and without a successor, so that its hang lasts."""
+    for other in life.nodes:
+        if other is not node:
+            life.world.set_location(f"db-{other.name}", "data", other.name, "-INFINITY")
+    life.clock.sleep(10)
+
+
+def hang_in_maintenance(life, a, _b, _c):
+    life.maintain(a, 100)
+    life.hang(a, kind="suspended")
+
+
+def retry_becomes_due_beside_a_hung_holder(life, a, b, c):
+    confine_database(life, c)
+    life.hang_scheduler(b, 100)
+    life.refuse_starts(a, 60)
+    life.clock.sleep(40)
+    life.hang(c, kind="stuck")
+    life.clock.sleep(100)
+
+
+def drill_beside_a_hung_node(life, _a, b, c):
+    confine_database(life, c)
+    life.hang(c, kind="stuck")
+    life.clock.sleep(50)
+    life.planner.start("drill", b)
+    life.clock.sleep(30)
+    c.hang = ""
+
+
+def overlap(first, second, pause=4):
+    def script(life, a, _b, c):
+        life.planner.start(first, c)
+        life.clock.sleep(pause)
+        life.planner.start(second, a)
+        life.clock.sleep(1)
+
+    script.__name__ = f"{second}_during_{first}"
+    return script
+
+
+def roll_in_maintenance(life, a, _b, _c):
+    life.maintain(a, 60)
+    life.planner.start("roll", a)
+
+
+def fence_test_while_a_node_is_down(life, a, b, c):
+    life.planner.start("drill", a)
+    life.clock.sleep(20)
+    life.world.chance.choice = lambda among: b if b in among else among[0]
+    life.crash_node(c)
+
+
+@pytest.mark.parametrize(
+    ("script", "action", "kind", "violation"),
+    [
+        (hang_in_maintenance, Action.RESTART_STACK, Kind.MAINTENANCE, "in maintenance"),
+        (retry_becomes_due_beside_a_hung_holder, Action.RETRY, Kind.HANG, "gets an action"),
+        (drill_beside_a_hung_node, Action.DRILL_KILL, Kind.HANG, "beside a hung node"),
+        (overlap("roll", "drill"), Action.DRILL, Kind.ROLL, "overlaps"),
+        (overlap("drill", "apply"), Action.APPLY, Kind.DRILL, "overlaps"),
+        (overlap("drill", "reboot"), Action.DRAIN, Kind.DRILL, "overlaps"),
+        (overlap("reboot", "apply", 1), Action.REBOOT, Kind.APPLY, "overlaps"),
+        (roll_in_maintenance, Action.TAKE_OVER, Kind.MAINTENANCE, "overlaps"),
+        (fence_test_while_a_node_is_down, Action.FENCE_TEST, Kind.OFFLINE, "is down"),
+    ],
+)
+def test_scenario_fails_only_without_its_hold(monkeypatch, script, action, kind, violation):
+    problem, transcript = play(script)
+    assert not problem, transcript
+    monkeypatch.setitem(holds.TABLE, action, tuple(k for k in holds.TABLE[action] if k is not kind))
+    problem, transcript = play(script)
+    assert violation in problem, transcript
+
+
+def test_repair_that_waits_for_a_mark_is_a_violation(monkeypatch):
+    monkeypatch.setitem(holds.TABLE, Action.RETRY, (Kind.APPLY,))
+    assert play(lambda life, a, *_: life.refuse_starts(a, 35))[0] == "no recovery"
+
+
+def test_address_leaves_the_new_holder_after_a_takeover():
+    def script(life, a, b, _c):
+        life.drop_address(b)
+        life.planner.start("roll", a)
+        life.clock.sleep(1)
+
+    problem, transcript = play(script)
+    assert not problem, transcript
+    assert "b: --create muster-unreachable-web" in transcript
+
+
+def test_ban_of_an_unreachable_address_outlasts_maintenance():
+    def script(life, a, _b, _c):
+        life.world.set_location("preference", "web", "a", "500")
+        life.drop_address(a)
+        life.clock.wait(lambda: life.world.server("web"))
+        life.maintain(a, 30)
+
+    problem, transcript = play(script)
+    assert not problem, transcript
+    assert "--delete" not in transcript
+
+
+def test_failure_that_expires_during_a_slow_start_is_recovered():
+    def script(life, a, _b, _c):
+        life.world.cib.failure_timeout, life.world.slow_start = 30, 60
+        a.running.discard("site")
+        life.clock.sleep(15)
+        a.running.discard("db")
+
+    problem, transcript = play(script)
+    assert not problem, transcript
+    assert "--refresh db on a" in transcript
+
+
+# `make sim SCENARIO=supervised` runs more.
+@pytest.mark.parametrize("seed", range(4))
+def test_life_has_no_violation(seed):
+    assert live(seed).problem == ""
