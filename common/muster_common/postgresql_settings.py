@@ -85,6 +85,11 @@ def dumps(settings: Mapping[str, str]) -> str:
     return " ".join(f"{name}={_quoted(value)}" for name, value in settings.items())
 
 
+def changed(old: Mapping[str, str], new: Mapping[str, str]) -> list[str]:
+    """Return the names whose text differs, sorted."""
+    return sorted(name for name in {*old, *new} if old.get(name) != new.get(name))
+
+
 def mistakes(settings: Mapping[str, str]) -> Iterator[str]:
     """Yield why no server would accept a setting, or no standby could work with it."""
     for name, value in settings.items():
@@ -102,7 +107,7 @@ def _meant(text: str) -> Settings:
         _words(text)
         settings = _words(" ".join(_mended(text)))
     except ValueError:
-        settings = _as_written(text)
+        settings = of_file(text)
     return {
         name: _SYNONYMS.get(value.lower(), value.lower()) if name in _ALLOWED else value
         for name, value in settings.items()
@@ -136,7 +141,8 @@ def _mended(text: str) -> Iterator[str]:
             yield from re.split(rf"[,;](?={_NAME}=)", word.rstrip(",;"))
 
 
-def _as_written(text: str) -> Settings:
+def of_file(text: str) -> Settings:
+    """Return the settings in the lines of a postgresql.conf. Raises ValueError."""
     found = {}
     for line in text.replace("\N{NO-BREAK SPACE}", " ").splitlines():
         rest = line.strip()

@@ -4,23 +4,26 @@ import fcntl
 import hashlib
 import json
 import os
+import re
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from muster.client import plain_files
-from muster.cluster import cluster_change, root_helper
+from muster.cluster import cluster_change, programs, root_helper
 from muster.errors import ClientError, TimedOutError
 from muster.spec import spec_file, spread
 from muster_api.constants import SCHEMA
 from muster_api.json_fields import Document, flag, part, rows, text, texts
 from muster_common import paths, saved_text
 from muster_common.model import spec_offer
+from muster_common.pacemaker import live
 
 LOCK = f"{paths.HELPER_STATE}/proposal.lock"
 RECORD = paths.RECORD_FILE
+_TRIED = re.compile(r"resource (create|update) .*\b(settings|archive|extensions)=")
 
 
 @dataclass(frozen=True)
@@ -33,6 +36,7 @@ class Proposal:
         plan: a `Plan` of muster_api with the keys `changed` and `kept`. Its name covers both files.
         commands: the name of the plan's commands alone, by which musterd applies them.
         elsewhere: the DC, "" if that is this node.
+        consents: the node attributes that let agents do what the plan has announced.
     """
 
     content: bytes
@@ -40,6 +44,7 @@ class Proposal:
     plan: Document
     commands: str
     elsewhere: str
+    consents: Document = field(default_factory=dict)
 
     @property
     def is_applied(self) -> bool:
@@ -76,12 +81,7 @@ def compute(content: bytes, path: Path) -> Proposal:
     """Return what would change if `content` replaced the spec at `path`. Raises ClientError."""
     spread.require_distributable(content)
     replaced = path.read_bytes() if path.exists() else None
-    # As in musterd's own comparisons, these hashes only tell changes from drift.
-    applied = part(part(plain_files.document(RECORD) or {}, "record"), "applied")
-    with tempfile.TemporaryDirectory(prefix="muster-plan-") as folder:
-        Path(folder, "muster.toml").write_bytes(content)
-        Path(folder, "applied.json").write_text(json.dumps(applied), encoding="ascii")
-        found = dict(root_helper.preview(Path(folder)))
+    found = _preview(content)
     if fixed := texts(found, "fixed"):
         raise ClientError(
             f"the file changes {', '.join(fixed)}; nothing was changed",
@@ -92,9 +92,43 @@ def compute(content: bytes, path: Path) -> Proposal:
     changes = [each for each in rows(found, "differences") if not flag(each, "drift")]
     reviewed = [commands, changes, spec_offer.digest(content), spec_offer.digest(replaced)]
     name = hashlib.sha256(json.dumps(reviewed, sort_keys=True).encode()).hexdigest()
-    plan = {key: value for key, value in found.items() if key not in {"node", "dc"}}
+    plan = {key: value for key, value in found.items() if key not in {"node", "dc", "consents"}}
     elsewhere = "" if dc == node else dc or "not elected yet"
-    return Proposal(content, replaced, plan | {"plan": name, "schema": SCHEMA}, commands, elsewhere)
+    plan |= {"plan": name, "schema": SCHEMA}
+    return Proposal(content, replaced, plan, commands, elsewhere, part(found, "consents"))
+
+
+def with_trials(plan: Document, path: Path) -> tuple[Document, Document]:
+    """Return musterd's plan once PostgreSQL has tried its options, and `Proposal.consents`.
+
+    musterd cannot run that trial, and neither can a user other than root.
+
+    Raises:
+        ClientError: PostgreSQL refuses them.
+    """
+    if not any(_TRIED.search(text(each, "command")) for each in rows(plan, "commands")):
+        return plan, {}
+    if os.geteuid():
+        why = "only `sudo muster plan` tries a database's settings"
+        return {**plan, "effects_unknown": why}, {}
+    found = _preview(path.read_bytes() if path.exists() else b"")
+    tried = {key: found[key] for key in ("effects", "effects_unknown") if key in found}
+    return {**plan, **tried}, part(found, "consents")
+
+
+def give(consents: Document) -> None:
+    """Publish a plan's consents, just before it is applied. Raises ClientError."""
+    for name in consents:
+        programs.pacemaker().run(live.publish(name, text(consents, name)))
+
+
+def _preview(content: bytes) -> Document:
+    # As in musterd's own comparisons, these hashes only tell changes from drift.
+    applied = part(part(plain_files.document(RECORD) or {}, "record"), "applied")
+    with tempfile.TemporaryDirectory(prefix="muster-plan-") as folder:
+        Path(folder, "muster.toml").write_bytes(content)
+        Path(folder, "applied.json").write_text(json.dumps(applied), encoding="ascii")
+        return root_helper.preview(Path(folder))
 
 
 def install(proposal: Proposal, path: Path, show: cluster_change.Show) -> list[str]:

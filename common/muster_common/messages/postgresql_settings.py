@@ -1,10 +1,89 @@
 """Messages about the settings of `ocf:muster:postgresql`."""
 
-from muster_common.messages.message import Message
+from muster_common.messages.message import Message, Severity
 
 DATABASE_OPTION_UNKNOWN = Message(
     "postgresql-option-unknown",
     "[[resource]] {resource} has the unknown option {name}",
     "the options are {known}",
     "correct the name; a setting of PostgreSQL belongs in the table [resource.options.settings]",
+)
+PLAN_SETTINGS_REFUSED = Message(
+    "postgresql-plan-refused",
+    "PostgreSQL cannot run with the options of {resource}; nothing was changed",
+    "{why}",
+    "correct the setting, or install on every node what it needs",
+)
+PLAN_NEEDS_UPGRADE = Message(
+    "postgresql-plan-needs-upgrade",
+    "{nodes} may not understand the option {name} of {resource}; nothing was changed",
+    "it has not reported its settings, so it may run muster 0.3.0",
+    "upgrade muster there and let the database start. Until then, write settings as NAME=VALUE"
+    " words on one line, and use no new option",
+)
+
+# --- the effects in a plan ---
+
+EFFECT_IN_TURN = Message("postgresql-effect-in-turn", "{names}; one standby at a time")
+EFFECT_PAUSE = Message(
+    "postgresql-effect-pause", "{names}; it is the only standby, so commits wait meanwhile"
+)
+EFFECT_SWITCHOVER = Message(
+    "postgresql-effect-switchover",
+    "{names}; a switchover, last, which ends all sessions and empties unlogged tables",
+)
+EFFECT_IN_PLACE = Message(
+    "postgresql-effect-in-place",
+    "{names}; the primary restarts, because no standby can lower a limit before it",
+)
+
+# --- reports of an instance ---
+
+SETTINGS_APPLYING = Message(
+    "postgresql-settings-applying",
+    "{resource} on {node} is applying new settings",
+    "{detail}",
+    "wait for it with `muster wait --for healthy`",
+    Severity.WARNING,
+)
+SETTINGS_PENDING = Message(
+    "postgresql-settings-pending",
+    "{resource} on {node} waits to apply new settings",
+    "{detail}",
+    "it continues by itself once that has changed",
+    Severity.WARNING,
+)
+SETTINGS_NEED_PAUSE = Message(
+    "postgresql-settings-need-pause",
+    "{resource} on {node} waits to restart with new settings",
+    "no other standby could acknowledge commits meanwhile",
+    "bring another standby back. Or let commits wait for the restart:"
+    " `sudo attrd_updater --name muster-allow-pause-{resource} --update {detail}`",
+    Severity.WARNING,
+)
+SETTINGS_DIFFER = Message(
+    "postgresql-settings-differ",
+    "{resource} on {node} runs with other settings than the cluster's",
+    "{detail}",
+    "correct `settings`, or undo an override with ALTER SYSTEM RESET on {node}",
+    Severity.WARNING,
+)
+SETTINGS_REFUSED = Message(
+    "postgresql-settings-refused",
+    "{resource} on {node} keeps its former settings, and no other node restarts for the new ones",
+    "{detail}",
+    "correct the setting, or install on every node what it needs",
+)
+APPLICATION_FAILED = Message(
+    "postgresql-application-failed",
+    "{resource} on {node} cannot create an extension or grant a right",
+    "{detail}",
+    "install the extension on every node, and add its library to shared_preload_libraries if it"
+    " needs that",
+    Severity.WARNING,
+)
+
+REPORTS = (
+    *(SETTINGS_APPLYING, SETTINGS_PENDING, SETTINGS_NEED_PAUSE, SETTINGS_DIFFER, SETTINGS_REFUSED),
+    APPLICATION_FAILED,
 )

@@ -65,3 +65,10 @@ KILLS = "muster-kills"
 
 UNIT_NOTICES = "muster-units"
 """The transient node attribute with what its supervisor has noticed about the resources' units."""
+
+SETTINGS_STAGE = "muster-settings-"
+"""With a database's id: the transient node attribute with its settings' fingerprint and stage."""
+
+SETTINGS_CONSENT = "muster-allow-pause-"
+"""With a database's id: the transient node attribute with the fingerprint of the settings for
+which its last standby may restart. `muster apply` writes it when its plan has said so."""

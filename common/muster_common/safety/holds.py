@@ -33,6 +33,7 @@ class Action(StrEnum):
     DEPART = "remove a member that its group is to terminate"
     FENCE_TEST = "fence a node as a test"
     DRILL_KILL = "kill a service for a drill"
+    RESTART_DATABASE = "restart PostgreSQL, or switch it over, for new settings"
 
     VACATE = "accept `muster standby` or `muster move`"
     REQUEST_REBOOT = "accept `muster reboot`"
@@ -75,6 +76,10 @@ PLANNED: Mapping[Action, tuple[Kind, ...]] = {
     Action.DEPART: (*_MEMBER_DOWN, Kind.DRILL, Kind.APPLY),
     Action.FENCE_TEST: (*_NO_VOTE_TO_SPARE, Kind.REMOTE_AWAY, Kind.MAINTENANCE, Kind.APPLY),
     Action.DRILL_KILL: (Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCE, Kind.HANG),
+    Action.RESTART_DATABASE: (
+        *(Kind.MAINTENANCE, Kind.NO_QUORUM, *_MEMBER_DOWN, Kind.STANDBY, Kind.REBOOT),
+        *(Kind.LEAVE, Kind.ROLL, Kind.DRILL, Kind.APPLY),
+    ),
 }
 """The steps of planned work."""
 

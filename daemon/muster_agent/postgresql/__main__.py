@@ -1,8 +1,12 @@
 """Entry point: `postgresql ACTION`."""
 
 import sys
+from typing import TYPE_CHECKING
 
 from muster_agent import ocf
+
+if TYPE_CHECKING:
+    from muster_common.postgresql_options import OptionError, Options
 
 _ACTIONS = ("start", "stop", "monitor", "promote", "demote", "notify", "reload-agent")
 
@@ -15,6 +19,8 @@ def main() -> int:
 
         print(metadata.TEXT, end="")
         return ocf.SUCCESS
+    if action == "preview":
+        return _preview()
     if action not in {*_ACTIONS, "validate-all"}:
         print(f"usage: {sys.argv[0]} {{{'|'.join(_ACTIONS)}}}", file=sys.stderr)
         return ocf.SUCCESS if action == "usage" else ocf.ERR_UNIMPLEMENTED
@@ -30,27 +36,19 @@ def _perform(action: str) -> int:
     from muster_common.messages import postgresql as messages
 
     resource = ocf.resource().partition(":")[0]
-    try:
-        options = postgresql_options.parse(ocf.parameter, resource)
-    except postgresql_options.OptionError as invalid:
-        if action in {"start", "validate-all", "reload-agent"}:
-            problem = messages.OPTION_REFUSED(
-                resource=resource, option=invalid.option, why=invalid.why
-            )
-            ocf.report(problem.sentence, problem.code, problem.fix)
-            return ocf.ERR_CONFIGURED
-        # What runs must still be found and stopped, or the node is fenced.
-        located = {"directory", "port"} - {invalid.option}
-        options = postgresql_options.parse(
-            lambda name: ocf.parameter(name) if name in located else "", resource
-        )
+    given = {name: ocf.parameter(name) for name in postgresql_options.NAMES}
+    options, invalid, is_guessed = usable_options(given, resource)
+    if invalid is not None and (action == "validate-all" or (action == "start" and is_guessed)):
+        problem = messages.OPTION_REFUSED(resource=resource, option=invalid.option, why=invalid.why)
+        ocf.report(problem.sentence, problem.code, problem.fix)
+        # After a start, ERR_CONFIGURED would have Pacemaker stop the other nodes' servers too.
+        return ocf.ERR_ARGS if action == "start" else ocf.ERR_CONFIGURED
     if action == "validate-all":
         return ocf.SUCCESS
     server = Server(resource, ocf.parameter("CRM_meta_on_node"), options)
+    instance = Instance(server, ocf.seconds("timeout", 60), given, invalid)
     try:
-        status: int = getattr(
-            Instance(server, ocf.seconds("timeout", 60)), action.replace("-", "_")
-        )()
+        status: int = getattr(instance, action.replace("-", "_"))()
     except AgentError as failed:
         ocf.report(failed.sentence, failed.code, failed.fix)
         return failed.status
@@ -59,3 +57,50 @@ def _perform(action: str) -> int:
         ocf.report(problem.sentence, problem.code, problem.fix)
         return ocf.ERR_GENERIC
     return status
+
+
+def usable_options(
+    given: dict[str, str], resource: str
+) -> "tuple[Options, OptionError | None, bool]":
+    """Return the options, with this node's last valid value in place of each invalid one.
+
+    Also return the first error, and whether a default stands in that is unsafe to start with.
+    What runs must be found and stopped in any case, or the node is fenced.
+    """
+    from muster_common import postgresql_options
+
+    values, first, is_guessed = dict(given), None, False
+    while True:
+        try:
+            options = postgresql_options.parse(lambda name: values.get(name, ""), resource)
+        except postgresql_options.OptionError as invalid:
+            from pathlib import Path
+
+            from muster_agent.postgresql.startup import Memory
+
+            name, first = invalid.option, first or invalid
+            directory = values.get("directory") or postgresql_options.default_directory(resource)
+            former = {} if name == "directory" else Memory.load(Path(directory)).options
+            is_known = former.get(name, values[name]) != values[name]
+            values[name] = former[name] if is_known else ""
+            is_guessed |= not is_known and name not in {"settings", "extensions"}
+        else:
+            return options, first, is_guessed
+
+
+def _preview() -> int:
+    """Read a resource's id with its `former` and `wanted` options, and print the result; JSON."""
+    import json
+
+    from muster_agent.postgresql.preview import preview
+    from muster_agent.postgresql.server import Server
+
+    request = json.load(sys.stdin)
+    resource = request["resource"]
+    former = usable_options(request["former"], resource)[0]
+    wanted, invalid, _ = usable_options(request["wanted"], resource)
+    if invalid is not None:
+        print(json.dumps({"refused": f"{invalid.option}: {invalid.why}"}))
+    else:
+        print(json.dumps(preview(Server(resource, "", wanted), former)))
+    return ocf.SUCCESS

@@ -4,7 +4,7 @@ import os
 import pwd
 import shutil
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from pathlib import Path
 
@@ -16,6 +16,7 @@ from muster_agent.postgresql.server import SOCKETS, Server
 from muster_common import polling
 from muster_common.errors import AgentError
 from muster_common.messages import postgresql as messages
+from muster_common.postgresql_options import OptionError
 
 # The role, and a text that changes when a job has something to do.
 _MONITOR = f"""SELECT pg_is_in_recovery(), CASE WHEN pg_is_in_recovery()
@@ -25,12 +26,22 @@ ELSE (SELECT string_agg(concat(application_name, state, width_bucket(
       )), '' ORDER BY application_name) FROM pg_stat_replication WHERE state <> 'startup') END"""  # noqa: S608 - a constant
 _REBALANCE, _MAINTAIN, _RETRY = 30.0, 300.0, 20.0  # seconds
 _RESTART, _LAST_SEGMENTS = 30.0, 15.0  # seconds for a demoted server to return, and to archive
+_IN_PLACE = 300.0  # seconds for which a primary may be silent while it restarts for its settings
 
 
 class Instance:
     """This node's instance. Modules that a routine monitor does not need are loaded on demand."""
 
-    def __init__(self, server: Server, timeout: float) -> None:
+    def __init__(
+        self,
+        server: Server,
+        timeout: float,
+        given: Mapping[str, str] | None = None,
+        invalid: OptionError | None = None,
+    ) -> None:
+        """`given` are the options as text, and `invalid` is the error of one of them."""
+        self._given, self._invalid = given or {}, invalid
+        self._tune = Job(server.run / "tune.lock")
         self._server, self._timeout, self._began = server, timeout, time.monotonic()
         self._standby = Job(server.run / "standby.lock")
         self._repoint = Job(server.run / "repoint.lock")
@@ -63,7 +74,7 @@ class Instance:
 
     def stop(self) -> int:
         """End the jobs and the server, whatever their state: a failed stop gets the node fenced."""
-        from muster_agent.postgresql import pacemaker
+        from muster_agent.postgresql import pacemaker, tuning
 
         server = self._server
         self._stop_jobs()
@@ -73,6 +84,7 @@ class Instance:
             cluster = pacemaker.Pacemaker(server.resource, server.node)
             with suppress(StepError):
                 cluster.publish(pacemaker.REPLICA, None)
+                tuning.withdraw(server)
                 if (view := cluster.read()).is_settled():
                     cluster.set_score(server.node, pacemaker.NEVER, view)
         return ocf.SUCCESS
@@ -84,20 +96,15 @@ class Instance:
             self._probe()
         if not server.run.exists() and not server.is_running:
             return ocf.NOT_RUNNING
-        while True:
-            is_busy = self._standby.is_running
-            try:
-                patience = 2.0 if is_busy else self._left(0.5)
-                [[in_recovery, summary]] = server.query(_MONITOR, timeout=patience)
-                break
-            except StepError as silent:
-                if is_busy:  # the job ends if the server fails
-                    return ocf.SUCCESS
-                # A server restarts by itself after the crash of one backend.
-                if not server.is_running or self._left(0.5) < 1:
-                    raise self._failure(silent) from None
-                time.sleep(0.5)
+        if not is_probe:
+            self._follow_port()
+        if (answer := self._ask_role()) is None:
+            return ocf.RUNNING_PROMOTED if self._promoted.exists() else ocf.SUCCESS
+        in_recovery, summary = answer
         self._unresponsive.unlink(missing_ok=True)
+        if not is_probe and server.run.exists():
+            with suppress(OSError):
+                self._start_tuning(in_recovery)
         if in_recovery == "t":
             is_following = summary == "streaming" and (server.run / "following").exists()
             if not is_following and not is_probe and server.run.exists():
@@ -117,8 +124,9 @@ class Instance:
         try:
             if self._promoted.exists() and server.state().is_primary:
                 return ocf.SUCCESS
+            self._follow_port()
             until = time.monotonic() + _RESTART  # it may have been demoted a moment ago
-            while self._standby.is_running and not server.is_ready and polling.pause(0.1, until):
+            while self._is_starting() and polling.pause(0.1, until):
                 pass
             self._stop_jobs()
             election.promote(server, self._began + self._timeout * 0.9)
@@ -178,14 +186,57 @@ class Instance:
         return ocf.SUCCESS
 
     def reload_agent(self) -> int:
-        """Apply the options that need no restart."""
-        from muster_agent.postgresql import configuration
+        """Have the next monitor start the jobs that apply the options. A failure would restart."""
+        from muster_agent.postgresql import tuning
 
-        configuration.write_access(self._server)
-        self._server.reload()
-        for name in ("balanced", "maintained"):
-            (self._server.run / name).unlink(missing_ok=True)
+        with suppress(StepError, OSError):
+            for name in ("balanced", "maintained", "tuned"):
+                (self._server.run / name).unlink(missing_ok=True)
+            tuning.announce(self._server)
         return ocf.SUCCESS
+
+    def _ask_role(self) -> list[str] | None:
+        """Return the row of `_MONITOR`; None while a job starts or restarts the server."""
+        server = self._server
+        while not self._is_changing():
+            is_busy = self._standby.is_running
+            try:
+                return server.query(_MONITOR, timeout=2.0 if is_busy else self._left(0.5))[0]
+            except StepError as silent:
+                if is_busy or self._is_changing():  # the job ends if the server fails
+                    break
+                # A server restarts by itself after the crash of one backend.
+                if not server.is_running or self._left(0.5) < 1:
+                    raise self._failure(silent) from None
+                time.sleep(0.5)
+        return None
+
+    def _start_tuning(self, role: str) -> None:
+        def tune() -> float:
+            from muster_agent.postgresql.tuning import Tuning
+
+            return Tuning(self._server, self._given, self._invalid).run()
+
+        self._when_due("tuned", self._tune, f"{role} {self._given!a}", tune)
+
+    def _is_changing(self) -> bool:
+        """Return True while the job `tune` restarts the server, or hands over its role."""
+        with suppress(FileNotFoundError, ValueError):
+            since = float((self._server.run / "changing").read_bytes())
+            is_late = self._promoted.exists() and time.monotonic() > since + _IN_PLACE
+            return self._tune.is_running and not is_late
+        return False
+
+    def _is_starting(self) -> bool:
+        return self._is_changing() or (self._standby.is_running and not self._server.is_ready)
+
+    def _follow_port(self) -> None:
+        """Restart a standby on another port: Pacemaker omits one that it has last demoted."""
+        server = self._server
+        if server.running_port not in {None, server.options.port} and not self._promoted.exists():
+            self._stop_jobs()
+            server.stop(self._left(0.3))
+            self._standby.start(self._follow)
 
     def _follow(self) -> None:
         from muster_agent.postgresql.standby import Standby
@@ -195,18 +246,6 @@ class Instance:
 
     def _start_primary_jobs(self, summary: str) -> None:
         server = self._server
-
-        def due(name: str, job: Job, state: str, work: Callable[[], float]) -> None:
-            """Run a job when the state changes, or after the seconds that it returned."""
-            stamp = server.run / name
-
-            def run() -> None:
-                pause = work()
-                stamp.write_text(f"{time.monotonic() + pause} {state}", "utf-8")
-
-            until, _, former = stamp.read_text("utf-8").partition(" ") if stamp.exists() else "0  "
-            if former != state or float(until or 0) <= time.monotonic():
-                job.start(run)
 
         def balance() -> float:
             from muster_agent.postgresql import primary
@@ -218,8 +257,20 @@ class Instance:
 
             return _MAINTAIN if primary.maintain(server) else _RETRY
 
-        due("balanced", self._balance, summary, balance)
-        due("maintained", self._maintain, "", maintain)
+        self._when_due("balanced", self._balance, summary, balance)
+        self._when_due("maintained", self._maintain, "", maintain)
+
+    def _when_due(self, name: str, job: Job, state: str, work: Callable[[], float]) -> None:
+        """Run a job when the state changes, or after the seconds that it returned."""
+        stamp = self._server.run / name
+
+        def run() -> None:
+            pause = work()
+            stamp.write_text(f"{time.monotonic() + pause} {state}", "utf-8")
+
+        until, _, former = stamp.read_text("utf-8").partition(" ") if stamp.exists() else "0  "
+        if former != state or float(until or 0) <= time.monotonic():
+            job.start(run)
 
     def _probe(self) -> None:
         """Tell the other nodes what this one holds. A score from before a reboot is void."""
@@ -233,7 +284,7 @@ class Instance:
             cluster.publish(pacemaker.HOLDING, storage.holding(server))
 
     def _stop_jobs(self) -> None:
-        for job in (self._standby, self._repoint, self._balance, self._maintain):
+        for job in (self._tune, self._standby, self._repoint, self._balance, self._maintain):
             job.stop()
 
     def _left(self, share: float) -> float:

@@ -2,9 +2,10 @@
 
 import hmac
 import pwd
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from typing import NamedTuple
 
 from muster_agent.postgresql import programs, sessions
 from muster_agent.postgresql.archive import Archive
@@ -15,7 +16,7 @@ from muster_common import atomic_files
 from muster_common.postgresql_settings import RESERVED
 
 AUTHKEY = Path("/etc/pacemaker/authkey")
-_DEFAULTS = {
+DEFAULTS = {
     "listen_addresses": "*",
     "log_line_prefix": "[%p] %q%u@%d ",
     "logging_collector": "off",
@@ -27,15 +28,24 @@ _DEFAULTS = {
     "wal_retrieve_retry_interval": "1s",
     "wal_sender_timeout": "15s",
 }
-# A standby does not start with less than its data was written with: pg_controldata's names.
-_LIMITS = {
-    "max_connections": "max_connections",
-    "max_locks_per_transaction": "max_locks_per_xact",
-    "max_prepared_transactions": "max_prepared_xacts",
-    "max_wal_senders": "max_wal_senders",
-    "max_worker_processes": "max_worker_processes",
-}
 _OPENSSL = "[req]\ndistinguished_name=dn\n[dn]\n[ca]\nbasicConstraints=critical,CA:TRUE\n"
+
+
+class Limit(NamedTuple):
+    """A setting that no standby may have lower than its primary; `label` is pg_controldata's."""
+
+    label: str
+    default: int
+    least: int = 0
+
+
+LIMITS = {
+    "max_connections": Limit("max_connections", 100),
+    "max_locks_per_transaction": Limit("max_locks_per_xact", 64),
+    "max_prepared_transactions": Limit("max_prepared_xacts", 0),
+    "max_wal_senders": Limit("max_wal_senders", int(DEFAULTS["max_wal_senders"]), least=10),
+    "max_worker_processes": Limit("max_worker_processes", 8),
+}
 
 
 def archive(server: Server) -> Archive | None:
@@ -54,46 +64,89 @@ def archive(server: Server) -> Archive | None:
     )
 
 
-def write_settings(server: Server, *, reads_archive: bool) -> None:
-    """Write postgresql.conf for the data that is in place. Raises StepError or OSError."""
+def wanted_limits(settings: Mapping[str, str], named: Collection[str]) -> dict[str, int]:
+    """Return the limits that the settings name, and the defaults of those that they once did."""
+    texts = {name: str(LIMITS[name].default) for name in named if name in LIMITS} | dict(settings)
+    return {
+        name: max(int(texts[name]), limit.least)
+        for name, limit in LIMITS.items()
+        if texts.get(name, "").isdecimal()
+    }
+
+
+def effective(
+    server: Server,
+    wanted: Mapping[str, str],
+    named: Collection[str],
+    *,
+    reads_archive: bool,
+    is_primary: bool,
+) -> dict[str, str]:
+    """Return all settings for the data that is in place. Raises StepError.
+
+    Args:
+        server: the instance.
+        wanted: the user's settings.
+        named: see `wanted_limits`. Any other limit stays as high as the data has it.
+        reads_archive: for a restore; an outage of S3 must not hold up a standby.
+        is_primary: only then can a limit be lower than the data's.
+    """
     repository = archive(server)
     archiving = repository.settings() if repository else {"archive_mode": "off"}
-    settings = _DEFAULTS | archiving | dict(server.options.settings)
-    if not reads_archive:  # an outage of S3 must not hold up a standby
+    settings = DEFAULTS | archiving | dict(wanted)
+    if not reads_archive:
         settings["restore_command"] = ""
-    control = server.control()
-    for name, label in _LIMITS.items():
-        wanted = settings.get(name, "0")
-        if wanted.isdecimal():
-            settings[name] = str(max(int(wanted), int(control[f"{label} setting"])))
-    settings |= {
+    control, limits = server.control(), wanted_limits(wanted, named)
+    for name, limit in LIMITS.items():
+        recorded = int(control[f"{limit.label} setting"])
+        if name in limits:
+            settings[name] = str(limits[name] if is_primary else max(limits[name], recorded))
+        elif name not in wanted:
+            settings[name] = str(max(int(DEFAULTS.get(name, 0)), recorded))
+    return settings | {
         "data_directory": str(server.data),
         "fsync": "on",
         "hba_file": f"{server.run}/pg_hba.conf",
         "hot_standby": "on",
         "ident_file": f"{server.run}/pg_ident.conf",
         "port": str(server.options.port),
+        **tls(server),
+        "unix_socket_directories": str(SOCKETS),
+        "wal_log_hints": "on",
+    }
+
+
+def tls(server: Server) -> dict[str, str]:
+    """Return the settings for the files of `write_certificates`."""
+    return {
         "ssl": "on",
         "ssl_ca_file": f"{server.run}/ca.crt",
         "ssl_cert_file": f"{server.run}/tls.crt",
         "ssl_key_file": f"{server.run}/tls.key",
-        "unix_socket_directories": str(SOCKETS),
-        "wal_log_hints": "on",
     }
-    first = _lines({"include_if_exists": f"{server.data}/postgresql.conf"})  # initdb's choices
-    _write(server, "postgresql.conf", first + _lines(settings) + "include 'replication.conf'\n")
+
+
+def write_settings(server: Server, settings: Mapping[str, str]) -> bool:
+    """Write postgresql.conf with the `effective` settings. Return True if that is a change."""
+    first = lines({"include_if_exists": f"{server.data}/postgresql.conf"})  # initdb's choices
+    first += "include_if_exists 'slots.conf'\n"
     _write(server, "pg_ident.conf", "")
-    write_access(server)
-    # ALTER SYSTEM and pgBackRest write here, and it takes precedence.
+    return _write(
+        server, "postgresql.conf", first + lines(settings) + "include 'replication.conf'\n"
+    )
+
+
+def remove_overrides(server: Server) -> None:
+    """Remove the agent's own settings from the file of ALTER SYSTEM, which pgBackRest uses too."""
     pattern = rf"/^\s*({'|'.join(sorted(RESERVED))}|recovery_target\w*)\s*=/Id"
     automatic = server.data / "postgresql.auto.conf"
     if automatic.exists():
         output(as_postgres(["sed", "-E", "--in-place", pattern, automatic], 30))
 
 
-def write_access(server: Server) -> None:
-    """Write pg_hba.conf."""
-    lines = (
+def write_access(server: Server) -> bool:
+    """Write pg_hba.conf. Return True if that is a change."""
+    rules = (
         "local all all peer",
         "local replication all peer",
         f"hostssl replication {ROLE} all cert",
@@ -101,7 +154,7 @@ def write_access(server: Server) -> None:
         f"host all {ROLE} all reject",
         *(f"host all all {each} scram-sha-256" for each in server.options.clients or ("all",)),
     )
-    _write(server, "pg_hba.conf", "".join(f"{line}\n" for line in lines))
+    return _write(server, "pg_hba.conf", "".join(f"{rule}\n" for rule in rules))
 
 
 def write_replication(server: Server, source: str = "", voters: Voters | None = None) -> bool:
@@ -109,16 +162,14 @@ def write_replication(server: Server, source: str = "", voters: Voters | None = 
     # Without a source it still has to try: that is how `Server.state` knows the end of its WAL.
     is_peer = source not in {"", server.node}
     conninfo = server.conninfo(source) if is_peer else f"host={server.run}/no-primary"
-    text = _lines(
+    text = lines(
         {
             "primary_conninfo": f"{conninfo} application_name={server.node}",
             "synchronous_standby_names": (voters or Voters()).setting,
         }
     )
-    path = server.run / "replication.conf"
-    if path.exists() and path.read_text("utf-8") == text:
+    if not _write(server, "replication.conf", text):
         return False
-    _write(server, path.name, text)
     server.reload()
     return True
 
@@ -149,13 +200,17 @@ def _openssl(*arguments: str | Path, stdin: str = "") -> str:
     return output(programs.run(["openssl", *arguments], 30, stdin=stdin))
 
 
-def _lines(settings: Mapping[str, str]) -> str:
+def lines(settings: Mapping[str, str]) -> str:
+    """Return settings in the syntax of postgresql.conf."""
     quoted = {
         name: each.replace("\\", "\\\\").replace("'", "''") for name, each in settings.items()
     }
     return "".join(f"{name} = '{value}'\n" for name, value in quoted.items())
 
 
-def _write(server: Server, name: str, text: str) -> None:
-    owner = (0, pwd.getpwnam(programs.USER).pw_gid)
-    atomic_files.replace(server.run / name, text.encode(), 0o640, owner)
+def _write(server: Server, name: str, text: str) -> bool:
+    path = server.run / name
+    if path.exists() and path.read_text("utf-8") == text:
+        return False
+    atomic_files.replace(path, text.encode(), 0o640, (0, pwd.getpwnam(programs.USER).pw_gid))
+    return True

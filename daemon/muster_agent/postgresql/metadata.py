@@ -9,15 +9,15 @@ _PARAMETER = """\
 <content type="string" default="{default}"/>
 </parameter>
 """
-# Name -> whether it changes without a restart, its default, and its description.
+# Name -> whether the agent applies a change itself, its default, and its description.
 _PARAMETERS = {
     "directory": (False, "", f"Holds the database; by default {defaults.DATA_ROOT}/ID."),
     "port": (False, defaults.PORT, "The TCP port."),
     "clients": (True, "", "The networks from which clients may log in; by default all."),
-    "settings": (False, "", "Settings of PostgreSQL, as NAME=VALUE separated by spaces."),
+    "settings": (True, "", "Settings of PostgreSQL, as NAME=VALUE separated by spaces."),
     "min_copies": (True, defaults.MIN_COPIES, "With 1, commits continue without any standby."),
     "secret_id": (True, "", "The secret with the login, or none; by default muster/CLUSTER/ID."),
-    "archive": (False, "", "Where pgBackRest keeps WAL and backups: s3://BUCKET/PREFIX."),
+    "archive": (True, "", "Where pgBackRest keeps WAL and backups: s3://BUCKET/PREFIX."),
     "archive_retention": (True, defaults.RETENTION, "The number of full backups to keep."),
     "extensions": (True, "", "Extensions to create in the application's database."),
     "create_roles": (True, "", "Whether the application's owner may create roles."),

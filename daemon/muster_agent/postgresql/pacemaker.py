@@ -40,6 +40,7 @@ class View:
     members: Mapping[str, Member]
     record: Record | None
     is_in_maintenance: bool = False  # the cluster, this node or the resource
+    edition: int = 1
 
     @property
     def online(self) -> list[str]:
@@ -91,7 +92,8 @@ class Pacemaker:
             or any(is_true(each.get("maintenance", "")) for each in (own, meta))
             or is_false(meta.get("is-managed", ""))
         )
-        return View(properties.get("cluster-name", ""), members, record, is_held)
+        name = properties.get("cluster-name", "")
+        return View(name, members, record, is_held, cib_reader.stored_edition(root))
 
     def attribute(self, view: View, node: str, name: str) -> str | None:
         """Return one of the resource's attributes on a member; None unless that is online."""
@@ -103,10 +105,10 @@ class Pacemaker:
         """Set one of the resource's transient attributes on this node; None deletes it."""
         TOOLS.run(live.publish(name + self.resource, value))
 
-    def note(self, view: View, topic: str, value: str | None) -> None:
+    def note(self, view: View | None, topic: str, value: str | None) -> None:
         """Publish a `report` beside `REPLICA`, unless the view has it already; None deletes it."""
         name = f"{REPLICA}{self.resource}{TOPIC}{topic}"
-        if (view.members[self.node].attributes.get(name) or None) != value:
+        if view is None or (view.members[self.node].attributes.get(name) or None) != value:
             TOOLS.run(live.publish(name, value))
 
     def set_score(self, node: str, score: str, view: View | None = None) -> None:

@@ -6,7 +6,7 @@ import time
 from collections.abc import Mapping
 from dataclasses import replace
 
-from muster_agent.postgresql import configuration, election, rules, secret, storage
+from muster_agent.postgresql import application, configuration, election, rules, secret, storage
 from muster_agent.postgresql.archive import ArchiveError
 from muster_agent.postgresql.pacemaker import REPLICA, Pacemaker, View, report
 from muster_agent.postgresql.programs import USER, StepError, log
@@ -168,6 +168,7 @@ def provide_login(server: Server, view: View, record: Record) -> None:
         server.query(sql, timeout=60)
         (server.run / "login").touch(0o600)
         (server.run / "login").write_text(digest, "ascii")
+    application.provide(server, view, login["username"], login["dbname"])
 
 
 def _read(server: Server, name: str) -> str:

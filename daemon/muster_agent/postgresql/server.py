@@ -130,6 +130,12 @@ class Server:
         """Whether the postmaster accepts connections, by its own account."""
         return self.is_running and self._status() == "ready"
 
+    @property
+    def running_port(self) -> int | None:
+        """The port of the running postmaster."""
+        port = "".join(_lines(self.data / "postmaster.pid")[3:4])
+        return int(port) if port.isdecimal() and self.is_running else None
+
     def is_shut_down(self) -> bool:
         """Return True if the data's last WAL record is a primary's shutdown checkpoint."""
         return self.control()["Database cluster state"] == "shut down"

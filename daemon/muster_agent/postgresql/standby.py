@@ -7,7 +7,7 @@ import time
 from contextlib import suppress
 from functools import partial
 
-from muster_agent.postgresql import configuration, election, replay, rules, secret, storage
+from muster_agent.postgresql import configuration, election, replay, rules, secret, startup, storage
 from muster_agent.postgresql.archive import ArchiveError, Contents
 from muster_agent.postgresql.pacemaker import (
     HOLDING,
@@ -155,9 +155,8 @@ class Standby:
             with suppress(*((OSError,) if record.timeline else ())):
                 archive.configure()
         configuration.write_replication(server, record.primary)
-        configuration.write_settings(server, reads_archive=record.timeline == 0)
         try:
-            server.start()
+            startup.start(server, reads_archive=record.timeline == 0)
         except StepError as failed:
             # It refuses to start once it has fetched the history of a timeline that it has left.
             timeline = int(server.control()["Latest checkpoint's TimeLineID"])
@@ -285,6 +284,7 @@ class Standby:
                 return report("waiting", messages.DATA_LOST, evidence)
             log("creating an empty database")
             staging, contents = storage.stage(server, partial(storage.initialize, server)), None
+            startup.lower_initial_limits(server, staging)
         record = Record(
             system_id(staging),
             election.new_generation(),

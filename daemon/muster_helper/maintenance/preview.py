@@ -10,7 +10,7 @@ from typing import Any
 from muster_common.pacemaker.crm_mon import current_dc
 from muster_helper.checks.guards import unless_running
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.maintenance import export_cluster
+from muster_helper.maintenance import database_changes, export_cluster
 from muster_helper.maintenance.diff_config import compare
 from muster_helper.system import spec_history
 from muster_helper.system.node import Host
@@ -37,8 +37,8 @@ def preview(host: Host, folder: Path) -> dict[str, Any]:
         folder: has that `muster.toml`, and in `applied.json` musterd's hashes of the applied spec.
 
     Returns:
-        The keys of a `Plan` of muster_api, and `changed`, `kept`, `fixed`, `node` and `dc`. If
-        keys have changed that must not (`fixed`), there is no plan.
+        The keys of a `Plan` of muster_api, and `changed`, `kept`, `fixed`, `consents`, `node` and
+        `dc`. If keys have changed that must not (`fixed`), there is no plan.
 
     Raises:
         MusterError: the cluster does not run here, or the file does not suit it.
@@ -57,6 +57,8 @@ def preview(host: Host, folder: Path) -> dict[str, Any]:
     tables = tuple((key, applied.get(key, "")) for key in changed if "." not in key)
     params = CompareParams(inputs_of(live, proposed.spec, tags, proposed.digest), changed, tables)
     plan = compare(replace(host, proposed_spec=file), params)
+    written = loader.parse(file.read_bytes(), file)
+    plan, consents = database_changes.with_trials(found, proposed.spec, written, plan)
     return {
         "plan": plan.digest,
         "commands": [
@@ -69,6 +71,7 @@ def preview(host: Host, folder: Path) -> dict[str, Any]:
         ],
         "effects": [asdict(each) for each in plan.effects],
         "effects_unknown": plan.effects_unknown,
+        "consents": consents,
         "changed": edited,
         "kept": _kept_keys(proposed, file),
         "node": host.name,

@@ -6,7 +6,7 @@ from dataclasses import replace
 from muster_api.models import ReplicaStatus
 from muster_common.messages.cluster import replicas as messages
 from muster_common.messages.message import Problem, Severity
-from muster_common.messages.replicas import REPORTS
+from muster_common.messages.replicas import ERRORS, REPORTS, SETTLING
 from muster_common.model.placement import INFINITY
 from muster_common.replicas.model import Copy, Replica, ReplicaSet, ReplicaState
 from musterd.state.node_state import NodeState
@@ -40,7 +40,7 @@ def _status(resource: str, replica: Replica, *, settling: bool) -> ReplicaStatus
         state=replica.state,
         data=replica.copy,
         can_take_over={True: "yes", False: "no", None: "unknown"}[replica.can_take_over],
-        settling=settling,
+        settling=settling or any(report.code in SETTLING for report in replica.reports),
         score=_score(replica.score),
         bans=replica.bans,
     )
@@ -91,7 +91,8 @@ def _reported(replica: Replica, *, on_topics: bool) -> Iterator[Problem]:
     """Yield what the agent itself reports. A code of a later release gets the general message."""
     for report in (each for each in replica.reports if bool(each.topic) == on_topics):
         where, detail = {"resource": report.resource, "node": replica.node}, report.detail[:_DETAIL]
-        severity = Severity.ERROR if report.copy is Copy.WAITING else Severity.WARNING
+        is_error = report.copy is Copy.WAITING or report.code in ERRORS
+        severity = Severity.ERROR if is_error else Severity.WARNING
         if report.code in REPORTS:
             yield REPORTS[report.code](**where, detail=detail).having(severity)
         elif report.copy is Copy.WAITING or (report.copy in _NOT_CURRENT and report.code):

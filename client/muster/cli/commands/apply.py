@@ -99,8 +99,8 @@ def _forward(options: argparse.Namespace, file: str | None, context: Context) ->
 def _apply_spec(options: argparse.Namespace, context: Context) -> int:
     """Apply this node's spec; show the plan unless it is named."""
     name = options.plan
+    document, consents = proposal.with_trials(context.client.plan(), Path(context.spec_file))
     if not name:
-        document = context.client.plan()
         context.say(*plan.draw(document, context.screen()))
         if not rows(document, "commands"):
             return Exit.OK
@@ -108,10 +108,12 @@ def _apply_spec(options: argparse.Namespace, context: Context) -> int:
             return Exit.ERROR
         name = text(document, "plan")
     elif re.fullmatch(r"[0-9a-f]{12,63}", name):  # as `muster plan` prints it
-        present = text(context.client.plan(), "plan")
+        present = text(document, "plan")
         if not present.startswith(name):
             return _refuse_stale(name, context)
         name = present
+    if name == text(document, "plan"):
+        proposal.give(consents)
     return _run_plan(name, options, context)
 
 
@@ -130,6 +132,7 @@ def _apply_file(options: argparse.Namespace, proposed: proposal.Proposal, contex
     context.client.status()  # musterd must run the plan afterwards
     if missed := proposal.install(proposed, Path(context.spec_file), context.say):
         context.complain(f"muster apply: {', '.join(missed)} will take the file once online")
+    proposal.give(proposed.consents)
     # Without commands too: musterd then reads the file, and records it as applied.
     return _run_plan(proposed.commands, options, context, shown=name)
 

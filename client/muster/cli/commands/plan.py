@@ -3,6 +3,7 @@
 import argparse
 import json
 import shlex
+from pathlib import Path
 
 from muster.cli import remote_options
 from muster.cli.context import Context
@@ -44,6 +45,10 @@ def run(options: argparse.Namespace, context: Context) -> int:
             document = proposal.plan
     else:
         document = context.client.plan()
+        if rows(document, "commands"):
+            from muster.spec.proposal import with_trials  # lazy import: most plans are empty
+
+            document, _ = with_trials(document, Path(context.spec_file))
     if options.json:
         context.say(json.dumps(document, indent=2))
     else:

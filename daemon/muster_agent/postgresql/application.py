@@ -1,0 +1,108 @@
+"""What the application gets beside its login: extensions, and the right to create roles.
+
+Before PostgreSQL 16, CREATEROLE lets a role join pg_execute_server_program, and so become a
+superuser. There the owner gets only functions that manage the roles which it has created.
+"""
+
+import hashlib
+import json
+from contextlib import suppress
+
+from muster_agent.postgresql.pacemaker import Pacemaker, View, report
+from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.server import Server
+from muster_common import atomic_files
+from muster_common.messages import postgresql_settings as messages
+from muster_common.postgresql_options import NO_SECRET
+
+TOPIC = "application"
+_ROLES_BY_DEFAULT = 4  # the first such edition
+_LOCK = "SELECT pg_advisory_lock(hashtext('muster application'));"  # two jobs call this module
+_DEFINER = "RETURNS void LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp"
+_REQUIRE_OWN = """IF NOT EXISTS (
+  SELECT FROM pg_auth_members m JOIN pg_roles r ON r.oid = m.roleid
+  WHERE r.rolname = role_name AND m.admin_option
+  AND m.member = (SELECT oid FROM pg_roles WHERE rolname = session_user)
+  AND NOT (r.rolsuper OR r.rolreplication OR r.rolcreaterole OR r.rolbypassrls)
+) THEN RAISE insufficient_privilege USING
+  MESSAGE = format('role %I was not created by %I', role_name, session_user);
+END IF;"""
+# They are in the database postgres: the owner cannot replace them there, and its dumps omit them.
+_FUNCTIONS = f"""CREATE SCHEMA IF NOT EXISTS muster;
+CREATE OR REPLACE FUNCTION muster.create_role(role_name name, password text DEFAULT NULL)
+{_DEFINER} AS $$ BEGIN
+  EXECUTE format('CREATE ROLE %I %s PASSWORD %L', role_name,
+    CASE WHEN password IS NULL THEN 'NOLOGIN' ELSE 'LOGIN' END, password);
+  EXECUTE format('GRANT %I TO %I WITH ADMIN OPTION', role_name, session_user);
+END $$;
+CREATE OR REPLACE FUNCTION muster.set_password(role_name name, password text)
+{_DEFINER} AS $$ BEGIN {_REQUIRE_OWN}
+  EXECUTE format('ALTER ROLE %I PASSWORD %L', role_name, password);
+END $$;
+CREATE OR REPLACE FUNCTION muster.drop_role(role_name name)
+{_DEFINER} AS $$ BEGIN {_REQUIRE_OWN}
+  EXECUTE format('DROP ROLE %I', role_name);
+END $$;
+REVOKE ALL ON ALL FUNCTIONS IN SCHEMA muster FROM PUBLIC;"""
+_GRANT = """SELECT format('GRANT USAGE ON SCHEMA muster TO %I', {owner}),
+  format('GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA muster TO %I', {owner}) \\gexec
+SELECT format('ALTER ROLE %I CREATEROLE', {owner}),
+  format('ALTER ROLE %I SET createrole_self_grant = ''set, inherit''', {owner})
+FROM pg_settings WHERE name = 'createrole_self_grant' \\gexec
+"""
+_REVOKE = """SELECT format('ALTER ROLE %I NOCREATEROLE', {owner}) \\gexec
+SELECT format('REVOKE ALL ON ALL FUNCTIONS IN SCHEMA muster FROM %I', {owner})
+WHERE to_regnamespace('muster') IS NOT NULL \\gexec
+"""
+_EXTENSION = """SELECT {target} AS target \\gset
+\\connect -reuse-previous=on :target
+{lock}
+SET search_path = public;
+CREATE EXTENSION IF NOT EXISTS "{name}" CASCADE;
+"""
+
+
+def provide(server: Server, view: View, owner: str, database: str) -> None:
+    """Apply the options to a login that exists. A failure is reported, not raised."""
+    atomic_files.replace(server.run / "owner", json.dumps([owner, database]).encode(), 0o600)
+    problems = []
+    try:
+        _allow_roles(server, view, owner)
+    except StepError as failed:
+        problems.append(f"create_roles: {failed}")
+    escaped = database.replace("\\", "\\\\").replace("'", "\\'")
+    target = _literal(f"dbname='{escaped}'")
+    for name in server.options.extensions:
+        try:
+            server.query(_EXTENSION.format(target=target, lock=_LOCK, name=name), timeout=600)
+        except StepError as failed:
+            problems.append(f"{name}: {failed}")
+    problem = report("current", messages.APPLICATION_FAILED, "; ".join(problems))
+    with suppress(StepError):
+        Pacemaker(server.resource, server.node).note(view, TOPIC, problem if problems else None)
+
+
+def repeat(server: Server, view: View) -> None:
+    """Apply the options to the last login, without asking Secrets Manager."""
+    path = server.run / "owner"
+    if server.options.secret_id == NO_SECRET:
+        provide(server, view, "", "postgres")
+    elif path.exists():
+        provide(server, view, *json.loads(path.read_bytes()))
+
+
+def _allow_roles(server: Server, view: View, owner: str) -> None:
+    """Grant or revoke the right. By default an older edition keeps what an administrator chose."""
+    given = server.options.create_roles
+    if not owner or (given is None and view.edition < _ROLES_BY_DEFAULT):
+        return
+    change = (_REVOKE if given is False else _GRANT).format(owner=_literal(owner))
+    sql = f"{_LOCK} BEGIN; {'' if given is False else _FUNCTIONS}\n{change}COMMIT;"
+    digest, applied = hashlib.sha256(sql.encode()).hexdigest(), server.run / "roles"
+    if not applied.exists() or applied.read_text("ascii") != digest:
+        server.query(sql, timeout=60)
+        applied.write_text(digest, "ascii")
+
+
+def _literal(text: str) -> str:
+    return "'{}'".format(text.replace("'", "''"))

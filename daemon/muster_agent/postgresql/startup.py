@@ -1,0 +1,198 @@
+"""Starts the server with the wanted settings, or else with its former ones, and remembers both."""
+
+import hashlib
+import json
+import re
+import time
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from dataclasses import asdict, dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+from muster_agent.postgresql import configuration, programs, trial
+from muster_agent.postgresql.programs import StepError, as_postgres, log, output
+from muster_agent.postgresql.server import Server
+from muster_common import atomic_files, postgresql_settings
+from muster_common.postgresql_options import Options
+from muster_common.postgresql_settings import Settings
+
+MEMORY = "settings.json"  # in the resource's directory
+_RETRY = 120.0  # seconds after which a trial is repeated: a library may have been installed
+
+
+@dataclass(frozen=True)
+class Memory:
+    """What a node keeps about its settings across reboots.
+
+    Attributes:
+        options: the last valid options, as text. They stand in for invalid ones.
+        good: the last settings with which the server has run; None before its first start.
+        fingerprint: of the last options that it has seen.
+        has_changed: they have changed under this release, so restarts for them are wanted.
+        limits: those that the settings have ever named. The others stay as the data has them.
+    """
+
+    options: Mapping[str, str] = field(default_factory=dict)
+    good: Settings | None = None
+    fingerprint: str = ""
+    has_changed: bool = False
+    limits: list[str] = field(default_factory=list)
+
+    @classmethod
+    def load(cls, directory: Path) -> "Memory":
+        """Return what is stored; without a readable file, nothing."""
+        stored = _read(directory / MEMORY)
+        return cls(**{key: stored[key] for key in stored.keys() & cls.__dataclass_fields__})
+
+    def save(self, directory: Path) -> None:
+        """Store it durably, unless it is unchanged."""
+        if self != self.load(directory):
+            atomic_files.replace(directory / MEMORY, json.dumps(asdict(self)).encode(), 0o600)
+
+
+def fingerprint(options: Options) -> str:
+    """Return a short name for the options that can need a restart."""
+    text = json.dumps([sorted(options.settings), options.archive])
+    return hashlib.sha256(text.encode()).hexdigest()[:12]
+
+
+def refusal(server: Server, *, again: bool = False) -> trial.RefusedError | None:
+    """Return why the server cannot run with the wanted settings.
+
+    Args:
+        server: with those settings.
+        again: try them even if it has run with them.
+
+    Raises:
+        StepError, OSError: the trial proves nothing.
+    """
+    wanted, known = dict(server.options.settings), _read(server.run / "verdict.json")
+    is_known = known.get("settings") == wanted
+    if is_known and known["names"] and time.monotonic() < known["until"]:
+        return trial.RefusedError(known["names"], known["why"])
+    good = Memory.load(server.directory).good
+    has_passed = not known["names"] if is_known else wanted == good
+    if not wanted or (has_passed and not again):
+        return None
+    try:
+        with trial.prepared(server, wanted, good or {}) as scratch:
+            scratch.run()
+    except trial.RefusedError as refused:
+        _record(server, refused, _RETRY)
+        return refused
+    _record(server, None, 0)
+    return None
+
+
+def start(server: Server, *, reads_archive: bool, as_primary: bool = False) -> None:
+    """Write the configuration and start the server. Raises StepError or OSError."""
+    wanted, memory = dict(server.options.settings), Memory.load(server.directory)
+    if not memory.fingerprint:  # the options may have changed during a long copy
+        with suppress(OSError):
+            remember(server, fingerprint=fingerprint(server.options))
+    configuration.write_access(server)
+    configuration.remove_overrides(server)
+
+    def attempt(settings: Settings) -> StepError | None:
+        given = configuration.effective(
+            server, settings, memory.limits, reads_archive=reads_archive, is_primary=as_primary
+        )
+        configuration.write_settings(server, given)
+        _write(server.run / "started.json", given)
+        try:
+            server.start(as_primary=as_primary)
+        except StepError as failed:
+            return failed
+        return None
+
+    refused, began, failure = _tried(server), time.time(), None
+    if refused is None:
+        if (failure := attempt(wanted)) is None:
+            return
+        refused = _tried(server, again=True)
+        if refused is None and (wanted == memory.good or not (wanted or memory.good)):
+            raise failure
+    why = _last_error(began) or str(failure)
+    for settings in _alternatives(wanted, memory.good, refused):
+        if (failure := attempt(settings)) is None:
+            if refused is None:  # only now is it certain that the settings were the cause
+                changed = postgresql_settings.changed(settings, wanted)
+                refused = trial.RefusedError(trial.blamed(wanted, changed, why), why)
+                _record(server, refused, float("inf"))
+            log(f"{server.resource}: started without the wanted settings: {refused}")
+            return
+    raise failure or StepError(str(refused))
+
+
+def started_with(server: Server) -> Settings:
+    """Return the configuration that the running server has started with."""
+    path = server.run / "started.json"
+    if not path.exists():  # 0.3.0 has started it, and has not written the file since
+        text = (server.run / "postgresql.conf").read_text("utf-8")
+        _write(path, postgresql_settings.of_file(text))
+    return _read(path)
+
+
+def lower_initial_limits(server: Server, data: Path) -> None:
+    """Record the wanted limits in a database that initdb has just created with its own.
+
+    Its first start is that of a standby, which needs at least the recorded ones.
+    """
+    wanted = configuration.wanted_limits(dict(server.options.settings), ())
+    lower = (name for name in wanted if wanted[name] < configuration.LIMITS[name].default)
+    if options := [f"--{name}={wanted[name]}" for name in lower]:
+        single = (server.program("postgres"), "--single", "-D", data, *options, "postgres")
+        with suppress(StepError):  # the trial names an invalid value
+            output(as_postgres(single, 120))
+
+
+def remember(server: Server, **changes: Any) -> Memory:
+    """Update the node's memory, and return it."""
+    memory = replace(Memory.load(server.directory), **changes)
+    memory.save(server.directory)
+    return memory
+
+
+def _tried(server: Server, *, again: bool = False) -> trial.RefusedError | None:
+    with suppress(StepError, OSError):  # then the real start decides
+        return refusal(server, again=again)
+    return None
+
+
+def _alternatives(
+    wanted: Settings, good: Settings | None, refused: trial.RefusedError | None
+) -> Iterator[Settings]:
+    """Yield other settings to start with, the closest first."""
+    blamed = refused.names if refused else ()
+    tried = [wanted]
+    for each in (good, {name: wanted[name] for name in wanted if name not in blamed}, {}):
+        if each is not None and each not in tried:
+            tried.append(each)
+            yield each
+
+
+def _last_error(since: float) -> str:
+    query = ("--identifier=postgresql", f"--since=@{since:.0f}", "--output=cat", "--lines=50")
+    errors = re.findall(r"FATAL:  (.*)", programs.run(["journalctl", *query], 10).stdout)
+    return next((each for each in errors if not each.startswith("the database system")), "")
+
+
+def _record(server: Server, refused: trial.RefusedError | None, seconds: float) -> None:
+    verdict = {
+        "settings": dict(server.options.settings),
+        "names": sorted(refused.names) if refused else [],
+        "why": str(refused).partition(": ")[2],
+        "until": time.monotonic() + seconds,
+    }
+    _write(server.run / "verdict.json", verdict)
+
+
+def _read(path: Path) -> dict[str, Any]:
+    with suppress(OSError, ValueError):
+        return dict(json.loads(path.read_bytes()))
+    return {}
+
+
+def _write(path: Path, value: Mapping[str, Any]) -> None:
+    atomic_files.replace(path, json.dumps(value).encode(), 0o600)

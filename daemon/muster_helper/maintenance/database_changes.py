@@ -1,0 +1,134 @@
+"""Has the PostgreSQL agent try a plan's options, and adds what it will do to the plan's effects.
+
+Pacemaker predicts only a reload: the agent restarts the servers itself (ADR 73). The trial runs as
+user postgres, so it is available to root's client, and not in the helper's sandbox.
+"""
+
+import json
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import Any
+
+from muster_common import postgresql_options, postgresql_settings
+from muster_common.host.runner import require_success
+from muster_common.messages import postgresql_settings as messages
+from muster_common.messages.cluster.running import COMMAND_FAILED
+from muster_common.model.config_diff import Comparison
+from muster_common.pacemaker import cib_reader, cluster_state, crm_mon
+from muster_common.pacemaker.attributes import SETTINGS_CONSENT, SETTINGS_STAGE
+from muster_common.pacemaker.transition import Action
+from muster_helper.checks.guards import refuse
+from muster_helper.checks.snapshot import Snapshot
+from muster_helper.cluster.agent_metadata import OCF
+from muster_spec.spec.schema import Spec
+
+_TRIED = {"settings", "archive", "extensions"}
+_TIMEOUT = 240.0  # seconds; typically 2
+
+
+@dataclass(frozen=True)
+class _Instances:
+    primary: Sequence[str]
+    standbys: Sequence[str]
+
+
+def with_trials(
+    found: Snapshot, spec: Spec, written: Mapping[str, Any], plan: Comparison
+) -> tuple[Comparison, dict[str, str]]:
+    """Return the plan with the agent's effects, and the attributes by which `apply` allows them.
+
+    Args:
+        found: the running cluster.
+        spec: the wanted one.
+        written: the tables of its file, as they are.
+        plan: the comparison of both.
+
+    Raises:
+        HelperError: PostgreSQL or a member would refuse the options.
+    """
+    consents = {}
+    for resource in (each for each in spec.resource if each.agent == postgresql_options.AGENT):
+        instances = _instances(found, resource.id)
+        path = f"configuration/resources//primitive[@id='{resource.id}']/instance_attributes"
+        former, planned = cib_reader.pairs(found.cib, path), _planned(plan, resource.id)
+        _require_understood(found, resource.id, written, instances)
+        if not planned.keys() & _TRIED:
+            continue
+        result = _ask_agent(found, resource.id, former, former | planned)
+        if why := result.get("refused"):
+            refuse(messages.PLAN_SETTINGS_REFUSED(resource=resource.id, why=why))
+        if why := result.get("unchecked"):
+            plan = replace(plan, effects_unknown=f"the settings could not be tried: {why}")
+            continue
+        own = [each for each in plan.effects if each.resource == resource.id]
+        if any(each.action != "reload" for each in own):  # Pacemaker itself restarts it
+            continue
+        if effects := tuple(_effects(resource.id, result, instances)):
+            others = tuple(each for each in plan.effects if each not in own)
+            plan = replace(plan, effects=(*others, *effects))
+        if result["restart"] and len(instances.standbys) == 1:
+            consents[SETTINGS_CONSENT + resource.id] = result["fingerprint"]
+    return plan, consents
+
+
+def _planned(plan: Comparison, resource: str) -> dict[str, str]:
+    """Return the options that the plan's commands set or remove."""
+    heads = {("resource", "create", resource), ("resource", "update", resource)}
+    words = (word for each in plan.commands if each.argv[:3] in heads for word in each.argv[3:])
+    pairs = (word.partition("=") for word in words)
+    return {name: value for name, _, value in pairs if name in postgresql_options.NAMES}
+
+
+def _instances(found: Snapshot, resource: str) -> _Instances:
+    cluster = cluster_state.read(found.cluster)
+    every = cluster.resources if cluster is not None else ()
+    running = [each for each in every if each.id.partition(":")[0] == resource and each.node]
+    return _Instances(
+        [each.node for each in running if each.role == "Promoted"],
+        sorted(each.node for each in running if each.role != "Promoted"),
+    )
+
+
+def _require_understood(
+    found: Snapshot, resource: str, written: Mapping[str, Any], instances: _Instances
+) -> None:
+    """Refuse what a member with 0.3.0 could not read: every member gets the file as it is."""
+    reported = crm_mon.attribute_values(found.cluster, SETTINGS_STAGE + resource)
+    silent = sorted({*instances.primary, *instances.standbys} - reported.keys())
+    entries = written.get("resource", [])
+    for entry in entries if isinstance(entries, list) else [entries]:
+        options = entry.get("options", {}) if entry.get("id") == resource and silent else {}
+        for name, value in options.items():
+            is_text = name != "settings" or postgresql_settings.is_stored(str(value))
+            if (
+                name in {"extensions", "create_roles"}
+                or isinstance(value, dict | list)
+                or not is_text
+            ):
+                nodes = ", ".join(silent)
+                refuse(messages.PLAN_NEEDS_UPGRADE(resource=resource, name=name, nodes=nodes))
+
+
+def _ask_agent(
+    found: Snapshot, resource: str, former: Mapping[str, str], wanted: Mapping[str, str]
+) -> dict[str, Any]:
+    agent = found.host.paths.below(f"{OCF}/resource.d/muster/postgresql")
+    request = json.dumps({"resource": resource, "former": former, "wanted": wanted})
+    ran = found.host.run([str(agent), "preview"], timeout=_TIMEOUT, stdin=request.encode())
+    return dict(json.loads(require_success(ran, COMMAND_FAILED(command=f"{agent} preview")).out))
+
+
+def _effects(resource: str, result: Mapping[str, Any], instances: _Instances) -> Iterator[Action]:
+    if reloaded := ", ".join(result["reload"]):
+        for node in sorted((*instances.primary, *instances.standbys)):
+            yield Action("reload", resource, node, why=reloaded)
+    if not (names := ", ".join(result["restart"])):
+        return
+    in_turn = messages.EFFECT_PAUSE if len(instances.standbys) == 1 else messages.EFFECT_IN_TURN
+    for node in instances.standbys:
+        yield Action("restart", resource, node, why=in_turn(names=names).what)
+    for node in instances.primary:
+        if result["lowers"]:
+            yield Action("restart", resource, node, why=messages.EFFECT_IN_PLACE(names=names).what)
+        else:
+            yield Action("demote", resource, node, why=messages.EFFECT_SWITCHOVER(names=names).what)

@@ -1,0 +1,177 @@
+"""Changes of settings, extensions and roles, under a client that always commits."""
+
+import json
+import shlex
+
+import pytest
+
+from kinds.databases import ARCHIVE, EXAMPLE, POSTGRESQL
+from muster_common.messages import postgresql_settings as messages
+from observe import status
+from postgresql import BLOCK_REPLICATION, journal, sh
+from repairs import codes
+
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(POSTGRESQL)]
+
+FILE = "/root/wanted.toml"
+UNLOGGED = "drop table if exists cache; create unlogged table cache as select generate_series(1, 9)"
+
+
+def muster(cluster, command, settings="", options=f'archive = "{ARCHIVE}"'):
+    """Run `plan` or `apply` on the DC, with a spec that has these lines."""
+    table = f"[resource.options.settings]\n{settings}\n" if settings else ""
+    dc = cluster.dc()
+    cluster.run(dc, f"cat > {FILE}", f"{EXAMPLE}[resource.options]\n{options}\n{table}")
+    done = cluster.lab.run(dc.instance_id, "muster", *command.split(), FILE, check=False)
+    return done.returncode, done.stdout + done.stderr
+
+
+def apply(cluster, *spec, **more):
+    code, output = muster(cluster, "apply --wait --timeout 300", *spec, **more)
+    assert code == 0, output
+    return output
+
+
+def effects(cluster, *spec, **more):
+    output = muster(cluster, "plan --json", *spec, **more)[1]
+    return sorted(each["action"] for each in json.loads(output)["effects"])
+
+
+def by_hand(cluster, settings):
+    cluster.run(cluster.dc(), f"pcs resource update db {shlex.quote(f'settings={settings}')}")
+
+
+def everywhere(db, query):
+    return [db.psql(node, query, check=False) for node in db.nodes]
+
+
+def starts(db):
+    return everywhere(db, "select pg_postmaster_start_time()")
+
+
+def finding(db, message, node=None):
+    """Return the text of a finding, once status has it."""
+    found = []
+
+    def has_it():
+        findings = status(db.lab, db.nodes[0].instance_id)["findings"]
+        texts = (json.dumps(each) for each in findings if each["code"] == message.code)
+        found.extend(text for text in texts if node is None or f"on {node.hostname} " in text)
+        return found
+
+    db.until(has_it, message.code, 120)
+    return found[0]
+
+
+def test_reload_restarts_nothing_and_the_owner_gets_roles_and_extensions(cluster, db, commits):
+    primary, before, login = db.primary(), starts(db), db.login()
+    db.psql(primary, UNLOGGED)
+    options = f'archive = "{ARCHIVE}"\nextensions = ["pg_buffercache"]'
+    assert effects(cluster, 'work_mem = "9MB"', options) == ["reload"] * 3
+    apply(cluster, 'work_mem = "9MB"', options)
+    assert everywhere(db, "show work_mem") == ["9MB"] * 3
+    assert db.psql(primary, "select count(*) from cache") == "9"
+    assert db.psql(primary, "select to_regclass('pg_buffercache')", login["dbname"])
+
+    def run_as(user, password, sql):
+        target = f"host={db.address} user={user} password={password} dbname=postgres"
+        return sh(db, primary, shlex.join(["psql", "-XAtq", target, "-c", sql]), check=False)
+
+    owner = (login["user"], login["password"])
+    run_as(*owner, "select muster.create_role('reader', 'first')")
+    run_as(*owner, "create role writer login password 'second'")
+    assert run_as("reader", "first", "select current_user") == "reader"
+    assert run_as("writer", "second", "select current_user") == "writer"
+    run_as(*owner, f"grant pg_execute_server_program to {login['user']}")
+    escalated = "select pg_has_role('pg_execute_server_program', 'member')"
+    assert run_as(*owner, escalated) == "f"
+    db.psql(primary, "drop role reader, writer")
+    assert starts(db) == before
+    db.assert_nothing_lost(commits)
+
+
+def test_bad_settings_stop_no_server(cluster, db, commits):
+    before, standby = starts(db), db.others(db.primary())[0]
+    code, output = muster(cluster, "plan", 'shared_bufers = "256MB"')
+    assert code == 1
+    assert "shared_bufers" in output
+    code, output = muster(cluster, "apply", 'shared_preload_libraries = "missing"')
+    assert code == 1
+    assert "shared_preload_libraries" in output
+    assert "missing" not in sh(db, standby, "cibadmin --query --scope resources")
+
+    by_hand(cluster, "work_mem='")
+    assert "settings: " in finding(db, messages.SETTINGS_REFUSED)
+    by_hand(cluster, "work_mem=7MB huge_pages=on shared_buffers=3GB")
+    db.until(lambda: "huge_pages" in finding(db, messages.SETTINGS_REFUSED, standby), "the name")
+    assert starts(db) == before
+    cluster.run(standby, f"crm_resource --restart --resource db-clone --node {standby.hostname}")
+    db.until(lambda: db.psql(standby, "show huge_pages", check=False) == "try", "it is back")
+    by_hand(cluster, "")
+    db.assert_recovers(commits)
+
+
+def test_rollout_waits_for_a_second_standby_and_stops_at_the_first_failure(cluster, db, commits):
+    primary = db.primary()
+    first, second = sorted(db.others(primary), key=lambda node: node.hostname)
+    sh(db, second, BLOCK_REPLICATION)
+    connected = "select count(*) from pg_stat_replication where state = 'streaming'"
+    db.until(lambda: db.psql(primary, connected) == "1", "one standby is gone")
+    before = starts(db)
+    # A scratch server starts with this; one that has slots does not.
+    by_hand(cluster, "max_replication_slots=0")
+    finding(db, messages.SETTINGS_NEED_PAUSE, first)
+    cluster.run(primary, f"pcs node maintenance {second.hostname}")
+    sh(db, second, "iptables -F INPUT")
+    db.until(lambda: db.psql(primary, connected) == "2", "it is back")
+    assert "maintenance" in finding(db, messages.SETTINGS_PENDING, first)
+    assert starts(db) == before
+    cluster.run(primary, f"pcs node unmaintenance {second.hostname}")
+    assert "max_replication_slots" in finding(db, messages.SETTINGS_REFUSED)
+    db.until(lambda: "refused" in finding(db, messages.SETTINGS_PENDING, primary), "it stops")
+    db.until(lambda: db.psql(primary, connected) == "2", "the standby runs again")
+    assert sum(old != new for old, new in zip(before, starts(db), strict=True)) == 1
+    assert everywhere(db, "show max_replication_slots").count("0") == 0
+    by_hand(cluster, "")
+    db.assert_recovers(commits)
+    assert db.primary() == primary
+
+
+def test_restart_reaches_a_former_primary_and_limits_can_be_lowered(cluster, db, commits):
+    former = db.primary()
+    primary = db.others(former)[0]
+    cluster.run(former, f"muster move db {primary.hostname}")
+    db.healthy()
+    mark = cluster.mark()
+    raised = 'max_connections = 120\nshared_preload_libraries = ["pg_stat_statements"]'
+    assert "demote db" in apply(cluster, raised)
+    assert everywhere(db, "show max_connections") == ["120"] * 3
+    assert everywhere(db, "show shared_preload_libraries") == ["pg_stat_statements"] * 3
+    successor = db.primary()
+    assert successor != primary
+    assert [journal(db, node, mark.at).count(" for max_connections") for node in db.nodes] == [
+        1
+    ] * 3
+
+    db.psql(successor, UNLOGGED)
+    assert "demote db" not in apply(cluster, "")
+    assert everywhere(db, "show max_connections") == ["100"] * 3
+    assert db.primary() == successor
+    assert db.psql(successor, "select count(*) from cache") == "9"
+    assert not [each for each in cluster.disturbances(mark) if each.endswith(" db")]
+    assert not {each for each in codes(db.lab, former.instance_id) if "settings" in each}
+    db.assert_recovers(commits)
+    print("pauses of commits:", commits.pauses(mark.at))
+
+
+@pytest.mark.soak
+def test_archive_and_port_reach_a_former_primary(cluster, db):
+    cluster.run(db.primary(), f"muster move db {db.others(db.primary())[0].hostname}")
+    db.healthy()
+    apply(cluster, options="")
+    assert everywhere(db, "show archive_mode") == ["off"] * 3
+    apply(cluster, options="port = 5433")
+    listening = "sed -n 4p /var/lib/muster-data/db/data/postmaster.pid"
+    assert cluster.everywhere(listening) == ["5433"] * 3
+    apply(cluster)
+    assert everywhere(db, "show archive_mode") == ["on"] * 3

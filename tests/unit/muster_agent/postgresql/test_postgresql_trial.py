@@ -1,0 +1,128 @@
+"""Settings, roles and extensions on a real server, which listens on a Unix socket only."""
+
+from dataclasses import replace
+
+import pytest
+
+import postgresql_servers
+from muster_agent.postgresql import application, configuration, preview, startup, trial
+from muster_agent.postgresql.__main__ import usable_options
+from muster_agent.postgresql.pacemaker import Pacemaker, View
+from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.server import ROLE
+
+
+@pytest.fixture(scope="module")
+def members():
+    with pytest.MonkeyPatch.context() as patch, postgresql_servers.members(patch) as made:
+        patch.setattr(trial, "SCRATCH", made.root)
+        patch.setattr(configuration, "SOCKETS", made.root)
+        patch.setattr(configuration, "AUTHKEY", made.a.data / "PG_VERSION")
+        patch.setitem(configuration.DEFAULTS, "listen_addresses", "")
+        configuration.write_certificates(made.a)
+        configuration.write_replication(made.a)
+        yield made
+
+
+def having(server, **options):
+    settings = tuple(options.pop("settings", {}).items())
+    return replace(server, options=replace(server.options, settings=settings, **options))
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [
+        ("shared_bufers", "256MB"),
+        ("random_page_cost", "cheap"),
+        ("shared_preload_libraries", "pg_stat_statements,missing"),
+        ("session_preload_libraries", "missing"),
+        ("shared_buffers", "4TB"),
+        ("ssl_dh_params_file", "/nowhere/dh.pem"),
+        ("ssl_ciphers", "none-such"),
+        ("listen_addresses", "localhost"),
+    ],
+)
+def test_trial_names_the_setting_and_leaves_nothing_behind(members, name, value):
+    wanted = having(members.a, settings={"work_mem": "8MB", name: value})
+    result = preview.preview(wanted, members.a.options)
+    assert result["refused"].startswith(f"{name}: ")
+    assert not [*members.root.glob("*trial*")]
+
+
+@pytest.mark.long
+def test_huge_pages_must_be_reserved(members, monkeypatch, tmp_path):
+    (tmp_path / "meminfo").write_text(
+        "MemTotal: 800000 kB\nMemAvailable: 400000 kB\nHugePages_Total: 8\nHugepagesize: 2048 kB\n"
+    )
+    monkeypatch.setattr(trial, "MEMORY", tmp_path / "meminfo")
+    wanted = having(members.a, settings={"huge_pages": "on"})
+    assert preview.preview(wanted, members.a.options)["refused"].startswith("huge_pages: ")
+
+
+def test_preview_tells_reload_from_restart(members):
+    settings = {"work_mem": "8MB", "shared_buffers": "2048kB", "max_locks_per_transaction": "32"}
+    result = preview.preview(having(members.a, settings=settings), members.a.options)
+    expected = {"reload": ["work_mem"], "restart": ["max_locks_per_transaction"], "lowers": True}
+    assert expected.items() <= result.items()  # it already runs with 2 MB of buffers
+    missing = preview.preview(having(members.a, extensions=("none_such",)), members.a.options)
+    assert missing["refused"].startswith("none_such: ")
+
+
+def test_owner_manages_its_own_roles_and_gets_extensions(members, monkeypatch):
+    notes = []
+    monkeypatch.setattr(Pacemaker, "note", lambda _, _view, _topic, value: notes.append(value))
+    server, database = having(members.a, extensions=("pg_buffercache",)), "it's a=b"
+    server.query(f'CREATE ROLE app LOGIN CREATEDB; CREATE DATABASE "{database}" OWNER app')
+
+    def as_app(sql, dbname="postgres"):
+        target = f"host={members.root} port={server.options.port} user=app dbname='{dbname}'"
+        commands = ("-c", "SET synchronous_commit = local", "-c", sql)
+        return members.run(server.program("psql"), "-XAtq", target, *commands).strip()
+
+    application.provide(server, View("c", {}, None, edition=3), "app", database)
+    assert as_app("SELECT to_regclass('public.pg_buffercache')", r"it\'s a=b") == "pg_buffercache"
+    with pytest.raises(StepError):
+        as_app("SELECT muster.create_role('reader', 'secret')")
+    application.provide(server, View("c", {}, None, edition=4), "app", database)
+    assert notes == [None, None]
+    as_app("SELECT muster.create_role('reader', 'secret'), muster.create_role('Group')")
+    as_app("""GRANT "Group" TO reader; SELECT muster.set_password('reader', 'it''s')""")
+    for forbidden in (
+        "GRANT pg_execute_server_program TO app",
+        f"GRANT {ROLE} TO app",
+        f"ALTER ROLE {ROLE} PASSWORD 'x'",
+        f"SELECT muster.set_password('{ROLE}', 'x')",
+        "SELECT muster.drop_role('postgres')",
+    ):
+        with pytest.raises(StepError, match=r"must (have|be)|permission denied|not created by"):
+            as_app(forbidden)
+    as_app("SELECT muster.drop_role('reader')")
+    assert not server.query("SELECT 1 FROM pg_roles WHERE rolname = 'reader'")
+    application.provide(having(server, create_roles=False), View("c", {}, None), "app", database)
+    with pytest.raises(StepError, match="permission denied"):
+        as_app("SELECT muster.create_role('reader')")
+
+
+@pytest.mark.long
+def test_server_comes_up_with_its_former_settings(members):
+    server, good = members.a, {"work_mem": "5MB"}
+    server.stop(60)
+    startup.remember(server, good=good)
+    # The first fails the trial. The second fails only beside the real data.
+    for name, value in (("shared_preload_libraries", "missing"), ("max_replication_slots", "0")):
+        wanted = having(server, settings={"work_mem": "9MB", name: value})
+        startup.start(wanted, reads_archive=False, as_primary=True)
+        assert server.query("SHOW work_mem") == [["5MB"]]
+        assert name in startup.refusal(wanted).names
+        server.query(f"SELECT pg_create_physical_replication_slot('{name}')")
+        server.stop(60)
+
+
+def test_invalid_option_gives_way_to_the_last_valid_one(tmp_path):
+    given = {"directory": str(tmp_path), "settings": "work_mem", "clients": "office"}
+    assert usable_options(given, "db")[2]  # it must not admit all clients instead
+    startup.Memory({"settings": "work_mem=5MB", "clients": "10.0.0.0/8"}).save(tmp_path)
+    options, invalid, is_guessed = usable_options(given, "db")
+    assert (options.settings, options.clients) == ((("work_mem", "5MB"),), ("10.0.0.0/8",))
+    assert (invalid.option, is_guessed) == ("clients", False)
