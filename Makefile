@@ -356,7 +356,8 @@ upgrade-from:
 	$(if $(shell test -z '$(OLDER)' -o -f '$(OLDER)' && echo found),,$(error OLDER must be the file of an older package. \
 	    Run: make upgrade-from OLDER=FILE))
 	@$(MAKE) --no-print-directory venv lab-deps deb $(if $(OLDER),,$(RELEASED))
-	MUSTER_OLDER='$(or $(OLDER),$(RELEASED))' $(BIN)/pytest -m long tests/lab/deployment/test_upgrade_from.py
+	MUSTER_OLDER='$(or $(OLDER),$(RELEASED))' $(BIN)/pytest -m long \
+	    tests/lab/deployment/test_upgrade_from.py tests/lab/deployment/test_upgrade_database.py
 
 # CPU time of a drift check for 100 and 1,000 resources; fails if it is slow or not linear.
 .PHONY: bench-drift

@@ -230,6 +230,8 @@ class ReplicaStatus:
     """Its promotion score, if it runs and has one."""
     bans: tuple[str, ...] = ()
     """The constraints that prevent its promotion; also standby and maintenance of its node."""
+    note: str = ""
+    """What its agent reports that needs no action, such as the space that replaced data takes."""
 
 
 @dataclass(frozen=True)

@@ -7,11 +7,14 @@ import subprocess
 import tempfile
 import time
 from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from muster_agent.postgresql import configuration, primary, processes, programs, server, storage
+from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
+from muster_agent.postgresql.rebuild import Rebuild
 from muster_agent.postgresql.rules import Record, Voters
 from muster_agent.postgresql.server import ROLE, Server, system_id
 from muster_common.postgresql_options import Options
@@ -23,13 +26,14 @@ shared_buffers = 2MB
 max_connections = 8
 min_wal_size = 2MB
 max_wal_size = 4MB
+wal_level = logical
 wal_log_hints = on
 wal_retrieve_retry_interval = 100ms
 """
 
 
 def wait_for(wanted):
-    deadline = time.monotonic() + 120
+    deadline = time.monotonic() + 60
     while not wanted():
         assert time.monotonic() < deadline
         time.sleep(0.05)
@@ -39,7 +43,8 @@ class Members:
     """`a` is a running primary."""
 
     def __init__(self, root):
-        self.root = root
+        self.root, self.is_settled, self.is_in_maintenance = root, True, False
+        self.online, self.attributes = set(PORTS), {name: {} for name in PORTS}
         self.a, self.b, self.c = (
             Server(name, name, Options(str(root / name), port)) for name, port in PORTS.items()
         )
@@ -53,7 +58,37 @@ class Members:
             file.write(f"{SETTINGS}unix_socket_directories = '{self.root}'\n")
         self.start(self.a, standby=False)
         self.a.query(primary.REPLICATION_ROLE)
+        storage.set_generation(self.a, "aa")
         self.record = Record(system_id(self.a.data), "aa", "a", Voters.of("bc"), timeline=1)
+
+    def view(self):
+        members = {
+            name: Member(name, name in self.online, True, dict(each))
+            for name, each in self.attributes.items()
+        }
+        return View("postgres", members, self.record, self.is_in_maintenance)
+
+    def play_pacemaker(self, monkeypatch):
+        """Serve the agents this cluster. Each member's resource has the member's name."""
+
+        def publish(pacemaker, prefix, value):
+            for resource in PORTS:
+                self.attributes[pacemaker.node][prefix + resource] = value
+
+        monkeypatch.setattr(Pacemaker, "read", lambda _: self.view())
+        monkeypatch.setattr(Pacemaker, "publish", publish)
+        monkeypatch.setattr(Pacemaker, "set_score", lambda *_: None)
+        monkeypatch.setattr(View, "is_settled", lambda _: self.is_settled)
+
+    def copy(self, member):
+        """Make a member a standby of the primary."""
+        assert Rebuild(member, lambda _: None).copy(self.record) == "copying"
+        self.follow(member, getattr(self, self.record.primary))
+
+    def promote(self, member):
+        member.query("SELECT pg_promote(); CHECKPOINT", timeout=120)
+        timeline = member.state().replayed.timeline
+        self.record = replace(self.record, primary=member.node, timeline=timeline)
 
     def run(self, *argv):
         return programs.output(programs.as_postgres(argv, 120))
@@ -119,6 +154,7 @@ def members(monkeypatch):
     monkeypatch.setattr(
         Server, "conninfo", lambda _, host: f"host={root} port={PORTS[host]} user={ROLE}"
     )
+    made.play_pacemaker(monkeypatch)
     try:
         made.found()
         yield made

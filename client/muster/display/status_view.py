@@ -401,6 +401,8 @@ def _replicas(document: Document, screen: Screen, folded: bool) -> None:
     bans = [", ".join(texts(each, "bans")) for each in shown]
     if any(bans):
         columns.append(Column("BANNED BY", [(ids or "-", "") for ids in bans], drop=2))
+    if any(text(each, "note") for each in shown):
+        columns.append(Column("NOTE", cells("note")))
     if shown:
         screen.table(columns)
     _rest(screen, len(replicas) - len(shown), len(replicas), "promoted or ready")

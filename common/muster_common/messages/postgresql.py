@@ -109,13 +109,54 @@ STEP_FAILED = Message(
     "postgresql-copy-failed",
     "{resource} on {node} cannot get its data",
     "{detail}",
-    f"check that the nodes reach each other on the database's port, and {_LOG} on {{node}}",
+    f"{_LOG} on {{node}}. If it cannot connect, open the database's port between the nodes",
+    Severity.WARNING,
+)
+NO_ROOM = Message(
+    "postgresql-no-room",
+    "{resource} on {node} has no room for a copy of the database",
+    "{detail}",
+    "enlarge the volume, or delete what you no longer need from it, such as `replaced-*`",
+)
+TABLESPACE_UNUSABLE = Message(
+    "postgresql-tablespace-unusable",
+    "{resource} on {node} has no place for a tablespace",
+    "{detail}",
+    "mount its volume on {node}, and run `sudo install -d -o postgres -m 700 LOCATION` there",
+)
+MEMBER_REFUSES = Message(
+    "postgresql-member-refuses",
+    "{resource} on {node} cannot query the members that a failover asks for their commits",
+    "{detail}",
+    f"remove the cause of that error; for more, {_LOG} on those members",
+)
+REPLACED_DATA = Message(
+    "postgresql-replaced-data",
+    "replaced data of {resource} takes up space on {node}",
+    "{detail}",
+    "once you are sure that you need nothing from it, delete `replaced-*` there and in each"
+    " tablespace",
+    Severity.WARNING,
+)
+SLOT_STALE = Message(
+    "postgresql-slot-stale",
+    "{resource} on {node} has replication slots that nobody reads",
+    "{detail}",
+    "start the reader, or run `SELECT pg_drop_replication_slot('NAME')` on {node}. The reader of an"
+    " invalidated slot has to start over",
+    Severity.WARNING,
+)
+SLOTS_FAILED = Message(
+    "postgresql-slots-failed",
+    "{resource} on {node} cannot keep WAL for the other members",
+    "{detail}",
+    f"if all slots are in use, raise `max_replication_slots` in `settings`; otherwise {_LOG}",
     Severity.WARNING,
 )
 COMMITS_BLOCKED = Message(
     "postgresql-commits-blocked",
     "commits to {resource} on {node} are waiting",
-    "no standby is connected{detail}",
+    "no standby is streaming{detail}",
     "bring a standby back. Or set the option `min_copies = 1`, to commit with a single copy",
 )
 SETTING_OVERRIDDEN = Message(
@@ -148,5 +189,6 @@ ARCHIVE_UNREADABLE = Message(
 REPORTS = (
     *(UNMOUNTED, FOREIGN_DATA, VERSION_MISSING, PORT_TAKEN, MEMBER_UNHEARD, DATA_CONFLICT),
     *(DATA_LOST, MAY_BE_BEHIND, STEP_FAILED, COMMITS_BLOCKED, SECRET_FAILED, ARCHIVE_FAILED),
-    *(ARCHIVE_UNREADABLE, SETTING_OVERRIDDEN),
+    *(ARCHIVE_UNREADABLE, SETTING_OVERRIDDEN, NO_ROOM, TABLESPACE_UNUSABLE, MEMBER_REFUSES),
+    *(REPLACED_DATA, SLOT_STALE, SLOTS_FAILED),
 )

@@ -47,6 +47,7 @@ class Instance:
         self._repoint = Job(server.run / "repoint.lock")
         self._balance = Job(server.run / "balance.lock")
         self._maintain = Job(server.run / "maintain.lock")
+        self._upkeep = Job(server.run / "upkeep.lock")
         self._promoted = server.run / "promoted"
         self._unresponsive = server.run / "unresponsive"
 
@@ -105,6 +106,7 @@ class Instance:
         if not is_probe and server.run.exists():
             with suppress(OSError):
                 self._start_tuning(in_recovery)
+                self._start_upkeep(in_recovery)
         if in_recovery == "t":
             is_following = summary == "streaming" and (server.run / "following").exists()
             if not is_following and not is_probe and server.run.exists():
@@ -219,6 +221,14 @@ class Instance:
 
         self._when_due("tuned", self._tune, f"{role} {self._given!a}", tune)
 
+    def _start_upkeep(self, in_recovery: str) -> None:
+        def work() -> float:
+            from muster_agent.postgresql import upkeep
+
+            return upkeep.run(self._server, is_primary=in_recovery == "f")
+
+        self._when_due("upkept", self._upkeep, in_recovery, work)
+
     def _is_changing(self) -> bool:
         """Return True while the job `tune` restarts the server, or hands over its role."""
         with suppress(FileNotFoundError, ValueError):
@@ -284,7 +294,8 @@ class Instance:
             cluster.publish(pacemaker.HOLDING, storage.holding(server))
 
     def _stop_jobs(self) -> None:
-        for job in (self._tune, self._standby, self._repoint, self._balance, self._maintain):
+        of_primary = (self._balance, self._maintain)
+        for job in (self._tune, self._upkeep, self._standby, self._repoint, *of_primary):
             job.stop()
 
     def _left(self, share: float) -> float:

@@ -8,7 +8,7 @@ import os
 import re
 import shlex
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -178,10 +178,36 @@ class Archive:
         system_id, lsn = str(stanza["db"][-1]["system-id"]), _number(newest) * _SEGMENT_BYTES
         return Contents(system_id, bool(_backups(stanza)), _timeline(newest), lsn)
 
-    def restore(self, target: Path) -> None:
-        """Restore the newest backup into an empty directory, as a standby. Raises ArchiveError."""
+    def tablespaces(self) -> dict[str, Path]:
+        """Return the locations in the newest backup, by OID. Raises ArchiveError."""
+        label = _backups(self._json("info")[0])[-1]["label"]
+        [backup] = self._json("info", f"--set={label}")[0]["backup"]
+        return {str(one["oid"]): Path(one["destination"]) for one in backup.get("tablespace") or ()}
+
+    def fetch(self, segment: str) -> bool:
+        """Put a segment into pg_wal. Return False if it is not archived. Raises ArchiveError."""
+        if not self._config.exists():
+            try:
+                self.configure()
+            except OSError as failed:
+                raise ArchiveError(str(failed)) from None
+        incoming = str(self._wal / "muster-incoming")
+        done = self._run([*self._command, "archive-get", segment, incoming], _TIMEOUT)
+        if done.returncode == 1:
+            return False
+        if done.returncode:
+            raise ArchiveError(_reason(done.stderr) or f"pgbackrest exited {done.returncode}")
+        # A standby reports what it has replayed as durable.
+        self._check(["sync", incoming], _TIMEOUT)
+        self._check(["mv", incoming, str(self._wal / segment)], _TIMEOUT)
+        self._check(["sync", str(self._wal)], _TIMEOUT)
+        return True
+
+    def restore(self, target: Path, tablespaces: Mapping[str, Path] | None = None) -> None:
+        """Restore the newest backup as a standby, into empty directories. Raises ArchiveError."""
+        mapped = (f"--tablespace-map={oid}={path}" for oid, path in (tablespaces or {}).items())
         # Other types leave a restore_command in postgresql.auto.conf, which every copy inherits.
-        self._pgbackrest("restore", f"--pg1-path={target}", "--type=none", timeout=None)
+        self._pgbackrest("restore", f"--pg1-path={target}", "--type=none", *mapped, timeout=None)
         self._check(["touch", str(target / "standby.signal")], _TIMEOUT)
 
     def maintain(self) -> None:

@@ -17,6 +17,7 @@ from muster_common.postgresql_options import secret_name
 
 _RELOAD = 1.0  # seconds for every server process to read a changed setting
 _BLOCKED = 10.0  # seconds without a standby after which blocked commits are reported
+_RESUMED = 8.0  # seconds with a standby after which that report ends
 # As a superuser it needs no grant, gets a reserved connection, and is out of CREATEROLE's reach.
 REPLICATION_ROLE = f"""SELECT 'CREATE ROLE {ROLE}' WHERE to_regrole('{ROLE}') IS NULL \\gexec
 SELECT format('REVOKE {ROLE} FROM %s', member::regrole) FROM pg_auth_members
@@ -61,17 +62,27 @@ def balance(server: Server) -> bool:
     record = _change_voters(server, pacemaker, record, wanted)
     lags = {name: each.lag for name, each in standbys.items() if name in wanted.names}
     election.set_scores(pacemaker, view, record, lags)
-    is_blocked = len(standbys.keys() & set(wanted.names)) < wanted.acks
-    since = server.run / "blocked"
-    if not is_blocked:
-        since.unlink(missing_ok=True)
-    elif not since.exists():
-        since.touch()
-    elif time.time() > since.stat().st_mtime + _BLOCKED and not record.is_new:
+    # One that is catching up acknowledges nothing, and may be turned away a moment later.
+    streaming = {name for name, each in standbys.items() if each.state == "streaming"}
+    is_blocked = len(streaming & set(wanted.names)) < wanted.acks
+    if is_reported := _has_lasted(server, is_blocked=is_blocked) and not record.is_new:
         problem = report("waiting", messages.COMMITS_BLOCKED)
     if pacemaker.attribute(view, server.node, REPLICA) != (problem or None):
         pacemaker.publish(REPLICA, problem or None)
-    return record.voters == wanted and not is_blocked
+    return record.voters == wanted and not is_blocked and not is_reported
+
+
+def _has_lasted(server: Server, *, is_blocked: bool) -> bool:
+    """Return True from `_BLOCKED` seconds after commits began to wait, until they have resumed."""
+    stamp, now = server.run / "blocked", time.monotonic()
+    first, last = map(float, _read(server, stamp.name).split() or (now, now))
+    if is_blocked:
+        stamp.write_text(f"{first} {now}", "ascii")
+        return now > first + _BLOCKED
+    if last > first + _BLOCKED and now < last + _RESUMED:
+        return True
+    stamp.unlink(missing_ok=True)
+    return False
 
 
 def _own_record(server: Server, pacemaker: Pacemaker, view: View) -> Record:

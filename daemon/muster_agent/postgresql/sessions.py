@@ -62,7 +62,8 @@ def query(
     """
     kinds = ("database",) if walsender else ("false", "database")
     refusals = []
-    for login, database, kind in product(logins, DATABASES, kinds):
+    last = f"{logins[-1]} options='{LOCAL_OPTIONS}'"  # the role of 0.3.0 is no superuser
+    for login, database, kind in product((*logins, last), DATABASES, kinds):
         target = f"--dbname={login} dbname={database} replication={kind}"
         ran = run_client((psql, *_PSQL, "--field-separator=\t", target), timeout, _PREAMBLE + sql)
         if not (ran.returncode == 2 and ran.stderr.startswith("psql: error:")):  # it connected

@@ -4,10 +4,23 @@ Each pass reads the cluster and takes one step, so the job can be killed and sta
 """
 
 import time
+from collections.abc import Callable, Collection
 from contextlib import suppress
 from functools import partial
 
-from muster_agent.postgresql import configuration, election, replay, rules, secret, startup, storage
+from muster_agent.postgresql import (
+    configuration,
+    damage,
+    election,
+    readiness,
+    replay,
+    rules,
+    secret,
+    startup,
+    storage,
+    tablespaces,
+    wal,
+)
 from muster_agent.postgresql.archive import ArchiveError, Contents
 from muster_agent.postgresql.pacemaker import (
     HOLDING,
@@ -21,6 +34,7 @@ from muster_agent.postgresql.pacemaker import (
     report,
 )
 from muster_agent.postgresql.programs import StepError, log
+from muster_agent.postgresql.rebuild import Rebuild, progress
 from muster_agent.postgresql.rules import Origin, Position, Record, Voters
 from muster_agent.postgresql.server import Server, State, system_id
 from muster_common.messages import postgresql as messages
@@ -44,6 +58,8 @@ class Standby:
         self._began = time.monotonic()
         self._reported: str | None = None
         self._silence: StepError | None = None  # why the primary did not answer
+        self._is_damaged = self._has_copied = False
+        self._rebuild, self._catch_up = Rebuild(server, self._report), wal.CatchUp(server)
 
     def run(self) -> None:
         """Take steps until the node is a voter, or its server has failed."""
@@ -56,6 +72,7 @@ class Standby:
         self._pacemaker.publish(OVERRIDE, None)
         self._pacemaker.publish(REPLICA, None)
         (self._server.run / "following").touch()
+        storage.clear_staging(self._server, tablespaces.of_directory(self._server.data))
 
     def step(self) -> str | None:
         """Take one step, and return what to report; None when the job is done."""
@@ -68,6 +85,8 @@ class Standby:
             return report("waiting", messages.ARCHIVE_UNREADABLE, failed)
         except secret.SecretError as failed:
             return report("waiting", messages.SECRET_FAILED, failed)
+        except storage.LocationError as failed:
+            return report("waiting", messages.TABLESPACE_UNUSABLE, failed)
         except (StepError, OSError) as failed:
             return report("copying", messages.STEP_FAILED, failed)
 
@@ -94,8 +113,11 @@ class Standby:
             return self._originate(view)
         primary = self._primary(view, record)
         is_forced = self._is_forced(view) and storage.generation(server) != storage.REWINDING
-        if own is None or not (storage.is_usable(server, record) or (is_forced and not primary)):
-            return self._copy(record) if primary else self._await_data(view, record, own)
+        is_usable = storage.is_usable(server, record) and not (self._is_damaged and primary)
+        if own is None or not (is_usable or (is_forced and not primary)):
+            if primary is None:
+                return self._await_data(view, record, own)
+            return self._replace(self._rebuild.copy, record)
         if server.node in record.holders:
             storage.set_generation(server, record.generation)
         if not server.is_running:
@@ -134,22 +156,29 @@ class Standby:
 
     # --- with a primary ---
 
-    def _copy(self, record: Record) -> str:
-        self._report(self._reported or COPYING)  # a retry keeps showing why the last one failed
-        storage.copy(self._server, record)
-        self._has_run, self._began = False, time.monotonic()
-        return COPYING
+    def _replace(self, attempt: Callable[[Record], str], record: Record) -> str:
+        """Copy or rewind the data. Either may stop the server."""
+        completed = self._rebuild.completed
+        outcome = attempt(record)
+        self._has_run = self._server.is_running
+        if self._rebuild.completed > completed:
+            self._began, self._catch_up = time.monotonic(), wal.CatchUp(self._server)
+            self._has_copied |= attempt == self._rebuild.copy
+            self._is_damaged = False
+        return outcome
 
     def _start(self, record: Record, primary: State | None) -> str:
         server = self._server
         if self._has_run:
-            raise _EndedError("the server has ended")
+            return self._fail("the server has ended", primary)
         if not server.program("postgres").exists():
             return report("waiting", messages.VERSION_MISSING, server.data)
         try:
             storage.free_port(server)
         except StepError as taken:
             return report("waiting", messages.PORT_TAKEN, taken)
+        if primary is not None:  # the replay of CREATE TABLESPACE fails without the location
+            storage.prepare_locations(server, tablespaces.of_member(server, record.primary))
         if (archive := configuration.archive(server)) is not None:
             # Only a restore needs instance metadata now; the primary configures it again.
             with suppress(*((OSError,) if record.timeline else ())):
@@ -161,47 +190,56 @@ class Standby:
             # It refuses to start once it has fetched the history of a timeline that it has left.
             timeline = int(server.control()["Latest checkpoint's TimeLineID"])
             history = server.data / f"pg_wal/{timeline + 1:08X}.history"
-            if primary is None or not history.exists() or (server.run / "rewound").exists():
-                raise _EndedError(failed) from None
-            (server.run / "rewound").touch()
-            return self._rewind(record, primary)
+            if primary is None or not history.exists() or self._rebuild.completed:
+                return self._fail(failed, primary)
+            return self._replace(self._rebuild.rewind, record)
         self._has_run = True
+        return COPYING
+
+    def _fail(self, why: object, primary: State | None) -> str:
+        """End the job, unless the server has failed on damaged files and a copy is possible."""
+        # After a copy by this job, Pacemaker's pauses come before the next one.
+        if primary is None or self._has_copied or not (error := damage.recent(self._server)):
+            raise _EndedError(why) from None
+        log(f"{self._server.resource}: the data is damaged: {error}")
+        self._is_damaged = True
         return COPYING
 
     def _follow(self, record: Record, state: State, primary: State) -> str | None:
         server = self._server
         is_voter = server.node in record.voters.names
-        progress = report("current") if is_voter else COPYING
+        usual = report("current") if is_voter else COPYING
         if configuration.write_replication(server, record.primary) or state.position is None:
-            return progress
+            return usual
+        # Read after the standby's position, so that on one timeline the primary is never behind.
+        primary = server.state(record.primary)
+        if not primary.is_primary:
+            return usual
+        source = wal.Source.read(server, record.primary, primary.replayed)
+        if rules.has_diverged(state.replayed, primary.replayed, source.history):
+            if server.state().replayed.timeline != state.replayed.timeline:
+                return usual  # it changed its timeline between the two parts of its answer
+            return self._replace(self._rebuild.rewind, record)
+        if source.missing(state.position.lsn, state.position.lsn):
+            return self._close_gap(record, source, state.position)
+        # Only now: a receiver also counts as streaming just before the primary turns it away.
         is_streaming = server.query("SELECT 1 FROM pg_stat_wal_receiver WHERE status = 'streaming'")
         if is_streaming and is_voter:
             return None
-        # Read after the standby's position, so that on one timeline the primary is never behind.
-        primary = server.state(record.primary)
-        timeline, history = primary.replayed.timeline, ""
-        if timeline != state.replayed.timeline:
+        if primary.replayed.timeline != state.replayed.timeline:
             replay.unblock(server)
-            path = f"pg_wal/{timeline:08X}.history"
-            sql = f"SELECT convert_from(pg_read_binary_file('{path}', 0, 1000000, true), 'UTF8')"
-            history = "\n".join(" ".join(row) for row in server.query(sql, record.primary))
-        if primary.is_primary and rules.has_diverged(state.replayed, primary.replayed, history):
-            return self._rewind(record, primary)
-        needed = f"substr(pg_walfile_name('0/1'::pg_lsn + {state.position.lsn}), 9)"
-        kept = "SELECT min(substr(name, 9)) FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}$'"
-        is_recycled = server.query(f"SELECT ({kept}) > {needed}", record.primary) == [["t"]]
-        if is_recycled and server.state().position == state.position:
-            return self._copy(record)
-        return progress if time.monotonic() < self._began + _BRISK else report("behind")
+        if time.monotonic() < self._began + _BRISK:
+            return usual
+        return report("behind")
 
-    def _rewind(self, record: Record, primary: State) -> str:
-        # Before PostgreSQL 16, pg_rewind takes the source's timeline from its last checkpoint.
-        sql = "SELECT timeline_id FROM pg_control_checkpoint()"
-        if self._server.query(sql, record.primary) == [[str(primary.replayed.timeline)]]:
-            self._has_run, self._began = False, time.monotonic()
-            self._report(COPYING)
-            storage.rewind(self._server, record)
-        return COPYING
+    def _close_gap(self, record: Record, source: wal.Source, position: Position) -> str:
+        """Take the step of a standby whose next WAL the primary has removed."""
+        if self._server.options.archive and self._catch_up.step(source, position):
+            self._began = time.monotonic()
+            return progress("it reads WAL from the archive", "behind")
+        if self._server.state().position != position:
+            return report("behind")
+        return self._replace(self._rebuild.copy, record)
 
     # --- without a primary ---
 
@@ -211,7 +249,12 @@ class Standby:
             return unreachable
         if own is None:
             return self._originate(view)
-        return report("waiting", messages.MAY_BE_BEHIND, ", ".join(sorted(record.holders)))
+        return self._obstacle(view, record, record.holders)
+
+    def _obstacle(self, view: View, record: Record, missing: Collection[str]) -> str:
+        if time.monotonic() < self._began + _BRISK:  # a failover must not wait for more questions
+            return COPYING
+        return readiness.obstacle(self._server, self._pacemaker, view, record, missing)
 
     def _update_candidacy(self, view: View, record: Record) -> str:
         """Tell Pacemaker whether this node may be promoted."""
@@ -227,7 +270,7 @@ class Standby:
             return report("current")
         if self._server.node not in positions:
             return COPYING
-        return report("waiting", messages.MAY_BE_BEHIND, ", ".join(sorted(missing)))
+        return self._obstacle(view, record, missing)
 
     def _originate(self, view: View) -> str:
         """Import, restore or create the database, if none is recorded or no member has it."""
@@ -270,10 +313,13 @@ class Standby:
             configuration.archive(self._server),
             self._archived(),
         )
+        locations: tablespaces.Locations = {}
         if archive is not None and contents is not None and contents.has_backup:
             log(f"restoring the database {contents.system_id} from {server.options.archive}")
             self._report(COPYING)
-            staging = storage.stage(server, archive.restore)
+            locations = archive.tablespaces()
+            mapped = {oid: tablespaces.workspace(server, oid, at) for oid, at in locations.items()}
+            staging = storage.stage(server, partial(archive.restore, tablespaces=mapped), locations)
         else:
             name = secret_name(server.options.secret_id, view.cluster, server.resource)
             former = (secret.read(name) or {}).get("system_identifier") if name else None
@@ -298,7 +344,7 @@ class Standby:
         origin = rules.origin(now.record, server.node, held)
         if now.record == view.record and (is_forced or origin in {Origin.LOST, Origin.ABSENT}):
             self._pacemaker.claim(record, view.record)
-            storage.install(server, staging, record)
+            storage.install(server, staging, record, locations)
             self._pacemaker.publish(OVERRIDE, None)
             self._began = time.monotonic()
         return COPYING

@@ -1,4 +1,4 @@
-"""Creates, copies and rewinds the data directory. Data in place is moved aside, never deleted.
+"""Inspects, creates and replaces the data directory. Data in place is moved aside.
 
 New data is built in a staging directory and renamed, so an interruption leaves the old or the new.
 """
@@ -6,32 +6,41 @@ New data is built in a staging directory and renamed, so an interruption leaves 
 import os
 import pwd
 import shutil
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
-from muster_agent.postgresql import programs
+from muster_agent.postgresql import programs, replaced, tablespaces
 from muster_agent.postgresql.programs import StepError, as_postgres, log, output
 from muster_agent.postgresql.rules import NO_DATA, OTHER_DATA, Record
 from muster_agent.postgresql.server import Server, system_id
+from muster_agent.postgresql.tablespaces import Locations
 from muster_common import atomic_files
+from muster_common.postgresql_options import DATA_ROOT
 
 ROOT = Path("/")
 REWINDING = "rewinding"  # in place of a generation: the data is unusable
 _DISTRIBUTION = ("var/lib/postgresql/*/*", "var/lib/pgsql/data", "var/lib/pgsql/*/data")
 _FIRST_USER_OID = 16_384
-_HEADROOM = 1.1
+_VOLUMES = (DATA_ROOT, "/mnt", "/srv")  # where root creates the location of a tablespace
+
+
+class LocationError(StepError):
+    """The location of a tablespace cannot be used."""
 
 
 def unmounted(server: Server) -> str:
     """Return a mount point of /etc/fstab that should hold the data and is not mounted, or ""."""
+    return _unmounted(server.data)
+
+
+def _unmounted(path: Path) -> str:
     with suppress(FileNotFoundError):
         for words in map(
             str.split, (ROOT / "etc/fstab").read_text("utf-8", "replace").splitlines()
         ):
             if len(words) > 1 and not words[0].startswith("#") and words[1].startswith("/"):
-                holds_data = server.data.resolve().is_relative_to(words[1])
+                holds_data = path.resolve().is_relative_to(words[1])
                 if holds_data and not os.path.ismount(words[1]):
                     return words[1]
     return ""
@@ -68,6 +77,22 @@ def set_generation(server: Server, value: str) -> None:
         atomic_files.replace(server.directory / "generation", value.encode(), 0o644)
 
 
+def invalidate(server: Server) -> None:
+    """Mark the data as unusable, before a change that must not be interrupted."""
+    if (own := generation(server)) != REWINDING:
+        atomic_files.replace(server.directory / "last-generation", own.encode(), 0o644)
+        set_generation(server, REWINDING)
+
+
+def last_generation(server: Server) -> str:
+    """Return the generation of the data, even if that is unusable now; "" if it is unknown."""
+    if (own := generation(server)) != REWINDING:
+        return own
+    with suppress(FileNotFoundError):
+        return (server.directory / "last-generation").read_text("ascii", "replace")
+    return ""
+
+
 def is_usable(server: Server, record: Record) -> bool:
     """Return True if the data may be started, and rewound if need be."""
     own = generation(server)
@@ -91,28 +116,68 @@ def free_port(server: Server) -> None:
         output(programs.run(["pg_ctlcluster", version, name, "stop"], 60))
 
 
-def stage(server: Server, fill: Callable[[Path], object]) -> Path:
-    """Return a staging directory that `fill` has put a database in."""
-    staging, account = server.directory / "staging", pwd.getpwnam(programs.USER)
-    for each in (*reversed(server.directory.parents), server.directory):
-        if not each.exists():
-            each.mkdir()
-            each.chmod(0o755)  # Pacemaker's umask would keep postgres out
-    if staging.exists():
-        shutil.rmtree(staging)
-    staging.mkdir(0o700)
-    os.chown(staging, account.pw_uid, account.pw_gid)
+def prepare_locations(server: Server, locations: Locations) -> None:
+    """Create the locations of tablespaces that this node lacks. Raises LocationError."""
+    for location in locations.values():
+        if location.is_relative_to(server.data) and own_system_id(server) is None:
+            continue
+        if point := _unmounted(location):
+            raise LocationError(f"{location} is on {point}, which is not mounted")
+        if not os.path.lexists(location) and _is_for_data(server, location):
+            _make_directory(location)
+        for argv in (("mkdir", "--parents", "--mode=700", location), ("test", "-O", location)):
+            if as_postgres(argv, 30).returncode:
+                raise LocationError(f"{location} is not a directory of user {programs.USER}")
+
+
+def stage(
+    server: Server, fill: Callable[[Path], object], locations: Locations | None = None
+) -> Path:
+    """Return a staging directory that `fill` has put a database in, with these tablespaces."""
+    staging, locations = server.directory / "staging", locations or {}
+    prepare_locations(server, locations)
+    clear_staging(server, locations)
+    _make_directory(staging)
+    for oid, location in locations.items():
+        if location.is_relative_to(server.data):
+            _make_directory(tablespaces.workspace(server, oid, location).parent)
     fill(staging)
     return staging
 
 
-def install(server: Server, staging: Path, record: Record) -> None:
+def clear_staging(server: Server, locations: Locations) -> None:
+    """Delete what an interrupted copy has left."""
+    for each in (server.directory / "staging", server.directory / "staging-tablespaces"):
+        if each.exists():
+            shutil.rmtree(each)
+    for oid, location in locations.items():
+        tablespaces.run("rm", "-rf", "--", tablespaces.workspace(server, oid, location))
+
+
+def set_aside(server: Server) -> Path:
+    """Stop the server, and move its data to a path that is returned."""
+    server.stop(60)
+    own = last_generation(server)
+    if tablespaces.of_directory(server.data):  # that takes several renames
+        invalidate(server)
+    return replaced.set_aside(server, own)
+
+
+def install(
+    server: Server, staging: Path, record: Record, locations: Locations | None = None
+) -> None:
     """Make the staged database the node's."""
     if own_system_id(server) is not None:
-        server.stop(60)
-        aside = _aside(server)
-        log(f"keeping the former data in {aside}")
-        server.data.rename(aside)
+        set_aside(server)
+    for oid, location in (locations or {}).items():
+        built, target = tablespaces.workspace(server, oid, location), location
+        if location.is_relative_to(server.data):
+            target = staging / location.relative_to(server.data)
+        elif left := tablespaces.contents(staging, location):
+            _keep_unowned(server, oid, location, left)
+        tablespaces.move([*built.iterdir()], target)
+        tablespaces.link(staging, oid, location)
+        tablespaces.run("rmdir", built)
     set_generation(server, record.generation)
     staging.rename(server.data)
     atomic_files.sync_folder(server.directory)
@@ -124,55 +189,48 @@ def initialize(server: Server, target: Path) -> None:
     output(as_postgres([server.program("initdb"), f"--pgdata={target}", *options]))
 
 
-def copy(server: Server, record: Record) -> None:
-    """Replace the data with a copy of the primary's. Raises StepError or OSError."""
-
-    def fill(target: Path) -> None:
-        [[size]] = server.query(
-            "SELECT sum(pg_database_size(oid)) FROM pg_database", record.primary, 600
-        )
-        if (free := shutil.disk_usage(target).free) < int(size) * _HEADROOM:
-            raise StepError(f"it takes {int(size) >> 20} MiB, and {free >> 20} MiB are free")
-        source = f"--dbname={server.conninfo(record.primary)}"
-        program = server.program("pg_basebackup")
-        output(as_postgres([program, source, f"--pgdata={target}", "--checkpoint=fast"]))
-        if system_id(target) != record.system_id:
-            raise StepError(f"{record.primary} sent another database")
-
-    log(f"copying the database from {record.primary}")
-    install(server, stage(server, fill), record)
-
-
-def rewind(server: Server, record: Record) -> None:
-    """Discard the WAL that the primary lacks; nothing in it was acknowledged. Raises StepError."""
-    server.stop(60)
+def keep_last_wal(server: Server) -> Path:
+    """Copy the last WAL segments that were written, and return where to."""
     first = server.control()["Latest checkpoint's REDO WAL file"]
-    aside, account = _aside(server), pwd.getpwnam(programs.USER)
-    aside.mkdir(0o700)
-    os.chown(aside, account.pw_uid, account.pw_gid)
-    log(f"rewinding to {record.primary}; keeping the former WAL in {aside}")
-    output(as_postgres(["cp", f"--target-directory={aside}", *_segments(server, first)]))
-    set_generation(server, REWINDING)
-    source = f"--source-server={server.conninfo(record.primary)} dbname=postgres"
-    program = server.program("pg_rewind")
-    output(as_postgres([program, source, f"--target-pgdata={server.data}", "--no-ensure-shutdown"]))
-    set_generation(server, record.generation)
-
-
-def _segments(server: Server, first: str) -> Iterator[Path]:
-    """Yield the last WAL segments that were written; recycled ones have old times."""
-    found = sorted(
+    found = sorted(  # recycled segments have old times
         (server.data / "pg_wal").glob("[0-9A-F]" * 24), key=lambda each: each.stat().st_mtime
     )
-    yield from (each for each in found[-4:] if each.name[8:] >= first[8:] or each is found[-1])
+    last = (each for each in found[-4:] if each.name[8:] >= first[8:] or each is found[-1])
+    aside = replaced.create(server)
+    output(as_postgres(["cp", f"--target-directory={aside}", *last]))
+    return aside
 
 
-def _aside(server: Server) -> Path:
-    while (
-        path := server.directory / time.strftime("replaced-%Y%m%dT%H%M%SZ", time.gmtime())
-    ).exists():
-        time.sleep(0.2)
-    return path
+def _keep_unowned(server: Server, oid: str, location: Path, left: list[Path]) -> None:
+    """Move a tablespace aside whose data directory is gone, as on a new data volume."""
+    for data in _distribution_databases(server):
+        if location in tablespaces.of_directory(data).values():
+            raise LocationError(f"{location} belongs to the database in {data}")
+    aside = replaced.create(server)
+    log(f"keeping the former tablespace in {location / aside.name}")
+    tablespaces.link(aside, oid, location / aside.name)
+    tablespaces.move(left, location / aside.name)
+
+
+def _is_for_data(server: Server, location: Path) -> bool:
+    """Return True if root may give a new directory there to user postgres."""
+    roots = (server.directory, *(ROOT / each.lstrip("/") for each in _VOLUMES))
+    parents = (each.lstat() for each in location.parents if os.path.lexists(each))
+    return (
+        location == location.resolve()
+        and any(root in location.parents for root in roots)
+        and all(each.st_uid == 0 and not each.st_mode & 0o022 for each in parents)
+    )
+
+
+def _make_directory(path: Path) -> None:
+    """Create a directory of user postgres."""
+    for each in reversed(path.parents):
+        if not each.exists():
+            each.mkdir()
+            each.chmod(0o755)  # Pacemaker's umask would keep postgres out
+    path.mkdir(0o700, exist_ok=True)
+    os.chown(path, *pwd.getpwnam(programs.USER)[2:4])
 
 
 def _distribution_databases(server: Server) -> list[Path]:

@@ -17,7 +17,7 @@ _NOT_CURRENT = {
     Copy.COPYING: messages.REPLICA_COPYING,
     Copy.WAITING: messages.REPLICA_WAITING,
 }
-_DETAIL = 500  # characters of an agent's own text
+_DETAIL, _NOTE = 500, 100  # characters of an agent's own text
 
 
 def replicas(state: NodeState) -> tuple[ReplicaStatus, ...]:
@@ -43,6 +43,7 @@ def _status(resource: str, replica: Replica, *, settling: bool) -> ReplicaStatus
         settling=settling or any(report.code in SETTLING for report in replica.reports),
         score=_score(replica.score),
         bans=replica.bans,
+        note="; ".join(one.detail for one in replica.reports if one.topic and not one.code)[:_NOTE],
     )
 
 

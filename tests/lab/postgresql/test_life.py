@@ -31,6 +31,7 @@ def alter_system(db, node, change):
 def test_founding_creates_one_database_with_two_synchronous_standbys(db):
     assert len({db.psql(node, SYSTEM_ID) for node in db.nodes}) == 1
     standbys = "select sync_state, ssl from pg_stat_replication join pg_stat_ssl using (pid)"
+    standbys += " where state <> 'startup'"  # the agent's own sessions
     assert db.psql(db.primary(), standbys).split() == ["quorum|t", "quorum|t"]
     password = db.login()["password"]
     for node in db.nodes:
@@ -119,26 +120,6 @@ def test_failed_server_is_replaced_without_a_fence(db, commits, signal):
     sh(db, failed, "crm_resource --cleanup --resource db")
     db.assert_recovers(commits)
     assert boot_id(db.lab, failed.instance_id) == boot
-
-
-def test_standby_whose_wal_is_gone_copies_again_and_keeps_its_data(cluster, db, commits):
-    primary = db.primary()
-    behind = db.others(primary)[0]
-    kept = f"ls -d {DIRECTORY}/replaced-*/base || true"
-    before = sh(db, behind, kept)
-    sh(db, behind, BLOCK_REPLICATION)
-    cluster.defer(alter_system, db, primary, "reset wal_keep_size")
-    alter_system(db, primary, "set wal_keep_size = 0")
-    db.until(lambda: behind.hostname not in db.psql(primary, "table pg_stat_replication"), "gone")
-    for _ in range(3):
-        db.psql(primary, "select pg_switch_wal(); checkpoint")
-    alter_system(db, primary, "reset wal_keep_size")
-    sh(db, behind, "iptables -F INPUT")
-    # Until the next monitors notice the gap, the cluster is still reported as healthy.
-    db.until(lambda: sh(db, behind, kept) != before, "the former data is kept")
-    db.assert_recovers(commits)
-    assert set(before.split()) < set(sh(db, behind, kept).split())
-    assert behind.hostname in db.psql(primary, "table pg_stat_replication")
 
 
 @pytest.mark.soak

@@ -30,10 +30,12 @@ class World:
     ring_after_write: str = ""
     setting: Voters = BOTH
     is_overridden: bool = False
+    report: str | None = None
     changes: list = field(default_factory=list)
 
     def read(self):
-        members = {name: Member(str(n), True, True, {}) for n, name in enumerate("abc", 1)}
+        told = {"muster-replica-db": self.report}
+        members = {name: Member(str(n), True, True, told) for n, name in enumerate("abc", 1)}
         return View("postgres", members, self.record)
 
     def write(self, record):
@@ -60,7 +62,7 @@ def balance(node, monkeypatch):
         monkeypatch.setattr(configuration, "write_replication", world.configure)
         monkeypatch.setattr(Pacemaker, "read", lambda _: world.read())
         monkeypatch.setattr(Pacemaker, "write", lambda _, record: world.write(record))
-        monkeypatch.setattr(Pacemaker, "publish", lambda *_: None)
+        monkeypatch.setattr(Pacemaker, "publish", lambda *said: setattr(world, "report", said[-1]))
         monkeypatch.setattr(Pacemaker, "set_score", lambda *_: None)
         monkeypatch.setattr(Server, "standbys", lambda _: world.standbys)
         monkeypatch.setattr(Server, "state", lambda _: State("7", True, END, END))
@@ -118,6 +120,21 @@ def test_first_commit_waits_until_the_secret_knows_the_database(balance, monkeyp
 
     monkeypatch.setattr(secret, "read", denied)
     assert balance(World(record(Voters(), is_new=True), streaming("b"), setting=Voters())) == []
+
+
+def test_blocked_commits_stay_reported_while_a_standby_reconnects(balance, monkeypatch):
+    world, reported = World(record(BOTH), {}), []
+    turned_away = {"b": Standby("catchup", END.lsn)}
+    for now, standbys in enumerate(({}, {}, {}, turned_away, streaming("b"), {})):
+        world.standbys = standbys
+        monkeypatch.setattr(primary.time, "monotonic", lambda now=now: now * 6.0)
+        balance(world)
+        reported.append(bool(world.report))
+    assert reported == [False, False, True, True, True, True]
+    world.standbys = streaming("b")
+    monkeypatch.setattr(primary.time, "monotonic", lambda: 60.0)
+    balance(world)
+    assert world.report is None
 
 
 def test_reverted_record_is_rebuilt_by_the_running_primary(balance):

@@ -16,7 +16,7 @@ ALTER ROLE ALL SET search_path = public, pg_catalog;
 ALTER ROLE ALL SET statement_timeout = 1;
 ALTER ROLE ALL SET default_transaction_read_only = on;
 ALTER ROLE ALL SET local_preload_libraries = missing;
-ALTER ROLE postgres SET session_preload_libraries = missing;
+ALTER ROLE ALL SET session_preload_libraries = missing;
 ALTER SYSTEM SET synchronous_standby_names = 'nobody';
 SELECT pg_reload_conf();
 """
@@ -35,11 +35,13 @@ def test_grants_and_defaults_do_not_reach_the_agent(members):
     assert members.a.query("SELECT current_user") == [["postgres"]]
 
 
+@pytest.mark.long
 def test_agent_needs_neither_the_database_nor_the_role_postgres(members):
     members.a.query("\\c template1\nDROP DATABASE postgres; ALTER ROLE postgres NOLOGIN")
     assert_works(members)
 
 
+@pytest.mark.long
 def test_agent_gets_in_when_superusers_hold_every_connection(members):
     members.a.query("CREATE ROLE app LOGIN SUPERUSER")
     users = list(iter(lambda: members.user(members.a), None))
@@ -51,6 +53,7 @@ def test_agent_gets_in_when_superusers_hold_every_connection(members):
             each.communicate()
 
 
+@pytest.mark.long
 def test_refusal_has_the_servers_error_until_the_role_is_repaired(members):
     members.a.query(f"ALTER ROLE {ROLE} NOLOGIN NOSUPERUSER; CREATE ROLE app IN ROLE {ROLE}")
     with pytest.raises(StepError, match="not permitted to log in"):

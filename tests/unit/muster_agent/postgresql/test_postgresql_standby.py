@@ -8,6 +8,7 @@ from muster_agent.postgresql import configuration, secret, standby, storage
 from muster_agent.postgresql.archive import ArchiveError, Contents
 from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
 from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.rebuild import Rebuild
 from muster_agent.postgresql.rules import Position, Record, Voters
 from muster_agent.postgresql.server import Server, State, system_id
 from muster_common.messages import postgresql as messages
@@ -63,11 +64,16 @@ def step(node, database, monkeypatch):
             def inspect(self):
                 return given(world.archive)
 
-            def restore(self, target):
+            def tablespaces(self):
+                return {}
+
+            def restore(self, target, tablespaces):
+                assert not tablespaces
                 database(target, ARCHIVED)
 
-        def copy(_server, record):
+        def copy(_rebuild, record):
             storage.install(node, storage.stage(node, lambda to: database(to, 7, "copied")), record)
+            return "copying"
 
         monkeypatch.setattr(Pacemaker, "read", lambda _: world.view())
         monkeypatch.setattr(Pacemaker, "publish", lambda *_: None)
@@ -77,7 +83,7 @@ def step(node, database, monkeypatch):
         archive = None if world.archive is False else Archive()
         monkeypatch.setattr(configuration, "archive", lambda _: archive)
         monkeypatch.setattr(storage, "initialize", lambda _, to: database(to, CREATED))
-        monkeypatch.setattr(storage, "copy", copy)
+        monkeypatch.setattr(Rebuild, "copy", copy)
         return [*standby.Standby(node).step().split(";"), ""][1]
 
     return take

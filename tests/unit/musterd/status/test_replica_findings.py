@@ -264,6 +264,14 @@ def test_report_on_a_topic_hides_no_other_finding(cluster, monkeypatch):
     assert cluster.findings == {"reported": "warning", **COPYING}
 
 
+def test_report_without_a_message_is_a_note_in_the_table(cluster):
+    reports = {"muster-replica-db#space": "current;;64 MiB in replaced-*"}
+    cluster.see(PAF, a=1001, b=1000, c=990, attributes={"c": reports})
+    assert cluster.findings == {}
+    lines = status_view.status(cluster.document, Screen(WALL, width=100))
+    assert lines[-1].endswith("64 MiB in replaced-*")
+
+
 @pytest.mark.parametrize(
     ("promoted", "report", "awaited"),
     [("", "copying", False), ("", "waiting", False), ("", "behind", True), ("a", "copying", True)],

@@ -1,0 +1,269 @@
+"""Copies or rewinds a standby's data, and makes room for that (ADR 71)."""
+
+import errno
+import shutil
+import time
+from collections import Counter
+from collections.abc import Callable, Mapping
+from concurrent.futures import ThreadPoolExecutor, wait
+from contextlib import suppress
+from pathlib import Path
+
+from muster_agent.postgresql import replaced, sessions, slots, storage, tablespaces, wal
+from muster_agent.postgresql.archive import ArchiveError
+from muster_agent.postgresql.pacemaker import HOLDING, NEVER, REPLICA, Pacemaker, report
+from muster_agent.postgresql.programs import StepError, log, output
+from muster_agent.postgresql.replaced import format_size
+from muster_agent.postgresql.rules import NO_DATA, Record
+from muster_agent.postgresql.server import Server, State, system_id
+from muster_common.messages import postgresql as messages
+
+_FIRST_PAUSE, _LONGEST_PAUSE = 5.0, 300.0  # seconds
+_RECHECK = 30.0  # seconds: the longest pause after a failure that cost the primary no checkpoint
+_HEADROOM = 1.1
+_RESERVE, _KEPT_FREE = 0.1, 0.2  # shares of a volume that stay free during a copy, and after it
+_COPIED = "copying;progress;copied "
+_SIZES = "SELECT oid, pg_tablespace_size(oid) FROM pg_tablespace"
+_PROGRESS = """SELECT backup_streamed, backup_total FROM pg_stat_progress_basebackup
+JOIN pg_stat_activity USING (pid) WHERE application_name = '{}' AND backup_total > 0"""
+_SESSION = """SELECT current_database(), backend_type, timeline_id,
+current_setting('is_superuser') FROM pg_stat_activity, pg_control_checkpoint()
+WHERE pid = pg_backend_pid()"""
+
+
+class _NoRoomError(StepError):
+    """A volume is too small for the copy."""
+
+
+class _PostponedError(StepError):
+    """Nothing has failed, but it is too early."""
+
+
+def is_redundant(record: Record, node: str, generation: str, primary: State) -> bool:
+    """Return True if the primary has every acknowledged commit of a node's data. Pure.
+
+    Within a generation, each promotion had proof that it lost none.
+
+    Args:
+        record: read in a settled, quorate partition.
+        node: where the data is.
+        generation: the data's.
+        primary: the answer of `record.primary`, just now.
+    """
+    return (
+        record.primary not in {"", node}
+        and generation == record.generation
+        and primary.is_primary
+        and primary.system_id == record.system_id
+        and primary.replayed >= record.floor
+        and primary.replayed.timeline >= record.timeline
+    )
+
+
+def progress(text: str, state: str = "copying") -> str:
+    """Return a report whose text status shows as the evidence of its general finding."""
+    return f"{state};progress;{text}"
+
+
+class Rebuild:
+    """The attempts of one standby job. `copy` and `rewind` return what to report."""
+
+    def __init__(self, server: Server, publish: Callable[[str], None]) -> None:
+        self._server, self._publish = server, publish
+        self._pacemaker = Pacemaker(server.resource, server.node)
+        self._primary, self._attempts, self._due = "", 0, 0.0
+        self._outcome = report("copying")
+        self._ran_out = False  # of space, in the middle of a copy
+        self.completed = 0  # copies and rewinds
+
+    def copy(self, record: Record) -> str:
+        """Replace the data with a copy of the primary's, unless a pause is still running."""
+        return self._attempt(record, self._copy)
+
+    def rewind(self, record: Record) -> str:
+        """Discard the WAL that the primary lacks; nothing in it was acknowledged."""
+        return self._attempt(record, self._rewind)
+
+    def _attempt(self, record: Record, work: Callable[[Record], None]) -> str:
+        if record.primary != self._primary:
+            self._primary, self._attempts, self._due = record.primary, 0, 0.0
+        if time.monotonic() < self._due:
+            return self._outcome
+        # Successes count too: a copy that is outdated at once must not be repeated without a pause.
+        pause = min(_FIRST_PAUSE * 2 ** min(self._attempts, 10), _LONGEST_PAUSE)
+        try:
+            work(record)
+            self._outcome, self.completed = report("copying"), self.completed + 1
+        except _PostponedError as reason:
+            self._outcome = progress(str(reason))
+            return self._outcome
+        except (_NoRoomError, storage.LocationError) as failed:
+            is_full = isinstance(failed, _NoRoomError)
+            message = messages.NO_ROOM if is_full else messages.TABLESPACE_UNUSABLE
+            self._outcome, pause = report("waiting", message, failed), min(pause, _RECHECK)
+        except (StepError, ArchiveError, OSError) as failed:
+            detail = f"attempt {self._attempts + 1} failed, the next follows after {pause:.0f} s"
+            is_full = "No space left" in str(failed) or getattr(failed, "errno", 0) == errno.ENOSPC
+            self._ran_out |= is_full
+            message = messages.NO_ROOM if is_full else messages.STEP_FAILED
+            self._outcome = report("copying", message, f"{detail}: {failed}")
+        self._attempts, self._due = self._attempts + 1, time.monotonic() + pause
+        return self._outcome
+
+    # --- the copy ---
+
+    def _copy(self, record: Record) -> None:
+        server = self._server
+        locations = tablespaces.of_member(server, record.primary)
+        try:
+            staging = storage.stage(server, lambda to: self._fill(to, record, locations), locations)
+        except (StepError, OSError):
+            with suppress(StepError, OSError):
+                storage.clear_staging(server, locations)
+            raise
+        storage.install(server, staging, record, locations)
+        with suppress(StepError, OSError):
+            folders = (server.data, *locations.values())
+            wanted = {each: shutil.disk_usage(each).total * _KEPT_FREE for each in folders}
+            self._delete_replaced(record, wanted)
+
+    def _fill(self, target: Path, record: Record, locations: tablespaces.Locations) -> None:
+        server, name = self._server, slots.name(self._server.node)
+        self._make_room(record, self._sizes(record, locations))
+        log(f"copying the database from {record.primary}")
+        argv = [
+            str(server.program("pg_basebackup")),
+            f"--dbname={server.conninfo(record.primary)} application_name={name}",
+            f"--pgdata={target}",
+            "--checkpoint=fast",
+        ]
+        for oid, location in locations.items():
+            paths = (location, tablespaces.workspace(server, oid, location))
+            argv.append("-T" + "=".join(str(each).replace("=", r"\=") for each in paths))
+        with ThreadPoolExecutor() as pool:
+            copying = pool.submit(sessions.run_client, argv)
+            while wait([copying], timeout=3).not_done:
+                with suppress(StepError):
+                    for done, total in server.query(_PROGRESS.format(name), record.primary):
+                        # Each change makes Pacemaker's scheduler run.
+                        percent = int(done) * 20 // int(total) * 5
+                        self._publish(f"{_COPIED}{percent} % of {format_size(int(total))}")
+        output(copying.result())
+        if system_id(target) != record.system_id:
+            raise StepError(f"{record.primary} sent another database")
+
+    def _sizes(self, record: Record, locations: tablespaces.Locations) -> dict[Path, float]:
+        """Return the bytes that the copy takes, by one folder of each volume."""
+        server = self._server
+        folders: dict[int, Path] = {}
+        sizes: dict[Path, float] = {}
+        for oid, size in server.query(_SIZES, record.primary, 600):
+            folder = locations.get(oid, server.data)
+            folder = server.directory if folder.is_relative_to(server.data) else folder
+            folder = folders.setdefault(folder.stat().st_dev, folder)
+            sizes[folder] = sizes.get(folder, 0) + int(size or 0) * _HEADROOM
+        return sizes
+
+    # --- room ---
+
+    def _make_room(self, record: Record, sizes: Mapping[Path, float]) -> None:
+        """Delete redundant data if the copy does not fit beside it: the node's own last."""
+        server = self._server
+        ample = {
+            folder: size + min(size, shutil.disk_usage(folder).total * _RESERVE)
+            for folder, size in sizes.items()
+        }
+        if self._ran_out:
+            ample = {folder: shutil.disk_usage(folder).total for folder in sizes}
+        if not _short(ample):
+            return
+        generations, has_data = replaced.generations(server), bool(storage.own_system_id(server))
+        if has_data:
+            generations[server.data] = storage.last_generation(server)
+        redundant = [path for path, each in generations.items() if self._is_proven(record, each)]
+        freed = sum(map(replaced.usage, redundant), Counter[int]())
+        if short := _short({key: size - freed[key.stat().st_dev] for key, size in sizes.items()}):
+            is_kept = has_data and server.data not in redundant
+            raise _NoRoomError(
+                f"it takes {format_size(sizes[short])} in {short},"
+                f" and {format_size(shutil.disk_usage(short).free)} are free"
+                + f"; {server.data} is kept, as it may have commits that the primary lacks"
+                * is_kept
+            )
+        self._delete_replaced(record, ample)
+        if server.data in redundant and _short(ample):
+            self._discard(record)
+
+    def _delete_replaced(self, record: Record, wanted: Mapping[Path, float]) -> None:
+        for path, generation in replaced.generations(self._server).items():
+            if _short(wanted) and self._is_proven(record, generation):
+                replaced.delete(path)
+
+    def _discard(self, record: Record) -> None:
+        server = self._server
+        self._await_turn(record)
+        server.stop(60)
+        if not self._is_proven(record, storage.last_generation(server)):
+            raise StepError(f"{record.primary} is no longer the primary")
+        self._pacemaker.set_score(server.node, NEVER)
+        self._pacemaker.publish(HOLDING, NO_DATA)
+        replaced.delete(storage.set_aside(server))
+
+    def _await_turn(self, record: Record) -> None:
+        """While no standby streams, let one node at a time give up its data."""
+        server, pacemaker = self._server, self._pacemaker
+        streaming = "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming'"
+        others = {name[:63] for name in record.voters.names if name != server.node}
+        if others.intersection(row[0] for row in server.query(streaming, record.primary)):
+            return
+        for is_announced in (False, True):
+            view = pacemaker.read()
+            for name in (each for each in view.online if each != server.node):
+                is_copying = (pacemaker.attribute(view, name, REPLICA) or "").startswith(_COPIED)
+                is_empty = pacemaker.attribute(view, name, HOLDING) == NO_DATA
+                if is_copying and (is_empty or name < server.node):
+                    self._due = time.monotonic() + _FIRST_PAUSE
+                    raise _PostponedError(f"it keeps its data until {name} has finished its copy")
+            if not is_announced:
+                self._publish(f"{_COPIED}0 %")
+                time.sleep(3)
+
+    def _is_proven(self, record: Record, generation: str) -> bool:
+        """Ask the cluster and the primary again. Raises StepError."""
+        primary = self._server.state(record.primary)
+        view = self._pacemaker.read()
+        now = view.record
+        if now is None or now.primary != record.primary or view.is_in_maintenance:
+            return False
+        return view.is_settled() and is_redundant(now, self._server.node, generation, primary)
+
+    # --- the rewind ---
+
+    def _rewind(self, record: Record) -> None:
+        server = self._server
+        [[database, kind, timeline, is_superuser]] = server.query(_SESSION, record.primary)
+        if kind == "walsender":  # pg_rewind needs an ordinary connection, and pg_basebackup none
+            if self._attempts < 2:
+                raise StepError(f"{record.primary} has no free connection for pg_rewind")
+            self._copy(record)
+            return
+        # Before PostgreSQL 16, pg_rewind takes the source's timeline from its last checkpoint.
+        if int(timeline) != server.state(record.primary).replayed.timeline:
+            raise _PostponedError(f"it waits for a checkpoint on {record.primary}")
+        self._publish(progress("it is being rewound"))
+        server.stop(60)
+        aside = storage.keep_last_wal(server)
+        log(f"rewinding to {record.primary}; keeping the former WAL in {aside}")
+        storage.invalidate(server)
+        source = f"--source-server={server.conninfo(record.primary)} dbname={database}"
+        source += f" options='{sessions.LOCAL_OPTIONS}'" if is_superuser == "on" else ""
+        target = (f"--target-pgdata={server.data}", "--no-ensure-shutdown")
+        output(sessions.run_client([server.program("pg_rewind"), source, *target]))
+        end = server.state(record.primary).replayed
+        wal.complete_rewind(server, wal.Source.read(server, record.primary, end))
+        storage.set_generation(server, record.generation)
+
+
+def _short(wanted: Mapping[Path, float]) -> Path | None:
+    """Return a folder with fewer free bytes than are wanted."""
+    return next((key for key, size in wanted.items() if shutil.disk_usage(key).free < size), None)

@@ -1,0 +1,132 @@
+"""Data that was moved aside: `replaced-TIME` beside the data, and in each of its tablespaces."""
+
+import os
+import pwd
+import shutil
+import time
+from collections import Counter
+from contextlib import suppress
+from pathlib import Path
+
+from muster_agent.postgresql import programs, tablespaces
+from muster_agent.postgresql.pacemaker import report
+from muster_agent.postgresql.programs import log
+from muster_agent.postgresql.server import Server
+from muster_common import atomic_files
+from muster_common.messages import postgresql as messages
+
+_PREFIX = "replaced-"
+_NOTICEABLE = 0.1  # the share of the volume from which it is a warning
+
+
+def new_path(server: Server) -> Path:
+    """Return an unused path."""
+    while (
+        path := server.directory / time.strftime(f"{_PREFIX}%Y%m%dT%H%M%SZ", time.gmtime())
+    ).exists() or _label(path).exists():
+        time.sleep(0.2)
+    return path
+
+
+def create(server: Server) -> Path:
+    """Return a new directory for user postgres. What it holds is never deleted."""
+    path = new_path(server)
+    path.mkdir(0o700)
+    os.chown(path, *pwd.getpwnam(programs.USER)[2:4])
+    return path
+
+
+def set_aside(server: Server, generation: str) -> Path:
+    """Move the stopped server's data, which is of this generation. It can be started there."""
+    aside = new_path(server)
+    log(f"keeping the former data in {aside}")
+    for oid, location in tablespaces.of_directory(server.data).items():
+        if location.is_relative_to(server.data):
+            tablespaces.link(server.data, oid, aside / location.relative_to(server.data))
+        elif not location.name.startswith(_PREFIX) and location.exists():
+            tablespaces.move(tablespaces.contents(server.data, location), location / aside.name)
+            tablespaces.link(server.data, oid, location / aside.name)
+    _label(aside).parent.mkdir(exist_ok=True)
+    atomic_files.replace(_label(aside), generation.encode(), 0o644)
+    server.data.rename(aside)
+    atomic_files.sync_folder(server.directory)
+    return aside
+
+
+def generations(server: Server) -> dict[Path, str]:
+    """Return the replaced databases of a known generation that nobody runs, oldest first."""
+    return {
+        each: _label(each).read_text("ascii", "replace")
+        for each in _listed(server)
+        if _label(each).exists() and not _is_running(each)
+    }
+
+
+def delete(aside: Path) -> None:
+    """Delete a replaced database. The caller has the proof. Raises StepError or OSError."""
+    log(f"deleting {aside} to make room; the primary has all of its acknowledged commits")
+    for location in _locations(aside):
+        tablespaces.run("rm", "--recursive", "--force", "--one-file-system", "--", location)
+    shutil.rmtree(aside)
+    _label(aside).unlink()
+
+
+def usage(data: Path) -> Counter[int]:
+    """Return the bytes that a database takes with its tablespaces, by device."""
+    roots = [data]
+    for location in tablespaces.of_directory(data).values():
+        if location.name.startswith(_PREFIX):
+            roots.append(location)
+        elif not data.name.startswith(_PREFIX) and not location.is_relative_to(data):
+            roots += tablespaces.contents(data, location)
+    used: Counter[int] = Counter()
+    for folder, _, names in (each for root in roots for each in os.walk(root)):
+        for name in names:
+            with suppress(OSError):
+                status = Path(folder, name).lstat()
+                used[status.st_dev] += status.st_blocks * 512
+    return used
+
+
+def describe(server: Server) -> str | None:
+    """Return the report on the space that replaced data takes."""
+    if not (found := _listed(server)):
+        return None
+    # Walking a large database takes long, and these do not change.
+    key = " ".join(f"{each.name}:{each.lstat().st_mtime_ns}" for each in found)
+    cache = server.run / "replaced"
+    known, _, text = cache.read_text("utf-8").partition("\n") if cache.exists() else ("", "", "")
+    if known != key or not text:
+        size = sum(usage(each).total() for each in found)
+        detail = f"{format_size(size)} in {server.directory}/{_PREFIX}*"
+        is_large = size >= shutil.disk_usage(server.directory).total * _NOTICEABLE
+        text = report("current", messages.REPLACED_DATA, detail) if is_large else ""
+        text = text or f"current;;{format_size(size)} in {_PREFIX}*"
+        cache.write_text(f"{key}\n{text}", "utf-8")
+    return text
+
+
+def format_size(size: float) -> str:
+    """Return a number of bytes for people."""
+    return f"{size / 2**30:.1f} GiB" if size >= 2**30 else f"{size / 2**20:.0f} MiB"
+
+
+def _listed(server: Server) -> list[Path]:
+    return sorted(each for each in server.directory.glob(f"{_PREFIX}*") if not each.is_symlink())
+
+
+def _label(aside: Path) -> Path:
+    return aside.with_name("generations") / aside.name
+
+
+def _locations(aside: Path) -> list[Path]:
+    # Other links lead into the directory itself, or to the tablespaces of the running server.
+    found = tablespaces.of_directory(aside).values()
+    return [each for each in found if each.name.startswith(_PREFIX)]
+
+
+def _is_running(data: Path) -> bool:
+    with suppress(OSError, ValueError):
+        pid = int((data / "postmaster.pid").read_bytes().partition(b"\n")[0])
+        return Path(f"/proc/{pid}/cwd").samefile(data)
+    return False

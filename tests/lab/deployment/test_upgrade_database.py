@@ -1,0 +1,64 @@
+"""A database of the release in $MUSTER_OLDER is upgraded under a committing client."""
+
+import os
+import time
+from pathlib import Path
+
+import pytest
+
+from clusters import found
+from kinds.databases import EXAMPLE, database_kind
+from muster_lab.client import CHECKOUT
+from muster_lab.image import newest_package
+from observe import bring
+from postgresql import SYSTEM_ID, Database, journal
+from replication import COPIED, await_slots
+
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
+
+STARTED = "select pg_postmaster_start_time()"
+
+
+def test_upgrade_restarts_and_copies_nothing_and_mixed_releases_fail_over():
+    older = os.environ.get("MUSTER_OLDER")
+    assert older, "no older package is named. Run: make upgrade-from OLDER=FILE"
+    kind = database_kind("pgupgrade", EXAMPLE, suite="trixie" if "+deb13" in older else "bookworm")
+    with found(kind, package=Path(older).resolve()) as cluster:
+        db = Database.of(cluster)
+        with db.client() as commits:
+            first, began = db.primary(), time.time()
+            system_id = db.psql(first, SYSTEM_ID)
+            db.psql(first, "create table old as select generate_series(1, 100000)", "app")
+
+            upgrade(cluster, db, first)
+            second = fail_over(db, commits)  # to the older release
+            upgrade(cluster, db, db.others(first, second)[0])
+            fail_over(db, commits)  # from it
+            upgrade(cluster, db, second)
+
+            await_slots(db)
+            db.assert_recovers(commits)
+        for node in db.nodes:
+            assert COPIED not in journal(db, node, began)
+            assert db.psql(node, SYSTEM_ID) == system_id
+            assert db.psql(node, "select count(*) from old", "app") == "100000"
+        cluster.everywhere("muster plan")
+
+
+def upgrade(cluster, db, node):
+    """Install the package, and wait until its agent has set the bound of the slots."""
+    before = [db.psql(each, STARTED) for each in db.nodes]
+    bring(db.lab, node.instance_id, newest_package(CHECKOUT, db.lab.suite), "/root/newer.deb")
+    cluster.run(node, "dpkg --install /root/newer.deb; sync -f /usr/lib/muster")
+    db.until(lambda: db.psql(node, "show max_slot_wal_keep_size") != "-1", "the new agent works")
+    db.healthy()
+    assert [db.psql(each, STARTED) for each in db.nodes] == before
+
+
+def fail_over(db, commits):
+    """Cut the primary's power, and return its successor once the cluster is whole again."""
+    lost = db.primary()
+    db.lab.kill(lost.instance_id)
+    db.until(lambda: db.promoted() in db.others(lost), "another primary")
+    db.assert_recovers(commits)
+    return db.primary()

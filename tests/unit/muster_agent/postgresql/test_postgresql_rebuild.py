@@ -1,0 +1,308 @@
+"""Copies and rewinds with real servers. Data is deleted only with proof that it is redundant."""
+
+import shutil
+from dataclasses import replace
+from types import SimpleNamespace
+
+import pytest
+
+from muster_agent.postgresql import (
+    configuration,
+    damage,
+    rebuild,
+    replaced,
+    startup,
+    storage,
+    tablespaces,
+)
+from muster_agent.postgresql.pacemaker import HOLDING, REPLICA, Pacemaker
+from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.rebuild import Rebuild
+from muster_agent.postgresql.rules import Position, Record, Voters
+from muster_agent.postgresql.server import State
+from muster_agent.postgresql.standby import Standby
+from muster_common.messages import postgresql as messages
+from postgresql_servers import wait_for
+
+RECORD = Record("7", "aa", "b", Voters(("a", "c")), Position(2, 500), timeline=2)
+PRIMARY = State("7", True, Position(2, 900), Position(2, 900))
+TABLE = "CREATE TABLE public.{} {} AS SELECT generate_series(1, 1000)"
+
+
+def code(report):
+    return [*report.split(";"), ""][1]
+
+
+def copy(members, member):
+    return code(Rebuild(member, lambda _: None).copy(members.record))
+
+
+def kept(member):
+    return sorted(member.directory.glob("replaced-*"))
+
+
+def rows(member, table):
+    return int(member.query(f"SELECT count(*) FROM public.{table}")[0][0])
+
+
+@pytest.fixture
+def resize(monkeypatch):
+    """Return a function that gives a member a volume of which its data fills a share."""
+
+    def run(member, share):
+        total = replaced.usage(member.data).total() / share
+
+        def usage(_path):
+            used = sum(replaced.usage(each).total() for each in member.directory.iterdir())
+            return SimpleNamespace(total=total, free=total - used)
+
+        monkeypatch.setattr(shutil, "disk_usage", usage)
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("record", "generation", "primary"),
+    [
+        (RECORD, "before-a-forced-promotion", PRIMARY),
+        (RECORD, "", PRIMARY),
+        (replace(RECORD, primary="a"), "aa", PRIMARY),
+        (replace(RECORD, timeline=3), "aa", PRIMARY),
+        (RECORD, "aa", replace(PRIMARY, is_primary=False)),
+        (RECORD, "aa", replace(PRIMARY, system_id="8")),
+        (RECORD, "aa", replace(PRIMARY, replayed=Position(2, 499))),
+    ],
+)
+def test_data_is_redundant_only_with_the_whole_proof(record, generation, primary):
+    assert rebuild.is_redundant(RECORD, "a", "aa", PRIMARY)
+    assert not rebuild.is_redundant(record, "a", generation, primary)
+
+
+def test_full_volume_is_cleared_only_with_proof(members, resize, monkeypatch):
+    b, record = members.b, members.record
+    members.copy(b)
+    members.a.query("SELECT pg_create_physical_replication_slot('held', true)")
+    members.copy(members.c)
+    members.stop(members.c)
+    own = b.data / "own"
+    members.run("touch", own)
+    resize(b, 0.7)
+    for name, value in (
+        ("record", replace(record, generation="bb")),
+        ("is_settled", False),
+        ("is_in_maintenance", True),
+    ):
+        with monkeypatch.context() as during:
+            during.setattr(members, name, value)
+            assert copy(members, b) == messages.NO_ROOM.code
+        assert own.exists()
+        assert b.is_running
+
+    with monkeypatch.context() as during:  # the primary is lost while the standby stops
+        during.setattr(type(b), "stop", lambda *_: members.stop(members.a))
+        during.setattr(Rebuild, "_await_turn", lambda *_: None)
+        assert copy(members, b) == messages.STEP_FAILED.code
+    assert own.exists()
+    members.start(members.a, standby=False)
+
+    Pacemaker("c", "c").publish(REPLICA, "copying;progress;copied 5 %")
+    Pacemaker("c", "c").publish(HOLDING, "none")
+    assert copy(members, b) == "progress"  # besides the primary's, it is the last copy
+    assert own.exists()
+
+    members.follow(members.c, members.a)
+    wait_for(lambda: members.a.standbys()["c"].state == "streaming")
+    assert copy(members, b) == ""
+    assert not own.exists()
+    assert not kept(b)
+    members.follow(b, members.a)
+
+
+@pytest.mark.long
+def test_replaced_data_goes_first_unless_its_generation_is_unknown_or_over(members, resize):
+    b = members.b
+    members.copy(b)
+    storage.set_generation(b, "older")
+    assert [copy(members, b), copy(members, b)] == ["", ""]
+    older, redundant = kept(b)
+    of_a_former_release = b.directory / "replaced-20260101T000000Z"
+    of_a_former_release.mkdir()
+    assert replaced.describe(b).endswith("MiB in replaced-*")
+    resize(b, 0.22)
+    members.run("touch", b.data / "own")
+    assert copy(members, b) == ""
+    assert kept(b)[:2] == [of_a_former_release, older]
+    assert not redundant.exists()
+    assert (kept(b)[2] / "own").exists()
+    assert code(replaced.describe(b)) == messages.REPLACED_DATA.code
+
+
+def test_pause_grows_with_each_failed_copy(node, monkeypatch):
+    started, clock = [], SimpleNamespace(monotonic=lambda: now)
+
+    def fail(*_):
+        started.append(now)
+        raise StepError("broken")
+
+    monkeypatch.setattr(rebuild, "time", clock)
+    monkeypatch.setattr(tablespaces, "of_member", fail)
+    attempts = Rebuild(node, lambda _: None)
+    for now in range(1000):  # noqa: B007 - the clock reads it
+        assert code(attempts.copy(RECORD)) == messages.STEP_FAILED.code
+    assert started == [0, 5, 15, 35, 75, 155, 315, 615, 915]
+
+
+@pytest.mark.long
+def test_another_database_is_not_installed(members):
+    members.record = replace(members.record, system_id="8")
+    assert copy(members, members.b) == messages.STEP_FAILED.code
+    assert not any(members.b.directory.iterdir())
+
+
+@pytest.mark.long
+def test_tablespaces_are_copied_kept_and_deleted_with_their_data(members, monkeypatch):
+    a, b, root = members.a, members.b, members.root
+    members.run("mkdir", root / "a=space", a.data / "inside")
+    for name, location in (("outside", root / "a=space"), ("inside", a.data / "inside")):
+        a.query(f"CREATE TABLESPACE {name} LOCATION '{location}'")
+        a.query(TABLE.format(name, f"TABLESPACE {name}"))
+    # On one machine, the standby needs other locations than the primary has.
+    theirs = tablespaces.of_member(a, "a")
+    ours = dict(zip(sorted(theirs), (root / "b space", b.data / "inside"), strict=True))
+    run_client = rebuild.sessions.run_client
+
+    def translated(argv, *more):
+        for oid, location in ours.items():
+            source = "-T" + str(theirs[oid]).replace("=", r"\=")
+            argv = [str(each).replace(f"-T{location}=", f"{source}=") for each in argv]
+        return run_client(argv, *more)
+
+    monkeypatch.setattr(tablespaces, "of_member", lambda *_: ours)
+    monkeypatch.setattr(rebuild.sessions, "run_client", translated)
+    for _ in range(2):
+        members.copy(b)
+        assert (rows(b, "outside"), rows(b, "inside")) == (1000, 1000)
+        assert tablespaces.of_directory(b.data) == ours
+    [aside] = kept(b)
+    assert len([*aside.glob("pg_tblspc/*/PG_*/5/*")]) >= 2
+    replaced.delete(aside)
+    assert [each.name[:3] for each in (root / "b space").iterdir()] == ["PG_"]
+    assert rows(b, "outside") == 1000
+
+    members.stop(b)
+    shutil.rmtree(b.data)  # as with a new data volume
+    members.copy(b)
+    assert any(kept(b)[0].glob("pg_tblspc/*/PG_*/5/*"))
+    assert not replaced.generations(b)
+
+
+@pytest.mark.parametrize("location", ["etc/systemd/new", "mnt/../etc/new", "mnt/unmounted/new"])
+def test_root_creates_no_location_outside_the_data_volumes(node, tmp_path, monkeypatch, location):
+    root = tmp_path
+    monkeypatch.setattr(storage, "as_postgres", lambda *_: SimpleNamespace(returncode=1))
+    monkeypatch.setattr(storage.Path, "lstat", lambda _: SimpleNamespace(st_uid=0, st_mode=0o755))
+    for each in ("etc", "mnt"):
+        (root / each).mkdir(parents=True)
+    (root / "etc/fstab").write_text(f"LABEL=x {root}/mnt/unmounted auto nofail 0 2\n")
+    with pytest.raises(storage.LocationError):  # user postgres is not asked here
+        storage.prepare_locations(node, {"1": root / "mnt/volume/new"})
+    assert (root / "mnt/volume/new").is_dir()
+    with pytest.raises(storage.LocationError):
+        storage.prepare_locations(node, {"1": root / location})
+    assert not (root / location).exists()
+
+
+@pytest.fixture
+def diverged(members):
+    """Return a former primary that runs as a standby, with a table that the new one lacks."""
+    a, b = members.a, members.b
+    members.copy(b)
+    b.query("SELECT pg_create_physical_replication_slot('held', true)")
+    a.query("SELECT pg_create_physical_replication_slot('held', true)")
+    members.promote(b)
+    a.query(TABLE.format("unacknowledged", ""))
+    members.stop(a)
+    members.start(a)
+    return a
+
+
+def follow(member):
+    """Take steps until the data has been replaced, and return the codes that were reported."""
+    job, codes = Standby(member), set()
+    wait_for(lambda: codes.add(code(job.step())) or not member.is_running)
+    return codes
+
+
+@pytest.mark.long
+def test_former_primary_is_rewound(members, diverged):
+    follow(diverged)
+    assert storage.is_usable(diverged, members.record)
+    members.follow(diverged, members.b)
+    assert diverged.query("SELECT to_regclass('public.unacknowledged') IS NULL") == [["t"]]
+    assert not any(diverged.directory.glob("replaced-*/base"))
+
+
+@pytest.mark.long
+def test_rewind_without_the_wal_to_start_from_leads_to_a_copy(members, diverged):
+    members.b.query("SELECT pg_drop_replication_slot('held')")
+    members.write_segments(members.b, 8)
+    assert messages.STEP_FAILED.code in follow(diverged)
+    assert not storage.is_usable(diverged, members.record)
+    assert storage.last_generation(diverged) == "aa"
+    Standby(diverged).step()
+    members.follow(diverged, members.b)
+
+
+@pytest.mark.parametrize("has_gap", [False, True])
+@pytest.mark.long
+def test_standby_reads_removed_wal_from_the_archive(members, monkeypatch, has_gap):
+    a, c, folder = members.a, members.c, members.root / "archive"
+    b = replace(members.b, options=replace(members.b.options, archive="s3://bucket"))
+    members.copy(b)
+    members.copy(c)
+    members.stop(b)
+    for each in (a, c):
+        each.query("SELECT pg_create_physical_replication_slot('archive', true)")
+    members.write_segments(a, 3)
+    members.follow(c, a)
+    members.stop(a)
+    members.promote(c)
+    members.write_segments(c, 20)
+    c.query(TABLE.format("late", ""))
+    members.run("cp", "-r", c.data / "pg_wal", folder)
+    if has_gap:
+        sorted(folder.glob("00000002" + "?" * 16))[3].unlink()
+    c.query("SELECT pg_drop_replication_slot('archive')")
+    members.write_segments(c, 1)
+
+    def fetch(name):
+        return (folder / name).exists() and not members.run("cp", folder / name, b.data / "pg_wal")
+
+    monkeypatch.setattr(configuration, "archive", lambda _: SimpleNamespace(fetch=fetch))
+    members.start(b)
+    job = Standby(b)
+    wait_for(lambda: job.step() is None or not b.is_running)
+    assert bool(kept(b)) == has_gap
+    members.follow(b, c)
+    assert rows(b, "late") == 1000
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("lost", ["pg_wal/0*", "pg_xact", None])
+def test_standby_with_damaged_files_is_copied_again(members, monkeypatch, lost):
+    b = members.b
+    members.copy(b)
+    members.stop(b)
+    setting = f"echo shared_preload_libraries = missing >> {b.data}/postgresql.conf"
+    members.run("sh", "-c", f"rm -r {b.data}/{lost}" if lost else setting)
+    monkeypatch.setattr(startup, "start", lambda *_, **__: members.start(b))
+    monkeypatch.setattr(
+        damage, "recent", lambda _: damage.in_log((members.root / "b.log").read_text())
+    )
+    job = Standby(b)
+    if lost is None:
+        with pytest.raises(Exception, match="could not start server"):
+            job.step()
+        return
+    wait_for(lambda: job.step() is None)
+    assert len(kept(b)) == 1
