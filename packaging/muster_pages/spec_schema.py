@@ -31,6 +31,9 @@ def spec_schema() -> str:
         each["description"] = texts.get(key, "")
         if key in _BY_EDITION:
             each.pop("default", None)
+    # The loader turns these options of PostgreSQL from tables and lists into text.
+    options = schema["properties"]["resource"]["items"]["properties"]["options"]
+    options["patternProperties"] = {"^(clients|extensions|settings)$": {}}
     # Instance tags can supply the name and the size.
     cluster = schema["properties"]["cluster"]
     del schema["required"], cluster["required"]

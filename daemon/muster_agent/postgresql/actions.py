@@ -105,7 +105,7 @@ class Instance:
         self._unresponsive.unlink(missing_ok=True)
         if not is_probe and server.run.exists():
             with suppress(OSError):
-                self._start_tuning(in_recovery)
+                self._start_tuning()
                 self._start_upkeep(in_recovery)
         if in_recovery == "t":
             is_following = summary == "streaming" and (server.run / "following").exists()
@@ -152,7 +152,7 @@ class Instance:
             self._follow()
 
         self._stop_jobs()
-        for name in ("promoted", "balanced", "maintained", "problem", "blocked", "login"):
+        for name in ("promoted", "balanced", "maintained", "problem", "blocked", "login", "tuned"):
             (server.run / name).unlink(missing_ok=True)
         with suppress(StepError, OSError):
             if not self._unresponsive.exists():
@@ -213,13 +213,13 @@ class Instance:
                 time.sleep(0.5)
         return None
 
-    def _start_tuning(self, role: str) -> None:
+    def _start_tuning(self) -> None:
         def tune() -> float:
             from muster_agent.postgresql.tuning import Tuning
 
             return Tuning(self._server, self._given, self._invalid).run()
 
-        self._when_due("tuned", self._tune, f"{role} {self._given!a}", tune)
+        self._when_due("tuned", self._tune, ascii(self._given), tune)
 
     def _start_upkeep(self, in_recovery: str) -> None:
         def work() -> float:

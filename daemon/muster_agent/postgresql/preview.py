@@ -34,6 +34,8 @@ def preview(server: Server, former: Options) -> dict[str, Any]:
         return {"refused": str(refused)}
     except (StepError, OSError) as failed:
         return {"unchecked": str(failed)}
+    floored = configuration.wanted_limits(new, ())
+    values |= {name: str(floored[name]) for name in floored.keys() & values.keys()}
     before = {name: old.get(name, "") for name in values} | _running(server, values)
     restart = [name for name, value in values.items() if value != before[name]]
     lowers = any(

@@ -69,6 +69,8 @@ def refusal(server: Server, *, again: bool = False) -> trial.RefusedError | None
     """
     wanted, known = dict(server.options.settings), _read(server.run / "verdict.json")
     is_known = known.get("settings") == wanted
+    if known and not is_known:  # so that the same settings get another chance later
+        (server.run / "verdict.json").unlink(missing_ok=True)
     if is_known and known["names"] and time.monotonic() < known["until"]:
         return trial.RefusedError(known["names"], known["why"])
     good = Memory.load(server.directory).good
@@ -109,6 +111,8 @@ def start(server: Server, *, reads_archive: bool, as_primary: bool = False) -> N
     refused, began, failure = _tried(server), time.time(), None
     if refused is None:
         if (failure := attempt(wanted)) is None:
+            with suppress(OSError):
+                remember(server, good=wanted)
             return
         refused = _tried(server, again=True)
         if refused is None and (wanted == memory.good or not (wanted or memory.good)):

@@ -60,15 +60,25 @@ def with_trials(
         if why := result.get("unchecked"):
             plan = replace(plan, effects_unknown=f"the settings could not be tried: {why}")
             continue
-        own = [each for each in plan.effects if each.resource == resource.id]
-        if any(each.action != "reload" for each in own):  # Pacemaker itself restarts it
-            continue
-        if effects := tuple(_effects(resource.id, result, instances)):
-            others = tuple(each for each in plan.effects if each not in own)
-            plan = replace(plan, effects=(*others, *effects))
+        effects = [*_effects(resource.id, result, instances)]
+        plan = replace(plan, effects=_merged(plan.effects, resource.id, effects))
         if result["restart"] and len(instances.standbys) == 1:
             consents[SETTINGS_CONSENT + resource.id] = result["fingerprint"]
     return plan, consents
+
+
+def _merged(
+    predicted: Sequence[Action], resource: str, effects: Sequence[Action]
+) -> tuple[Action, ...]:
+    """Return the agent's effects in place of Pacemaker's reloads.
+
+    Pacemaker itself restarts an instance for a new port, and one that 0.3.0 has started.
+    """
+    own = [each for each in predicted if each.resource == resource]
+    restarted = {each.node for each in own if each.action != "reload"}
+    effects = [each for each in effects if each.node not in restarted]
+    replaced = [each for each in own if effects and each.action == "reload"]
+    return (*(each for each in predicted if each not in replaced), *effects)
 
 
 def _planned(plan: Comparison, resource: str) -> dict[str, str]:

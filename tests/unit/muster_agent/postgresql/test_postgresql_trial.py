@@ -7,9 +7,11 @@ import pytest
 import postgresql_servers
 from muster_agent.postgresql import application, configuration, preview, startup, trial
 from muster_agent.postgresql.__main__ import usable_options
-from muster_agent.postgresql.pacemaker import Pacemaker, View
+from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
 from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.rollout import Stage
 from muster_agent.postgresql.server import ROLE
+from muster_agent.postgresql.tuning import Tuning
 
 
 @pytest.fixture(scope="module")
@@ -126,3 +128,28 @@ def test_invalid_option_gives_way_to_the_last_valid_one(tmp_path):
     options, invalid, is_guessed = usable_options(given, "db")
     assert (options.settings, options.clients) == ((("work_mem", "5MB"),), ("10.0.0.0/8",))
     assert (invalid.option, is_guessed) == ("clients", False)
+
+
+@pytest.mark.long
+def test_upgrade_restarts_nothing_and_the_next_change_does(members, monkeypatch):
+    server, stages, turns = having(members.a, settings={"max_connections": "6"}), [], []
+    server.stop(60)
+    startup.start(having(server), reads_archive=False)
+    server.query("SELECT pg_promote()", timeout=120)
+    for path in (server.run / "started.json", server.directory / startup.MEMORY):
+        path.unlink()  # as 0.3.0 leaves a primary that runs with more than its settings say
+    (server.run / "promoted").touch()
+    view = View("c", {"a": Member("1", True, True, {})}, members.record)
+    monkeypatch.setattr(Pacemaker, "read", lambda _: view)
+    monkeypatch.setattr(Pacemaker, "note", lambda *_: None)
+    monkeypatch.setattr(Pacemaker, "publish", lambda _, _name, value: stages.append(value))
+    monkeypatch.setattr(application, "repeat", lambda *_: None)
+    monkeypatch.setattr(
+        Tuning, "_take_turn", lambda *given, lowers: turns.append((given[3], lowers))
+    )
+    Tuning(server, {}).run()
+    assert (stages[-1].split()[1], turns) == (Stage.DIFFERS, [])
+    server.query("ALTER SYSTEM SET max_files_per_process = 999")  # not the agent's to restart for
+    Tuning(having(server, settings={"max_connections": "7", "work_mem": "6MB"}), {}).run()
+    assert turns == [("max_connections", True)]
+    assert server.query("SHOW work_mem") == [["6MB"]]

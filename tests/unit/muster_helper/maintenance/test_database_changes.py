@@ -1,0 +1,78 @@
+"""A plan says what PostgreSQL's agent will do, and refuses what a member could not run."""
+
+import json
+from pathlib import Path
+from types import SimpleNamespace
+from xml.etree.ElementTree import XML
+
+import pytest
+
+from muster_common.errors import HelperError
+from muster_common.host.runner import RunResult
+from muster_common.messages import postgresql_settings as messages
+from muster_common.model.config_diff import Comparison
+from muster_common.pacemaker.transition import Action
+from muster_common.postgresql_options import AGENT
+from muster_helper.maintenance import database_changes
+from muster_spec.spec.resources import Resource
+from muster_spec.spec.schema import Cluster, Spec
+
+RESTART = {"reload": [], "restart": ["shared_buffers"], "lowers": False, "fingerprint": "f1"}
+
+
+@pytest.fixture
+def planned(monkeypatch):
+    """Return a function that plans new settings for a primary `a` and its standbys."""
+
+    def plan(result, standbys="bc", *, reporting="abc", written="a=1", restarted=""):
+        instances = database_changes._Instances(["a"], [*standbys])
+        monkeypatch.setattr(database_changes, "_instances", lambda *_: instances)
+        reported = dict.fromkeys(reporting, "f0 current")
+        monkeypatch.setattr(database_changes.crm_mon, "attribute_values", lambda *_: reported)
+        host = SimpleNamespace(
+            paths=SimpleNamespace(below=Path),
+            run=lambda *_, **__: RunResult(0, json.dumps(result), ""),
+        )
+        command = SimpleNamespace(argv=("resource", "update", "db", "settings=a=1"))
+        predicted = tuple(
+            Action("restart" if node in restarted else "reload", "db", node)
+            for node in f"a{standbys}"
+        )
+        comparison, consents = database_changes.with_trials(
+            SimpleNamespace(host=host, cib=XML("<cib/>"), cluster=None),
+            Spec(Cluster("shop", 3), resource=(Resource("db", AGENT),)),
+            {"resource": [{"id": "db", "options": {"settings": written}}]},
+            Comparison("", (command,), (), effects=predicted),
+        )
+        return [f"{each.action} {each.node}" for each in comparison.effects], consents
+
+    return plan
+
+
+def test_only_the_plan_of_a_pair_allows_a_pause(planned):
+    assert planned(RESTART) == (["restart b", "restart c", "demote a"], {})
+    assert planned(RESTART, "b") == (["restart b", "demote a"], {"muster-allow-pause-db": "f1"})
+    assert planned(RESTART | {"restart": [], "reload": ["a"]}, "b") == (
+        ["reload a", "reload b"],
+        {},
+    )
+
+
+def test_restart_by_pacemaker_stays_in_the_plan(planned):
+    reload = RESTART | {"restart": [], "reload": ["a"]}
+    assert planned(reload, restarted="c")[0] == ["restart c", "reload a", "reload b"]
+
+
+def test_refusal_of_the_server_ends_the_plan(planned):
+    with pytest.raises(HelperError) as raised:
+        planned({"refused": "shared_bufers: unrecognized"})
+    assert "shared_bufers" in raised.value.problem.why
+
+
+@pytest.mark.parametrize("written", ["a = 1", {"a": 1}, "a=1\nb=2"])
+def test_member_of_0_3_0_gets_no_file_that_it_cannot_read(planned, written):
+    assert planned(RESTART, written=written)
+    assert planned(RESTART, reporting="ab")
+    with pytest.raises(HelperError) as raised:
+        planned(RESTART, reporting="ab", written=written)
+    assert raised.value.problem.code == messages.PLAN_NEEDS_UPGRADE.code
