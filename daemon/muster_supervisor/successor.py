@@ -6,7 +6,9 @@ resources alike. A hung node's CIB is outdated, so its peers simulate, and annou
 
 from xml.etree.ElementTree import Element
 
+from muster_common.model.placement import REMOTE_AGENT
 from muster_common.pacemaker import crm_mon
+from muster_common.pacemaker.placement import read_placement, service_nodes
 
 
 def verdict(cib: Element, before: Element | None, after: Element | None, node: str) -> bool | None:
@@ -41,28 +43,13 @@ def runs_resources(status: Element, node: str) -> bool:
 
 
 def services(status: Element) -> dict[str, set[str]]:
-    """Return each enabled service, with the nodes on which it works.
-
-    A promotable clone works where it is promoted. Other clones usually support a service, and count
-    only in a cluster that has nothing else.
-    """
-    main: dict[str, set[str]] = {}
-    clones: dict[str, set[str]] = {}
-    for one in _resources(status):
-        if not one.nodes and one.disabled:
-            continue
-        working = () if one.failed else one.nodes
-        top = one.parents[0] if one.parents else None
-        if top is None or top.tag == "group":
-            main.setdefault(one.primitive, set()).update(working)
-        elif top.tag == "bundle":  # each replica has ids of its own
-            if one.agent.endswith((":podman", ":docker")):
-                main.setdefault(top.id, set()).update(working)
-        elif top.promotable or one.role in {"Promoted", "Unpromoted"}:
-            main.setdefault(one.primitive, set()).update(working if one.role == "Promoted" else ())
-        else:
-            clones.setdefault(one.primitive, set()).update(working)
-    return main or clones
+    """Return `service_nodes`, and the connections to remote nodes, which carry their services."""
+    connections = {
+        one.id: set(() if one.failed else one.nodes)
+        for one in crm_mon.resources(status)
+        if one.agent == REMOTE_AGENT and not one.parents and (one.nodes or not one.disabled)
+    }
+    return service_nodes(read_placement(status).resources) | connections
 
 
 def _unmanaged(status: Element) -> list[crm_mon.Resource]:

@@ -9,17 +9,16 @@ from collections.abc import Callable, Iterator
 from copy import deepcopy
 from dataclasses import dataclass, replace
 from datetime import datetime
-from xml.etree.ElementTree import Element, SubElement
+from xml.etree.ElementTree import Element
 
 from muster.cluster import names
 from muster.cluster.programs import pacemaker
 from muster.cluster.trusted import Trusted
 from muster.errors import ClientError
 from muster_common.pacemaker import crm_mon
+from muster_common.pacemaker.placement import read_placement
 from muster_common.pacemaker.transition import Action
-
-_MOVES = frozenset({"move", "migrate"})
-_SCORE = "master-"  # prefix of the node attributes in which agents keep promotion scores
+from muster_common.safety import moves
 
 
 @dataclass(frozen=True)
@@ -58,14 +57,14 @@ def prepare(resource: Trusted, to: Trusted, now: float, warn: Callable[[str], ob
         resource: a resource, group, clone or bundle.
         to: a node, or "".
         now: seconds since 1970.
-        warn: called if crm_simulate fails; the move then proceeds.
+        warn: called if crm_simulate fails, or a service would stop; the move then proceeds.
 
     Raises:
         ClientError: the resource would not arrive or would move back, or a constraint would be
             deleted.
     """
-    cib = pacemaker().cib()
-    move = _resolved(cib, pacemaker().status(), resource, to)
+    cib, status = pacemaker().cib(), pacemaker().status()
+    move = _resolved(cib, status, resource, to)
     moving = deepcopy(cib)
     _make_way(moving, move, now)
     actions: list[Action] = []
@@ -76,10 +75,12 @@ def prepare(resource: Trusted, to: Trusted, now: float, warn: Callable[[str], ob
         problem = None
     if problem is not None:
         raise problem
-    promotions = {(one.resource, one.to or one.node) for one in actions if one.action == "promote"}
+    if lost := moves.lost_services(read_placement(status).resources, actions):
+        warn(f"the move stops {', '.join(lost)}")
+    promotions = moves.promotions(actions)
     if move.promoted and to and not promotions:  # not simulated
-        promotions = {(resource, to)}
-    return replace(move, promotions=tuple((Trusted(a), Trusted(b)) for a, b in sorted(promotions)))
+        promotions = [(resource, to)]
+    return replace(move, promotions=tuple((Trusted(a), Trusted(b)) for a, b in promotions))
 
 
 def _resolved(cib: Element, status: Element, resource: Trusted, to: Trusted) -> Move:
@@ -143,60 +144,30 @@ def _simulated(cib: Element, move: Move, predicted: list[Action]) -> ClientError
     Raises:
         ClientError: crm_simulate failed.
     """
-    section = cib.find("configuration/constraints")
-    if section is None or not (move.source and move.primitives):
+    if not (move.source and move.primitives):
         return None
     node, score = (move.to, "INFINITY") if move.to else (move.source, "-INFINITY")
-    role = {"role": "Promoted"} if move.promoted else {}
-    SubElement(
-        section, "rsc_location", role, id=move.constraint, rsc=move.resource, node=node, score=score
+    subject = moves.Subject(move.primitives, move.source, move.promoted)
+    wish = moves.preference(
+        move.constraint, move.resource, node, promoted=move.promoted, score=score
     )
+    cib = moves.with_constraint(cib, move.constraint, wish)
     actions, moved = pacemaker().step(cib)
     if move.promoted or any(one.action == "demote" for one in actions):
         more, moved = pacemaker().step(moved)  # a promotion may take a second transition
         actions += more
     predicted += actions
-    arrived = _destination(actions, move)
-    if not arrived or move.to not in {"", arrived}:
+    arrived = moves.destination(subject, actions)
+    if arrived in {"", move.source} or move.to not in {"", arrived}:
         where = move.to or "another node"
         why = f"Pacemaker would not run it on {where}"
         return _refusal(why, cib, move, move.to, move.source, arrives=False)
-    for constraints in moved.iterfind("configuration/constraints"):
-        constraints[:] = [each for each in constraints if each.get("id") != move.constraint]
-    if move.promoted:
-        _swap_scores(moved, move, arrived)
-    if back := _destination(pacemaker().pending(moved), move):
+    moved = moves.with_constraint(moved, move.constraint, None)
+    if back := moves.rebound(subject, arrived, moved, pacemaker().pending):
         way = "back" if back == move.source else "on"
         why = f"it would move {way} to {back} as soon as the move's constraint is removed"
         return _refusal(why, moved, move, arrived, back, arrives=True)
     return None
-
-
-def _destination(actions: tuple[Action, ...], move: Move) -> str:
-    """Return the node to which these actions take the resource, "" for none."""
-    own = [each for each in actions if each.resource in move.primitives]
-    if move.promoted:
-        return next((each.to or each.node for each in own if each.action == "promote"), "")
-    return next((each.to for each in own if each.action in _MOVES), "")
-
-
-def _swap_scores(cib: Element, move: Move, arrived: str) -> None:
-    """Give the new primary the promotion score of the old one, as its agent would."""
-    nodes = (*cib.iterfind("configuration/nodes/node"), *cib.iterfind("status/node_state"))
-    for primitive in move.primitives:
-        old, new = (
-            [
-                pair
-                for node in nodes
-                if node.get("uname") == name
-                for pair in node.iterfind(f".//nvpair[@name='{_SCORE}{primitive}']")
-            ]
-            for name in (move.source, arrived)
-        )
-        for one, other in zip(old, new, strict=False):
-            score = one.get("value", "")
-            one.set("value", other.get("value", ""))
-            other.set("value", score)
 
 
 def _refusal(

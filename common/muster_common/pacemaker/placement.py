@@ -70,11 +70,37 @@ def on_standby(root: Element) -> frozenset[str]:
 
 
 def services(resources: Iterable[ClusterResource]) -> Iterator[ClusterResource]:
-    """Yield what runs in one place only: promoted instances, and started uncloned resources."""
+    """Yield the services that run in one place, and so can be moved."""
+    return (one for one in resources if one.state is ResourceState.STARTED and _is_single(one))
+
+
+def service_nodes(resources: Iterable[ClusterResource]) -> dict[str, set[str]]:
+    """Return each enabled service, with the nodes on which it works.
+
+    Beside those of `services`, a bundle is one, wherever its containers run. Other clones usually
+    support a service, and count only in a cluster that has nothing else.
+    """
+    main: dict[str, set[str]] = {}
+    clones: dict[str, set[str]] = {}
     for one in resources:
-        is_single = one.role == "Promoted" or not (one.clone or one.agent.startswith("stonith:"))
-        if is_single and one.state is ResourceState.STARTED:
-            yield one
+        if one.agent.startswith("stonith:") or one.guest or (one.disabled and not one.node):
+            continue
+        name = one.id.partition(":")[0]
+        working = {one.node} - {""} if one.state is not ResourceState.FAILED else set()
+        if one.clone and re.fullmatch(rf"{re.escape(one.clone)}-(podman|docker)-\d+", name):
+            main.setdefault(one.clone, set()).update(working)
+        elif _is_single(one):
+            main.setdefault(name, set()).update(working)
+        elif one.promotable or one.role == "Unpromoted":
+            main.setdefault(name, set())
+        else:
+            clones.setdefault(name, set()).update(working)
+    return main or clones
+
+
+def _is_single(one: ClusterResource) -> bool:
+    """Return True for a promoted instance, and for an uncloned resource that is no fence device."""
+    return one.role == "Promoted" or not (one.clone or one.agent.startswith("stonith:"))
 
 
 def _promotion_attributes(attributes: Mapping[str, str]) -> dict[str, str]:

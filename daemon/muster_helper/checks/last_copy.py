@@ -8,15 +8,15 @@ from muster_common.messages.cluster.last_copy import COPIES_UNKNOWN
 from muster_common.messages.message import Problem
 from muster_common.model.placement import NodeCondition
 from muster_common.model.reboot_mark import RebootMark
+from muster_common.pacemaker import replica_configuration
 from muster_common.pacemaker.attributes import ACCEPTS_LOSS
 from muster_common.pacemaker.crm_mon import is_quorate
-from muster_common.pacemaker.placement import node_states, read_placement, remote_states
-from muster_common.replicas.count import count
+from muster_common.pacemaker.placement import node_states, remote_states
 from muster_common.replicas.model import ReplicaSet
-from muster_common.safety import last_copy
+from muster_common.safety import last_copy, moves
 from muster_common.safety.last_copy import Request
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import cib, pcs_cluster, replica_configuration
+from muster_helper.cluster import cib, pcs_cluster
 from muster_helper.system import terminated
 from muster_spec.spec.schema import INSTANCE_ID
 
@@ -96,7 +96,7 @@ def _objection(found: Snapshot, node: str, request: Request, instance_id: str) -
 
 
 def _replicas(found: Snapshot) -> tuple[ReplicaSet, ...]:
-    return count(read_placement(found.cluster), replica_configuration.read(found.cib))
+    return moves.read_replicas(found.cluster, found.cib)
 
 
 def _accepted(found: Snapshot, node: str) -> str:

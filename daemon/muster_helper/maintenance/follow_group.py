@@ -4,23 +4,22 @@ Neither moves a resource unless Pacemaker's scheduler predicts that every servic
 """
 
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from copy import deepcopy
 from xml.etree.ElementTree import Element, SubElement
 
 from muster_common import interruption, polling
 from muster_common.errors import HelperError
-from muster_common.host import simulation
 from muster_common.messages import auto_scaling as messages
 from muster_common.messages.cluster.membership import LAST_PAIR, LEAVE_MISSED
 from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import ClusterResource
 from muster_common.model.scaling_group import Takeover
-from muster_common.pacemaker import cluster_state
+from muster_common.pacemaker import cluster_state, live
 from muster_common.pacemaker.attributes import LEAVES, TAKEOVER
 from muster_common.pacemaker.placement import services
 from muster_common.pacemaker.transition import Action
-from muster_common.safety import holds, pinned
+from muster_common.safety import holds, moves, pinned
 from muster_common.safety.last_copy import Request
 from muster_helper.checks import last_copy, preconditions
 from muster_helper.checks.guards import own_spec, refuse, unless_of_cluster, unless_running
@@ -34,7 +33,6 @@ _PAIR = 2  # members
 _MOST = 10  # moves that are tried; each takes several simulations
 _ARRIVAL = 60.0  # seconds for a promotion that takes a further transition
 _STOP = 600.0  # seconds for this node's resources to stop
-_ARRIVES = frozenset({"move", "migrate", "start", "promote"})
 
 
 def depart(host: Host, params: DepartParams) -> Done:
@@ -54,8 +52,8 @@ def depart(host: Host, params: DepartParams) -> Done:
     if host.name not in cib.leaving(found.cib):
         if problem := pinned.on_nodes(cluster, [host.name], f"remove {host.name}"):
             raise HelperError(problem, refused=False)
-        actions, _ = _settle(host, _with_standby(found.cib, host.name), host.name)
-        if lost := ", ".join(_lost(cluster, actions)):
+        actions = _scheduler(host, host.name).predict(_with_standby(found.cib, host.name))
+        if lost := ", ".join(moves.lost_services(cluster.resources, actions)):
             problem = messages.DEPARTURE_STOPS_SERVICE(node=host.name, resources=lost)
             raise HelperError(problem, refused=False)
         pcs_cluster.set_attribute(host, host.name, LEAVES, "true")
@@ -94,13 +92,13 @@ def take_over(host: Host, params: TakeOverParams) -> Done:
     if problem := pinned.on_nodes(cluster, [params.source], f"move resources to {node}"):
         raise HelperError(problem, refused=False)
     preconditions.require_no_hold(found, holds.Action.TAKE_OVER, lambda _missing: refusal)
-    moves = dict(_feasible_moves(found, cluster, params.source, node))
+    planned = dict(_feasible_moves(found, cluster, params.source, node))
     pcs_cluster.set_attribute(host, node, TAKEOVER, Takeover.BEGUN)
-    has_arrived = _move(found, moves, node)
+    has_arrived = _move(found, planned, node)
     pcs_cluster.set_attribute(
         host, node, TAKEOVER, Takeover.DONE if has_arrived else Takeover.FAILED
     )
-    return Done(tuple(f"moved {name} to {node}" for name in moves if has_arrived))
+    return Done(tuple(f"moved {name} to {node}" for name in planned if has_arrived))
 
 
 def _spec(found: Snapshot, params: DepartParams | TakeOverParams) -> Spec:
@@ -131,37 +129,18 @@ def _require_other_members(found: Snapshot) -> None:
 # --- predictions ---------------------------------------------------------------------------------
 
 
-def _settle(host: Host, live: Element, node: str) -> tuple[tuple[Action, ...], Element]:
-    if (predicted := simulation.settle(host.run, live)) is None:
-        raise HelperError(messages.NOT_PREDICTED(node=node), refused=False)
-    return predicted
+def _scheduler(host: Host, node: str) -> live.Tools:
+    failure = live.failing_with(messages.NOT_PREDICTED(node=node))
+    return live.Tools(host.run, live.SIMULATION_TIMEOUT, failure)
 
 
-def _with_standby(live: Element, node: str) -> Element:
-    changed = deepcopy(live)
+def _with_standby(present: Element, node: str) -> Element:
+    changed = deepcopy(present)
     for each in changed.iterfind("configuration/nodes/node"):
         if each.get("uname") == node:
             values = SubElement(each, "instance_attributes", id="muster-trial", score="INFINITY")
             SubElement(values, "nvpair", id="muster-trial-standby", name="standby", value="on")
     return changed
-
-
-def _destination(one: ClusterResource, actions: Sequence[Action]) -> str:
-    """Return the node that has a service after these actions, "" for none."""
-    where, name = one.node, one.id.partition(":")[0]
-    for each in actions:
-        if each.resource != name:
-            continue
-        if each.action == "promote" or (each.action in _ARRIVES and not one.clone):
-            where = each.to or each.node
-        elif each.action in {"stop", "demote", "move"} and each.node == where:
-            where = ""
-    return where
-
-
-def _lost(cluster: ClusterState, actions: Sequence[Action]) -> list[str]:
-    """Return the services that run now, and would not after these actions."""
-    return sorted({one.id for one in services(cluster.resources) if not _destination(one, actions)})
 
 
 def _feasible_moves(
@@ -172,52 +151,44 @@ def _feasible_moves(
     Left out are those that follow another, cannot go there, would come back, would stop some
     service, or have an administrator's constraint that the move would delete.
     """
-    host, planned = found.host, deepcopy(found.cib)
-    constraints = planned.find("configuration/constraints")
+    scheduler, planned = _scheduler(found.host, source), found.cib
     own = sorted(services(cluster.resources), key=lambda one: not one.clone)
     tops = {one.clone or one.group or one.id: one for one in own if one.node == source != node}
     accepted: tuple[Action, ...] = ()
-    for name, one in list(tops.items())[:_MOST] if constraints is not None else ():
-        replaced = {f"cli-prefer-{name}", f"cli-ban-{name}-on-{node}"}
+    for name, one in list(tops.items())[:_MOST]:
+        subject, constraint = moves.Subject.of(one), f"cli-prefer-{name}"
+        replaced = {constraint, f"cli-ban-{name}-on-{node}"}
         is_pinned = any(each.get("id") in replaced for each in planned.iter("rsc_location"))
-        if constraints is None or is_pinned or one.guest or _destination(one, accepted) == node:
+        if is_pinned or one.guest or moves.destination(subject, accepted) == node:
             continue
-        place = {"id": f"cli-prefer-{name}", "rsc": name, "node": node, "score": "INFINITY"}
-        added = SubElement(
-            constraints, "rsc_location", place | ({"role": "Promoted"} if one.clone else {})
-        )
-        actions, after = _settle(host, planned, source)
-        is_feasible = _destination(one, actions) == node and not _lost(cluster, actions)
-        if not is_feasible or not (one.clone or _stays(host, one, after, place["id"])):
-            constraints.remove(added)
+        wish = moves.preference(constraint, name, node, promoted=subject.promoted, score="INFINITY")
+        trial = moves.with_constraint(planned, constraint, wish)
+        actions, after = scheduler.settle(trial)
+        has_arrived = moves.destination(subject, actions) == node
+        if not has_arrived or moves.lost_services(cluster.resources, actions):
             continue
-        for each in actions:  # the constraint outweighs a negative promotion score
-            if each.action == "promote":
-                last_copy.require_for_promotion(found, each.resource, each.to or each.node)
-        accepted = actions
+        released = moves.with_constraint(after, constraint, None)
+        if moves.rebound(subject, node, released, scheduler.predict):
+            continue
+        if problem := moves.stale_promotion(moves.read_replicas(found.cluster, found.cib), actions):
+            raise HelperError(problem, refused=False)
+        planned, accepted = trial, actions
         yield name, one
-
-
-def _stays(host: Host, one: ClusterResource, moved: Element, constraint: str) -> bool:
-    for section in moved.iterfind("configuration/constraints"):
-        section[:] = [each for each in section if each.get("id") != constraint]
-    actions, _ = _settle(host, moved, one.node)
-    return all(each.resource != one.id for each in actions)
 
 
 # --- the move ------------------------------------------------------------------------------------
 
 
-def _move(found: Snapshot, moves: dict[str, ClusterResource], node: str) -> bool:
+def _move(found: Snapshot, planned: dict[str, ClusterResource], node: str) -> bool:
     """Return True if all resources have arrived. After a failure Pacemaker takes them back."""
-    host, wanted = found.host, {one.id for one in moves.values()}
+    host, wanted = found.host, {one.id for one in planned.values()}
     try:
-        for name, one in moves.items():
+        for name, one in planned.items():
             host.say(f"moving {name} to {node}")
             pcs_cluster.begin_move(host, name, node, promoted=bool(one.clone))
         host.reach("take-over:middle")
-        if moves:
-            pcs_cluster.await_idle(host, next(iter(moves.values())).node)
+        if planned:
+            pcs_cluster.await_idle(host, next(iter(planned.values())).node)
         for _ in polling.attempts(time.monotonic() + _ARRIVAL, 1.0):
             cluster = _cluster(found.again(), node)
             if node not in cluster.online or any(where == node for _, where in cluster.failed):
@@ -226,5 +197,5 @@ def _move(found: Snapshot, moves: dict[str, ClusterResource], node: str) -> bool
                 return True
         return False
     finally:
-        for name in moves:
+        for name in planned:
             pcs_cluster.end_move(host, name)

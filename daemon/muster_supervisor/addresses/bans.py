@@ -1,21 +1,18 @@
 """The constraint that moves a group, and what Pacemaker's scheduler says about it."""
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Collection, Sequence
 from copy import deepcopy
 from datetime import UTC, datetime
 from xml.etree.ElementTree import Element, SubElement
 
 from muster_common.model.address_watch import BAN_PREFIX
-from muster_common.pacemaker.transition import Action
+from muster_common.replicas.model import ReplicaSet
+from muster_common.safety import moves
+from muster_common.safety.moves import Scheduler
 from muster_supervisor.addresses.cluster import Address
 
 LIFETIME = 600.0  # seconds; the DC renews a ban that is still needed
 _CONSTRAINTS = "configuration/constraints"
-_MOVES = {"move", "migrate"}
-_UNDONE_BY = {"stop": "start", "demote": "promote"}
-
-Scheduler = Callable[[Element], Sequence[Action]]
-"""Returns the actions until a CIB has settled. Raises ValueError."""
 
 
 def create(group: str, allowed: Collection[str], wall: float) -> Element:
@@ -65,48 +62,28 @@ def confine(
     nodes: frozenset[str],
     wall: float,
     schedule: Scheduler,
+    replicas: Sequence[ReplicaSet] = (),
 ) -> frozenset[str]:
     """Return those of `nodes` to which the address's group can be confined without harm."""
+    subject = moves.Subject({address.resource}, holder)
     while nodes:
         actions = schedule(_with_ban(cib, address.group, create(address.group, nodes, wall)))
-        own = (each for each in actions if each.resource == address.resource)
-        arrivals = [each.to or each.node for each in own if each.action in {"start", *_MOVES}]
-        if not arrivals or arrivals[-1] not in nodes:
+        if (arrived := moves.destination(subject, actions)) not in nodes:
             break
-        if all(_is_part_of_move(each, actions, holder) for each in actions):
+        if moves.only_follow(actions, holder) and not moves.stale_promotion(replicas, actions):
             return nodes
-        nodes -= {arrivals[-1]}
+        nodes -= {arrived}
     return frozenset()
 
 
 def is_needed(cib: Element, group: str, schedule: Scheduler) -> bool:
     """Return True if ending a ban would move something, and start nothing that is down."""
     actions = schedule(_with_ban(cib, group, None))
-    done = {(each.action, each.resource) for each in actions}
-    starts = any(
-        action == up and (down, resource) not in done
-        for action, resource in done
-        for down, up in _UNDONE_BY.items()
-    )
-    return bool(actions) and not starts
-
-
-def _is_part_of_move(action: Action, actions: Sequence[Action], holder: str) -> bool:
-    """Return True unless an action leaves something down, or displaces it from another node."""
-    if action.action in _UNDONE_BY:
-        undoing = _UNDONE_BY[action.action], action.resource
-        return action.node == holder and any((a.action, a.resource) == undoing for a in actions)
-    if action.action in _MOVES:
-        return action.node == holder
-    return action.action != "fence"  # a restart follows from an order constraint on the group
+    return bool(actions) and not moves.revives(actions)
 
 
 def _with_ban(cib: Element, group: str, ban: Element | None) -> Element:
-    changed = deepcopy(cib)
-    for section in changed.iterfind(_CONSTRAINTS):
-        section[:] = [each for each in section if each.get("id") != BAN_PREFIX + group]
-        section.extend([] if ban is None else [ban])
-    return changed
+    return moves.with_constraint(cib, BAN_PREFIX + group, ban)
 
 
 def _date(wall: float) -> str:

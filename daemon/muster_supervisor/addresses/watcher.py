@@ -17,6 +17,7 @@ from muster_common.model.address_watch import (
 from muster_common.model.cloud import Contact
 from muster_common.safety import activity
 from muster_common.safety.activity import Activities, Activity, Kind
+from muster_common.safety.moves import read_replicas
 from muster_supervisor.addresses import bans, clients, cluster, holder, witness
 from muster_supervisor.addresses.attributes import (
     HOLD,
@@ -207,13 +208,16 @@ class Watcher:
         transition = [Activity(Kind.TRANSITION)] if bans.is_busy(cib, tools.schedule) else []
         if not (is_here and self._may_act((*activity.of_status(status), *transition))):
             return AddressHold.BUSY
+        copies = read_replicas(status, cib)
         move = holder.plan(
             address.ip,
             self._name,
             answers,
             self._latest(address.group, view),
             wall,
-            lambda nodes: bans.confine(cib, address, self._name, nodes, wall, tools.schedule),
+            lambda nodes: bans.confine(
+                cib, address, self._name, nodes, wall, tools.schedule, copies
+            ),
         )
         if isinstance(move, AddressHold):
             return move

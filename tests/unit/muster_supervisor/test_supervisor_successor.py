@@ -18,11 +18,11 @@ def resource(name, node="", more=""):
 
 def database(*roles):
     instances = (resource("db", node, f'role="{role}"') for node, role in roles)
-    return f'<clone multi_state="true">{"".join(instances)}</clone>'
+    return f'<clone id="c" multi_state="true">{"".join(instances)}</clone>'
 
 
 def clone(*nodes, more=""):
-    return f"<clone>{''.join(resource('ping', node, more) for node in nodes)}</clone>"
+    return f"<clone id='c'>{''.join(resource('ping', node, more) for node in nodes)}</clone>"
 
 
 def verdict(before, after, cib=KNOWN):
