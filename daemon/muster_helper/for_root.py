@@ -1,17 +1,21 @@
 """Queries from root's client, which runs `muster-helper QUESTION` directly.
 
-They change nothing in the cluster and take no input from musterd. They are not available through
-the socket, whose unit starts the helper without arguments.
+They change nothing in the cluster but the mark of a roll, and take no input from musterd. They are
+not available through the socket, whose unit starts the helper without arguments.
 """
 
 import re
+import time
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, replace
 from functools import partial
 from pathlib import Path
 from typing import Any
 
+from muster_common.pacemaker.live import Tools
+from muster_common.safety.activity import Kind
 from muster_common.safety.last_copy import Request
+from muster_common.safety.marks import Mark
 from muster_helper.checks import last_copy
 from muster_helper.checks.guards import malformed, unless_running
 from muster_helper.checks.node_state import NodeState, state_of
@@ -23,6 +27,8 @@ from muster_helper.system.ec2_instance import Described
 from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import CompareParams
 from muster_spec.spec.schema import INSTANCE_ID, Tags
+
+_TIMEOUT = 10.0  # seconds
 
 
 def answer(host: Host, question: Sequence[str]) -> dict[str, Any]:
@@ -57,15 +63,25 @@ def answer(host: Host, question: Sequence[str]) -> dict[str, Any]:
             found = Snapshot(host)
             last_copy.require_for_command(found, Request(request), nodes, partial(_resolve, found))
             return {}
+        case ["roll", "goes-on"]:
+            _roll_mark(host).renew(time.time())
+            return {}
+        case ["roll", "ends"]:
+            _roll_mark(host).remove()
+            return {}
     raise malformed(
         "the questions are export, adoption, backup, surplus, addresses, preview FOLDER,"
-        " nodes INSTANCE-ID and copies COMMAND NODE..."
+        " nodes INSTANCE-ID, copies COMMAND NODE... and roll goes-on|ends"
     )
 
 
 def needs_lock(question: Sequence[str]) -> bool:
     """Return False for a question that must not wait for a verb, such as a long drain."""
-    return question[0] != "copies"
+    return question[0] not in {"copies", "roll"}
+
+
+def _roll_mark(host: Host) -> Mark:
+    return Mark(Tools(host.run, _TIMEOUT), Kind.ROLL, host.name)
 
 
 def _surplus(host: Host) -> list[dict[str, str]]:

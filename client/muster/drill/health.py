@@ -9,11 +9,26 @@ from muster.cluster.trusted import Trusted
 from muster.drill import services
 from muster_common.messages import drill as messages
 from muster_common.messages import phases
-from muster_common.messages.cluster.running import RESOURCE_UNMANAGED
+from muster_common.messages.cluster.running import (
+    NODE_IN_MAINTENANCE,
+    NODE_ON_STANDBY,
+    RESOURCE_UNMANAGED,
+)
 from muster_common.messages.message import Problem, Problems
 from muster_common.model.cluster import ClusterState
-from muster_common.model.placement import NodeCondition, ResourceState
+from muster_common.model.placement import ResourceState
 from muster_common.pacemaker.runtime import OF_MOVES
+from muster_common.safety import activity, holds
+from muster_common.safety.activity import Activity, Kind
+from muster_common.safety.holds import Action
+
+_OF_ADMINISTRATOR = frozenset({Kind.MAINTENANCE, Kind.STANDBY, Kind.LEAVE})
+_OF_CLUSTER = {
+    Kind.NO_QUORUM: phases.CLUSTER_NOT_QUORATE,
+    Kind.MAINTENANCE: phases.MAINTENANCE_MODE,
+    Kind.FENCING_OFF: phases.FENCING_OFF,
+}
+_IN_TABLE = frozenset({NODE_ON_STANDBY.code, NODE_IN_MAINTENANCE.code})
 
 
 @dataclass(frozen=True)
@@ -37,10 +52,11 @@ def snapshot(state: ClusterState, cib: Element) -> Snapshot:
 
 
 def is_taken_over(state: ClusterState) -> bool:
-    """Return True if an administrator has put the cluster or a node in maintenance or standby."""
-    # Pacemaker shows a node as in standby while it joins.
-    online = (node for node in state.nodes if node.state is NodeCondition.ONLINE)
-    return state.maintained or any(node.standby or node.maintenance for node in online)
+    """Return True if an administrator has begun maintenance, a standby, a reboot or a removal."""
+    kinds = {one.kind for one in activity.of_cluster(state, 0.0)}
+    is_remote_drained = any(node.standby and node.name in state.usable for node in state.remotes)
+    # A requested reboot waits for the drill, which would wait for it in turn.
+    return bool(kinds & _OF_ADMINISTRATOR or state.reboots or is_remote_drained)
 
 
 def unsettled(state: ClusterState, before: Snapshot) -> Problems:
@@ -76,20 +92,23 @@ def leftovers(state: ClusterState, now: Snapshot, before: Snapshot) -> Problems:
 
 
 def _of_cluster(state: ClusterState) -> Iterator[Problem]:
-    if not state.quorate:
-        yield phases.CLUSTER_NOT_QUORATE()
-    if state.maintained:
-        yield phases.MAINTENANCE_MODE()
-    if state.unfenced:
-        yield phases.FENCING_OFF()
-    yield from state.hindered
-    for node in state.nodes:
-        if node.name in state.being_fenced:
-            yield messages.DRILL_NODE_AWAY(node=node.name, state="being fenced")
-        elif node.state is not NodeCondition.ONLINE:
-            yield messages.DRILL_NODE_AWAY(node=node.name, state=node.state)
-        elif node.name in state.leaving:
-            yield messages.DRILL_NODE_AWAY(node=node.name, state="leaving")
+    """Yield the holds of a drill. Planned work counts only at its start, and then waits for it."""
+    for reason in holds.reasons(Action.DRILL, activity.of_cluster(state, 0.0)):
+        if reason.kind not in activity.MARKED:
+            yield _problem(state, reason)
+    yield from (each for each in state.hindered if each.code not in _IN_TABLE)
+
+
+def _problem(state: ClusterState, reason: Activity) -> Problem:
+    if not reason.node:
+        return _OF_CLUSTER[reason.kind]()
+    node = state.node(reason.node)
+    if reason.kind is Kind.MAINTENANCE:
+        return NODE_IN_MAINTENANCE(node=node.name)
+    if reason.kind in {Kind.STANDBY, Kind.REMOTE_AWAY} and node.name in state.usable:
+        return NODE_ON_STANDBY(node=node.name)
+    shown = {Kind.FENCE: "being fenced", Kind.LEAVE: "leaving"}.get(reason.kind, node.state)
+    return messages.DRILL_NODE_AWAY(node=node.name, state=shown)
 
 
 def _of_resources(state: ClusterState, before: Snapshot) -> Iterator[Problem]:

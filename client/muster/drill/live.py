@@ -8,7 +8,15 @@ from pathlib import Path
 from muster.cli import failovers
 from muster.cli.context import Context
 from muster.client import goals
-from muster.cluster import cluster_change, drill_marks, last_copy, names, root_helper, watch_file
+from muster.cluster import (
+    cluster_change,
+    drill_marks,
+    last_copy,
+    names,
+    root_helper,
+    under_way,
+    watch_file,
+)
 from muster.cluster.status import query_status
 from muster.cluster.trusted import NOTHING, Trusted
 from muster.drill import health, plan, poller, services
@@ -24,15 +32,21 @@ from muster_common.messages.message import Problem, Problems
 from muster_common.model.cluster import ClusterState
 from muster_common.pacemaker import cluster_state
 from muster_common.paths import COROSYNC_CONF
+from muster_common.safety import activity
+from muster_common.safety.holds import Action
 
 
 def survey(context: Context, request: Request) -> Plan:
     """Return the plan for the cluster as it is now; change nothing.
 
     Raises:
-        ClientError: the cluster is not healthy, or the drill does not suit it.
+        ClientError: the cluster is busy or not healthy, or the drill does not suit it.
     """
     status, state, cib = context.client.status(), _read_state(), names.cib()
+    seen = activity.of_cluster(state, context.wall())
+    planned = (one for one in seen if one.kind in activity.MARKED)
+    # Only musterd sees the roll of an Auto Scaling group.
+    under_way.require_no_hold(Action.DRILL, (*planned, *under_way.reported(status)))
     if problems := health.unhealthy(state, health.snapshot(state, cib)) or _objections(context):
         raise refusal(*problems)
     facts = Facts(

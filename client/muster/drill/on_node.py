@@ -1,12 +1,14 @@
 """Runs a drill on this node."""
 
 import threading
+import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 
 from muster.cli.context import Context
 from muster.cli.main import version
 from muster.cluster import cluster_change, drill_marks, names
+from muster.cluster.programs import pacemaker
 from muster.cluster.trusted import NOTHING
 from muster.display.layout import BAD, GOOD
 from muster.drill import document, files, interrupts, live, poller, sequence
@@ -19,8 +21,11 @@ from muster.history import text as history_text
 from muster_api.json_fields import Document
 from muster_common.messages import drill as messages
 from muster_common.messages.message import Problem
+from muster_common.safety.activity import Kind
+from muster_common.safety.marks import Mark
 
 _WATCH = 1.0  # seconds between two looks for `--stop`
+_TOOL_TIMEOUT = 10.0  # seconds
 
 
 def survey(context: Context, request: Request) -> Document:
@@ -52,7 +57,11 @@ def run(
     Raises:
         ClientError: the drill has not begun.
     """
-    with interrupts.deferred() as signals, _claimed() as claim, _watching(signals, claim, console):
+    with (
+        interrupts.deferred() as signals,
+        _claimed() as (claim, mark),
+        _watching(signals, claim, mark, console),
+    ):
         plan = live.survey(context, request)
         if confirmed != plan.name:
             raise refusal(messages.DRILL_PLAN_CHANGED())
@@ -74,20 +83,28 @@ def stop(console: Console) -> None:
 
 
 @contextmanager
-def _claimed() -> Iterator[drill_marks.Claim]:
+def _claimed() -> Iterator[tuple[drill_marks.Claim, Mark]]:
+    """Keep other drills out by the claim, and show this one to everybody else by the mark."""
     with ExitStack() as stack:
+        node = names.node(NOTHING)
         try:
-            claim = stack.enter_context(drill_marks.claimed(names.node(NOTHING)))
+            claim = stack.enter_context(drill_marks.claimed(node))
         except drill_marks.ClaimedError as error:
             raise refusal(messages.DRILL_RUNNING(node=error)) from None
-        yield claim
+        mark = Mark(pacemaker(_TOOL_TIMEOUT), Kind.DRILL, node)
+        try:
+            mark.renew(time.time())
+            yield claim, mark
+        finally:
+            with suppress(ClientError):  # it expires
+                mark.remove()
 
 
 @contextmanager
 def _watching(
-    signals: interrupts.Signals, claim: drill_marks.Claim, console: Console
+    signals: interrupts.Signals, claim: drill_marks.Claim, mark: Mark, console: Console
 ) -> Iterator[None]:
-    """Keep the claim alive, and take signals and `--stop`, while the block runs."""
+    """Keep claim and mark alive, and take signals and `--stop`, while the block runs."""
     has_ended = threading.Event()
 
     def watch() -> None:
@@ -98,6 +115,7 @@ def _watching(
                 claim.renew()
                 if not console.stop.is_set() and claim.is_stopped():
                     console.interrupt()
+                mark.renew(time.time())
 
     thread = threading.Thread(target=watch, daemon=True)
     thread.start()

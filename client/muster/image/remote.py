@@ -33,9 +33,9 @@ class Nodes:
         self._aws = aws
         self._sleep = sleep
 
-    def status(self, instance_ids: Sequence[str]) -> Document:
-        """Return the cluster's status. Raises ClientError."""
-        packed = self.run(instance_ids, _STATUS)
+    def status(self, instance_ids: Sequence[str], first: str = "") -> Document:
+        """Return the cluster's status, after running the script `first`. Raises ClientError."""
+        packed = self.run(instance_ids, first + _STATUS)
         try:
             content = zlib.decompress(base64.b64decode(packed, validate=True), wbits=31)
         except (binascii.Error, zlib.error):

@@ -11,23 +11,31 @@ import base64
 import shlex
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 
 from muster.aws import Answer, Aws, tag
 from muster.cli import checking
 from muster.cli.context import Context
-from muster.cluster import last_copy
+from muster.cluster import last_copy, under_way
+from muster.cluster.root_helper import PROGRAM
 from muster.errors import ClientError
 from muster.image import launch, members
 from muster.image.remote import Nodes
 from muster.image.successor import REPLACES, Successor
 from muster_api.constants import Exit
 from muster_api.json_fields import Document
+from muster_common.safety import holds
+from muster_common.safety.holds import Action
 
 POLL = 5.0  # seconds between polls of the cluster
 PATIENCE = 900.0  # seconds for a node to join, or to leave
 GRACE = 60.0  # seconds for a cluster to be healthy before anything begins
 MOST = 16  # members of a cluster
+# The roll goes on without its mark, which an older node cannot set.
+_MARK, _UNMARK = (
+    f"{PROGRAM} roll {word} >/dev/null 2>&1 || true; " for word in ("goes-on", "ends")
+)
 
 
 def run(
@@ -50,6 +58,15 @@ def run(
         for one in old:
             context.say(f"would replace {_described(one)}")
         return Exit.OK
+    try:
+        return _replace_all(rolling, old, options, context)
+    finally:
+        rolling.unmark()
+
+
+def _replace_all(
+    rolling: "Rolling", old: list[Answer], options: argparse.Namespace, context: Context
+) -> int:
     while old:
         rolling.replace(old[0])
         old = rolling.outdated()
@@ -119,6 +136,13 @@ class Rolling:
         self._image = image
         self._say = say
         self._sleep = sleep
+        self._is_marked = False
+
+    def unmark(self) -> None:
+        """Remove the roll's mark, which would otherwise expire."""
+        if self._is_marked:
+            with suppress(ClientError):
+                self._nodes.run(_running(launch.members(self._aws, self._cluster)), _UNMARK)
 
     def outdated(self) -> list[Answer]:
         """Return the instances with another image, in the order in which to replace them.
@@ -161,7 +185,8 @@ class Rolling:
         successor = Successor(self._aws, old)
         if new is None:
             asked = [*others, old_id]
-            status = self._until("the cluster is healthy", asked, self._is_well, patience=GRACE)
+            wanted = self._is_well, lambda now: not _holds(now)
+            status = self._until("the cluster is healthy", asked, *wanted, patience=GRACE)
             leaves_first = members.has_remotes(status)
             if len(instances) >= MOST and not leaves_first:
                 raise ClientError(
@@ -172,9 +197,12 @@ class Rolling:
                 )
             params = successor.request(self._image)
             self._say(f"replacing {_described(old)}")
+            self._mark(asked)
             if leaves_first:
                 self._remove(old_id, status, others, judges=others)
             new = self._launch(old_id, params)
+        else:
+            self._mark([*others, old_id])
         successor.complete(new, self._sleep)
         new_id = str(new["InstanceId"])
         joined = partial(self._has_joined, new_id)
@@ -183,6 +211,12 @@ class Rolling:
         self._remove(old_id, status, others, judges=others[::-1])
         self._await_copies(old_id, others[::-1])
         self._aws.change(f"terminate {old_id}", "ec2", "terminate_instances", InstanceIds=[old_id])
+
+    def _mark(self, asked: list[str]) -> None:
+        """Show the roll to the cluster; from now on each poll renews the mark."""
+        self._is_marked = True
+        with suppress(ClientError):
+            self._nodes.run(asked, _MARK)
 
     def _has_joined(self, new_id: str, status: Document) -> bool:
         """Return True if the successor has joined. Raises ClientError if it never will."""
@@ -232,7 +266,7 @@ class Rolling:
         deadline = time.monotonic() + PATIENCE
         while not self.accepts_loss:
             try:
-                self._nodes.run(judges, script)
+                self._nodes.run(judges, _MARK + script)
             except ClientError as error:
                 if time.monotonic() > deadline:
                     raise ClientError(
@@ -271,14 +305,14 @@ class Rolling:
         while True:
             why = ""
             try:
-                status = self._nodes.status(asked)
+                status = self._nodes.status(asked, _MARK if self._is_marked else "")
             except ClientError as error:  # a node may be leaving, or musterd restarting
                 why = error.why or error.what
             else:
                 if all(each(status) for each in wanted):
                     self._say(goal)
                     return status
-                why = "; ".join(self._troubles(status))
+                why = "; ".join((*self._troubles(status), *_holds(status)))
             if time.monotonic() > deadline:
                 raise ClientError(
                     f"not after {patience:.0f} s: {goal}",
@@ -286,6 +320,10 @@ class Rolling:
                     fix="muster status on a node; then this command again, which continues",
                 )
             self._sleep(POLL)
+
+
+def _holds(status: Document) -> list[str]:
+    return [one.description for one in holds.reasons(Action.ROLL, under_way.reported(status))]
 
 
 def _running(instances: list[Answer]) -> list[str]:

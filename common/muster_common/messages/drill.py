@@ -122,7 +122,7 @@ DRILL_NO_ANSWER = Message(
 )
 DRILL_TAKEN_OVER = Message(
     "drill-taken-over",
-    "maintenance mode or standby was turned on during the drill",
+    "maintenance mode, a standby, a reboot or a removal was requested during the drill",
     "the drill changes nothing more",
     "run `muster status`",
 )

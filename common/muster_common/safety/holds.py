@@ -46,7 +46,7 @@ class Action(StrEnum):
 _MEMBER_DOWN = (Kind.FENCE, Kind.OFFLINE, Kind.START_OR_STOP)
 _NO_VOTE_TO_SPARE = (*_MEMBER_DOWN, Kind.NO_QUORUM, Kind.LAST_VOTE)
 _NODE_AWAY = (*_NO_VOTE_TO_SPARE, Kind.STANDBY, Kind.REMOTE_AWAY)
-_TURN_TAKEN = (*_NODE_AWAY, Kind.REBOOT, Kind.EVENT, Kind.JOIN, Kind.UNHEARD)
+_TURN_TAKEN = (*_NODE_AWAY, Kind.REBOOT, Kind.EVENT, Kind.JOIN, Kind.UNHEARD, Kind.HANG)
 _OF_NODE = frozenset({*_MEMBER_DOWN, Kind.STANDBY, Kind.REMOTE_AWAY, Kind.REBOOT})
 _ABSENT = _OF_NODE | {Kind.EVENT, Kind.JOIN, Kind.UNHEARD}
 
@@ -67,14 +67,17 @@ REPAIRS: Mapping[Action, tuple[Kind, ...]] = {
 
 PLANNED: Mapping[Action, tuple[Kind, ...]] = {
     Action.DRAIN: (*_TURN_TAKEN, Kind.DRILL, Kind.APPLY),
-    Action.REBOOT: (*_NODE_AWAY, Kind.APPLY),
+    Action.REBOOT: (*_NODE_AWAY, Kind.HANG, Kind.APPLY),
     Action.TAKE_OVER: (
-        *(Kind.MANUAL_MODE, Kind.MAINTENANCE, *_NO_VOTE_TO_SPARE),
-        *(Kind.STANDBY, Kind.LEAVE, Kind.DRILL, Kind.APPLY),
+        *(Kind.MANUAL_MODE, Kind.MAINTENANCE, *_MEMBER_DOWN, Kind.LAST_VOTE),
+        *(Kind.STANDBY, Kind.LEAVE, Kind.HANG, Kind.DRILL, Kind.APPLY),
     ),
     Action.COMPLETE_LAUNCH: (Kind.UNPROMOTED,),  # the group then gives up an old member for good
-    Action.DEPART: (*_MEMBER_DOWN, Kind.DRILL, Kind.APPLY),
-    Action.FENCE_TEST: (*_NO_VOTE_TO_SPARE, Kind.REMOTE_AWAY, Kind.MAINTENANCE, Kind.APPLY),
+    Action.DEPART: (*_MEMBER_DOWN, Kind.HANG, Kind.DRILL, Kind.APPLY),
+    Action.FENCE_TEST: (
+        *(*_NO_VOTE_TO_SPARE, Kind.REMOTE_AWAY),
+        *(Kind.MAINTENANCE, Kind.HANG, Kind.APPLY),
+    ),
     Action.DRILL_KILL: (Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCE, Kind.HANG),
     Action.RESTART_DATABASE: (
         *(Kind.MAINTENANCE, Kind.NO_QUORUM, *_MEMBER_DOWN, Kind.STANDBY, Kind.REBOOT),

@@ -1,5 +1,8 @@
 """`apply`: run exactly the commands that `muster plan` has shown, or none of them."""
 
+import time
+from contextlib import suppress
+from dataclasses import replace
 from xml.etree import ElementTree
 
 from muster_common.errors import HelperError
@@ -12,7 +15,12 @@ from muster_common.messages.cluster.running import (
     RESTART_NOT_ALLOWED,
 )
 from muster_common.model.config_diff import PlannedCommand
+from muster_common.pacemaker import live
 from muster_common.redaction import command_line
+from muster_common.safety import holds
+from muster_common.safety.activity import Kind
+from muster_common.safety.holds import Action
+from muster_common.safety.marks import Mark
 from muster_helper.bootstrap import full_restart, push_cib
 from muster_helper.checks import preconditions
 from muster_helper.checks.guards import own_spec, refuse
@@ -24,18 +32,46 @@ from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import ApplyParams, Done
 
 _TIMEOUT = 300.0  # seconds each; typically 1
+_MARK_TIMEOUT = 10.0  # seconds
 
 
 def apply(host: Host, params: ApplyParams) -> Done:
     """Compare again, run the plan if it is still the same one, and check its result."""
     found = Snapshot(host, params.compare.configure.identity)
     preconditions.unless_dc(found)
+    _require_no_hold(found)
+    mark = Mark(live.Tools(host.run, _MARK_TIMEOUT), Kind.APPLY, host.name)
+
+    def renew_mark() -> None:
+        with suppress(HelperError):  # the plan may have stopped Pacemaker
+            mark.renew(time.time())
+
+    def say(line: str) -> None:
+        renew_mark()
+        host.say(line)
+
+    try:
+        renew_mark()
+        return _apply(replace(found, host=replace(host, say=say)), params)
+    finally:
+        with suppress(HelperError):  # it expires
+            mark.remove()
+
+
+def _require_no_hold(found: Snapshot) -> None:
+    if reason := holds.reason(Action.APPLY, preconditions.activities(found)):
+        refuse(holds.refusal(Action.APPLY, reason))
+
+
+def _apply(found: Snapshot, params: ApplyParams) -> Done:
+    host = found.host
     plan, after = compared(found, params.compare)
     if plan.digest != params.plan:
         refuse(PLAN_OUTDATED(current=plan.digest[:12], given=params.plan[:12]))
     reasons = "; ".join(command.why for command in plan.commands if command.restart)
     if reasons and not params.restart:
         refuse(RESTART_NOT_ALLOWED(why=reasons))
+    _require_no_hold(found.again())  # a drill that began at the same moment has not seen the mark
     if any(command.argv[:3] == ("quorum", "device", "add") for command in plan.commands):
         inputs = params.compare.configure
         device = own_spec(host, inputs.identity, inputs.tags, inputs.spec_digest).quorum.device

@@ -20,6 +20,8 @@ def of(state: NodeState) -> Activities:
     found = [Activity(Kind.NO_QUORUM)]
     if state.cluster is not None:
         found = [*_of_cluster(state, state.cluster), *_of_peers(state), *_of_replicas(state)]
+    if state.supervision is not None:
+        found += [Activity(Kind.HANG, name) for name in state.supervision.hung_peers]
     if state.settings is not None and state.settings.spec.replace.mode is ReplaceMode.MANUAL:
         found.append(Activity(Kind.MANUAL_MODE))
     if state.apply_request is not None and state.apply_request.state == "running":

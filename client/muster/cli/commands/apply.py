@@ -10,12 +10,13 @@ from pathlib import Path
 from muster.cli import maintenance, proposing, prune, remote_options
 from muster.cli.commands import plan, wait
 from muster.cli.context import Context, require_root
-from muster.cluster import cluster_change
+from muster.cluster import cluster_change, under_way
 from muster.errors import ClientError, UsageError
 from muster.spec import proposal
 from muster_api.constants import Exit
 from muster_api.json_fields import Document, flag, rows, text
 from muster_common.messages.cluster.running import NOT_DC
+from muster_common.safety.holds import Action
 
 POLL = 1.0  # seconds between progress requests
 FLAGS = ("plan", "allow_restart", "wait", "timeout", "prune")
@@ -129,7 +130,8 @@ def _apply_file(options: argparse.Namespace, proposed: proposal.Proposal, contex
         return _refuse_stale(options.plan, context)
     if _lacks_permission(proposed.plan, options, context):
         return Exit.ERROR
-    context.client.status()  # musterd must run the plan afterwards
+    status = context.client.status()  # musterd must run the plan afterwards
+    under_way.require_no_hold(Action.APPLY, under_way.reported(status))
     if missed := proposal.install(proposed, Path(context.spec_file), context.say):
         context.complain(f"muster apply: {', '.join(missed)} will take the file once online")
     proposal.give(proposed.consents)

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from fake_ec2 import Instance, Region, State
+from muster.cluster.root_helper import PROGRAM
 
 ANSWER = """#!/bin/sh
 case "$1" in
@@ -41,6 +42,8 @@ class Cluster:
     most: int = 0  # members at one time
     size: int = 99
     remotes: set[str] = field(default_factory=set)
+    activities: list[dict[str, str]] = field(default_factory=list)
+    marks: list[str] = field(default_factory=list)  # what the helper was told about the roll
 
     @classmethod
     def on(cls, region: Region, folder: Path) -> "Cluster":
@@ -53,6 +56,9 @@ class Cluster:
 
     def answer(self, _instance_id: str, script: str) -> tuple[int, str, str]:
         """Run a script of Systems Manager, on the node that has it."""
+        if script.startswith(f"{PROGRAM} roll "):
+            self.marks.append(script.split()[2])
+        script = script.replace(PROGRAM, "false")  # as on a node of an older release
         files = {name: self.program.with_name(f"muster.{name}") for name in ("status", "left")}
         files["status"].write_text(json.dumps(self.status()))
         files["left"].write_text("")
@@ -100,5 +106,6 @@ class Cluster:
             "cluster": {"dc": dc},
             "nodes": nodes,
             "findings": problems,
+            "activities": self.activities,
             "resources": [{"id": "vip", "node": holder}],
         }

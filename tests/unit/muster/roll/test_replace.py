@@ -47,6 +47,7 @@ async def test_every_instance_is_replaced_by_one_like_it(
     # What runs nothing first, the DC last.
     assert cluster.left == [one.instance_id for one in (third, first, second)]
     assert cluster.most == 4
+    assert cluster.marks == ["goes-on"] * (len(cluster.marks) - 1) + ["ends"]
     found = running(region)
     assert [one.image.image_id for one in found] == [NEW] * 3
     assert {one.tags["muster:replaces"] for one in found} == {
@@ -57,6 +58,13 @@ async def test_every_instance_is_replaced_by_one_like_it(
         assert (one.user_data, one.subnet_id) == (first.user_data, first.subnet_id)
     again = await muster(*ROLL)
     assert again.out == f"every instance of cluster web has image {NEW}\n"
+
+
+async def test_nothing_is_launched_or_marked_during_a_drill(muster, cluster, region):
+    cluster.activities = [{"kind": "drill", "node": "db1"}]
+    said = await muster(*ROLL)
+    assert "db1" in said.err
+    assert (said.code, len(running(region)), cluster.marks) == (1, 3, [])
 
 
 async def test_with_remote_nodes_each_new_instance_takes_the_role_of_an_old_one(
