@@ -6,6 +6,7 @@ from pathlib import Path
 
 from muster_pages import (
     commands,
+    holds,
     manual,
     messages,
     openapi,
@@ -34,5 +35,6 @@ PAGES: dict[str, Callable[[], str]] = {
     "docs/adr/README.md": reference.decisions,
     "docs/messages.md": messages.page,
     "docs/troubleshooting.md": troubleshooting.page,
+    holds.ADDRESS: holds.page,
     terraform.ADDRESS: terraform.readme,
 }
