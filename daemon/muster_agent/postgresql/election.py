@@ -1,6 +1,6 @@
 """The promotion of a standby, once it has every acknowledged commit."""
 
-import secrets
+import os
 import time
 from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
@@ -26,7 +26,7 @@ _PATIENCE = 10.0  # seconds for a holder that is online to answer
 
 def new_generation() -> str:
     """Return a generation that no record has had."""
-    return secrets.token_hex(6)
+    return os.urandom(6).hex()
 
 
 def is_forced(pacemaker: Pacemaker, view: View) -> bool:
@@ -71,10 +71,14 @@ def promote(server: Server, deadline: float) -> None:
     server.query("SELECT pg_promote(wait => false)")
     with suppress(StepError):  # the primary's job sets them again
         set_scores(pacemaker, view, record, {})
-    while server.query("SELECT pg_is_in_recovery()", timeout=30) != [["f"]]:
-        if not polling.pause(0.02, deadline):
-            raise StepError("it did not finish replaying its WAL")
-        replay.unblock(server)
+    for _ in polling.attempts(deadline, 0.02):
+        if not server.is_running:
+            raise StepError("the server has ended")
+        with suppress(StepError):  # the promotion goes on, whether or not the server answers
+            if server.query("SELECT pg_is_in_recovery()") == [["f"]]:
+                return
+            replay.unblock(server)
+    raise StepError("it did not finish replaying its WAL")
 
 
 def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple[View, Record]:

@@ -14,7 +14,7 @@ _OOM_SCORE = Path("/proc/self/oom_score_adj")
 _PROTECTED = "-900"  # the postmaster's, as in Debian's unit
 # Delegate implies OOMPolicy=continue, which older versions of systemd refuse for a scope.
 # The order lets Pacemaker stop the server at a shutdown; SIGINT is PostgreSQL's fast shutdown.
-_SCOPE = ("Delegate=yes", "Before=pacemaker.service", "KillSignal=SIGINT")
+_SCOPE = ("Delegate=yes", "Before=pacemaker.service", "KillSignal=SIGINT", "TasksMax=infinity")
 
 
 def systemd_command(resource: str) -> Sequence[str]:
