@@ -5,15 +5,17 @@ import pwd
 from collections.abc import Collection, Mapping
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from muster_agent.postgresql import programs, sessions
-from muster_agent.postgresql.archive import Archive
 from muster_agent.postgresql.programs import as_postgres, output
 from muster_agent.postgresql.rules import Voters
 from muster_agent.postgresql.server import ROLE, SOCKETS, Server
 from muster_common import atomic_files
 from muster_common.postgresql_settings import RESERVED
+
+if TYPE_CHECKING:
+    from muster_agent.postgresql.archive import Archive
 
 AUTHKEY = Path("/etc/pacemaker/authkey")
 DEFAULTS = {
@@ -48,8 +50,10 @@ LIMITS = {
 }
 
 
-def archive(server: Server) -> Archive | None:
+def archive(server: Server) -> "Archive | None":
     """Return the resource's archive, if it has one."""
+    from muster_agent.postgresql.archive import Archive  # it loads ssl, which slows a promotion
+
     options = server.options
     if not options.archive:
         return None
