@@ -301,10 +301,11 @@ bench-failover: venv lab-deps deb
 bench-postgresql: venv lab-deps deb
 	$(ON_LAB) tests/bench/database.py $(BENCH)
 
-# CPU time of a service's monitor, for each kind of health check.
+# CPU time of a service's monitor, for each kind of health check. OLDER=FILE measures an older package
+# beside it.
 .PHONY: bench-health
 bench-health: venv lab-deps deb
-	$(ON_LAB) tests/bench/health.py $(BENCH)
+	$(ON_LAB) tests/bench/health.py $(if $(OLDER),--older $(OLDER)) $(BENCH)
 
 # Whether Corosync gives up nodes that are only busy, or paused for seconds.
 .PHONY: bench-false-alarms
