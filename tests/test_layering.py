@@ -30,6 +30,7 @@ LAYERS = {
         toml_writer proxies address_options health_checks pacemaker.values pacemaker.attributes
         messages toml_text join_spec corosync pacemaker.transition
         errors interruption
+        model.readiness
         aws fence_options postgresql_options host tcp_sockets
         model health_probes health_commands
         replicas tcp_probe
@@ -80,13 +81,13 @@ LAYERS = {
         address balancer fence service watchdog
     """,
     "muster_supervisor": """
-        observation liveness own_fence successor rejoin_delay report announcer
+        observation liveness own_fence successor rejoin_delay report announcer view_lag
         disks.selection disks.notes disks.channel
         disks.health
         disks.probe
         rules host
         readers store duty
-        takeover addresses retry units observer disks
+        takeover addresses retry units readiness observer disks
         duties
         loop
         service

@@ -98,6 +98,13 @@ def remove(path: Path) -> bool:
     return True
 
 
+def sync_file(path: Path) -> None:
+    """Flush a regular file that another program has written, if it exists."""
+    if not path.is_symlink() and path.is_file():  # a link may lead to a data volume
+        with suppress(FileNotFoundError), path.open("rb") as file:
+            os.fsync(file.fileno())
+
+
 def sync_folder(folder: Path) -> None:
     """Make renames and removals in a directory durable."""
     descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)

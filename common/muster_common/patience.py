@@ -41,6 +41,7 @@ GROUP_READ = Period(30.0, floor=10.0)  # a quiet Auto Scaling group, by the cond
 OVERDUE_READ = Period(30.0, floor=5.0)  # a fenced instance that stays away, perhaps for hours
 SURVEY = Period(300.0, floor=120.0)  # the stonith device may have been changed
 DEVICE_SURVEY = Period(60.0, floor=20.0)  # only the helper sees whether a quorum device votes
+FILES_RESTORE = Period(60.0, floor=20.0)  # on a working member, somebody may be replacing the file
 
 # Between root's repair checks
 REPAIR_PENDING = Period(15.0, floor=5.0)  # while time alone may change the decision

@@ -35,6 +35,7 @@ from muster_helper.maintenance.follow_group import depart, take_over
 from muster_helper.maintenance.inherit_spec import inherit, share
 from muster_helper.maintenance.probe_fencing import probe
 from muster_helper.maintenance.reboot_node import drain, reboot, resume
+from muster_helper.maintenance.restore_files import restore_files, share_files
 from muster_helper.maintenance.take_spec import take
 from muster_helper.membership import add_remote, remove_remote
 from muster_helper.membership.add_node import admit
@@ -66,7 +67,9 @@ from muster_spec.protocol.helper_protocol import (
     ProbeResult,
     RebootParams,
     RepairParams,
+    RestoreFilesParams,
     SharedSpec,
+    ShareFilesParams,
     ShareSpecParams,
     StartParams,
     SurveyParams,
@@ -145,6 +148,8 @@ VERBS: dict[Verb, Entry] = {
     Verb.TAKE_SPEC: Entry(TakeSpecParams, take, MEMBER | REMOTE),
     Verb.SHARE_SPEC: Entry(ShareSpecParams, share, MEMBER),
     Verb.INHERIT_SPEC: Entry(InheritSpecParams, inherit, BLANK | FOUNDER),
+    Verb.SHARE_FILES: Entry(ShareFilesParams, share_files, MEMBER),
+    Verb.RESTORE_FILES: Entry(RestoreFilesParams, restore_files, BLANK | FOUNDER | MEMBER),
     Verb.AVOID: Entry(AvoidParams, avoid, MEMBER | REMOTE),
     Verb.TAKE_OVER: Entry(TakeOverParams, take_over, MEMBER),
     Verb.DEPART: Entry(DepartParams, depart, MEMBER),
@@ -155,7 +160,7 @@ _SETUP = frozenset({Verb.PREPARE, Verb.LAY, Verb.OFFER, Verb.START})
 # The verbs in which other programs write cluster files. Fences and repairs wait for no disk.
 _DURABLE = _SETUP | {
     Verb.CONFIGURE, Verb.TRUST, Verb.ADMIT, Verb.EXPEL, Verb.WITHDRAW, Verb.ADD_REMOTE,
-    Verb.REMOVE_REMOTE, Verb.APPLY, Verb.ADOPT,
+    Verb.REMOVE_REMOTE, Verb.APPLY, Verb.ADOPT, Verb.RESTORE_FILES,
 }  # fmt: skip
 
 

@@ -16,6 +16,7 @@ from muster_common.messages.host import (
     STUB_CLUSTER_FOUND,
 )
 from muster_common.messages.message import Problem
+from muster_common.model.readiness import ClusterFile
 from muster_common.pacemaker.live import query_version
 from muster_helper.bootstrap import full_restart
 from muster_helper.bootstrap.authorize_pcs import outdated_remotes, trusted
@@ -31,6 +32,7 @@ from muster_helper.checks import (
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_metadata, cib, health_checks, stonith_device
 from muster_helper.host_setup import aws_cli_profile, firewalld
+from muster_helper.maintenance import restore_files
 from muster_helper.membership.join_token import offered, serves
 from muster_helper.system import spec_file, spec_history, terminated
 from muster_helper.system.node import Host
@@ -60,7 +62,10 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
     identity, found = params.identity, Snapshot(host, params.identity, local=True)
     corosync = found.verdict
     host.reach("survey:middle")
-    cluster_mark.follow_membership(host.paths, host.name, active=found.active)
+    cluster_mark.follow_membership(
+        host.paths, host.name, active=found.active, enabled=found.enabled
+    )
+    damaged = restore_files.survey(found)
     edition = host.edition()
     settings, complaint = _settings(host, params, edition)
     if settings is not None:
@@ -106,7 +111,9 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
         alerts=alerts,
         guard=imds_guard.check(host, found.units[systemd.IMDS_GUARD]),
         terminated=_terminated(found, params),
-        spec_rewritten=spec_file.follow(host),
+        spec_rewritten=ClusterFile.SPEC not in damaged and spec_file.follow(host),
+        damaged=tuple(map(str, damaged)),
+        challenge=restore_files.challenge(found) if damaged else "",
     )
     ours = corosync.kind is CorosyncConfig.OURS and found.running
     if not ours or identity is None or settings is None:

@@ -9,6 +9,7 @@ from muster_supervisor.duties.addresses import AddressWatch
 from muster_supervisor.duties.backups import BackupWatch
 from muster_supervisor.duties.drill import DrillKill
 from muster_supervisor.duties.expiry import ExpiryWatch
+from muster_supervisor.duties.readiness import ReadinessWatch
 from muster_supervisor.duties.retries import Retrier
 from muster_supervisor.duties.stack import StackWatch
 from muster_supervisor.duties.units import UnitWatch
@@ -23,6 +24,7 @@ DUTIES: Sequence[Callable[[Host], Duty]] = (
     Retrier,
     DrillKill,
     UnitWatch,
+    ReadinessWatch,
     FeederStart,
     AddressWatch,
     BackupWatch,

@@ -172,16 +172,3 @@ def has_joined(status: Element, name: str) -> bool:
 def unmanaged(status: Element) -> set[str]:
     """Return the ids of the resources that are unmanaged or in maintenance mode."""
     return {each.primitive for each in crm_mon.resources(status) if not each.managed}
-
-
-def outline(status: Element | None) -> object:
-    """Return a summary on which two up-to-date crm_mon outputs agree."""
-    if status is None:
-        return None
-    nodes = ((n.name, n.online, n.unclean, n.standby, n.is_dc) for n in crm_mon.nodes(status))
-    resources = (
-        (each.id, each.role, each.managed, node)
-        for each in crm_mon.resources(status)
-        for node in each.nodes
-    )
-    return sorted(nodes), sorted(resources), crm_mon.is_quorate(status)

@@ -91,6 +91,11 @@ def honest(node: FakeMember) -> dict[Verb, tuple[Any, ...]]:
         Verb.TAKE_SPEC: (wire.TakeSpecParams(IDENTITY),),
         Verb.SHARE_SPEC: (wire.ShareSpecParams(IDENTITY, "0" * 64),),
         Verb.INHERIT_SPEC: (wire.InheritSpecParams(OTHER, wire.SharedSpec("AAAA", "AAAA")),),
+        Verb.SHARE_FILES: (wire.ShareFilesParams(OF_ANOTHER_CLUSTER, "0" * 64),),
+        Verb.RESTORE_FILES: (
+            wire.RestoreFilesParams(),
+            wire.RestoreFilesParams(OTHER, wire.SharedSpec("AAAA", "AAAA")),
+        ),
         Verb.DEPART: (wire.DepartParams(IDENTITY, TAGS, digest(node)),),
         Verb.TAKE_OVER: (
             wire.TakeOverParams(IDENTITY, TAGS, digest(node), OTHER.name, MEMBERS[0].name),

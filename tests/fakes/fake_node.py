@@ -226,6 +226,8 @@ class FakeNode:
             return f"Environment={self.variables}\nEnvironmentFiles={files}\n"
         if verb == "show":
             return "\n".join(self._unit(name) for name in names)
+        if verb == "reset-failed":
+            return ""
         after = {"start": "active", "stop": "inactive", "kill": "failed"}[verb]
         for name in names:
             self.units[name][1] = "deactivating" if "--no-block" in words else after

@@ -90,6 +90,11 @@ GOOD: dict[Verb, dict[str, Any]] = {
         "member": IDENTITY["members"][1],
         "spec": {"packed": "AAAA", "signature": "AA=="},
     },
+    Verb.SHARE_FILES: {"member": IDENTITY["members"][1], "challenge": "0" * 64},
+    Verb.RESTORE_FILES: {
+        "member": IDENTITY["members"][1],
+        "files": {"packed": "AAAA", "signature": "AA=="},
+    },
     Verb.REPAIR: {"identity": IDENTITY, "tags": TAGS},
     Verb.AVOID: {"identity": IDENTITY, "tags": TAGS, "spec_digest": "0" * 64},
     Verb.DEPART: {"identity": IDENTITY, "tags": TAGS, "spec_digest": "0" * 64},

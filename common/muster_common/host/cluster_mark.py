@@ -25,28 +25,36 @@ def write(paths: Paths, uuid: str) -> None:
         atomic_files.replace(paths.cluster_mark, f"{uuid}\n".encode(), 0o600)
 
 
+def read(paths: Paths) -> str:
+    """Return the uuid in the mark, "" without one."""
+    return _read(paths.cluster_mark)
+
+
 def is_valid(paths: Paths) -> bool:
     """Return True if the mark names the cluster in corosync.conf."""
     uuid = _totem(paths, "cluster_uuid")
     return bool(uuid) and _read(paths.cluster_mark) == uuid
 
 
-def follow_membership(paths: Paths, name: str, *, active: bool) -> None:
+def follow_membership(paths: Paths, name: str, *, active: bool, enabled: bool) -> None:
     """Remove the mark of a node that has left its cluster.
 
     pcs deletes a leaving node's files, unless `muster leave` had to stop that node first. Its mark
-    is then set aside, because the removal can still be cancelled.
+    is then set aside, because the removal can still be cancelled. pcs also disables the cluster's
+    units, and deletes the key and the CIB: where those remain, corosync.conf is only lost.
 
     Args:
         paths: the node's paths.
         name: the node's name.
         active: whether Corosync or Pacemaker runs.
+        enabled: whether both start at boot.
     """
     mark, aside = paths.cluster_mark, paths.cluster_mark.with_suffix(".leaving")
     with suppress(OSError):  # the next survey retries
         if not paths.corosync_conf.exists():
+            is_lost = enabled and (paths.corosync_key.exists() or paths.cib.exists())
             for path in (mark, aside):
-                if path.exists() and not active:
+                if path.exists() and not (active or is_lost):
                     atomic_files.remove(path)
         elif mark.exists():
             if not active and _is_leaving(paths, name):

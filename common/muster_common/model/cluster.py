@@ -132,6 +132,8 @@ class ClusterState:
     unarmed: Mapping[str, str] = field(default_factory=dict)  # online member -> its reason, if any
     assumed: frozenset[str] = frozenset()  # nodes whose latest fence was only assumed
     unit_notices: tuple[Report, ...] = ()
+    lacks: tuple[Report, ...] = ()  # see `model.readiness`
+    stranded: Mapping[str, str] = field(default_factory=dict)  # online node -> `STRANDED`
     kills: tuple[Report, ...] = ()  # of units on online nodes
     acknowledged: float = 0.0  # the latest `ACKNOWLEDGED`
     marks: tuple[WorkMark, ...] = ()  # of online nodes, expired ones too

@@ -35,6 +35,8 @@ class Verb(StrEnum):
     TAKE_SPEC = "take-spec"
     SHARE_SPEC = "share-spec"
     INHERIT_SPEC = "inherit-spec"
+    SHARE_FILES = "share-files"
+    RESTORE_FILES = "restore-files"
     AVOID = "avoid"
     TAKE_OVER = "take-over"
     DEPART = "depart"

@@ -8,6 +8,10 @@ from muster_common.model.backup import BackupReport
 from muster_common.model.disks import NodeDisks
 
 REPORT_FILE = "/run/muster-supervisor/report.json"
+# Its modification time is the monotonic time up to which muster-watch's view is known to be
+# current. It ages by itself if the supervisor is blocked, and changes nothing that musterd parses.
+VERIFIED_FILE = "/run/muster-supervisor/view-verified"
+VERIFIED_WITHIN = 45.0  # seconds; a restart of muster-watch has had its effect by then
 
 
 class Fault(StrEnum):
@@ -99,6 +103,7 @@ class Supervision:
         addresses: those that other nodes cannot reach, in the whole cluster.
         backup: the state of the automatic backup.
         disks: of the members whose disks have a trouble.
+        is_view_outdated: musterd adds this, from `VERIFIED_FILE`.
     """
 
     running: bool = True
@@ -114,3 +119,4 @@ class Supervision:
     addresses: AddressReport = field(default_factory=AddressReport)
     backup: BackupReport = field(default_factory=BackupReport)
     disks: tuple[NodeDisks, ...] = ()
+    is_view_outdated: bool = False

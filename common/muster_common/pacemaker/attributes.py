@@ -72,3 +72,9 @@ SETTINGS_STAGE = "muster-settings-"
 SETTINGS_CONSENT = "muster-allow-pause-"
 """With a database's id: the transient node attribute with the fingerprint of the settings for
 which its last standby may restart. `muster apply` writes it when its plan has said so."""
+
+LACKS = "muster-lacks"
+"""The transient node attribute with what its supervisor finds missing (`model.readiness`)."""
+
+STRANDED = "muster-stranded"
+"""The transient node attribute with its services that a fault leaves without a successor."""

@@ -4,6 +4,7 @@ from collections.abc import Iterable, Mapping
 from typing import NoReturn
 
 from muster_common.errors import HelperError
+from muster_common.host import cluster_mark
 from muster_common.messages.cluster.files import (
     ADDRESS_NOT_HERE,
     CIB_FOREIGN,
@@ -21,6 +22,7 @@ from muster_common.messages.cluster.files import (
     STUB_NOT_CLEARED,
 )
 from muster_common.messages.cluster.membership import HOST_NAME_UNUSABLE
+from muster_common.messages.cluster.restoring import FILES_DAMAGED
 from muster_common.messages.cluster.running import CLUSTER_NOT_RUNNING
 from muster_common.messages.host import REQUEST_INVALID
 from muster_common.messages.message import Problem, Severity
@@ -140,6 +142,7 @@ def unless_named_alike(host: Host, members: Iterable[WireMember]) -> None:
 
 def unless_free(found: Snapshot) -> None:
     """Refuse to write cluster files over another cluster's files, services or leftover CIB."""
+    paths = found.host.paths
     if state_of(found) is NodeState.REMOTE:
         refuse(NODE_IS_REMOTE(node=found.host.name))
     if found.kind in {CorosyncConfig.FOREIGN, CorosyncConfig.BROKEN}:
@@ -150,6 +153,8 @@ def unless_free(found: Snapshot) -> None:
         refuse(COROSYNC_CONF_GONE())
     if found.kind is CorosyncConfig.ABSENT and found.foreign_cib:
         refuse(CIB_FOREIGN())
+    if found.kind is CorosyncConfig.ABSENT and found.enabled and cluster_mark.read(paths):
+        refuse(FILES_DAMAGED(node=found.host.name, files=paths.corosync_conf))
 
 
 def if_found(problems: Iterable[Problem]) -> None:

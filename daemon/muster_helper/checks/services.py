@@ -1,11 +1,10 @@
 """Checks that this node can run the spec's health checks. It never runs one."""
 
-import os
 from collections.abc import Iterator
-from pathlib import Path, PurePosixPath
 from xml.etree.ElementTree import Element
 
 from muster_common import health_checks, health_commands
+from muster_common.host import programs
 from muster_common.messages.message import Problem, Severity
 from muster_common.messages.services import HEALTH_CANNOT_PASS, HEALTH_PROGRAM_MISSING
 from muster_common.pacemaker import cib_reader
@@ -16,9 +15,6 @@ from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
 from muster_spec.tables.resources.services import CHECK_SUFFIX, is_wrapped
 
-# systemd's search path, which the agents inherit from Pacemaker.
-_PATH = ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin", "/snap/bin")
-_HIDDEN = ("/home", "/root", "/run", "/tmp", "/var/tmp")  # noqa: S108 - by the helper's sandbox
 _PARSE = 10.0  # seconds
 
 
@@ -45,10 +41,7 @@ def warnings(host: Host, spec: Spec) -> Iterator[Problem]:
 def _missing_programs(host: Host, spec: Spec, resource: Resource) -> Iterator[Problem]:
     """Yield a problem for each program of a resource's check that this node certainly lacks."""
     for name in dict.fromkeys(health_commands.programs(service_mistakes.command_of(resource))):
-        unseen = [_resolved(host, each) for each in (*_HIDDEN, *_mount_points(spec))]
-        files = [_resolved(host, str(PurePosixPath(folder, name))) for folder in _PATH]
-        is_unknown = any(file.is_relative_to(each) for file in files for each in unseen)
-        if not is_unknown and not any(map(_is_executable, files)):
+        if programs.is_missing(host.paths, name, _mount_points(spec)):
             yield HEALTH_PROGRAM_MISSING(resource=resource.id, program=name)
 
 
@@ -80,19 +73,4 @@ def _is_new(resource: Resource, options: dict[str, dict[str, str]]) -> bool:
 def _mount_points(spec: Spec) -> Iterator[str]:
     """Yield the directories whose files appear only when the cluster mounts them."""
     for each in spec.resource:
-        kind = each.agent.rpartition(":")[2]
-        if kind == "Filesystem":
-            yield str(each.options.get("directory", "/"))
-        elif kind.endswith(".mount"):
-            yield "/" + kind.removesuffix(".mount").replace("-", "/")
-        elif kind == "ZFS":  # the pool knows where
-            yield "/"
-
-
-def _resolved(host: Host, path: str) -> Path:
-    return Path(os.path.realpath(host.paths.below(path)))
-
-
-def _is_executable(file: Path) -> bool:
-    # Not access(2): the sandbox mounts some directories with noexec.
-    return os.path.isfile(file) and bool(file.stat().st_mode & 0o111)
+        yield from programs.mount_points(each.agent, each.options)

@@ -5,7 +5,7 @@ join token, valid until the members' token replaces it. Its format is distinct, 
 mistakes it for the members' token. On a remote node `remote_token` replaces it.
 """
 
-from base64 import b64encode
+from base64 import b64decode, b64encode
 from collections.abc import Iterator
 
 from muster_common import atomic_files
@@ -116,6 +116,12 @@ def offered(found: Snapshot, identity: Identity) -> bool:
     """Return True if pcsd accepts the conductor of this cluster."""
     own = b64encode(worded(identity, "")).decode()
     return any(token.startswith(own) for token in found.accepted_tokens)
+
+
+def has_offered(found: Snapshot, uuid: str) -> bool:
+    """Return True if pcsd accepts the conductor of the cluster with this uuid; "" for any."""
+    offers = (b64decode(token) for token in found.accepted_tokens if is_offer(token))
+    return any(token.startswith(_FORM + uuid.encode()) for token in offers)
 
 
 def serves(found: Snapshot, identity: Identity) -> bool:

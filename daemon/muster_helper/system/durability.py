@@ -4,7 +4,6 @@ A fence is a power cut, after which a file written in the last 30 seconds may be
 """
 
 import os
-from contextlib import suppress
 from pathlib import Path
 
 from muster_common import atomic_files
@@ -20,14 +19,8 @@ def sync_cluster_files(paths: Paths) -> None:
     for top in (*(file.parent for file in files), paths.below(_ENABLED_UNITS)):
         for folder, _, names in os.walk(top):
             for name in names:
-                _sync_file(Path(folder, name))
+                atomic_files.sync_file(Path(folder, name))
             atomic_files.sync_folder(Path(folder))
-
-
-def _sync_file(path: Path) -> None:
-    if not path.is_symlink() and path.is_file():  # a link may lead to a data volume
-        with suppress(FileNotFoundError), path.open("rb") as file:
-            os.fsync(file.fileno())
 
 
 def sync_system(paths: Paths) -> None:

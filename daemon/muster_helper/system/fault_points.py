@@ -55,6 +55,8 @@ _MIDDLES: Mapping[Verb, tuple[str, ...]] = {
     Verb.TAKE_SPEC: ("middle",),  # every member can install it, this one has not yet
     Verb.SHARE_SPEC: ("middle",),  # the sources are read, and not signed
     Verb.INHERIT_SPEC: ("middle",),  # muster.toml is inherited, tags and user data not yet
+    Verb.SHARE_FILES: ("middle",),  # the files are encrypted, and not signed
+    Verb.RESTORE_FILES: ("middle",),  # one file of several is restored
     Verb.AVOID: ("middle",),  # the event is known, and the node is not marked
     Verb.TAKE_OVER: ("middle",),  # the constraints exist, the resources have not arrived
     Verb.DEPART: ("middle",),  # the node is marked; as the DC it still runs

@@ -9,6 +9,7 @@ from math import inf
 from pathlib import Path
 
 from muster_common import atomic_files
+from muster_common.host import cluster_files
 from muster_helper.system.node import Host
 
 _DAEMON = "musterd"
@@ -27,6 +28,8 @@ def write(host: Host, content: bytes, *, backup: bool) -> None:
     if backup and before not in {b"", content}:
         atomic_files.replace(path.with_suffix(".toml.replaced"), before, 0o600)
     atomic_files.replace(_copy(host), content, 0o600)
+    # Otherwise a shorter file, or none, would look like damage.
+    atomic_files.remove(cluster_files.spec_copy(host.paths))
     if content:
         write_for_daemon(host, path, content)
     else:

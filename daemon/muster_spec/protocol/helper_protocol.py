@@ -285,7 +285,7 @@ class ShareSpecParams:
 
 @dataclass(frozen=True)
 class SharedSpec:
-    """The result of `share-spec`. musterd only relays it; it may hold an inline token."""
+    """The result of `share-spec` or `share-files`. musterd relays it; it may hold a token."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     packed: Annotated[str, Field(pattern=BASE64, max_length=SHARED_SPEC_LIMIT)] = field(repr=False)
@@ -299,6 +299,24 @@ class InheritSpecParams:
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     member: WireMember
     spec: SharedSpec
+
+
+@dataclass(frozen=True)
+class ShareFilesParams:
+    """`share-files`: this member's cluster files, encrypted for root on another member."""
+
+    __pydantic_config__: ClassVar[ConfigDict] = STRICT
+    member: WireMember
+    challenge: Digest
+
+
+@dataclass(frozen=True)
+class RestoreFilesParams:
+    """`restore-files`: replace damaged cluster files; without a member, only those of this node."""
+
+    __pydantic_config__: ClassVar[ConfigDict] = STRICT
+    member: WireMember | None = None
+    files: SharedSpec | None = None
 
 
 @dataclass(frozen=True)
@@ -391,6 +409,8 @@ Params = (
     | TakeSpecParams
     | ShareSpecParams
     | InheritSpecParams
+    | ShareFilesParams
+    | RestoreFilesParams
     | AvoidParams
     | DepartParams
     | TakeOverParams

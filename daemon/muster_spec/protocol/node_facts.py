@@ -105,3 +105,5 @@ class NodeFacts:
     host: Many[Reported] = ()  # checks of time synchronization, the journal and kdump
     monitor: Many[Reported] = ()  # the state of muster-monitor; empty if the spec does not use it
     alerts: bool = False  # muster-monitor sends this node's findings, and they arrive
+    damaged: Many[Word] = ()  # paths of the cluster files that `restore-files` would replace
+    challenge: Word = ""  # for `share-files`, while there are some

@@ -1,5 +1,6 @@
 """Recovers a hung or failed Pacemaker, Corosync or muster-watch. `rules` decides."""
 
+import os
 import signal
 from collections.abc import Callable
 from contextlib import suppress
@@ -7,7 +8,7 @@ from dataclasses import replace
 from xml.etree.ElementTree import Element
 
 from muster_common.host.systemd import CLUSTER, COROSYNC, PACEMAKER
-from muster_common.model.supervision import Fault, Remedy, Repair
+from muster_common.model.supervision import VERIFIED_FILE, Fault, Remedy, Repair
 from muster_common.pacemaker import live
 from muster_common.paths import CRM_MON_FILE
 from muster_supervisor import liveness, observer, own_fence, readers, rules, successor
@@ -18,6 +19,7 @@ from muster_supervisor.observation import Observation
 from muster_supervisor.rules import Decision
 from muster_supervisor.store import Store
 from muster_supervisor.takeover import Takeover
+from muster_supervisor.view_lag import ViewLag
 
 ALERT = 3.0  # seconds between turns while a peer hangs: its kill depends on this node's verdict
 LAG = 15.0  # seconds; crm_mon itself delays a change by two
@@ -44,7 +46,7 @@ class StackWatch(Duty):
         if not readers.was_respawned(observer.read_units(host)):
             # A node that was stopped on request has left cleanly, and nobody fences it.
             self._change_standing(joined=False)
-        self._doubted: tuple[bytes, float] | None = None  # an outdated view, and since when
+        self._lag = ViewLag()
         host.report.update(repairs=repairs)
 
     def work(self, seen: Observation) -> float | None:
@@ -63,6 +65,7 @@ class StackWatch(Duty):
             is_paused = rules.is_paused(self._memory, rules.WATCH, seen.now)
             if self._is_view_stale(seen) and not is_paused:
                 self._memory = rules.paused(self._memory, rules.WATCH, seen.now)
+                self._lag.reset()
                 self._repair(Fault.VIEW_STALE, Remedy.KILL, WATCH[1])
         self._save()
         return ALERT if seen.hung_peers else None
@@ -128,18 +131,20 @@ class StackWatch(Duty):
 
     def _is_view_stale(self, seen: Observation) -> bool:
         """Return True if muster-watch has been behind Pacemaker's status for `LAG` seconds."""
-        doubted, self._doubted = self._doubted, None
         if seen.status is None or seen.ring is None:
             return False
-        watchers, view, now = self.host.processes(*WATCH), self._read_view(), self.host.monotonic()
-        current = readers.outline(readers.xml(view)) == readers.outline(seen.status)
-        if not watchers or (current and not any(one.suspended for one in watchers)):
+        watchers = self.host.processes(*WATCH)
+        if not watchers:
+            self._lag.reset()
             return False
-        since = doubted[1] if doubted is not None and doubted[0] == view else now
-        if now - since >= LAG:
-            return True
-        self._doubted = view, since
-        return False
+        is_suspended = any(one.suspended for one in watchers)
+        view = readers.xml(self._read_view())
+        current = self._lag.compare(view, seen.status, seen.now, is_suspended=is_suspended)
+        with suppress(OSError):  # /run is full: musterd then doubts the view
+            stamp = self.host.paths.below(VERIFIED_FILE)
+            os.close(os.open(stamp, os.O_WRONLY | os.O_CREAT | os.O_CLOEXEC, 0o600))
+            os.utime(stamp, (current, current))
+        return seen.now - current >= LAG
 
     def _read_view(self) -> bytes:
         try:

@@ -1,7 +1,7 @@
 """Transfers the members' spec from root on the conductor to root on a joining node."""
 
 import asyncio
-from collections.abc import Iterator
+from collections.abc import Callable, Coroutine, Iterator
 
 from muster_common.errors import MusterError
 from muster_common.messages.cluster.spreading import SPEC_INHERITED, SPEC_NOT_SHARED, SPEC_SIGNING
@@ -64,24 +64,32 @@ INHERIT_SPEC = ActionSpec(
 async def share(tools: Tools, state: NodeState, peer: str, boot: str) -> SharedSpec:
     """Have root sign this node's spec for a newcomer.
 
-    The helper may be busy for longer than the timeout of a peer request, so the result is cached
-    for the newcomer's next request.
-
     Raises:
         MusterError: this node is not the conductor, or root refuses or has not responded yet.
     """
     if not (state.formed and cluster_peers.conducts(state)):
         raise MusterError(SPEC_NOT_SHARED(node=state.own_name))
-    if peer not in tools.signing:
-        asked = ShareSpecParams(required.identity(state), boot)
-        task = tools.signing[peer] = asyncio.create_task(tools.ports.helper.share(asked))
+    asked = ShareSpecParams(required.identity(state), boot)
+    if shared := await await_signed(tools, peer, lambda: tools.ports.helper.share(asked)):
+        return shared
+    raise MusterError(SPEC_SIGNING(node=state.own_name))
+
+
+async def await_signed(
+    tools: Tools, key: str, sign: Callable[[], Coroutine[None, None, SharedSpec]]
+) -> SharedSpec | None:
+    """Return root's response for a peer, None if it is not ready. Raises MusterError.
+
+    The helper may be busy for longer than the timeout of a peer request, so the result is cached
+    under the key for the peer's next request.
+    """
+    if key not in tools.signing:
+        task = tools.signing[key] = asyncio.create_task(sign())
 
         def forget_later(done: "asyncio.Task[SharedSpec]") -> None:
             failed = done.cancelled() or done.exception() is not None
-            done.get_loop().call_later(0.0 if failed else KEPT, tools.signing.pop, peer)
+            done.get_loop().call_later(0.0 if failed else KEPT, tools.signing.pop, key)
 
         task.add_done_callback(forget_later)
-    done, _ = await asyncio.wait({tools.signing[peer]}, timeout=ANSWER_WITHIN)
-    if not done:
-        raise MusterError(SPEC_SIGNING(node=state.own_name))
-    return done.pop().result()
+    done, _ = await asyncio.wait({tools.signing[key]}, timeout=ANSWER_WITHIN)
+    return done.pop().result() if done else None

@@ -35,6 +35,7 @@ def peer_application(door: PeerDoor, refusals: Refusals) -> web.Application:
     application.router.add_post("/peer/v1/offer", _offer)
     application.router.add_post("/peer/v1/status", _status)
     application.router.add_post("/peer/v1/spec", _spec)
+    application.router.add_post("/peer/v1/files", _files)
     return application
 
 
@@ -107,6 +108,17 @@ async def _spec(request: web.Request) -> web.Response:
     except MusterError as error:  # the caller reports only `detail`
         status = 409 if error.code == SPEC_NOT_SHARED.code else 503
         return problem_response(status, replace(error.problem, why=error.sentence), "spec")
+    return _answer(door, peer, envelope, peer_protocol.spec_body(shared))
+
+
+async def _files(request: web.Request) -> web.Response:
+    door = request.app[_DOOR]
+    peer, envelope = await _read(request, "files")
+    wanted = peer_protocol.read_spec_wanted(envelope.body)
+    try:
+        shared = await door.share_files(peer, wanted.challenge)
+    except MusterError as error:
+        return problem_response(503, replace(error.problem, why=error.sentence), "files")
     return _answer(door, peer, envelope, peer_protocol.spec_body(shared))
 
 

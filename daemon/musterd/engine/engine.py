@@ -13,7 +13,7 @@ from muster_common.messages.cluster.running import WORK_ASKED
 from muster_common.messages.phases import NODE_UNKNOWN
 from muster_spec.protocol.helper_protocol import SharedSpec
 from muster_spec.protocol.members import Member
-from musterd.actions import adopt_cluster, inherit_spec, plan_apply
+from musterd.actions import adopt_cluster, inherit_spec, plan_apply, restore_files
 from musterd.actions.observe import SURVEY
 from musterd.election.messages import Message, State
 from musterd.engine.loop import Loop, Received
@@ -231,6 +231,10 @@ class Engine(Loop):
     async def share_spec(self, peer: str, challenge: str) -> SharedSpec:
         """Return the spec as root has signed it for a newcomer."""
         return await inherit_spec.share(self._tools, self._state, peer, challenge)
+
+    async def share_files(self, peer: str, challenge: str) -> SharedSpec:
+        """Return the cluster files as root has encrypted them for a member."""
+        return await restore_files.share(self._tools, self._state, peer, challenge)
 
     def offer(self, peer: str) -> str:
         """Return the token with which the conductor authenticates to this node's pcsd."""

@@ -24,6 +24,7 @@ from musterd.actions.observe import (
 from musterd.actions.plan_apply import APPLY
 from musterd.actions.provision import DISKS, ELASTICS
 from musterd.actions.repair import REPAIR
+from musterd.actions.restore_files import RESTORE_FILES
 from musterd.actions.scaling import CALL_GROUP, READ_GROUP, SCALING_STEP, SOURCE_CHECK
 from musterd.actions.steps import REBOOT, STEP, TAKE_SPEC
 from musterd.actions.validate_spec import VALIDATE
@@ -31,7 +32,7 @@ from musterd.state.node_state import NodeState, Topic
 
 # The order in which actions get the helper.
 ACTIONS = (
-    IDENTITY, SPEC, SURVEY, INHERIT_SPEC, VALIDATE,
+    IDENTITY, SPEC, SURVEY, RESTORE_FILES, INHERIT_SPEC, VALIDATE,
     TOKEN, INSTANCES, GREET, LIMITS, PREFLIGHT, ELASTICS, DISKS, ALLOCATION,
     REACH, HOLDERS, NAMES, APPLY, STEP, TAKE_SPEC, REBOOT, FENCE, FENCED, START, NOTICES,
     REPAIR, DISK_SPACE, BALANCERS,

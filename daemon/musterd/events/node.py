@@ -12,7 +12,7 @@ from muster_spec.spec.loader import Settings
 from muster_spec.spec.schema import Spec, Tags
 from musterd.events.event import Event
 from musterd.events.work import mended
-from musterd.lifecycle import identity, next_step, readiness
+from musterd.lifecycle import damaged_files, identity, next_step, readiness
 from musterd.preflight.observations import Check
 from musterd.state import edition, fences, queries
 from musterd.state.evolve import evolve
@@ -133,6 +133,7 @@ class SurveyDone(Event):
         offered = self.facts.offered and bool(state.offer)
         facts = replace(self.facts, instance_id=state.own_id, offered=offered)
         state = _with_remotes(evolve(state, facts=facts, surveying=False))
+        state = damaged_files.follow(state)
         state = identity.follow_name(_with_terminated(state, facts), facts.name)
         if Topic("step") not in state.troubles or state.settings is None:
             return state

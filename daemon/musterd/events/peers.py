@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from typing import TypeVar
 
 from muster_common.model.cluster import ClusterState
+from muster_common.model.readiness import Lack
 from muster_common.model.supervision import Supervision
 from musterd.events import outages
 from musterd.events.event import Event
@@ -127,6 +128,7 @@ class ClusterSeen(Event):
                 and (
                     self._differs_from(state)
                     or self._was_moved(state)
+                    or _damaged_files(self.cluster, state) != _damaged_files(state.cluster, state)
                     or queries.held(self.cluster) != queries.held(state.cluster)
                 )
             ),
@@ -193,3 +195,11 @@ class ClusterSeen(Event):
         if self.cluster is None or not (self.cluster.quorate and self.cluster.dc):
             return None
         return state.quorate_since if state.quorate_since is not None else state.now
+
+
+def _damaged_files(cluster: ClusterState | None, state: NodeState) -> set[str]:
+    """Return the files that this node's supervisor reports; the next survey has them restored."""
+    lacks = cluster.lacks if cluster is not None else ()
+    return {
+        one.detail for one in lacks if (one.kind, one.node) == (Lack.CLUSTER_FILE, state.own_name)
+    }

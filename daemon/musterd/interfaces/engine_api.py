@@ -162,6 +162,9 @@ class PeerDoor(Protocol):
     async def share_spec(self, peer: str, challenge: str) -> SharedSpec:
         """Return the spec as root has signed it for a newcomer. Raises MusterError."""
 
+    async def share_files(self, peer: str, challenge: str) -> SharedSpec:
+        """Return the cluster files as root has encrypted them for a member. Raises MusterError."""
+
     def offer(self, peer: str) -> str:
         """Return the token with which the conductor authenticates to this node's pcsd.
 

@@ -49,7 +49,7 @@ BODY_LIMIT = 65_536  # bytes
 PORT = 7224  # TCP
 MISDIRECTED = 421  # RFC 9110: retry on a new connection; this one uses an earlier token
 
-Kind = Literal["hello", "message", "probe", "offer", "status", "spec"]
+Kind = Literal["hello", "message", "probe", "offer", "status", "spec", "files"]
 Shape = TypeVar("Shape")
 
 

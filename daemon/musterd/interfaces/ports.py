@@ -300,6 +300,9 @@ class Peers(Protocol):
     async def spec(self, instance_id: str, address: str, challenge: str) -> SharedSpec:
         """Return the conductor's spec, as its root has signed it for this node."""
 
+    async def files(self, instance_id: str, address: str, challenge: str) -> SharedSpec:
+        """Return a member's cluster files, as its root has encrypted them for this node's."""
+
     async def ask_status(self, instance_id: str, address: str) -> dict[str, object]:
         """Return the peer's public status; another version may have different keys."""
 
@@ -348,6 +351,9 @@ class Helper(Protocol):
 
     async def share(self, params: Params) -> SharedSpec:
         """Return this node's spec, signed for a newcomer."""
+
+    async def share_files(self, params: Params) -> SharedSpec:
+        """Return this node's cluster files, encrypted for root on another member."""
 
     async def export(self, params: Params) -> ClusterExport:
         """Return the running cluster as a spec."""

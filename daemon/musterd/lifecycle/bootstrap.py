@@ -11,9 +11,11 @@ from types import MappingProxyType
 
 from muster_common.messages import phases
 from muster_common.messages.cluster.files import CIB_FOREIGN, COROSYNC_CONF_FOREIGN
+from muster_common.messages.cluster.restoring import FILES_DAMAGED
 from muster_common.messages.message import Problems
 from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import ClusterResource, ResourceState
+from muster_common.model.readiness import ClusterFile
 from muster_common.model.steps import NextStep, Step, Verb
 from muster_common.replicas.count import count
 from muster_common.replicas.model import ReplicaState
@@ -50,6 +52,10 @@ def admission(facts: NodeFacts | None) -> NextStep:
     """Return the obstacle or step that precedes an election; an empty step if there is none."""
     if facts is None:
         return NextStep(waiting_for=(phases.SURVEY_AWAITED(),))
+    if facts.damaged and not (facts.laid and facts.running):
+        damage = FILES_DAMAGED(node=facts.name, files=", ".join(facts.damaged))
+        if not set(facts.damaged) <= {ClusterFile.PCSD_TOKENS, ClusterFile.KNOWN_HOSTS}:
+            return NextStep(waiting_for=(damage,))  # `trust` writes those two after the start
     if facts.corosync is CorosyncConfig.FOREIGN:
         return NextStep(blocked=(COROSYNC_CONF_FOREIGN(found=facts.corosync_detail),))
     if facts.corosync is CorosyncConfig.BROKEN:

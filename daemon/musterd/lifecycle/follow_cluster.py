@@ -144,7 +144,8 @@ def _followed(state: NodeState) -> tuple[NodeState, Problem | None]:
         return _followed_from_outside(state)
     if state.membership is None or state.facts is None or state.facts_stale:
         return state, None
-    if not state.removed and state.facts.corosync is CorosyncConfig.ABSENT:
+    is_destroyed = state.facts.corosync is CorosyncConfig.ABSENT and not state.facts.damaged
+    if is_destroyed and not state.removed:
         return _changed(state, removed=True), messages.IS_REMOVED()
     if state.removed and state.facts.corosync is CorosyncConfig.OURS:
         return _changed(state, removed=False), messages.IS_MEMBER_AGAIN()

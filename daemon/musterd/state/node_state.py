@@ -326,6 +326,7 @@ class NodeState:
     facts: NodeFacts | None = None
     facts_stale: bool = True  # survey before doing anything
     facts_assumed: bool = False  # predicted from the last step; survey before `formed`
+    damaged_since: float | None = None  # when a survey first found damaged cluster files
     surveying: bool = False  # a survey is in progress
     disk_alarms: tuple[DiskAlarm, ...] = ()
 

@@ -209,6 +209,7 @@ def _formed(state: NodeState) -> Outlook:
         found: Problems = (phases.PACEMAKER_READ(),)
     elif state.cluster is not None:
         found = (*stack.hung_peers(state), *_of_cluster(state, state.cluster))
+        found = (*stack.outdated_view(state), *found)
     elif state.facts is not None and state.facts.start_owed:
         found = (phases.RESTARTING(),)
     elif cluster_peers.is_remote(state):

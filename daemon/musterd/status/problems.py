@@ -6,7 +6,12 @@ from dataclasses import replace
 from muster_api.models import FindingStatus
 from muster_common.messages import phases
 from muster_common.messages.aws import SECRET_FIRST
-from muster_common.messages.cluster.health import MEMBERS_TOO_FEW, NEWCOMER_STUCK
+from muster_common.messages.cluster.health import (
+    MEMBER_REPORTS,
+    MEMBERS_TOO_FEW,
+    NEWCOMER_STUCK,
+    VIEW_MISSING,
+)
 from muster_common.messages.cluster.quorum import QUORUM_DEVICE_SILENT
 from muster_common.messages.cluster.remote_nodes import REMOTE_UNCONNECTED
 from muster_common.messages.cluster.repairs import MEMBER_HIBERNATED, RESTART_PAUSED, SPARE_AWAITED
@@ -58,6 +63,7 @@ from musterd.status import (
     scaling,
     service,
     stack,
+    successors,
     units,
 )
 from musterd.status.addresses import addresses, is_unconfirmed, names
@@ -71,6 +77,10 @@ _NOT_FINDINGS = frozenset({"musterd", "monitoring", "host", "auto-recovery"})
 # Their usual fix, another instance, does not help without the token.
 _ABOUT_JOINS = frozenset({MEMBERS_TOO_FEW.code, NEWCOMER_STUCK.code, SPARE_AWAITED.code})
 
+# What a member reports during an ordinary boot.
+_STARTING = frozenset({phases.PACEMAKER_READ.code, phases.RESTARTING.code, VIEW_MISSING.code})
+
+_QUOTED = 400  # characters of another member's reason
 _MISTAKES = 10  # spec errors to list
 _MOVE = 60.0  # seconds for all nodes and EC2 to report an address's location, even under load
 
@@ -275,7 +285,24 @@ def absence(state: NodeState, member: Member) -> Problem:
         message = phases.MEMBER_STOPPED
     elif fence is not None and not fence.returned:
         message = phases.MEMBER_BOOTS
+    reason = _own_reason(state, member, fence.noticed if fence is not None else 0.0)
+    if reason and message in {phases.MEMBER_OFFLINE, phases.MEMBER_BOOTS}:
+        offline = phases.MEMBER_OFFLINE(member=member.name, instance=instance)
+        said = MEMBER_REPORTS(member=member.name, reason=reason)
+        return replace(offline, why=said.what, fix=said.fix)
     return message(member=member.name, instance=member.instance_id)
+
+
+def _own_reason(state: NodeState, member: Member, since: float) -> str:
+    """Return why an offline member's own musterd says that it is not in the cluster, if it does."""
+    heard = state.hellos.get(member.instance_id)
+    if heard is None or heard.at < since or Topic("greet", member.instance_id) in state.troubles:
+        return ""
+    hello = heard.hello
+    # With a view of its own, or while it joins, it may quote this node in turn.
+    if hello.online or hello.phase in {Phase.STARTING, Phase.JOINING} or hello.code in _STARTING:
+        return ""
+    return "" if state.moment.passed(heard.at, disk_space.HEARD_WITHIN) else hello.reason[:_QUOTED]
 
 
 def _resources(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
@@ -299,6 +326,7 @@ def _resources(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
         yield failed_actions.with_retry(stopped, cluster)
     yield from service.findings(state, cluster)
     yield from units.findings(cluster)
+    yield from successors.findings(cluster)
     yield from _held(cluster)
     yield from _unpromoted(cluster, known - down.keys())
     idle = {one.id for one in cluster.resources if one.state is ResourceState.STOPPED}

@@ -6,7 +6,8 @@ from muster_common.messages import phases
 from muster_common.messages.cluster import health
 from muster_common.messages.message import Problem
 from muster_common.messages.monitoring import LINK_DOWN
-from muster_common.model.supervision import Fault, Hold
+from muster_common.model.supervision import VERIFIED_WITHIN, Fault, Hold
+from musterd.lifecycle import damaged_files
 from musterd.preflight import backup_checks
 from musterd.state.node_state import NodeState
 
@@ -26,6 +27,8 @@ def no_view(state: NodeState) -> Problem:
     report = state.supervision
     if report is not None and report.fault is Fault.FENCED:
         return health.SELF_FENCED()
+    if damage := damaged_files.problem(state):
+        return damage
     if state.facts is not None and state.facts.blocked:
         return state.facts.blocked[0]
     if report is None or not report.running:
@@ -34,6 +37,14 @@ def no_view(state: NodeState) -> Problem:
         return health.VIEW_MISSING()
     message = health.STACK_FAILED if report.fault is Fault.UNIT_FAILED else health.STACK_HUNG
     return message(stack=report.fault.stack, parts=", ".join(report.parts))
+
+
+def outdated_view(state: NodeState) -> tuple[Problem, ...]:
+    """Return the problem of a view that Pacemaker has not confirmed recently."""
+    is_outdated = state.supervision is not None and state.supervision.is_view_outdated
+    if state.cluster is None or not is_outdated:
+        return ()
+    return (health.VIEW_OUTDATED(seconds=f"{VERIFIED_WITHIN:.0f}"),)
 
 
 def hung_peers(state: NodeState) -> tuple[Problem, ...]:
@@ -45,10 +56,13 @@ def hung_peers(state: NodeState) -> tuple[Problem, ...]:
 def findings(state: NodeState) -> Iterator[Problem]:
     """Yield the problems of the cluster stack, on this member and on the others."""
     report = state.supervision
+    yield from outdated_view(state)
     if state.cluster is None:
         yield no_view(state)
     elif report is not None and not report.running:
         yield health.SUPERVISOR_MISSING()
+    if damage := damaged_files.problem(state):
+        yield damage
     if report is not None and report.hold is not None:
         yield _HOLDS[report.hold](members=", ".join(report.held_peers))
     if report is not None:

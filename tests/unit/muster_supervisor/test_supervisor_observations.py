@@ -176,11 +176,6 @@ def test_fence_devices_and_replicas_are_no_service():
     assert found == Placement(1, frozenset({2, 3}), being_fenced=True)
 
 
-def test_a_view_that_missed_a_move_differs():
-    moved = STATUS.replace('<node name="c"/>', '<node name="b"/>')
-    assert readers.outline(readers.xml(moved)) != readers.outline(readers.xml(STATUS))
-
-
 def test_verdicts_travel_in_a_group_name():
     group = readers.verdicts_group({1: True, 12: False})
     shown = f"{GROUPS}{group}\n\t\t 7\t 3 (10.0.0.11)\n{readers.HELD}\n\t\t 8\t 12 (10.0.0.9)\n"

@@ -256,7 +256,7 @@ def test_pauses_survive_a_restart_of_the_supervisor(node):
 def test_stale_watcher_is_restarted_with_growing_pauses(node):
     node.watchers = (liveness.Process(7, suspended=True, started=0),)
     node.play(700)
-    assert [later - at for (at, _), (later, _) in pairwise(node.actions)] == [30, 60, 90, 180]
+    assert [later - at for (at, _), (later, _) in pairwise(node.actions)] == [30, 40, 80, 160, 320]
 
 
 def test_expired_failure_of_an_unmanaged_resource_is_refreshed_only_afterwards(node):

@@ -45,6 +45,18 @@ VIEW_MISSING = Message(
     "Pacemaker or muster-watch.service is not running",
     "run `systemctl status pacemaker muster-watch`",
 )
+MEMBER_REPORTS = Message(
+    "member-reports",
+    'its musterd runs, and reports "{reason}"',
+    fix="run `muster status` on {member}",
+)
+VIEW_OUTDATED = Message(
+    "cluster-view-outdated",
+    "this status may be out of date",
+    "this node has not confirmed it with Pacemaker for {seconds} s; it is overloaded, or its root"
+    " disk is stalled",
+    "run `muster status` on another member, or `sudo crm_mon -1` here",
+)
 SUPERVISOR_MISSING = Message(
     "supervisor-not-running",
     "a hang of Pacemaker on this node would go unnoticed",

@@ -1,12 +1,14 @@
 """The running cluster, read from the file that crm_mon keeps (muster-watch.service).
 
 crm_mon writes only on a change, so the file of a hung Pacemaker looks like that of a quiet cluster.
-The supervisor's report distinguishes them.
+The supervisor's report distinguishes them, and its stamp shows that it still compares the two.
 """
 
 import asyncio
 import errno
 import socket
+import time
+from dataclasses import replace
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -15,7 +17,12 @@ from typing_extensions import override
 
 from muster_common import paths
 from muster_common.model.cluster import ClusterState
-from muster_common.model.supervision import REPORT_FILE, Supervision
+from muster_common.model.supervision import (
+    REPORT_FILE,
+    VERIFIED_FILE,
+    VERIFIED_WITHIN,
+    Supervision,
+)
 from muster_common.pacemaker.cluster_state import read
 from muster_spec.shapes import adapter
 from musterd.interfaces.ports import Cluster
@@ -32,6 +39,8 @@ class CrmMonFile(Cluster):
         self._supervision = Supervision(running=False)
         self._read: object = None  # the files' signature when `state` last read them
         self._latest: ClusterState | None = None
+        self._verified = report.with_name(Path(VERIFIED_FILE).name)
+        self._current_at = 0.0  # monotonic seconds
 
     @override
     def state(self) -> ClusterState | None:
@@ -40,6 +49,8 @@ class CrmMonFile(Cluster):
             self._supervision = adapter(Supervision).validate_json(self._report.read_bytes())
         except (OSError, ValidationError):
             self._supervision = Supervision(running=False)
+        if self._supervision.running and self._is_outdated():
+            self._supervision = replace(self._supervision, is_view_outdated=True)
         if self._supervision.fault is not None:
             self._latest = None
             return None
@@ -70,7 +81,19 @@ class CrmMonFile(Cluster):
                 return
 
     def _stamp(self) -> object:
-        return _stamp(self._path), _stamp(self._report)
+        view, report = _stamp(self._path), _stamp(self._report)
+        if view is None:  # a new crm_mon begins with the current state
+            self._current_at = time.monotonic()
+        return view, report, self._is_outdated()
+
+    def _is_outdated(self) -> bool:
+        now = time.monotonic()
+        if now - self._current_at > VERIFIED_WITHIN:
+            try:
+                self._current_at = max(self._current_at, self._verified.stat().st_mtime)
+            except OSError:  # the supervisor of release 0.3.0 has none
+                self._current_at = now
+        return now - self._current_at > VERIFIED_WITHIN
 
     @override
     def holds(self, address: str) -> bool:

@@ -57,6 +57,8 @@ TIMEOUTS: Mapping[Verb, float] = {
     Verb.TAKE_SPEC: 60.0,
     Verb.SHARE_SPEC: 60.0,
     Verb.INHERIT_SPEC: 120.0,  # queries EC2 and a member's pcsd
+    Verb.SHARE_FILES: 120.0,  # as inherit-spec
+    Verb.RESTORE_FILES: 480.0,  # may also start pcsd, and restart the cluster on this node
     Verb.ADOPT: 300.0,  # as configure, and a fencing device starts
     Verb.AVOID: 60.0,
     Verb.TAKE_OVER: 1800.0,  # as drain
@@ -152,6 +154,10 @@ class SocketHelper(Helper):
     @override
     async def share(self, params: Params) -> SharedSpec:
         return await self._ask(Verb.SHARE_SPEC, params, SharedSpec, _nobody_listens)
+
+    @override
+    async def share_files(self, params: Params) -> SharedSpec:
+        return await self._ask(Verb.SHARE_FILES, params, SharedSpec, _nobody_listens)
 
     @override
     async def export(self, params: Params) -> ClusterExport:

@@ -123,9 +123,18 @@ class HttpPeers(Peers):
 
     @override
     async def spec(self, instance_id: str, address: str, challenge: str) -> SharedSpec:
+        return await self._signed(instance_id, address, "spec", challenge)
+
+    @override
+    async def files(self, instance_id: str, address: str, challenge: str) -> SharedSpec:
+        return await self._signed(instance_id, address, "files", challenge)
+
+    async def _signed(
+        self, instance_id: str, address: str, kind: peer_protocol.Kind, challenge: str
+    ) -> SharedSpec:
         asked = peer_protocol.spec_body(peer_protocol.SpecWanted(challenge))
         try:
-            body = await self._ask(instance_id, address, "spec", asked)
+            body = await self._ask(instance_id, address, kind, asked)
             return peer_protocol.read_shared_spec(body)
         except ValueError as error:
             raise _strange(instance_id, str(error)) from error

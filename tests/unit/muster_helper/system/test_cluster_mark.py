@@ -87,7 +87,8 @@ def test_mark_does_not_cover_a_later_cluster(founder):
 
 
 def test_mark_is_removed_with_the_cluster_files(founder):
-    founder.paths.corosync_conf.unlink()
+    for path in (founder.paths.corosync_conf, founder.paths.corosync_key, founder.paths.cib):
+        path.unlink()
     is_marked_after_survey(founder, "inactive")
     assert not founder.paths.cluster_mark.exists()
 

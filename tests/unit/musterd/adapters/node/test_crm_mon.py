@@ -1,7 +1,9 @@
 """crm_mon's output file: partial writes are tolerated, and changes are detected."""
 
 import asyncio
+import os
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -100,3 +102,21 @@ def test_file_of_a_hung_pacemaker_gives_no_state(tmp_path):
     ):
         report.write_text(content)
         assert (cluster.state() is not None, cluster.supervision().running) == (has_state, running)
+
+
+@pytest.mark.parametrize(("age", "is_outdated"), [(None, False), (30, False), (60, True)])
+def test_a_view_that_the_supervisor_no_longer_verifies_is_outdated(
+    tmp_path, monkeypatch, age, is_outdated
+):
+    view, report, stamp = (tmp_path / name for name in ("view", "report.json", "view-verified"))
+    view.write_bytes(RUNNING)
+    report.write_text("{}")
+    monkeypatch.setattr(
+        "musterd.adapters.node.crm_mon.time", SimpleNamespace(monotonic=lambda: 1e3)
+    )
+    if age is not None:
+        stamp.touch()
+        os.utime(stamp, (1e3 - age, 1e3 - age))
+    cluster = CrmMonFile(view, report)
+    assert cluster.state() is not None
+    assert cluster.supervision().is_view_outdated is is_outdated

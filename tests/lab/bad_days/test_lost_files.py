@@ -1,0 +1,66 @@
+"""A member boots with cluster files that a power cut has damaged, and gets them from its peers."""
+
+import pytest
+
+from grown import FILES, assert_one_cluster
+from kinds.web import TRIO
+from muster_common.messages.cluster import restoring
+from observe import status
+
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(600), pytest.mark.kind(TRIO)]
+
+CONF, KEY, _ = FILES
+SPEC = "/etc/muster/muster.toml"
+DIGESTS = f"sha256sum {' '.join(FILES)} {SPEC}"
+OTHERS = (
+    "/var/lib/pcsd/pcs*.{key,crt,conf} /var/lib/pcsd/known-hosts /var/lib/pacemaker/cib/cib.xml"
+)
+DAMAGE = {
+    "empty": f"bash -c 'truncate -s 0 {' '.join(FILES)} {SPEC} {OTHERS}'",
+    "zeros": f"truncate -s 0 {KEY}; truncate -s 256 {KEY}; truncate -s 100 /var/lib/pcsd/pcsd.crt",
+    "missing": f"rm {' '.join(FILES)} {SPEC}",
+}
+
+
+def boot_after(cluster, node, damage):
+    """Stop the programs that would notice the damage, cause it, and cut the power."""
+    cluster.run(node, f"systemctl stop musterd muster-supervisor; {damage}; sync -f /etc")
+    cluster.lab.kill(node.instance_id)
+    [peer, *_] = cluster.others(node)
+    cluster.until(lambda: "member-boots" in cluster.codes(peer), "it is fenced and started")
+
+
+@pytest.mark.parametrize(
+    "damage",
+    ["empty", *(pytest.param(one, marks=pytest.mark.soak) for one in ("zeros", "missing"))],
+)
+def test_a_member_with_damaged_files_returns(cluster, damage):
+    [node, *_] = cluster.others(cluster.holder(), cluster.dc())
+    before, mark = cluster.run(node, DIGESTS), cluster.mark()
+
+    boot_after(cluster, node, DAMAGE[damage])
+    cluster.healthy(300)
+
+    assert cluster.run(node, DIGESTS) == before
+    assert restoring.FILES_RESTORED.code in cluster.run(node, "muster events --json")
+    assert_one_cluster(cluster)
+    assert cluster.disturbances(mark) == [f"{node.hostname}: went down"]
+
+
+def test_an_edited_file_stays_and_the_peers_show_the_members_reason(cluster):
+    [node, *_] = cluster.others(cluster.holder(), cluster.dc())
+    cluster.defer(cluster.run, node, f"rm -f {CONF}.damaged")
+
+    boot_after(cluster, node, f"sed -i 's/^nodelist {{/nodelist/' {CONF}")
+
+    def reasons():
+        findings = status(cluster.lab, cluster.dc().instance_id)["findings"]
+        return [one["what"] for one in findings if one["code"] == "member-offline"]
+
+    cluster.until(lambda: any(CONF in one for one in reasons()), "a peer shows its reason", 240)
+    cluster.until(lambda: restoring.FILE_EDITED.code in cluster.codes(node), "root refuses")
+    assert cluster.run(node, f"grep -cx nodelist {CONF}") == "1"
+
+    cluster.run(node, f"truncate -s 0 {CONF}")  # as the finding advises
+    cluster.healthy(120)
+    assert_one_cluster(cluster)
