@@ -146,7 +146,14 @@ def lower_initial_limits(server: Server, data: Path) -> None:
     wanted = configuration.wanted_limits(dict(server.options.settings), ())
     lower = (name for name in wanted if wanted[name] < configuration.LIMITS[name].default)
     if options := [f"--{name}={wanted[name]}" for name in lower]:
-        single = (server.program("postgres"), "--single", "-D", data, *options, "postgres")
+        single = [
+            str(server.program("postgres")),
+            "--single",
+            "-D",
+            str(data),
+            *options,
+            "postgres",
+        ]
         with suppress(StepError):  # the trial names an invalid value
             output(as_postgres(single, 120))
 

@@ -326,7 +326,7 @@ class Tuning:
     def _publish(
         self, stage: Stage, message: Message | None, detail: object, pause: float = _SOON
     ) -> float:
-        self._pacemaker.note(None, TOPIC, message and report("current", message, detail))
+        self._pacemaker.note(None, TOPIC, report("current", message, detail) if message else None)
         self._pacemaker.publish(SETTINGS_STAGE, f"{self._fingerprint} {stage}")
         return pause
 

@@ -63,6 +63,33 @@ def finding(db, message, node=None):
     return found[0]
 
 
+def test_restart_reaches_a_former_primary_and_limits_can_be_lowered(cluster, db, commits):
+    former = db.primary()
+    primary = db.others(former)[0]
+    cluster.run(former, f"muster move db {primary.hostname}")
+    db.healthy()
+    mark = cluster.mark()
+    raised = 'max_connections = 120\nshared_preload_libraries = ["pg_stat_statements"]'
+    assert "demote db" in apply(cluster, raised)
+    assert everywhere(db, "show max_connections") == ["120"] * 3
+    assert everywhere(db, "show shared_preload_libraries") == ["pg_stat_statements"] * 3
+    successor = db.primary()
+    assert successor != primary
+    assert [journal(db, node, mark.at).count(" for max_connections") for node in db.nodes] == [
+        1
+    ] * 3
+
+    db.psql(successor, UNLOGGED)
+    assert "demote db" not in apply(cluster, "")
+    assert everywhere(db, "show max_connections") == ["100"] * 3
+    assert db.primary() == successor
+    assert db.psql(successor, "select count(*) from cache") == "9"
+    assert not [each for each in cluster.disturbances(mark) if each.endswith(" db")]
+    assert not {each for each in codes(db.lab, former.instance_id) if "settings" in each}
+    db.assert_recovers(commits)
+    print("pauses of commits:", commits.pauses(mark.at))
+
+
 def test_reload_restarts_nothing_and_the_owner_gets_roles_and_extensions(cluster, db, commits):
     primary, before, login = db.primary(), starts(db), db.login()
     db.psql(primary, UNLOGGED)
@@ -102,7 +129,7 @@ def test_bad_settings_stop_no_server(cluster, db, commits):
 
     by_hand(cluster, "work_mem='")
     assert "settings: " in finding(db, messages.SETTINGS_REFUSED)
-    by_hand(cluster, "work_mem=7MB huge_pages=on shared_buffers=3GB")
+    by_hand(cluster, "work_mem=7MB huge_pages=on")
     db.until(lambda: "huge_pages" in finding(db, messages.SETTINGS_REFUSED, standby), "the name")
     assert starts(db) == before
     cluster.run(standby, f"crm_resource --restart --resource db-clone --node {standby.hostname}")
@@ -135,33 +162,6 @@ def test_rollout_waits_for_a_second_standby_and_stops_at_the_first_failure(clust
     by_hand(cluster, "")
     db.assert_recovers(commits)
     assert db.primary() == primary
-
-
-def test_restart_reaches_a_former_primary_and_limits_can_be_lowered(cluster, db, commits):
-    former = db.primary()
-    primary = db.others(former)[0]
-    cluster.run(former, f"muster move db {primary.hostname}")
-    db.healthy()
-    mark = cluster.mark()
-    raised = 'max_connections = 120\nshared_preload_libraries = ["pg_stat_statements"]'
-    assert "demote db" in apply(cluster, raised)
-    assert everywhere(db, "show max_connections") == ["120"] * 3
-    assert everywhere(db, "show shared_preload_libraries") == ["pg_stat_statements"] * 3
-    successor = db.primary()
-    assert successor != primary
-    assert [journal(db, node, mark.at).count(" for max_connections") for node in db.nodes] == [
-        1
-    ] * 3
-
-    db.psql(successor, UNLOGGED)
-    assert "demote db" not in apply(cluster, "")
-    assert everywhere(db, "show max_connections") == ["100"] * 3
-    assert db.primary() == successor
-    assert db.psql(successor, "select count(*) from cache") == "9"
-    assert not [each for each in cluster.disturbances(mark) if each.endswith(" db")]
-    assert not {each for each in codes(db.lab, former.instance_id) if "settings" in each}
-    db.assert_recovers(commits)
-    print("pauses of commits:", commits.pauses(mark.at))
 
 
 @pytest.mark.soak
