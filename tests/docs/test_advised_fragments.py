@@ -70,6 +70,7 @@ OPTIONS = {
     ("resource", 1, "operations"): {"start", "stop", "monitor"},
     ("resource", 1, "options"): {
         "archive",
+        "create_roles",
         "keep",
         "min_copies",
         "secret_id",
