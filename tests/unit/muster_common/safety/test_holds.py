@@ -25,6 +25,7 @@ from formed import NEWCOMER, TAGS, digest, form, with_members
 from muster.drill import live as drill
 from muster.errors import ClientError
 from muster.image import roll
+from muster_agent.postgresql import tuning
 from muster_api.constants import Work
 from muster_common.errors import MusterError
 from muster_common.host.runner import RunResult
@@ -48,6 +49,7 @@ from muster_helper.repair.facts import Facts
 from muster_spec.protocol import helper_protocol as verbs
 from muster_spec.protocol.members import DeviceVote
 from muster_spec.spec.schema import Replace, ReplaceMode
+from muster_supervisor.disks import rules as disks
 from muster_supervisor.duties import expiry, retries
 from muster_supervisor.duties.drill import DrillKill
 from muster_supervisor.retry import failures
@@ -127,7 +129,14 @@ def drill_kill(kind):
     return run.called
 
 
+def give_up_disk(kind):
+    case = Mock(status=disturbed.status(kind))
+    with patch.object(disks, "is_enabled", return_value=True):
+        return reaches(disks, "_remedy", lambda: disks.judge(case, Mock(), Mock()))
+
+
 SUPERVISOR = {
+    Action.GIVE_UP_DISK: give_up_disk,
     Action.RETRY: retry,
     Action.PROBE: probe,
     Action.MOVE_ADDRESS: move_address,
@@ -273,7 +282,18 @@ def start_drill(kind):
         return reaches(drill, "_objections", lambda: drill.survey(context, Mock()))
 
 
+# --- PostgreSQL's agent ---
+
+
+def restart_database(kind):
+    view = Mock(is_in_maintenance=False)
+    decide = partial(tuning.Tuning._decide, Mock(), view, Mock(), lowers=False)
+    with patch.object(tuning, "TOOLS", Mock(status=lambda: disturbed.status(kind))):
+        return reaches(view, "is_settled", decide)
+
+
 OTHERS = {
+    Action.RESTART_DATABASE: restart_database,
     Action.RESTORE_QUORUM: restore_quorum,
     Action.DRILL: start_drill,
     Action.ROLL: lambda kind: not roll._holds({"activities": [*reported(kind)["activities"]]}),
@@ -298,7 +318,12 @@ FORBIDDEN = {
     Kind.REMOTE_AWAY: {*TAKES_A_NODE_DOWN, Action.REQUEST_REBOOT, Action.DRILL},
     Kind.MAINTENANCE: {*SUPERVISOR, *GIVES_UP, Action.TAKE_OVER, Action.FENCE_TEST, Action.DRILL},
     Kind.MANUAL_MODE: {*GIVES_UP, Action.TAKE_OVER},
-    Kind.FENCING_OFF: {Action.REBOOT_UNCERTAIN, Action.RESTORE_QUORUM, Action.DRILL},
+    Kind.FENCING_OFF: {
+        Action.GIVE_UP_DISK,
+        Action.REBOOT_UNCERTAIN,
+        Action.RESTORE_QUORUM,
+        Action.DRILL,
+    },
     Kind.HANG: {
         *TOUCHES_RESOURCES,
         Action.PROBE,
@@ -321,6 +346,11 @@ FORBIDDEN = {
         *(Action.DRILL, Action.ROLL),
     },
 }
+for _kind in (  # a restart of the database needs a complete cluster that nobody else works on
+    *(Kind.NO_QUORUM, Kind.OFFLINE, Kind.START_OR_STOP, Kind.FENCE, Kind.STANDBY),
+    *(Kind.MAINTENANCE, Kind.REBOOT, Kind.LEAVE, *MARKED),
+):
+    FORBIDDEN[_kind] = {*FORBIDDEN[_kind], Action.RESTART_DATABASE}
 UNSEEN_BY_ROOT = {Kind.HANG, Kind.REMOTE_AWAY, Kind.JOIN, Kind.UNHEARD, Kind.MANUAL_MODE}
 
 
