@@ -193,6 +193,10 @@ FILES = (
     Trace(TOKEN_FILE, "a cluster token"),
     Trace(INHERITED_FILE, "the tags and user data of a cluster's members"),
     Trace("/etc/muster/muster.toml.replaced", "an earlier spec"),
+    *(
+        Trace(f"{folder}/*.damaged", "the remains of a restored file")
+        for folder in ("/etc/corosync", "/etc/pacemaker", "/etc/muster", "/var/lib/pcsd")
+    ),
     Trace("/etc/muster/*.muster-new", "a half-written spec or token"),
     Trace("/var/lib/muster-helper/*", "root's state of this node's cluster"),
     Trace("/var/lib/muster-watchdog/*", "the promise to keep the watchdog armed"),

@@ -36,6 +36,8 @@ def mount_points(agent: str, options: Mapping[str, object]) -> Iterator[str]:
         yield str(options.get("directory", "/"))
     elif kind.endswith(".mount"):
         yield "/" + kind.removesuffix(".mount").replace("-", "/")
+    elif kind == "symlink":
+        yield str(options.get("link", "/"))
     elif kind == "ZFS":  # the pool knows where
         yield "/"
 

@@ -4,6 +4,7 @@ from enum import StrEnum
 
 from muster_common import paths
 
+SWITCH = "muster-check-standby"  # meta attribute; false turns the check off
 MANUAL_BAN = "cli-ban-"  # begins the id of a constraint from `pcs resource ban` or `move`
 
 
@@ -17,7 +18,8 @@ class Lack(StrEnum):
     MASKED = "masked"
     INVALID = "invalid"  # systemd cannot load the unit
     PROGRAM = "program"
-    FILE = "file"  # the unit's environment file or working directory
+    FILE = "file"  # the unit's script, environment file or working directory
+    USER = "user"
     AGENT = "agent"
     CHECK = "check"  # a program of the health check
     MOUNT = "mount"

@@ -213,7 +213,8 @@ def _restore_spec(
     if ClusterFile.SPEC not in damaged:
         return
     path, copy = host.paths.spec, cluster_files.spec_copy(host.paths)
-    if theirs == b"" and not path.exists():
+    if theirs == b"" and not spec_file.read(host):
+        atomic_files.replace(path.with_suffix(".toml.replaced"), copy.read_bytes(), 0o600)
         atomic_files.remove(copy)
         yield f"{path} stays deleted, as on the other members"
     elif content := cluster_files.read(copy) or theirs:

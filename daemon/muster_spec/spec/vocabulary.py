@@ -109,7 +109,8 @@ _ID = Kind(
 META: Vocabulary = _named(
     {
         BOOLEAN: "allow-migrate allow-unhealthy-nodes critical globally-unique interleave"
-        " is-managed maintenance muster-fence-on-disk-failure muster-move-unreachable notify"
+        " is-managed maintenance muster-check-standby"
+        " muster-fence-on-disk-failure muster-move-unreachable notify"
         " ordered promotable remote-allow-migrate",
         COUNT: "clone-max clone-min clone-node-max master-max master-node-max promoted-max"
         " promoted-node-max remote-port",

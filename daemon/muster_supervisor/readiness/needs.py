@@ -1,6 +1,7 @@
 """Finds what this node lacks to start each resource. It reports only what is certain."""
 
 import os
+import pwd
 import re
 from collections.abc import Iterator, Mapping
 from pathlib import Path, PurePosixPath
@@ -13,21 +14,28 @@ from muster_common.host import cluster_files, programs, systemd
 from muster_common.host.paths import Paths
 from muster_common.host.runner import Runner
 from muster_common.host.unit_state import State
-from muster_common.model.readiness import ClusterFile, Lack
+from muster_common.model.readiness import SWITCH, ClusterFile, Lack
 from muster_common.model.unit_reports import Report
-from muster_common.pacemaker import kill_request
+from muster_common.pacemaker import cib_reader, kill_request
 from muster_common.pacemaker.cib_reader import pairs
+from muster_common.pacemaker.values import is_false
 
 _COMMANDS = ("ExecStartPre", "ExecStart")
+_REQUIRES = ("Requires", "BindsTo")
+# The first argument of these is the service's real program.
+_SCRIPT = r"argv\[\]=(?:\S*/)?(?:python[\d.]*|(?:ba)?sh|perl|ruby|node|php|java -jar) (/[^\s$%]+) "
 # With one of these, a unit sees other files than the node, or systemd creates its directory.
 _OWN_FILES = ("RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths", "ExecSearchPath")
 _OWN_DIRECTORIES = ("StateDirectory", "CacheDirectory", "LogsDirectory", "ConfigurationDirectory")
 _PROPERTIES = (
-    *("LoadState", "ActiveState", "MainPID", "FragmentPath", "WorkingDirectory"),
+    *("LoadState", "ActiveState", "SubState", "Job", "MainPID", "FragmentPath"),
+    *("WorkingDirectory", "User", "DynamicUser", *_REQUIRES),
     *("EnvironmentFiles", "RequiresMountsFor", *_COMMANDS, *_OWN_FILES, *_OWN_DIRECTORIES),
 )
 # A reload changes the first, a new or masked unit the second.
 _SYSTEMD = ("/run/systemd", "/etc/systemd/system")
+_META = "meta_attributes"
+_TABLES = ("/etc/fstab", "/etc/passwd")
 _RUNNING = "/run/systemd/units/invocation:{unit}"  # a link that exists while a unit is active
 _DATA_VOLUME = "x-muster.data-volume"
 _DETAIL = 200  # characters
@@ -40,16 +48,19 @@ class Need(NamedTuple):
     agent: str
     unit: str
     options: Mapping[str, str]
+    is_checked: bool
 
 
 def read_needs(cib: Element) -> list[Need]:
     """Return the primitives of a CIB, without fence devices and the contents of bundles."""
+    defaults = cib_reader.defaults(cib)
     return [
         Need(
             each.get("id", ""),
             kill_request.agent_of(each),
             kill_request.unit_of(each),
             pairs(each, "instance_attributes"),
+            not is_false((defaults | pairs(top, _META) | pairs(each, _META)).get(SWITCH, "")),
         )
         for top in cib.iterfind("configuration/resources/*")
         if top.tag != "bundle"
@@ -75,20 +86,20 @@ class Survey:
 
     def __init__(self, paths: Paths, run: Runner, needs: list[Need]) -> None:
         self._paths = paths
-        self.watched = {paths.below(each) for each in (*_SYSTEMD, "/etc/fstab", *ClusterFile)}
+        self.watched = {paths.below(each) for each in (*_SYSTEMD, *_TABLES, *ClusterFile)}
         pcsd = (systemd.PCSD, systemd.PCSD_RUBY)
         self.watched |= {paths.below(_RUNNING.format(unit=unit)) for unit in pcsd}
         self.watched.add(cluster_files.spec_copy(paths))
-        names = sorted({*pcsd, *(each.unit for each in needs if each.unit)})
-        self._units = {
-            name: State(one) for name, one in systemd.show(run, _PROPERTIES, names).items()
-        }
+        self._units = _show(run, {*pcsd, *(each.unit for each in needs if each.unit)})
+        required = {name for each in needs if each.unit for name in self._required(each.unit)}
+        self._units |= _show(run, required - self._units.keys())
         self.pcsd = int(self._units[systemd.PCSD]["MainPID"] or 0)
         self._mounted_later = [
             point
             for each in needs
             for point in programs.mount_points(each.unit or each.agent, each.options)
         ]
+        needs = [each for each in needs if each.is_checked]
         self._unmounted = self._read_unmounted()
         self.lacks = [*self._of_mounts(needs)]
         self._mounted_later += self._unmounted  # its files are not reported one by one
@@ -108,11 +119,16 @@ class Survey:
             if self._lacks_program(ocf if standard == "ocf" else script):
                 yield Lack.AGENT, need.agent
         if need.unit and not (standard == "service" and self._paths.below(script).exists()):
-            yield from self._of_unit(need.unit, self._units[need.unit])
+            for unit in (need.unit, *self._required(need.unit)):
+                yield from self._of_unit(unit, self._units[unit])
         if need.agent in {health_checks.SERVICE_AGENT, health_checks.CHECK_AGENT}:
             for program in _check_programs(need.options.get("health", "")):
                 if self._lacks_program(program):
                     yield Lack.CHECK, program
+
+    def _required(self, unit: str) -> list[str]:
+        names = self._units[unit].words(*_REQUIRES)
+        return [name for name in names if name.endswith((".service", ".socket"))]
 
     def _of_unit(self, unit: str, state: State) -> Iterator[tuple[Lack, str]]:
         # systemd keeps a unit that is in use until a reload, but not beyond a reboot.
@@ -128,14 +144,26 @@ class Survey:
         elif state["LoadState"] in {"bad-setting", "error"}:
             yield Lack.INVALID, unit
         elif not any(state[name] for name in _OWN_FILES):
-            commands = "\n".join(state[name] for name in _COMMANDS)
-            for program, optional in re.findall(r"path=(.*?) ; .*? ignore_errors=(\w+)", commands):
-                if optional == "no" and self._lacks_program(program):
-                    yield Lack.PROGRAM, program
-            for path in _required_files(state):
+            yield from self._of_commands(state)
+
+    def _of_commands(self, state: State) -> Iterator[tuple[Lack, str]]:
+        commands = "\n".join(state[name] for name in _COMMANDS)
+        for program, optional in re.findall(r"path=(.*?) ; .*? ignore_errors=(\w+)", commands):
+            if optional == "no" and self._lacks_program(program):
+                yield Lack.PROGRAM, program
+        if any(name.endswith(".service") for name in state.words(*_REQUIRES)):
+            return  # that service may create the rest
+        for path in _required_files(state):
+            if not _is_below(path, self._mounted_later):
                 self.watched.add(self._paths.below(path))
                 if programs.is_absent(self._paths, path, self._mounted_later):
                     yield Lack.FILE, path
+        user = state["User"]
+        if user and not user.isdecimal() and state["DynamicUser"] != "yes":
+            try:
+                pwd.getpwnam(user)
+            except KeyError:
+                yield Lack.USER, user
 
     def _lacks_program(self, name: str) -> bool:
         if name.startswith("/") and _is_below(name, self._mounted_later):
@@ -186,11 +214,19 @@ class Survey:
         return re.findall(r"(?<![\w/:.])/[^\s;,:\"']+", " ".join(texts))
 
     def _of_pcsd(self) -> list[Report]:
-        ruby = self._units[systemd.PCSD_RUBY]
-        is_ruby_down = ruby["LoadState"] != "not-found" and not ruby.is_running
-        if not self._units[systemd.PCSD].is_running or is_suspended(self._paths, self.pcsd):
-            return [_report(Lack.PCSD, "", systemd.PCSD)]
-        return [_report(Lack.PCSD, "", systemd.PCSD_RUBY)] if is_ruby_down else []
+        """A pcsd that is still starting, as it is long after a boot, is not missed."""
+        for name in (systemd.PCSD, systemd.PCSD_RUBY):
+            state = self._units[name]
+            is_down = state.is_stopped or state["SubState"].startswith("auto-restart")
+            is_needed = name == systemd.PCSD or state["LoadState"] != "not-found"
+            if (is_down and is_needed) or is_suspended(self._paths, self.pcsd):
+                return [_report(Lack.PCSD, "", name)]
+        return []
+
+
+def _show(run: Runner, units: set[str]) -> dict[str, State]:
+    blocks = systemd.show(run, _PROPERTIES, sorted(units)) if units else {}
+    return {name: State(blocks.get(name, "")) for name in units}
 
 
 def is_suspended(paths: Paths, pid: int) -> bool:
@@ -215,6 +251,8 @@ def _check_programs(check: str) -> list[str]:
 def _required_files(state: State) -> Iterator[str]:
     files = re.findall(r"^(/.*) \(ignore_errors=no\)$", state["EnvironmentFiles"], re.MULTILINE)
     yield from (each for each in files if not re.search(r"[*?\[]", each))
+    if not state["ExecStartPre"]:  # which might fetch it
+        yield from re.findall(_SCRIPT, state["ExecStart"])
     # An optional directory is shown with "!", and a command may create it.
     is_created = state["ExecStartPre"] or any(state[name] for name in _OWN_DIRECTORIES)
     if state["WorkingDirectory"].startswith("/") and not is_created:

@@ -5,6 +5,7 @@ from muster_common.messages.cluster.restoring import FILES_DAMAGED
 from muster_common.messages.message import Problem
 from muster_common.model.readiness import FOR_COROSYNC, OF_PCSD, ClusterFile
 from muster_spec.protocol.members import Member
+from musterd.interfaces.peer_protocol import Hello
 from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState, Topic
 
@@ -50,7 +51,17 @@ def sources(state: NodeState) -> list[Member]:
         is_silent = Topic("greet", member.instance_id) in state.troubles
         return is_silent, hello.facts is None or bool(hello.facts.damaged), not hello.conductor
 
-    return sorted((each for each in state.members if each.instance_id in hellos), key=rank)
+    others = [each for each in state.members if each.instance_id != state.own_id]
+    asked = [each for each in others if each.instance_id in hellos]
+    lacking = [each for each in asked if _lacks_spec(hellos[each.instance_id])]
+    # Such a member would confirm a deletion, which counts only if it is the same everywhere.
+    if ClusterFile.SPEC in damaged and lacking != others:
+        asked = [each for each in asked if each not in lacking]
+    return sorted(asked, key=rank)
+
+
+def _lacks_spec(hello: Hello) -> bool:
+    return hello.facts is not None and ClusterFile.SPEC in hello.facts.damaged
 
 
 def needs_peer(state: NodeState) -> bool:

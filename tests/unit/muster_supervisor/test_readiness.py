@@ -21,6 +21,8 @@ CIB = """<cib><configuration><resources>
 <nvpair name="unit" value="web"/><nvpair name="health" value="probe --quick"/>
 </instance_attributes></primitive>{more}</resources></configuration></cib>"""
 MOUNTS_OPT = """<primitive id="disk" class="systemd" type="opt.mount"/>"""
+TURNED_OFF = """</resources><rsc_defaults><meta_attributes>
+<nvpair name="muster-check-standby" value="false"/></meta_attributes></rsc_defaults><resources>"""
 COMMAND = "{{ path={0} ; argv[]={0} --data /srv/web ; ignore_errors={1} ; pid=0 }}"
 
 
@@ -70,7 +72,7 @@ class Standby:
             "EnvironmentFiles": f"{SETTINGS} (ignore_errors=no)",
         }
         units = {"web.service": web | self.unit, "pcsd.service": {"ActiveState": self.pcsd}}
-        units |= {"pcsd-ruby.service": {"LoadState": "not-found"}}
+        units |= {f"{name}.service": {"LoadState": "not-found"} for name in ("pcsd-ruby", "gone")}
         blocks = (
             "\n".join(map("=".join, units.get(name, {"Id": name}).items())) for name in words[3:]
         )
@@ -134,7 +136,27 @@ def test_a_mask_an_environment_file_a_mount_and_pcsd(node):
     ]
 
 
-@pytest.mark.parametrize("why", ["the cluster mounts it", "its own root", "pinned elsewhere"])
+@pytest.mark.parametrize(
+    ("properties", "lack"),
+    [
+        ({"User": "no-such-user"}, "user,web,no-such-user"),
+        ({"User": "no-such-user", "DynamicUser": "yes"}, ""),
+        ({"Requires": "sysinit.target gone.service"}, "unit,web,gone.service"),
+        ({"ExecStartPre": "", "ExecStart": "{ argv[]=python3 /opt/a.py ; }"}, "file,web,/opt/a.py"),
+    ],
+)
+def test_what_a_unit_depends_on(node, properties, lack):
+    node.unit = properties
+    node.write(UNIT, "changed")
+    assert node.turns() == lack
+
+
+def test_a_starting_pcsd_is_not_missed(node):
+    node.pcsd = "activating"
+    assert node.turns(70) == ""
+
+
+@pytest.mark.parametrize("why", ["the cluster mounts it", "its own root", "pinned", "turned off"])
 def test_a_program_that_need_not_be_there_is_not_missed(tmp_path, why):
     node = Standby(tmp_path)
     node.file(PROGRAM).unlink()
@@ -142,6 +164,8 @@ def test_a_program_that_need_not_be_there_is_not_missed(tmp_path, why):
         node.more = MOUNTS_OPT
     elif why == "its own root":
         node.unit = {"RootDirectory": "/jail"}
+    elif why == "turned off":
+        node.more = TURNED_OFF
     else:
         node.bans = '<ban id="pin" resource="web" node="a" weight="-1000000"/>'
     assert node.turns() == ""

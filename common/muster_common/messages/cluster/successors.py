@@ -50,6 +50,7 @@ LACKS = {
     ),
     "program": ("its unit's program {name} is missing or not executable", "install it on {node}"),
     "file": ("its unit needs {name}, which is missing", "restore it on {node}"),
+    "user": ("its unit runs as {name}, who does not exist", "create that user on {node}"),
     "agent": ("the agent {name} is missing or not executable", "install its package on {node}"),
     "check": ("its health check's program {name} is missing", "install it on {node}"),
     "mount": ("{name} is not mounted", "attach its volume, and run `sudo mount {name}` on {node}"),

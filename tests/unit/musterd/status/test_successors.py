@@ -93,10 +93,11 @@ def test_a_lost_corosync_conf_is_no_removal(member, damaged):
     assert state.removed is not bool(damaged)
 
 
-def test_a_working_member_waits_before_it_restores_and_asks_an_intact_peer_first(member):
+def test_a_working_member_waits_before_it_restores_and_asks_an_intact_peer(member):
     state = replace(member, facts=replace(member.facts, damaged=(ClusterFile.SPEC,)))
     state = damaged_files.follow(heard(heard(state, 2, facts=state.facts), 3, facts=facts(3)))
     assert not damaged_files.is_due(state)
     assert damaged_files.is_due(state.at(NOW + 61))
     assert damaged_files.is_due(replace(state, cluster=None))
-    assert damaged_files.sources(state) == [MEMBERS[2], MEMBERS[1]]
+    assert damaged_files.sources(state) == [MEMBERS[2]]
+    assert damaged_files.sources(heard(state, 3, facts=state.facts)) == list(MEMBERS[1:3])
