@@ -8,6 +8,7 @@ from dataclasses import replace
 from xml.etree.ElementTree import Element
 
 from muster_common.host.systemd import CLUSTER, COROSYNC, PACEMAKER
+from muster_common.model.disks import Trouble
 from muster_common.model.supervision import VERIFIED_FILE, Fault, Remedy, Repair
 from muster_common.pacemaker import live
 from muster_common.paths import CRM_MON_FILE
@@ -15,7 +16,7 @@ from muster_supervisor import liveness, observer, own_fence, readers, rules, suc
 from muster_supervisor.announcer import Announcer
 from muster_supervisor.duty import Duty
 from muster_supervisor.host import Host
-from muster_supervisor.observation import Observation
+from muster_supervisor.observation import Observation, Ring, Signal
 from muster_supervisor.rules import Decision
 from muster_supervisor.store import Store
 from muster_supervisor.takeover import Takeover
@@ -31,6 +32,7 @@ TARGETS = {
     Fault.COROSYNC_HUNG: (COROSYNC, tuple(liveness.COROSYNC)),
     Fault.VIEW_STALE: WATCH,
 }
+_BAD_DISK = {Trouble.STALLED, Trouble.READ_ONLY, Trouble.FAILING}
 
 
 class StackWatch(Duty):
@@ -89,15 +91,27 @@ class StackWatch(Duty):
         verdicts, hung = {}, seen.hung_peers
         if hung and seen.fault is None and seen.ring is not None:
             cib = self.host.output(*live.query_cib(local=True)).encode()
-            down = [*map(seen.name_of, hung | (seen.names.keys() - seen.ring.votes.keys()))]
+            up, down = self._candidates(seen, seen.ring)
             for node in hung:
                 self.host.feed_watchdog()
-                up = [seen.own_name]
                 found = self._takeover.is_possible(cib, seen.name_of(node), down=down, up=up)
                 if found is not None:
                     verdicts[node] = found
         held = readers.HELD if decision.lacks_successor else ""
         self._successors.group = held or readers.verdicts_group(verdicts)
+
+    def _candidates(self, seen: Observation, ring: Ring) -> tuple[set[str], set[str]]:
+        """Return the members that could take over, and those that could not.
+
+        The CIB may show neither: no node can join a hung DC, and Pacemaker ignores disks.
+        """
+        absent = seen.hung_peers | (seen.names.keys() - ring.votes.keys())
+        down = set(map(seen.name_of, absent))
+        for each in self.host.report.current.disks:
+            if any(alarm.trouble in _BAD_DISK for alarm in each.alarms):
+                down.add(each.node)
+        working = (node for node, announced in seen.signals.items() if announced is Signal.OK)
+        return {seen.own_name, *map(seen.name_of, working)} - down, down
 
     def _relieves_peers(self, seen: Observation) -> bool:
         """Return True if the configuration lets the other members take over from the held peers."""
