@@ -66,6 +66,20 @@ def roll_in_maintenance(life, a, _b, _c):
     life.planner.start("roll", a)
 
 
+def roll_beside_a_hung_node(life, a, _b, c):
+    confine_database(life, c)
+    life.hang(c, kind="stuck")
+    life.clock.sleep(50)
+    life.planner.start("roll", a)
+    life.clock.sleep(45)
+    c.hang = ""
+
+
+def disk_stalls_in_maintenance(life, a, _b, c):
+    life.maintain(a, 60)
+    life.stall_disk(c, mount="/")
+
+
 def fence_test_while_a_node_is_down(life, a, b, c):
     life.planner.start("drill", a)
     life.clock.sleep(20)
@@ -84,6 +98,8 @@ def fence_test_while_a_node_is_down(life, a, b, c):
         (overlap("drill", "reboot"), Action.DRAIN, Kind.DRILL, "overlaps"),
         (overlap("reboot", "apply", 1), Action.REBOOT, Kind.APPLY, "overlaps"),
         (roll_in_maintenance, Action.TAKE_OVER, Kind.MAINTENANCE, "overlaps"),
+        (roll_beside_a_hung_node, Action.TAKE_OVER, Kind.HANG, "hangs"),
+        (disk_stalls_in_maintenance, Action.GIVE_UP_DISK, Kind.MAINTENANCE, "in maintenance"),
         (fence_test_while_a_node_is_down, Action.FENCE_TEST, Kind.OFFLINE, "is down"),
     ],
 )
@@ -133,6 +149,32 @@ def test_failure_that_expires_during_a_slow_start_is_recovered():
     problem, transcript = play(script)
     assert not problem, transcript
     assert "--refresh db on a" in transcript
+
+
+@pytest.mark.parametrize("fault", ["hang"])
+def test_dc_is_recovered_although_its_successor_cannot_join_it(fault):
+    def script(life, a, b, c):
+        life.world.cib.dc = "a"
+        for group in ("web", "data"):
+            life.world.set_location(f"{group}-c", group, c.name, "-INFINITY")
+        life.crash_node(b)
+        life.clock.sleep(35)
+        life.hang(a, kind="stuck") if fault == "hang" else life.stall_disk(a, mount="/")
+
+    problem, transcript = play(script)
+    assert not problem, transcript
+
+
+def test_hung_holder_is_not_given_up_for_a_node_whose_disk_is_stalled():
+    def script(life, a, b, c):
+        life.world.cib.dc = "c"
+        life.stand_by(c, 150)
+        life.stall_disk(b, mount="/")
+        life.hang(a, kind="stuck")
+        life.clock.sleep(150)
+
+    problem, transcript = play(script)
+    assert not problem, transcript
 
 
 # `make sim SCENARIO=supervised` runs more.

@@ -6,13 +6,16 @@ from functools import partial
 from muster_common.host.systemd import COROSYNC, PACEMAKER
 from muster_common.model.cloud import Contact
 from muster_sim.supervised.clock import Event
+from muster_sim.supervised.disks import Channel, Prober
 from muster_sim.supervised.formats import ADDRESS
 from muster_sim.supervised.tools import Tools
+from muster_supervisor.duties.disks import DiskWatch
 from muster_supervisor.host import Host
 from muster_supervisor.liveness import Process
 from muster_supervisor.loop import DUTIES, Loop
 
 WATCHDOG = 60.0  # seconds; the unit's WatchdogSec
+_OMITTED = {"readiness"}  # it only reports, on files that these nodes do not have
 _POLLS = {"address watch": 2.5, "backup": 30.0}  # seconds; their own would dominate a life's cost
 
 
@@ -24,7 +27,8 @@ def supervise(world, referee, node):
         clock.wait(lambda: "/" not in node.stalled)
         host.feed_watchdog()
         clock.spawn(watch, owner=host)
-        Loop(host, [partial(_create, duty) for duty in DUTIES if duty.name != "disks"]).run()
+        duties = (each for each in dict.fromkeys((*DUTIES, DiskWatch)) if each.name not in _OMITTED)
+        Loop(host, [partial(_create, each) for each in duties]).run()
 
     def watch():
         while (left := host.fed_at + WATCHDOG - clock.now) > 0:
@@ -56,7 +60,7 @@ class SimHost(Host):
     def __init__(self, world, referee, node):
         self._world, self._referee, self._node, self._clock = world, referee, node, world.clock
         self.announcers, self.fed_at, self._probed_at = [], 0.0, None
-        self.has_reached_address = False
+        self.channels, self.has_reached_address = [], False
         super().__init__(node.paths, Tools(world, referee, node))
 
     def notice_change(self):
@@ -86,6 +90,13 @@ class SimHost(Host):
     def announcer(self):
         self.announcers.append(_Announcer(self._clock))
         return self.announcers[-1]
+
+    def channel(self):
+        self.channels.append(Channel(self._world, self._node))
+        return self.channels[-1]
+
+    def prober(self):
+        return Prober(self._clock, self._node)
 
     def hostname(self):
         return self._node.name

@@ -9,8 +9,10 @@ from tempfile import TemporaryDirectory
 from unittest import mock
 
 from muster_common.model.work_mark import LIFETIME, WORKS
+from muster_common.pacemaker.attributes import DISK_STANDBY
 from muster_sim.run import Verdict
 from muster_sim.supervised.cib import GROUPS, placement
+from muster_sim.supervised.disks import MOUNTS
 from muster_sim.supervised.host import supervise
 from muster_sim.supervised.planned import Planner
 from muster_sim.supervised.referee import Referee
@@ -23,6 +25,7 @@ PLANNED = ("apply", "drill", "reboot", "roll")
 FAULTS = (
     *("crash_service", "crash_service", "refuse_starts", "hang", "hang", "crash_node"),
     *("drop_address", "hide_address", "maintain", "stand_by", "hang_scheduler"),
+    *("stall_disk", "stall_disk", "freeze_disk", "stall_all_disks"),
 )
 _MEMORY = Path("/dev/shm")
 
@@ -72,7 +75,13 @@ class Life:
         for node in self.nodes:
             clock.spawn(self._keep_marks, node)
         clock.sleep(1)
-        self.referee.require(clock.wait(self._has_recovered, self.patience), "no recovery")
+        if not clock.wait(self._has_recovered, self.patience):
+            for node in self.nodes:
+                report = node.host.report.current
+                world.tell(
+                    f"{node.name} waits: {report.hold} {report.disks} {report.addresses.held}"
+                )
+            self.referee.require(False, "no recovery")
         self.recovered_at = clock.now
 
     def _keep_marks(self, node):
@@ -86,16 +95,21 @@ class Life:
         for node in self.nodes:
             peers = (each.host for each in self.nodes if each is not node)
             node.drops_address &= any(host.has_reached_address for host in peers)
-            if (node.hang or node.stalled) and self._is_irreplaceable(node):
+            is_spared = (
+                DISK_STANDBY in self.world.cib.members[node.name].transient and self._serves()
+            )
+            if (node.hang or node.stalled) and (is_spared or self._is_irreplaceable(node)):
                 node.hang, node.stalled = "", set()
                 self.world.changed()
         return self._serves() and all(map(self.world.is_ready, self.nodes))
 
     def _is_irreplaceable(self, node):
-        """Return True if constraints or fail counts keep a service off all other nodes."""
+        """Return True if constraints, fail counts or disks keep a service off all other nodes."""
         cib = self.world.cib
         members = {name: replace(each, state="online") for name, each in cib.members.items()}
-        members[node.name].state = "offline"
+        for each in self.nodes:
+            if each is node or (each.stalled and node.hang):
+                members[each.name].state = "offline"
         wanted = placement(replace(cib, members=members, quorate=True), self.clock.wall)
         return any(not target and node.name in cib.active(each) for each, target in wanted.items())
 
@@ -131,8 +145,28 @@ class Life:
             self.world.power_off(node)
 
     def drop_address(self, node, _seconds=0):
-        for each in self.nodes:
-            each.drops_address = each is node
+        # A documented limit: served clients discredit the probes until one succeeds.
+        if not self.referee.was(("hides the address", node), 0, 30):
+            for each in self.nodes:
+                each.drops_address = each is node
+
+    def stall_disk(self, node, _seconds=0, mount=""):
+        if node.is_up and not any(each.stalled for each in self.nodes):
+            node.stalled.add(mount or self.chance.choice(list(MOUNTS)))
+            self.world.tell(f"{node.stalled} stalls on {node.name}")
+
+    def freeze_disk(self, node, seconds):
+        self.stall_all_disks(node, min(seconds, 15), [node])
+
+    def stall_all_disks(self, _node, seconds, nodes=()):
+        mount = self.chance.choice(list(MOUNTS))
+
+        def change(on):
+            self.world.tell(f"{mount} stalls: {on}")
+            for each in nodes or self.nodes:
+                (each.stalled.add if on and each.is_up else each.stalled.discard)(mount)
+
+        self._for(seconds, change)
 
     def hide_address(self, node, seconds):
         self._for(seconds, partial(setattr, node, "hides_address"))

@@ -9,6 +9,7 @@ from muster_common.model.work_mark import LIFETIME
 from muster_common.pacemaker import kill_request
 from muster_common.pacemaker.attributes import DRILL_KILL, REBOOTS, TAKEOVER, UNDER_WAY
 from muster_common.safety import activity, holds
+from muster_common.safety.activity import Activity, Kind
 from muster_common.safety.holds import Action
 from muster_sim.supervised.cib import GROUPS
 
@@ -40,8 +41,9 @@ class Planner:
         key = world.version, self._clock.now // 10  # marks expire
         if key != self._shown[0]:
             self._shown = key, activity.of_status(fromstring(world.status()))
-        ignored = [node.name for node in ignore]
-        return holds.reason(action, self._shown[1], ignore=ignored) is None
+        hung = world.nodes[world.cib.dc].host.report.current.hung_peers
+        activities = (*self._shown[1], *(Activity(Kind.HANG, name) for name in hung))
+        return holds.reason(action, activities, ignore=[node.name for node in ignore]) is None
 
     def _wait(self, condition):
         return self._clock.wait(condition, PATIENCE)
@@ -100,7 +102,7 @@ class Planner:
             )
             if self._allows(Action.FENCE_TEST) and victim.is_up:
                 self._referee.begins("a fence test", ["maintenance"])
-                self._referee.takes_down("a drill", victim)
+                self._referee.relies_on_peers("a drill", victim)
                 world.power_off(victim)
                 self._wait(lambda: world.is_ready(victim))
 
@@ -119,6 +121,7 @@ class Planner:
         mark(Stage.ASKED)
         if self._wait(lambda: self._allows(Action.DRAIN, node) and self._has_successor(node)):
             self._referee.begins("a drain", ["apply", "drill"])
+            self._referee.relies_on_peers("a drain", node)
             world.tell(f"{node.name} is drained")
             mark(Stage.DRAINED)
             world.set_attribute(node.name, "standby", "on", permanent=True)
@@ -141,6 +144,7 @@ class Planner:
             if not self._wait(lambda: self._allows(Action.TAKE_OVER) and self._has_successor(node)):
                 return
             self._referee.begins("a takeover", ["apply", "drill", "maintenance"])
+            self._referee.relies_on_peers("a takeover", node)
             world.tell(f"the roll takes over from {node.name}")
             world.set_attribute(runner.name, TAKEOVER, Takeover.BEGUN, permanent=True)
             for group in GROUPS:
@@ -164,6 +168,6 @@ class Planner:
     def _shut_down(self, work, node):
         world = self._world
         self._referee.begins(work, ["apply"])
-        self._referee.takes_down(work, node)
+        self._referee.relies_on_peers(work, node)
         world.power_off(node, is_clean=True)
         self._wait(lambda: world.cib.members[node.name].state == "online")

@@ -47,6 +47,7 @@ class Referee:
                 "hung": node.hang,
                 "stalled": node.stalled,
                 "root stalled": "/" in node.stalled,
+                "hides the address": node.hides_address,
                 "down": not node.in_ring,
                 "serves": node in servers.values(),
                 "has no successor": able <= {node},
@@ -79,7 +80,13 @@ class Referee:
         ) and held - began >= seconds
 
     def _hung(self):
-        return [node for node in self._world.nodes.values() if self.was(("hung", node), ANNOUNCED)]
+        """Return the nodes whose hang the peers know of. Only the node itself can tell them."""
+        return [
+            node
+            for node in self._world.nodes.values()
+            if self.was(("hung", node), ANNOUNCED)
+            and not self.was(("root stalled", node), 0, ANNOUNCED)
+        ]
 
     def _steps(self):
         """Return Pacemaker's next actions, whose probes find what really runs."""
@@ -151,7 +158,10 @@ class Referee:
         for other in excluded:
             self.require(not self.was(other, SHOWN), f"{work} overlaps with the {other}")
 
-    def takes_down(self, work, node):
+    def relies_on_peers(self, work, node):
+        """Judge a step that takes a node's services or its vote away."""
         for other in self._world.nodes.values():
-            if other is not node and self.was(("down", other), OBSERVED):
-                self.require(False, f"{work} takes {node.name} down while {other.name} is down")
+            if other is not node:
+                is_down, is_hung = self.was(("down", other), OBSERVED), other in self._hung()
+                self.require(not is_down, f"{work} goes on while {other.name} is down")
+                self.require(not is_hung, f"{work} goes on while {other.name} hangs")

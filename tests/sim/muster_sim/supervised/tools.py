@@ -14,6 +14,7 @@ from muster_sim.supervised import formats
 
 _UNITS = "Id=corosync.service\nActiveState=active\n\nId=pacemaker.service\nActiveState=active\n"
 _OF_PACEMAKER = ("crm_", "crmadmin", "cibadmin", "attrd_updater", "stonith_admin")
+_LOCAL = {"crm_mon", "crm_node", "attrd_updater", "stonith_admin"}  # these need no DC
 _SCHEDULER = 1.0  # seconds for each run
 
 
@@ -51,7 +52,7 @@ class Tools:
             return not node.corosync_stopped
         if not program.startswith(_OF_PACEMAKER):
             return True
-        is_local = program in {"crm_mon", "crm_node", "attrd_updater"} or "--local" in argv
+        is_local = program in _LOCAL or "--local" in argv
         has_dc = world.cib.dc and not world.nodes[world.cib.dc].hang
         return node.in_ring and not node.hang and (is_local or has_dc)
 
