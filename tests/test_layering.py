@@ -76,9 +76,9 @@ LAYERS = {
     "muster_agent": """
         ocf
         cluster ec2
-        postgresql
+        fence postgresql
         handover
-        address balancer fence service watchdog
+        address balancer service watchdog
     """,
     "muster_supervisor": """
         observation liveness own_fence successor rejoin_delay report announcer view_lag
@@ -193,6 +193,24 @@ LIGHT = {
     "argparse", "collections", "dataclasses", "datetime", "enum", "importlib", "json", "os",
     "socket", "stat", "sys", "time", "types", "typing",
 }  # fmt: skip
+
+# --- Pacemaker's tools ------------------------------------------------------------------------
+
+LIVE = "muster_common.pacemaker.live"
+TOOL = re.compile(
+    r"(?:/[\w/]+/)?(attrd_updater|cibadmin|crmadmin|pacemakerd|stonith_admin"
+    r"|crm_(?:attribute|diff|failcount|master|mon|node|resource|rule|shadow|simulate|standby"
+    r"|ticket|verify))"
+)
+NAME_TOOLS = {  # these name a tool, and do not run it
+    "muster_check.local_build": {"cibadmin", "crm_verify"},  # are they installed?
+    "muster_helper.checks.requirements": {
+        *("cibadmin", "crm_diff", "crm_mon", "crm_verify", "pacemakerd"),
+    },
+    "muster_spec.cib.recreate": {"cibadmin"},  # advice in the comments of an export
+    "muster_supervisor.duties.stack": {"crm_mon"},  # processes to signal
+    "muster_supervisor.liveness": {"pacemakerd"},
+}
 
 # --- the sizes --------------------------------------------------------------------------------
 
@@ -322,7 +340,8 @@ def _floors(edges: dict[str, set[str]]) -> int:
 def purity(root: Path) -> Iterator[str]:
     """Pure modules do no I/O, read no clock, roll no dice, and bring in no library for it."""
     for module in modules(root):
-        if not any(f"{module.name}.".startswith(f"{pure}.") for pure in PURE):
+        is_pure = any(f"{module.name}.".startswith(f"{pure}.") for pure in PURE)
+        if not is_pure or module.name == LIVE:
             continue
         outside = OUTSIDE_FOR_PURE | OUTSIDE_FOR.get(module.name, set())
         for entry in module.imports:
@@ -398,6 +417,16 @@ def status_path(root: Path) -> Iterator[str]:
                 yield f"{name} imports {entry.name} on the way to `muster status`"
 
 
+def pacemaker_tools(root: Path) -> Iterator[str]:
+    """Only `live.py` builds commands of Pacemaker's tools. A sentence may mention one."""
+    for module in modules(root):
+        texts = (each.value for each in ast.walk(module.tree) if isinstance(each, ast.Constant))
+        matches = (TOOL.fullmatch(text) for text in texts if isinstance(text, str))
+        tools = {match[1] for match in matches if match} - NAME_TOOLS.get(module.name, set())
+        if tools and module.name != LIVE:
+            yield f"{module.name} uses {', '.join(sorted(tools))}: add a function to {LIVE}"
+
+
 def sources(root: Path) -> list[Path]:
     """Every Python file of the project."""
     return sorted(path for top in FOLDERS for path in (root / top).rglob("*.py"))
@@ -429,6 +458,7 @@ RULES: tuple[Callable[[Path], Iterator[str]], ...] = (
     arrows_of_client,
     standard_library_only,
     status_path,
+    pacemaker_tools,
     sizes,
     top_folders,
 )
@@ -483,6 +513,8 @@ WRONG = [
     (arrows_of_client, "client/muster/cli/x.py", "def f():\n    import boto3", "boto3"),
     (standard_library_only, "common/muster_common/aws/x.py", "def f():\n    import boto3", "boto3"),
     (status_path, "client/muster/cli/main.py", "import http.client", "http.client"),
+    (pacemaker_tools, "daemon/muster_agent/x.py", 'run(["cibadmin", "-Q"])', "cibadmin"),
+    (pacemaker_tools, "daemon/muster_supervisor/liveness.py", 'run("/sbin/crm_mon")', "crm_mon"),
     (sizes, "client/muster/cli/x.py", "def f():\n" + "    x = 1\n" * 69, "f has 70 lines"),
     (top_folders, "daemon/__init__.py", "", "makes daemon a package"),
 ]

@@ -53,7 +53,6 @@ ARGUED = {
     ' "--no-sync")',
     # ADR 51: here it limits the cleanup to one resource, instead of its group or clone.
     'only = ("--force",) if alone else ()',
-    'yield "crm_resource", "--cleanup", "--force", f"--resource={name}", node',
     'FORCE = "--force"',  # in the comments of an export; muster never runs these commands
     '_BESIDE_ONE_ALIKE = "--force"',
     '_UNREACHABLE = ("--skip-offline", "--force")',

@@ -1,6 +1,7 @@
 """Pacemaker's tools and crm_mon's states, with the releases of Pacemaker that RHEL has."""
 
 import ast
+import inspect
 import json
 import re
 from collections import defaultdict
@@ -13,6 +14,7 @@ import pytest
 import source_tree
 from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import NodeCondition, ResourceState
+from muster_common.pacemaker import live
 from muster_common.pacemaker.cluster_state import read
 from stacks import STACKS
 
@@ -37,19 +39,21 @@ def test_every_release_knows_every_option_that_muster_uses() -> None:
 
 
 def _in_code() -> Iterator[tuple[str, str]]:
-    """Yield tool and long option of each command line that the daemon's packages write out."""
-    for file in source_tree.sources("common", "daemon"):
-        for node in ast.walk(ast.parse(file.read_text(encoding="utf-8"))):
-            tool = ""
-            if isinstance(node, ast.List) and node.elts and isinstance(node.elts[0], ast.Constant):
-                tool = str(node.elts[0].value)
-            elif isinstance(node, ast.Call):  # a function that is named for its tool
-                tool = ast.unparse(node.func).lstrip("_")
-            if tool in TOOLS:
-                words = (each.value for each in ast.walk(node) if isinstance(each, ast.Constant))
-                for word in words:
-                    if isinstance(word, str) and word.startswith("--"):
+    """Yield tool and long option of each command that `live.py` builds."""
+    for function in ast.walk(ast.parse(inspect.getsource(live))):
+        if isinstance(function, ast.FunctionDef):
+            tuples = (each for each in ast.walk(function) if isinstance(each, ast.Tuple))
+            commands = [each for each in tuples if TOOLS & {*_words(each)}]
+            for command in commands:
+                [tool] = TOOLS & {*_words(command)}
+                # A function with one command may keep some of its options in variables.
+                for word in _words(function if len(commands) == 1 else command):
+                    if word.startswith("--"):
                         yield tool, word.removeprefix("--").partition("=")[0]
+
+
+def _words(node: ast.AST) -> list[str]:
+    return [str(each.value) for each in ast.walk(node) if isinstance(each, ast.Constant)]
 
 
 def _in_text() -> Iterator[tuple[str, str]]:
