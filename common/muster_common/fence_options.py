@@ -7,9 +7,6 @@ from dataclasses import dataclass
 from muster_common.errors import AgentError
 from muster_common.messages.fence_agent import FENCE_OPTION_WRONG
 
-ERROR_ATTRIBUTE = "muster-fence-error-"
-"""With a node's name: the attribute in which another node reports why it cannot fence that one."""
-
 _ON_ONE_INSTANCE = ("on", "off", "reboot", "status")
 ACTIONS = (*_ON_ONE_INSTANCE, "list", "list-status", "monitor", "metadata", "validate-all")
 _TRUE, _FALSE = {"1", "yes", "on", "true"}, {"0", "no", "off", "false"}

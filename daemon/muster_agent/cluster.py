@@ -8,6 +8,7 @@ from xml.etree import ElementTree
 from muster_agent import ocf
 from muster_common import process
 from muster_common.pacemaker import live
+from muster_common.pacemaker.attributes import FENCE_ERROR, PROBING
 
 if TYPE_CHECKING:
     from muster_common.corosync.quorumtool import Membership
@@ -64,7 +65,7 @@ def fail() -> None:
 @contextmanager
 def rescheduling() -> Iterator[None]:
     """Make Pacemaker reschedule after the current action, by changing a node attribute."""
-    name = f"muster-probing-{ocf.resource()}"
+    name = PROBING + ocf.resource()
     _run(*live.publish(name, "1"))
     try:
         yield
@@ -81,9 +82,7 @@ def membership() -> "Membership | None":
 
 def report_fence_error(target: str, error: str) -> None:
     """Tell all nodes why this one cannot fence a node; "" withdraws the report."""
-    from muster_common.fence_options import ERROR_ATTRIBUTE
-
-    _run(*live.publish(ERROR_ATTRIBUTE + target, error or None))
+    _run(*live.publish(FENCE_ERROR + target, error or None))
 
 
 def _status() -> ElementTree.Element | None:

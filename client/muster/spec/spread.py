@@ -11,8 +11,9 @@ from muster.cluster.programs import pacemaker
 from muster.cluster.trusted import Command
 from muster.errors import ClientError, SpecConflictError, TimedOutError
 from muster_common import polling, toml_text
-from muster_common.model.spec_offer import ANY, HELD, MISSED, OFFER, SpecOffer, digest
+from muster_common.model.spec_offer import ANY, SpecOffer, digest
 from muster_common.pacemaker import crm_mon, live
+from muster_common.pacemaker.attributes import HELD, MISSED, OFFER
 
 PATIENCE = 60.0  # seconds; typically a few
 REMOTE_PATIENCE = 30.0  # seconds more for remote nodes; those added by hand never answer

@@ -3,9 +3,6 @@
 from dataclasses import dataclass
 from enum import StrEnum
 
-BAN_PREFIX = "muster-unreachable-"  # of the constraint that moves a group; its id follows
-SWITCH = "muster-move-unreachable"  # meta attribute; false turns the move off
-
 
 class AddressHold(StrEnum):
     """Why an address stays on its node."""

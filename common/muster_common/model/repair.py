@@ -4,9 +4,6 @@ from dataclasses import dataclass
 
 from muster_common.messages.message import Problem
 
-RETIRING = "muster-retiring"
-"""The node attribute by which root marks a stopped member that a spare is about to replace."""
-
 
 @dataclass(frozen=True)
 class RepairResult:

@@ -11,8 +11,6 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from enum import StrEnum
 
-RETRIES = "muster-retries"
-
 Key = tuple[str, str]  # a resource and a node
 
 _WORD = re.compile(r"([^,]+),([a-z-]+),([0-9]{1,9}),([0-9]{1,9})")

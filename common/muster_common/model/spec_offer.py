@@ -12,13 +12,6 @@ from base64 import b64decode, b64encode
 from binascii import Error
 from dataclasses import dataclass
 
-OFFER = "muster-spec"
-"""The node attribute with the offer; `muster.spec.spread` writes it."""
-HELD = "muster-spec-held"
-"""The transient attribute with the digest of a node's own file; cleared when the node stops."""
-MISSED = "muster-spec-missed"
-"""The permanent attribute that holds the offer for an offline node until it is installed."""
-
 ABSENT = "-"  # the digest of a file that does not exist
 ANY = "?"  # instead of a digest: members only report which file they have
 _WORDS = 3

@@ -1,4 +1,58 @@
-"""Names in the CIB that one program of muster writes and another reads."""
+"""Every name that muster keeps in the CIB or in Pacemaker's attribute manager.
+
+Members of other releases read them too, so no name ever changes. A permanent attribute outlasts a
+reboot. A transient one vanishes when its node leaves the cluster. So does a private one, which
+reaches neither the CIB nor the scheduler. "Helper" is muster-helper, "database" PostgreSQL's agent.
+
+name             kind          writer             readers                       removed
+---------------- ------------- ------------------ ----------------------------- -------------------
+EDITION          default       helper             all                           never
+FALLBACK         default       helper             watchdog, supervisor, helper  by the spec
+MOVE_SWITCH      meta          administrator      supervisor                    by its writer
+BAN_PREFIX       constraint    supervisor         supervisor, musterd, helper   by its writer
+REPLICATION      property      database           database                      never
+
+ACCEPTS_LOSS     permanent     client             helper, musterd               after the request
+ACKNOWLEDGED     permanent     client             musterd                       with the node
+ARMED            permanent     watchdog           watchdog, musterd             when it disarms
+LEAVES           permanent     client, helper     helper, musterd               with the node
+MISSED           permanent     client             helper, musterd               once installed
+OFFER            permanent     client             helper, musterd               once installed
+REBOOTS          permanent     client, helper     helper, musterd, client       after the reboot
+RETIRING         permanent     helper             helper                        if the node returns
+SAVED_AT         permanent     watchdog           none                          with the node
+SCORE_PREFIX     permanent     database           Pacemaker, all                with the node
+TAKEOVER         permanent     helper             helper, musterd               with the node
+
+ASSUMED          transient     watchdog's fence   musterd, helper
+DISK_STANDBY     transient     supervisor         supervisor                    when disks work
+DRILL_KILL       transient     client, supervisor client, supervisor            after the kill
+FENCE_ERROR      transient     fence agent        musterd                       when fencing works
+HELD             transient     helper             client, musterd
+HOLD             transient     supervisor         supervisors                   after the inquiry
+HOLDING          transient     database           database
+INQUIRY          transient     supervisor         supervisors                   after the inquiry
+KILLS            transient     service agent      supervisor, musterd
+LACKS            transient     supervisor         supervisors, musterd          once it is there
+NOT_ASSUMED_AT   transient     watchdog's fence   none
+OVERRIDE         transient     administrator      database                      once it is used
+PROBING          transient     address agent      none                          after the probe
+REPORT_PREFIX    transient     database           musterd, helper, client       at a stop
+RETRIES          transient     supervisor         supervisor, musterd           once failures end
+SERIES           transient     supervisor         supervisors                   after a quiet time
+SETTINGS_CONSENT transient     client             database
+SETTINGS_STAGE   transient     database           database, helper              at a stop
+STOPPING         transient     watchdog           watchdog                      at the next start
+STRANDED         transient     supervisor         musterd                       with a successor
+TESTIMONY        transient     supervisor         supervisors                   once it is reached
+UNARMED          transient     watchdog           musterd                       once it is armed
+UNDER_WAY        transient     client, helper     musterd, helper, supervisor   at the end; expires
+UNIT_NOTICES     transient     supervisor         musterd                       with their cause
+
+BACKUP           private       supervisor         supervisors
+DRILL            private       client             client                        at the end; expires
+DRILL_STOP       private       client             client
+"""
 
 ACKNOWLEDGED = "muster-acknowledged"
 """The node attribute with the time up to which the history is acknowledged.
@@ -26,6 +80,57 @@ EDITION = "muster-edition"
 
 FALLBACK = "muster-fallback"
 """The resource default with `[fencing] fallback`; absent without one."""
+
+RETIRING = "muster-retiring"
+"""The node attribute by which root marks a stopped member that a spare is about to replace."""
+
+OFFER = "muster-spec"
+"""The node attribute with a new spec for the other nodes (`model.spec_offer`)."""
+
+HELD = "muster-spec-held"
+"""The transient node attribute with the digest of a node's own spec file."""
+
+MISSED = "muster-spec-missed"
+"""The node attribute that holds the offer for an offline node."""
+
+RETRIES = "muster-retries"
+"""The transient node attribute that counts the retries of failures there (`model.retries`)."""
+
+BACKUP = "muster-backup"
+"""The DC's private attribute with the result of the latest automatic backup."""
+
+FENCE_ERROR = "muster-fence-error-"
+"""With a node's name: the attribute in which another node reports why it cannot fence that one."""
+
+PROBING = "muster-probing-"
+"""With an address's id: an attribute that is set and deleted to make Pacemaker reschedule."""
+
+MOVE_SWITCH = "muster-move-unreachable"
+"""The meta attribute that turns the move of an unreachable address off, if it is false."""
+
+BAN_PREFIX = "muster-unreachable-"
+"""With a group's id: the constraint that moves the group away from an unreachable address."""
+
+TESTIMONY, INQUIRY, HOLD = "muster-reach-", "muster-inquiry-", "muster-hold-"
+"""With an address's id: a peer's verdict, the holder's question, and why the address stays."""
+
+SERIES = "muster-moved-"
+"""With a group's id: its recent moves for an unreachable address."""
+
+SCORE_PREFIX = "master-"
+"""With a resource's id: Pacemaker's promotion score. Other agents may keep theirs transient."""
+
+REPORT_PREFIX = "muster-replica-"
+"""With a resource's id: the state of that node's copy (`replicas.model.Report`)."""
+
+REPLICATION = "muster-replication-"
+"""With a database's id: the property, and its set, that record which copies are current."""
+
+HOLDING = "muster-holding-"
+"""With a database's id: the data that a node holds."""
+
+OVERRIDE = "muster-accept-data-loss-"
+"""With a database's id: `true` allows the promotion of a copy that may be outdated."""
 
 ARMED = "muster-watchdog"
 """The permanent node attribute with the terms that a member has promised (`lease.Terms`)."""

@@ -5,7 +5,6 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from xml.etree.ElementTree import Element
 
-from muster_common.fence_options import ERROR_ATTRIBUTE
 from muster_common.messages.aws import NODE_DRAINED, NODE_TO_DRAIN
 from muster_common.messages.cluster.running import (
     ALL_STOPPED,
@@ -20,22 +19,26 @@ from muster_common.messages.cluster.running import (
 )
 from muster_common.messages.message import Problem
 from muster_common.model import retries, unit_reports
-from muster_common.model.address_watch import BAN_PREFIX
 from muster_common.model.cluster import ClusterState, FailCount, PastFence, Start
 from muster_common.model.placement import INFINITY, NodeCondition
 from muster_common.model.reboot_mark import RebootMark, Stage
 from muster_common.model.scaling_group import Takeover
-from muster_common.model.spec_offer import HELD, MISSED, OFFER
 from muster_common.model.work_mark import WORKS, WorkMark
 from muster_common.pacemaker import crm_mon, failed_actions, fallback
 from muster_common.pacemaker.attributes import (
     ACCEPTS_LOSS,
     ACKNOWLEDGED,
     ARMED,
+    BAN_PREFIX,
+    FENCE_ERROR,
+    HELD,
     KILLS,
     LACKS,
     LEAVES,
+    MISSED,
+    OFFER,
     REBOOTS,
+    RETRIES,
     STRANDED,
     TAKEOVER,
     UNARMED,
@@ -145,7 +148,7 @@ def completed(fence: PastFence) -> float:
 
 
 def _retries(root: Element, failures: list[FailedAction]) -> Iterator[tuple[str, retries.Retry]]:
-    marks = retries.parse_marks(attribute_values(root, retries.RETRIES))
+    marks = retries.parse_marks(attribute_values(root, RETRIES))
     for each in failures:
         if each.op_key and (key := failed_actions.key_of(each)) in marks:
             yield _describe_failure(each), retries.Retry(*key, marks[key].outlook)
@@ -171,7 +174,7 @@ def _fence_failures(root: Element, events: list[FenceEvent]) -> dict[str, str]:
 def _fence_errors(root: Element, target: str) -> str:
     """Return the errors that fence_muster has reported for a target, with their nodes."""
     nodes: dict[str, list[str]] = {}
-    for node, error in attribute_values(root, f"{ERROR_ATTRIBUTE}{target}").items():
+    for node, error in attribute_values(root, f"{FENCE_ERROR}{target}").items():
         nodes.setdefault(error, []).append(node)
     return "; ".join(f"on {', '.join(names)}: {error}" for error, names in nodes.items())
 

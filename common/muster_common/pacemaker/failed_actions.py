@@ -4,6 +4,7 @@ from typing import TYPE_CHECKING
 
 from muster_common.model import retries
 from muster_common.pacemaker import crm_mon
+from muster_common.pacemaker.attributes import RETRIES
 from muster_common.pacemaker.crm_mon import FailedAction
 
 if TYPE_CHECKING:
@@ -12,7 +13,7 @@ if TYPE_CHECKING:
 
 def read(root: "Element") -> list[FailedAction]:
     """Return the failed actions, without the cleared ones that Pacemaker lists again."""
-    marks = retries.parse_marks(crm_mon.attribute_values(root, retries.RETRIES))
+    marks = retries.parse_marks(crm_mon.attribute_values(root, RETRIES))
     cleared = {key for key, mark in marks.items() if mark.outlook is retries.Outlook.CLEARED}
     if cleared:  # a new failure is counted before the supervisor updates the mark
         histories = crm_mon.resource_histories(root)

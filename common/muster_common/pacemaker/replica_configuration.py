@@ -2,7 +2,7 @@
 
 from xml.etree.ElementTree import Element
 
-from muster_common.model.address_watch import BAN_PREFIX
+from muster_common.pacemaker.attributes import BAN_PREFIX
 from muster_common.pacemaker.cib_reader import pairs
 from muster_common.pacemaker.values import TRUE
 from muster_common.replicas.agents import DRBD_FENCE

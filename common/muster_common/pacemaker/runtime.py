@@ -8,7 +8,7 @@ import re
 from collections.abc import Sequence
 from xml.etree.ElementTree import Element
 
-from muster_common.model.address_watch import BAN_PREFIX
+from muster_common.pacemaker.attributes import BAN_PREFIX
 from muster_common.pacemaker.values import FALSE, TRUE
 
 OF_MOVES = ("cli-ban-", "cli-prefer-")  # ids of the constraints that `ban` and `move` leave

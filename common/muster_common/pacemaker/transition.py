@@ -1,4 +1,4 @@
-"""Reads the actions that crm_simulate predicts. Shared by the root helper and the client.
+"""Reads the actions that crm_simulate predicts.
 
 Format: crm_simulate-*.rng in Pacemaker's API schemas.
 """
@@ -8,8 +8,6 @@ from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
 
 from muster_common.pacemaker.values import normalize_role
-
-COMMAND = ("crm_simulate", "--xml-pipe", "--run", "--output-as=xml")
 
 _NAMES = {"re-promote": "restart", "recover": "restart"}
 

@@ -13,10 +13,9 @@ from muster_common.model.placement import (
     Placement,
     ResourceState,
 )
+from muster_common.pacemaker.attributes import REPORT_PREFIX, SCORE_PREFIX
 from muster_common.replicas.agents import DRBD_FENCE, Instance, Verdict, is_known, judge
 from muster_common.replicas.model import (
-    REPORT_PREFIX,
-    SCORE_PREFIX,
     TOPIC,
     Configuration,
     Copy,

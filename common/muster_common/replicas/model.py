@@ -8,8 +8,6 @@ from collections.abc import Mapping, Set
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-SCORE_PREFIX = "master-"  # of the node attribute with a promotion score; the resource's id follows
-REPORT_PREFIX = "muster-replica-"  # of the node attribute with a `Report`
 TOPIC = "#"  # after the resource's id, before the topic of a further report
 
 

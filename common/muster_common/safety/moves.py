@@ -11,10 +11,11 @@ from xml.etree.ElementTree import Element
 from muster_common.messages.message import Problem
 from muster_common.model.placement import ClusterResource
 from muster_common.pacemaker import replica_configuration
+from muster_common.pacemaker.attributes import SCORE_PREFIX
 from muster_common.pacemaker.placement import read_placement, services
 from muster_common.pacemaker.transition import Action
 from muster_common.replicas.count import count
-from muster_common.replicas.model import SCORE_PREFIX, ReplicaSet
+from muster_common.replicas.model import ReplicaSet
 from muster_common.safety import last_copy
 
 _MOVES = frozenset({"move", "migrate"})

@@ -10,15 +10,16 @@ from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Record
 from muster_common.host.runner import ENVIRONMENT, RunResult
 from muster_common.messages.message import Message
-from muster_common.pacemaker import cib_reader, live
+from muster_common.pacemaker import attributes, cib_reader, live
+from muster_common.pacemaker.attributes import REPORT_PREFIX, SCORE_PREFIX
 from muster_common.pacemaker.values import is_false, is_true
 from muster_common.redaction import redact
-from muster_common.replicas.model import REPORT_PREFIX, SCORE_PREFIX, TOPIC
+from muster_common.replicas.model import TOPIC
 
 PRIMARY, VOTER, NEVER = "1001", "1000", "-INFINITY"  # promotion scores
 # Prefixes of node attributes; the resource's id follows.
 SCORE, REPLICA = SCORE_PREFIX, REPORT_PREFIX
-HOLDING, OVERRIDE = "muster-holding-", "muster-accept-data-loss-"
+HOLDING, OVERRIDE = attributes.HOLDING, attributes.OVERRIDE
 _TIMEOUT = 10.0  # seconds
 
 
@@ -129,7 +130,7 @@ class Pacemaker:
 
     @property
     def _name(self) -> str:
-        return f"muster-replication-{self.resource}"
+        return attributes.REPLICATION + self.resource
 
     def _set(self, record: Record) -> ElementTree.Element:
         # A deletion matches the set's attributes, so its score stands for the generation.

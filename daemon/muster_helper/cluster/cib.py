@@ -13,8 +13,8 @@ from muster_common.errors import HelperError
 from muster_common.messages.cluster.files import CIB_INVALID
 from muster_common.messages.cluster.running import CIB_NOT_SHOWN
 from muster_common.model.reboot_mark import RebootMark
-from muster_common.model.spec_offer import MISSED, OFFER, SpecOffer
-from muster_common.pacemaker.attributes import LEAVES, REBOOTS
+from muster_common.model.spec_offer import SpecOffer
+from muster_common.pacemaker.attributes import LEAVES, MISSED, OFFER, REBOOTS
 from muster_common.pacemaker.cib_reader import pairs, properties
 from muster_common.pacemaker.live import Tools, failing_with, query_cib
 from muster_helper.system.node import Host

@@ -13,8 +13,9 @@ from muster_common.messages.cluster.spreading import (
     SPEC_OF_OTHER_CLUSTER,
 )
 from muster_common.model.placement import NodeCondition
-from muster_common.model.spec_offer import ANY, HELD, MISSED, SpecOffer, digest
+from muster_common.model.spec_offer import ANY, SpecOffer, digest
 from muster_common.pacemaker import live
+from muster_common.pacemaker.attributes import HELD, MISSED
 from muster_common.pacemaker.crm_mon import attribute_values
 from muster_common.pacemaker.placement import node_states
 from muster_helper.checks.guards import refuse, unless_ours

@@ -9,7 +9,8 @@ from pydantic import ValidationError
 
 from muster_common import atomic_files
 from muster_common.model.placement import NodeCondition
-from muster_common.model.repair import RETIRING, RepairResult
+from muster_common.model.repair import RepairResult
+from muster_common.pacemaker.attributes import RETIRING
 from muster_helper.checks.guards import own_spec, unless_of_cluster
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import pcs_cluster, pcs_tokens, stonith_device, votequorum

@@ -12,8 +12,8 @@ from muster_common.errors import HelperError
 from muster_common.host import systemd
 from muster_common.messages.cluster.running import STATE_NOT_SHOWN
 from muster_common.model.cloud import InstanceState
-from muster_common.model.repair import RETIRING
 from muster_common.pacemaker import cluster_state, replica_configuration
+from muster_common.pacemaker.attributes import RETIRING
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import cib, stonith_device, votequorum
 from muster_helper.membership import join_token

@@ -1,4 +1,4 @@
-"""The transient node attributes through which supervisors talk about addresses.
+"""The values of the node attributes through which supervisors talk about addresses.
 
 None exists while every address is reached. A value that cannot be parsed counts as absent.
 """
@@ -8,9 +8,6 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Self
 
-# Prefixes. The id of the address's resource follows, or for `SERIES` that of its group.
-TESTIMONY, INQUIRY, HOLD = "muster-reach-", "muster-inquiry-", "muster-hold-"
-SERIES = "muster-moved-"
 _NOTHING = "-"
 
 

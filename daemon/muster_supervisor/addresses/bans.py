@@ -5,7 +5,7 @@ from copy import deepcopy
 from datetime import UTC, datetime
 from xml.etree.ElementTree import Element, SubElement
 
-from muster_common.model.address_watch import BAN_PREFIX
+from muster_common.pacemaker.attributes import BAN_PREFIX
 from muster_common.replicas.model import ReplicaSet
 from muster_common.safety import moves
 from muster_common.safety.moves import Scheduler

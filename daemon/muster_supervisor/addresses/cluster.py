@@ -5,12 +5,11 @@ from dataclasses import dataclass
 from ipaddress import IPv4Address
 from xml.etree.ElementTree import Element
 
-from muster_common.model.address_watch import BAN_PREFIX, SWITCH
 from muster_common.pacemaker import cib_reader, crm_mon
+from muster_common.pacemaker.attributes import BAN_PREFIX, MOVE_SWITCH
 from muster_common.pacemaker.values import is_false
 
 _EDITION = 3  # the first one that moves addresses
-_DEFAULTS = "configuration/rsc_defaults/meta_attributes"
 
 
 @dataclass(frozen=True)
@@ -59,19 +58,24 @@ def addresses(cib: Element) -> tuple[Address, ...]:
     """Return the addresses that are to be moved when they are unreachable."""
     if cib_reader.stored_edition(cib) < _EDITION:
         return ()
-    defaults = _pairs(cib, _DEFAULTS)
+    defaults = cib_reader.defaults(cib)
     assigned = {
-        _pairs(each, "instance_attributes").get("secondary_private_ip")
+        cib_reader.pairs(each, "instance_attributes").get("secondary_private_ip")
         for each in cib.iterfind("configuration/resources//primitive[@type='awsvip']")
     }
     found = []
     for top, primitive in _uncloned(cib):
-        agent, ip = primitive.get("type"), _pairs(primitive, "instance_attributes").get("ip", "")
+        agent = primitive.get("type")
+        ip = cib_reader.pairs(primitive, "instance_attributes").get("ip", "")
         floats = agent in {"awsaddress", "aws-vpc-move-ip"} or (
             agent == "IPaddr2" and ip in assigned
         )
-        meta = defaults | _pairs(top, "meta_attributes") | _pairs(primitive, "meta_attributes")
-        if floats and _is_ipv4(ip) and not is_false(meta.get(SWITCH, "")):
+        meta = (
+            defaults
+            | cib_reader.pairs(top, "meta_attributes")
+            | cib_reader.pairs(primitive, "meta_attributes")
+        )
+        if floats and _is_ipv4(ip) and not is_false(meta.get(MOVE_SWITCH, "")):
             found.append(Address(ip, primitive.get("id", ""), top.get("id", "")))
     return tuple(found)
 
@@ -105,10 +109,6 @@ def _uncloned(cib: Element) -> Iterator[tuple[Element, Element]]:
     for top in cib.iterfind("configuration/resources/*"):
         if top.tag in {"group", "primitive"}:
             yield from ((top, primitive) for primitive in top.iter("primitive"))
-
-
-def _pairs(owner: Element, path: str) -> dict[str, str]:
-    return {one.get("name", ""): one.get("value", "") for one in owner.iterfind(f"{path}/nvpair")}
 
 
 def _is_ipv4(text: str) -> bool:

@@ -15,19 +15,12 @@ from muster_common.model.address_watch import (
     KeptBan,
 )
 from muster_common.model.cloud import Contact
+from muster_common.pacemaker.attributes import HOLD, INQUIRY, SERIES, TESTIMONY
 from muster_common.safety import activity
 from muster_common.safety.activity import Activities, Activity, Kind
 from muster_common.safety.moves import read_replicas
 from muster_supervisor.addresses import bans, clients, cluster, holder, witness
-from muster_supervisor.addresses.attributes import (
-    HOLD,
-    INQUIRY,
-    SERIES,
-    TESTIMONY,
-    Inquiry,
-    Series,
-    Testimony,
-)
+from muster_supervisor.addresses.attributes import Inquiry, Series, Testimony
 from muster_supervisor.addresses.cluster import Address, View
 from muster_supervisor.addresses.holder import Case
 from muster_supervisor.addresses.tools import Tools

@@ -14,13 +14,13 @@ from urllib.parse import quote, unquote
 from muster_common.errors import HelperError
 from muster_common.model.backup import BackupReport
 from muster_common.pacemaker import lasting, live
+from muster_common.pacemaker.attributes import BACKUP
 from muster_supervisor import readers
 from muster_supervisor.duty import Duty
 from muster_supervisor.host import Host
 from muster_supervisor.observation import Observation
 
 COMMAND = ("muster", "backup", "--s3", "--if-changed", "--json")
-ATTRIBUTE = "muster-backup"  # private: it reaches the members, but not the CIB and the scheduler
 SETTLE, LONGEST_SETTLE = 5.0, 60.0  # seconds without a further change, and at most in all
 FIRST_PAUSE, LAST_PAUSE = 15.0, 300.0  # seconds after a failure
 RECHECK = 86_400.0  # seconds; a lifecycle rule may have deleted the backup
@@ -85,7 +85,7 @@ class BackupWatch(Duty):
             self.report = BackupReport()
         elif role.dc and self._clock() >= self._ask_at:
             self._ask_at = self._clock() + _ASK
-            self.report = _decode(self._tools.published(ATTRIBUTE).get(role.dc, ""))
+            self.report = _decode(self._tools.published(BACKUP).get(role.dc, ""))
         self._publish(BackupReport())
 
     def _write_if_due(self, spec: tuple[bytes, ...]) -> None:
@@ -141,7 +141,7 @@ class BackupWatch(Duty):
     def _publish(self, report: BackupReport) -> None:
         if report != self._published:
             value = quote(json.dumps(asdict(report)))
-            if self._tools.attempt(live.publish(ATTRIBUTE, value, private=True)).code == 0:
+            if self._tools.attempt(live.publish(BACKUP, value, private=True)).code == 0:
                 self._published = report
 
 

@@ -11,6 +11,7 @@ from muster_common.model import retries
 from muster_common.model.retries import Outlook
 from muster_common.model.supervision import Fault, Remedy, Repair
 from muster_common.pacemaker import cib_reader, crm_mon, live, transition
+from muster_common.pacemaker.attributes import RETRIES
 from muster_common.pacemaker.failure_options import Configuration
 from muster_common.safety import activity
 from muster_common.safety.holds import Action
@@ -107,7 +108,7 @@ class Retrier(Duty):
         unwritten = set()
         for node in sorted({node for _, node in (*before, *marks)}):
             if (value := retries.value(marks, node)) != retries.value(before, node):
-                change = live.set_attribute(node, retries.RETRIES, value or None, transient=True)
+                change = live.set_attribute(node, RETRIES, value or None, transient=True)
                 if not self._execute(change):
                     unwritten.add(node)
         return unwritten
@@ -155,7 +156,7 @@ def _repairs(cleared: Sequence[Failure], at: float) -> tuple[Repair, ...]:
 
 def read_marks(status: Element) -> rules.Marks:
     """Return the marks that the supervisors have published, from crm_mon's XML."""
-    return retries.parse_marks(crm_mon.attribute_values(status, retries.RETRIES))
+    return retries.parse_marks(crm_mon.attribute_values(status, RETRIES))
 
 
 def _without_time(status: Element) -> bytes:

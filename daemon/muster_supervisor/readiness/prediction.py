@@ -9,11 +9,10 @@ from copy import deepcopy
 from xml.etree.ElementTree import Element, SubElement, tostring
 
 from muster_common.model import unit_reports
-from muster_common.model.address_watch import BAN_PREFIX
 from muster_common.model.readiness import MANUAL_BAN, Lack
 from muster_common.model.unit_reports import Report
 from muster_common.pacemaker import crm_mon, live
-from muster_common.pacemaker.attributes import LACKS
+from muster_common.pacemaker.attributes import BAN_PREFIX, LACKS
 from muster_supervisor import successor
 
 _TEMPORARY_BANS = (MANUAL_BAN, BAN_PREFIX)

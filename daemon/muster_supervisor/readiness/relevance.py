@@ -2,9 +2,9 @@
 
 from xml.etree.ElementTree import Element
 
-from muster_common.model.address_watch import BAN_PREFIX
 from muster_common.model.readiness import MANUAL_BAN
 from muster_common.pacemaker import crm_mon
+from muster_common.pacemaker.attributes import BAN_PREFIX
 
 
 def colocations(cib: Element) -> list[tuple[str, str]]:

@@ -6,6 +6,7 @@ from xml.etree.ElementTree import Element, SubElement
 
 from muster_common.model.retries import Outlook
 from muster_common.pacemaker import live
+from muster_common.pacemaker.attributes import SCORE_PREFIX
 from muster_supervisor.retry.failures import Entry, Failure
 
 _PAIRS = "transient_attributes/instance_attributes"
@@ -84,7 +85,7 @@ def _fail(history: Element, entry: Entry, *, is_probe: bool) -> None:
 
 def _assume_promotion_score(cib: Element, failure: Failure) -> None:
     """Give a stopped instance the score of its peers: its agent sets one only once it runs."""
-    name = f"master-{failure.resource}"
+    name = SCORE_PREFIX + failure.resource
     path = f"{_PAIRS}/nvpair[@name='{name}']"
     values = (each.get("value", "") for each in cib.iterfind(f"status/node_state/{path}"))
     scores = sorted(int(each) for each in values if each.isdecimal() and int(each) > 0)

@@ -9,9 +9,8 @@ from clusters import Kind
 from incidents import DENIED, MUSTERD, place, promoted, served_by, stays, went_down
 from kinds.web import ADDRESS, GROUP, PAIR, SERVICE, TRIO, spec
 from muster_common.messages.cluster import address_moves as messages
-from muster_common.model.address_watch import BAN_PREFIX
+from muster_common.pacemaker.attributes import BAN_PREFIX, SERIES
 from muster_common.paths import CRM_MON_FILE
-from muster_supervisor.addresses.attributes import SERIES
 from observe import ids
 from repairs import history, reported
 from scaled import aws

@@ -7,8 +7,7 @@ from xml.etree.ElementTree import Element
 
 from clusters import Cluster
 from fake_ec2.ports import MachineError
-from muster_common.model.repair import RETIRING
-from muster_common.pacemaker.attributes import ACCEPTS_LOSS, DRILL, LEAVES, REBOOTS
+from muster_common.pacemaker.attributes import ACCEPTS_LOSS, DRILL, LEAVES, REBOOTS, RETIRING
 from observe import PATIENCE, ids
 from spec_changes import FILE
 

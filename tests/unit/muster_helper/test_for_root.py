@@ -20,7 +20,8 @@ from muster.spec.exported import Adoption
 from muster_common.errors import HelperError
 from muster_common.host.runner import RunResult
 from muster_common.messages.host import REQUEST_INVALID
-from muster_common.model.spec_offer import ANY, OFFER, SpecOffer, digest
+from muster_common.model.spec_offer import ANY, SpecOffer, digest
+from muster_common.pacemaker.attributes import OFFER
 from muster_common.redaction import redact_output
 from muster_helper import for_root
 from muster_helper.maintenance.diff_config import compare

@@ -11,6 +11,7 @@ from muster_common.host.runner import RunResult
 from muster_common.model import retries
 from muster_common.model.retries import Outlook, RetryMark
 from muster_common.pacemaker import cluster_state
+from muster_common.pacemaker.attributes import RETRIES
 from muster_common.pacemaker.failure_options import Configuration
 from muster_supervisor.duties.retries import Retrier, read_marks
 from muster_supervisor.observation import Observation
@@ -265,7 +266,7 @@ def test_resources_that_can_affect_each_other_share_a_component(cluster, path, t
 def test_marks_survive_the_attribute_and_unreadable_words_are_skipped():
     marks = {("db:1", "n1"): RetryMark(Outlook.DISTURBS, 3, 1)}
     value = f"{retries.value(marks, 'n1')} web,retry,x,1 ,,"
-    node = f'<node name="n1"><attribute name="{retries.RETRIES}" value="{value}"/></node>'
+    node = f'<node name="n1"><attribute name="{RETRIES}" value="{value}"/></node>'
     assert read_marks(fromstring(f"<r><node_attributes>{node}</node_attributes></r>")) == marks
 
 

@@ -2,14 +2,14 @@
 
 from xml.etree.ElementTree import fromstring
 
-from muster_common.fence_options import ERROR_ATTRIBUTE
 from muster_common.pacemaker import cluster_state
+from muster_common.pacemaker.attributes import FENCE_ERROR
 
 
 def test_a_failed_fence_has_the_errors_that_nodes_report_for_its_target():
     reports = (("a", "c", "denied"), ("b", "c", "denied"), ("b", "d", "old"))
     nodes = "".join(
-        f'<node name="{node}"><attribute name="{ERROR_ATTRIBUTE}{target}" value="{error}"/></node>'
+        f'<node name="{node}"><attribute name="{FENCE_ERROR}{target}" value="{error}"/></node>'
         for node, target, error in reports
     )
     events = "".join(

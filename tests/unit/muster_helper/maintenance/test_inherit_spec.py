@@ -23,7 +23,8 @@ from muster_common.errors import SettingsError
 from muster_common.messages.cluster import spreading as messages
 from muster_common.messages.cluster.membership import NOT_OF_CLUSTER
 from muster_common.messages.cluster.running import NOT_DC
-from muster_common.model.spec_offer import MISSED, challenge
+from muster_common.model.spec_offer import challenge
+from muster_common.pacemaker.attributes import MISSED
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.maintenance.inherit_spec import inherit, share
 from muster_helper.system import pcsd_key, spec_file

@@ -16,7 +16,8 @@ from muster_common.messages.cluster.spreading import (
     SPEC_NOT_AS_SEEN,
     SPEC_OF_OTHER_CLUSTER,
 )
-from muster_common.model.spec_offer import ANY, HELD, MISSED, OFFER, SpecOffer, digest
+from muster_common.model.spec_offer import ANY, SpecOffer, digest
+from muster_common.pacemaker.attributes import HELD, MISSED, OFFER
 from muster_helper.cluster import pcs_tokens
 from muster_helper.maintenance.take_spec import take
 from muster_helper.membership.join_token import worded
