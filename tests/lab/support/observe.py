@@ -27,7 +27,7 @@ from muster_lab.client import CHECKOUT, Lab
 from muster_lab.image import newest_package, newest_page
 from muster_lab.views import Call, Node
 
-PATIENCE = 180.0
+PATIENCE = 300.0
 """The founding timeout in seconds; it takes 30 s when idle, but the two cores may be busy."""
 
 RECHECK = 5.0
