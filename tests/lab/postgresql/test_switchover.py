@@ -23,7 +23,7 @@ def pid_of(db, node, condition):
 
 def score(db, node):
     query = f"crm_attribute --node {node.hostname} --name master-{RESOURCE} --query --quiet"
-    return int(sh(db, node, query))
+    return float(sh(db, node, query))
 
 
 def set_delay(db, node, value):

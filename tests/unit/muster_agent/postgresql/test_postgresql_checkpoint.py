@@ -1,10 +1,14 @@
 """Which stops of an address wait for a checkpoint."""
 
+import os
+import signal
 from xml.etree.ElementTree import XML
 
 import pytest
 
+from muster_agent import handover
 from muster_agent.postgresql import checkpoint
+from muster_common.pacemaker import live
 
 CIB = """<cib have-quorum="{quorum}"><configuration><resources>
 <group id="front"><primitive id="vip"/></group>
@@ -42,3 +46,22 @@ def test_planned_stop_waits_for_the_addresss_database(state):
 )
 def test_unrelated_or_urgent_stop_waits_for_nothing(state):
     assert served(**state) == []
+
+
+def test_stuck_checkpoint_delays_the_address_only_until_its_deadline(members, monkeypatch):
+    server, count = members.a, "SELECT checkpoint_lsn FROM pg_control_checkpoint()"
+    monkeypatch.setattr(handover, "_DATABASES", server.run.parent)
+    monkeypatch.setattr(checkpoint, "served", lambda *_: [server])
+    monkeypatch.setattr(live.Tools, "cib", lambda _: None)
+    monkeypatch.setenv("OCF_RESKEY_CRM_meta_timeout", "60000")
+    before = server.query(count)
+    handover.prepare()
+    assert server.query(count) == before
+    (server.run / "promoted").touch()
+    handover.prepare()
+    assert server.query(count) != before
+
+    [[pid]] = server.query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
+    os.kill(int(pid), signal.SIGSTOP)
+    monkeypatch.setenv("OCF_RESKEY_CRM_meta_timeout", "20300")
+    handover.prepare()

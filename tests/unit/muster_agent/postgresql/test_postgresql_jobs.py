@@ -59,3 +59,38 @@ def test_programs_of_a_killed_job_end_before_the_next_one(started):
     assert not has_ended(program)
     job.start(lambda: None)
     wait_for(lambda: has_ended(program))
+
+
+@pytest.mark.parametrize(
+    ("kind", "operation", "is_promoted", "acts"),
+    [
+        ("post", "promote", False, True),
+        ("post", "promote", True, False),
+        ("pre", "promote", False, False),
+        ("post", "demote", False, False),
+    ],
+)
+def test_notification_returns_at_once_and_leaves_a_job(
+    tmp_path, kind, operation, is_promoted, acts
+):
+    agent, run = tmp_path / "muster-postgresql", tmp_path / "run/db"
+    agent.write_text("#!/bin/sh\nexec sleep 600\n")
+    agent.chmod(0o755)
+    run.mkdir(parents=True)
+    if is_promoted:
+        (run / "promoted").touch()
+    script = (Path(__file__).parents[4] / "packaging/ocf/postgresql").read_text()
+    script = script.replace("/usr/libexec/muster", str(tmp_path))
+    script = script.replace("/run/muster-postgresql", str(run.parent))
+    environment = {
+        "PATH": os.defpath,
+        "OCF_RESOURCE_INSTANCE": "db:1",
+        "OCF_RESKEY_CRM_meta_notify_type": kind,
+        "OCF_RESKEY_CRM_meta_notify_operation": operation,
+    }
+    command = ["sh", "-c", script, "postgresql", "notify"]
+    subprocess.run(command, env=environment, capture_output=True, check=True)
+    job = Job(run / "repoint.lock")
+    assert job.is_running == acts
+    job.stop()
+    assert not job.is_running

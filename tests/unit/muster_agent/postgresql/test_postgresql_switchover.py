@@ -4,13 +4,16 @@ import os
 import signal
 import subprocess
 import time
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from muster_agent.postgresql import configuration, demotion, election, replay, storage
+from muster_agent.postgresql.actions import Instance
 from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
 from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.rules import Record, Voters
 from postgresql_servers import wait_for
 
 PATIENCE = 3600  # a test that waits for it has failed
@@ -122,6 +125,19 @@ def test_candidate_with_blocked_replay_catches_up_and_is_promoted(trio, monkeypa
         assert idle.communicate("SELECT 2;")[0] == "2\n"
 
 
+def test_notified_standby_ends_its_report_to_follow_the_new_primary(trio, monkeypatch):
+    with trio.user(trio.c) as reader:
+        print("\\set QUIET\nBEGIN; SELECT count(*) FROM t;", file=reader.stdin, flush=True)
+        assert reader.stdout.readline()
+        trio.a.query("ALTER TABLE public.t ADD n int")
+        demotion.shut_down(trio.a, PATIENCE)
+        promote(trio, trio.b, monkeypatch)
+        record = replace(trio.record, primary="b", timeline=2)
+        monkeypatch.setattr(Pacemaker, "read", lambda _: View("postgres", {}, record))
+        Instance(trio.c, 20).notify()
+        wait_for(lambda: "c" in trio.b.standbys())
+
+
 def test_reader_that_holds_up_nothing_is_left_alone(trio):
     with trio.user(trio.b) as reader:
         print("BEGIN; SELECT 1 FROM pg_sleep(0.3);", file=reader.stdin, flush=True)
@@ -129,3 +145,19 @@ def test_reader_that_holds_up_nothing_is_left_alone(trio):
         assert reader.stdout.readline()
         replay.unblock(trio.b)
         assert reader.communicate("SELECT 2;")[0] == "2\n"
+
+
+def test_lagging_voter_is_second_choice_also_once_the_primary_is_gone(monkeypatch):
+    scores = {name: {} for name in "abcd"}
+    monkeypatch.setattr(
+        Pacemaker,
+        "set_score",
+        lambda _, name, score, _view: scores[name].update({"master-db": score}),
+    )
+    record = Record("7", "aa", "a", Voters.of("bcd"))
+    view = View(
+        "postgres", {name: Member(name, True, True, scores[name]) for name in scores}, record
+    )
+    election.set_scores(Pacemaker("db", "a"), view, record, {"b": 30, "c": 0.1, "d": 6})
+    kept = {name: election.own_score(Pacemaker("db", name), view) for name in scores}
+    assert kept == {"a": "1000", "b": "980", "c": "1000", "d": "990"}
