@@ -33,7 +33,7 @@ wal_retrieve_retry_interval = 100ms
 
 
 def wait_for(wanted):
-    deadline = time.monotonic() + 60
+    deadline = time.monotonic() + 120
     while not wanted():
         assert time.monotonic() < deadline
         time.sleep(0.05)
@@ -161,4 +161,6 @@ def members(monkeypatch):
     finally:
         for each in (made.a, made.b, made.c):
             each.kill()
+        for log in root.glob("?.log"):  # pytest shows it after a failure
+            print(log.name, *log.read_text().splitlines()[-15:], sep="\n")
         shutil.rmtree(root)

@@ -20,7 +20,7 @@ _BLOCKED = 10.0  # seconds without a standby after which blocked commits are rep
 _RESUMED = 8.0  # seconds with a standby after which that report ends
 # As a superuser it needs no grant, gets a reserved connection, and is out of CREATEROLE's reach.
 REPLICATION_ROLE = f"""SELECT 'CREATE ROLE {ROLE}' WHERE to_regrole('{ROLE}') IS NULL \\gexec
-SELECT format('REVOKE {ROLE} FROM %s', member::regrole) FROM pg_auth_members
+SELECT format('REVOKE {ROLE} FROM %s CASCADE', member::regrole) FROM pg_auth_members
 WHERE roleid = '{ROLE}'::regrole \\gexec
 SELECT 'ALTER ROLE {ROLE} SUPERUSER LOGIN REPLICATION CONNECTION LIMIT -1' FROM pg_roles
 WHERE rolname = '{ROLE}'
@@ -48,7 +48,10 @@ def balance(server: Server) -> bool:
         return False
     record = _own_record(server, pacemaker, view)
     standbys = _standbys(server, view)
-    server.query(REPLICATION_ROLE)
+    try:
+        server.query(REPLICATION_ROLE)
+    except StepError as failed:  # the voters must change all the same
+        log(f"{server.resource}: cannot restore the role {ROLE}: {failed}")
     wanted = rules.wanted_voters(record, standbys, server.options.min_copies)
     problem = _read(server, "problem")
     if server.query(_OVERRIDDEN):  # nobody knows any more which standby has a commit

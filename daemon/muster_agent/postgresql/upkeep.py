@@ -62,7 +62,9 @@ def keep_slots(
     present = [
         name
         for name in view.online
-        if name in needed or name in record.holders or pacemaker.attribute(view, name, REPLICA)
+        if name in needed
+        or name in record.holders
+        or (pacemaker.attribute(view, name, REPLICA) or "").startswith(("copying", "behind"))
     ]
     slots.apply(server, [*slots.changes(local, others, present, needed)])
     stale = slots.stale(local)

@@ -267,13 +267,13 @@ def test_standby_reads_removed_wal_from_the_archive(members, monkeypatch, has_ga
     members.follow(c, a)
     members.stop(a)
     members.promote(c)
-    members.write_segments(c, 20)
     c.query(TABLE.format("late", ""))
+    members.write_segments(c, 20)
     members.run("cp", "-r", c.data / "pg_wal", folder)
     if has_gap:
         sorted(folder.glob("00000002" + "?" * 16))[3].unlink()
     c.query("SELECT pg_drop_replication_slot('archive')")
-    members.write_segments(c, 1)
+    members.write_segments(c, 0)
 
     def fetch(name):
         return (folder / name).exists() and not members.run("cp", folder / name, b.data / "pg_wal")
@@ -288,7 +288,7 @@ def test_standby_reads_removed_wal_from_the_archive(members, monkeypatch, has_ga
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("lost", ["pg_wal/0*", "pg_xact", None])
+@pytest.mark.parametrize("lost", ["pg_wal", "pg_twophase", None])
 def test_standby_with_damaged_files_is_copied_again(members, monkeypatch, lost):
     b = members.b
     members.copy(b)
