@@ -130,7 +130,7 @@ LAYERS = {
         image history rotation backup jobs init
         report workstation
         drill
-        cli.commands
+        commands
         __main__
     """,
 }
@@ -188,7 +188,7 @@ ASSIGNMENTS = {
 }
 
 # What `muster status` may load before it has printed.
-STATUS_PATH = ("muster.__main__", "muster.cli.main", "muster.cli.commands.status")
+STATUS_PATH = ("muster.__main__", "muster.cli.main", "muster.commands.status")
 LIGHT = {
     "argparse", "collections", "dataclasses", "datetime", "enum", "importlib", "json", "os",
     "socket", "stat", "sys", "time", "types", "typing",

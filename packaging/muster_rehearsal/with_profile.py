@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 
 from muster.aws import Aws
-from muster.cli.commands.token import BYTES
+from muster.commands.token import BYTES
 from muster.errors import ClientError
 from muster.image.launch import members, request
 from muster.rotation.tokens import written

@@ -9,7 +9,7 @@ import pytest
 import yaml  # type: ignore[import-untyped]  # it ships no types
 
 from muster.cli import main as cli
-from muster.cli.commands import join
+from muster.commands import join
 from muster.spec.spec_file import from_options
 from muster_common import toml_writer
 from muster_common.join_spec import format_file

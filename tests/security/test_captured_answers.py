@@ -125,7 +125,7 @@ class Node:
         monkeypatch.setattr(root_helper, "PROGRAM", "/bin/true")
         monkeypatch.setattr(spread, "PATIENCE", -1)
         monkeypatch.setattr(cluster_change, "WITHDRAWN", "withdrawn")
-        monkeypatch.setattr("muster.cli.commands.token.PATIENCE", -1)
+        monkeypatch.setattr("muster.commands.token.PATIENCE", -1)
         monkeypatch.setattr("muster.client.journal.begins", lambda: None)
         for constant in ("USER_DATA", "COROSYNC_CONF", "COROSYNC_KEY"):
             monkeypatch.setattr(stores, constant, folder / constant)

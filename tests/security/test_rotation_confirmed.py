@@ -10,7 +10,7 @@ import pytest
 from tests.unit.muster.conftest import Musterd, context_in, counted, printed
 
 from muster.cli import main as cli
-from muster.cli.commands import token as command
+from muster.commands import token as command
 from muster.rotation import nodes, steps, stores, tokens
 from muster.rotation.tokens import Tokens
 from muster.spec import spec_file

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from typing import Protocol
 
     class Command(Protocol):
-        """The interface of the modules in `muster.cli.commands`."""
+        """The interface of the modules in `muster.commands`."""
 
         def configure(self, parser: argparse.ArgumentParser, /) -> None:
             """Declare the options."""
@@ -26,44 +26,44 @@ if TYPE_CHECKING:
 
 # verb -> (module, one line for `muster --help`), in the order in which people need them.
 VERBS: dict[str, tuple[str, str]] = {
-    "status": ("muster.cli.commands.status", "show the cluster and its problems"),
-    "wait": ("muster.cli.commands.wait", "wait until the cluster is formed or healthy"),
-    "join": ("muster.cli.commands.join", "create or join a cluster; options write the spec"),
-    "plan": ("muster.cli.commands.plan", "show where the cluster differs from the spec"),
-    "apply": ("muster.cli.commands.apply", "run the commands that `muster plan` shows"),
-    "export": ("muster.cli.commands.export", "print the running cluster as a muster.toml"),
-    "adopt": ("muster.cli.commands.adopt", "take over a cluster that was built with pcs"),
-    "spec": ("muster.cli.commands.spec", "edit muster.toml and distribute it to all members"),
-    "standby": ("muster.cli.commands.standby", "move all resources off a node"),
-    "unstandby": ("muster.cli.commands.unstandby", "take a node out of standby"),
-    "move": ("muster.cli.commands.move", "move a resource or a group to another node"),
-    "reboot": ("muster.cli.commands.reboot", "drain and reboot nodes, one at a time"),
-    "maintenance": ("muster.cli.commands.maintenance", "turn maintenance mode on or off"),
-    "leave": ("muster.cli.commands.leave", "remove a member from the cluster"),
-    "doctor": ("muster.cli.commands.doctor", "check ports, permissions and configuration"),
+    "status": ("muster.commands.status", "show the cluster and its problems"),
+    "wait": ("muster.commands.wait", "wait until the cluster is formed or healthy"),
+    "join": ("muster.commands.join", "create or join a cluster; options write the spec"),
+    "plan": ("muster.commands.plan", "show where the cluster differs from the spec"),
+    "apply": ("muster.commands.apply", "run the commands that `muster plan` shows"),
+    "export": ("muster.commands.export", "print the running cluster as a muster.toml"),
+    "adopt": ("muster.commands.adopt", "take over a cluster that was built with pcs"),
+    "spec": ("muster.commands.spec", "edit muster.toml and distribute it to all members"),
+    "standby": ("muster.commands.standby", "move all resources off a node"),
+    "unstandby": ("muster.commands.unstandby", "take a node out of standby"),
+    "move": ("muster.commands.move", "move a resource or a group to another node"),
+    "reboot": ("muster.commands.reboot", "drain and reboot nodes, one at a time"),
+    "maintenance": ("muster.commands.maintenance", "turn maintenance mode on or off"),
+    "leave": ("muster.commands.leave", "remove a member from the cluster"),
+    "doctor": ("muster.commands.doctor", "check ports, permissions and configuration"),
     "fence-test": (
-        "muster.cli.commands.fence_verify",
+        "muster.commands.fence_verify",
         "test fencing by fencing a node",
     ),
-    "drill": ("muster.cli.commands.drill", "move, kill and crash a service; report the outages"),
-    "events": ("muster.cli.commands.events", "show this node's events"),
-    "history": ("muster.cli.commands.history", "show failovers, fences and planned moves"),
-    "timeline": ("muster.cli.commands.timeline", "show the founding from boot to formed"),
-    "report": ("muster.cli.commands.report", "collect logs and configuration for support"),
-    "backup": ("muster.cli.commands.backup", "back up the spec and Pacemaker's configuration"),
-    "restore": ("muster.cli.commands.restore", "restore the configuration from a backup"),
-    "metrics": ("muster.cli.commands.metrics", "print metrics for Prometheus"),
+    "drill": ("muster.commands.drill", "move, kill and crash a service; report the outages"),
+    "events": ("muster.commands.events", "show this node's events"),
+    "history": ("muster.commands.history", "show failovers, fences and planned moves"),
+    "timeline": ("muster.commands.timeline", "show the founding from boot to formed"),
+    "report": ("muster.commands.report", "collect logs and configuration for support"),
+    "backup": ("muster.commands.backup", "back up the spec and Pacemaker's configuration"),
+    "restore": ("muster.commands.restore", "restore the configuration from a backup"),
+    "metrics": ("muster.commands.metrics", "print metrics for Prometheus"),
     "config": (
-        "muster.cli.commands.config",
+        "muster.commands.config",
         "show the effective spec and the source of each value",
     ),
-    "init": ("muster.cli.commands.init", "write a folder that deploys nginx or PostgreSQL"),
-    "check": ("muster.cli.commands.check", "validate a muster.toml or user data offline"),
-    "policy": ("muster.cli.commands.policy", "print the least IAM policy for a spec"),
-    "derive": ("muster.cli.commands.derive", "derive routes, rules and permissions for Terraform"),
-    "image": ("muster.cli.commands.image", "build an AMI, launch nodes, replace their image"),
-    "seal": ("muster.cli.commands.seal", "remove this node's identity before making an image"),
-    "token": ("muster.cli.commands.token", "generate or rotate the cluster token"),
+    "init": ("muster.commands.init", "write a folder that deploys nginx or PostgreSQL"),
+    "check": ("muster.commands.check", "validate a muster.toml or user data offline"),
+    "policy": ("muster.commands.policy", "print the least IAM policy for a spec"),
+    "derive": ("muster.commands.derive", "derive routes, rules and permissions for Terraform"),
+    "image": ("muster.commands.image", "build an AMI, launch nodes, replace their image"),
+    "seal": ("muster.commands.seal", "remove this node's identity before making an image"),
+    "token": ("muster.commands.token", "generate or rotate the cluster token"),
 }
 
 HELP_WIDTH = 80  # columns

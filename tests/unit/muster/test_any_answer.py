@@ -11,7 +11,7 @@ from tests.unit.muster.conftest import NOW
 from tests.unit.muster.pictures import wire
 from tests.unit.muster.states import fenced
 
-from muster.cli.commands import config, doctor, plan
+from muster.commands import config, doctor, plan
 from muster.display import status_view
 from muster.display.layout import Screen
 from muster.display.node_activity import History

@@ -5,7 +5,7 @@ from dataclasses import asdict
 
 import pytest
 
-from muster.cli.commands import plan
+from muster.commands import plan
 from muster.display.layout import Screen
 from muster_api.json_fields import decode
 from muster_api.models import Plan, PlanAction, PlanCommand, PlanDifference

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from tests.unit.muster.cli.commands.test_config import CONFIG
+from tests.unit.muster.commands.test_config import CONFIG
 from tests.unit.muster.conftest import Musterd, context_in, counted, formed, printed
 from tests.unit.muster.pictures import wire
 

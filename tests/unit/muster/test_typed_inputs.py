@@ -6,8 +6,8 @@ import subprocess
 import pytest
 
 from muster.backup import contents
-from muster.cli.commands.wait import seconds
 from muster.cluster import names
+from muster.commands.wait import seconds
 from muster.display.humanize import moment
 from muster.errors import ClientError
 from muster.report import archive

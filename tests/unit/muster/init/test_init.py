@@ -15,8 +15,8 @@ from fake_ec2.testing import ca_directory as ca_directory
 from fake_ec2.testing import machines as machines
 from fake_ec2.testing import region as region
 from muster.cli import main as cli
-from muster.cli.commands import init as command
 from muster.cli.context import Context
+from muster.commands import init as command
 from muster.init import bundle
 from muster_common import atomic_files
 from named_packages import ARM_RPM, DEB, package_in

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from tests.unit.muster import nights, stories
-from tests.unit.muster.cli.commands.test_config import CONFIG
+from tests.unit.muster.commands.test_config import CONFIG
 from tests.unit.muster.conftest import NOW, Musterd, counted, printed
 from tests.unit.muster.history.test_history import FENCES, entry
 from tests.unit.muster.pictures import wire

@@ -3,9 +3,9 @@
 from pathlib import Path
 
 import pytest
-from tests.unit.muster.cli.commands.test_seal import MAC, Commands, do
-from tests.unit.muster.cli.commands.test_seal import commands as commands
-from tests.unit.muster.cli.commands.test_seal import root as root
+from tests.unit.muster.commands.test_seal import MAC, Commands, do
+from tests.unit.muster.commands.test_seal import commands as commands
+from tests.unit.muster.commands.test_seal import root as root
 from tests.unit.muster.conftest import printed
 
 from muster.cli.context import Context

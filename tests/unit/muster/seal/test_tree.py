@@ -6,7 +6,7 @@ from pathlib import Path
 from subprocess import CompletedProcess
 
 import pytest
-from tests.unit.muster.cli.commands.test_seal import FILES, KEPT, do, snapshot
+from tests.unit.muster.commands.test_seal import FILES, KEPT, do, snapshot
 from tests.unit.muster.conftest import printed
 
 from muster.cli import main as cli

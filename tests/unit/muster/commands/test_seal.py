@@ -11,8 +11,8 @@ import pytest
 from tests.unit.muster.conftest import printed
 
 from muster.cli import main as cli
-from muster.cli.commands import seal
 from muster.cli.context import Context
+from muster.commands import seal
 from muster.errors import ClientError, NotAllowedError
 from muster.seal.erase import Eraser
 from muster.seal.inspect import finds

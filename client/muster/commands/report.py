@@ -7,9 +7,9 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from muster.cli.commands import config, doctor, history, plan, timeline
 from muster.cli.context import Context
 from muster.client import plain_files
+from muster.commands import config, doctor, history, plan, timeline
 from muster.display import status_view
 from muster.display.layout import Screen
 from muster.errors import ClientError, UnreachableError

@@ -12,11 +12,11 @@ import pytest
 from tests.unit.muster.conftest import Output
 
 from muster.cli import main as cli
-from muster.cli.commands import join
 from muster.cli.context import Context
+from muster.commands import join
 from muster_check import embedded
 
-PACKAGING = Path(__file__).parents[5] / "packaging"
+PACKAGING = Path(__file__).parents[4] / "packaging"
 EXAMPLES = [
     *sorted(PACKAGING.glob("examples/*.toml")),
     *sorted(PACKAGING.glob("cloud-init/*.yaml")),

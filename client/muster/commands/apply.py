@@ -8,9 +8,9 @@ from contextlib import suppress
 from pathlib import Path
 
 from muster.cli import maintenance, proposing, prune, remote_options
-from muster.cli.commands import plan, wait
 from muster.cli.context import Context, require_root
 from muster.cluster import cluster_change, under_way
+from muster.commands import plan, wait
 from muster.errors import ClientError, UsageError
 from muster.spec import proposal
 from muster_api.constants import Exit

@@ -7,8 +7,8 @@ from importlib import import_module
 from pathlib import Path
 
 from muster.cli import maintenance
-from muster.cli.commands.join import cluster_name
 from muster.cli.context import Context
+from muster.commands.join import cluster_name
 
 # step -> (module, line of help)
 STEPS = {

@@ -12,7 +12,7 @@ from tests.unit.muster.conftest import Output
 from muster.cli import main as cli
 from muster.cli.context import Context
 
-PACKAGING = Path(__file__).parents[5] / "packaging"
+PACKAGING = Path(__file__).parents[4] / "packaging"
 PLACE = {"region": "eu-west-1", "account": "123456789012"}
 WEB = {"cluster": {"name": "web"}}
 OVERLAY = '[address]\nKind = "Overlay"\nprivate-ip = "192.168.1.1/32"\nroute_tables = "RTB-A"\n'

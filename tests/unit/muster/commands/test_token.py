@@ -5,8 +5,8 @@ import secrets
 from tests.unit.muster.conftest import printed
 
 from muster.cli import main as cli
-from muster.cli.commands import token
 from muster.cli.context import Context
+from muster.commands import token
 from muster.rotation.tokens import written
 from musterd.security import cluster_token
 

@@ -6,10 +6,10 @@ from ipaddress import AddressValueError, IPv4Address
 from pathlib import Path
 
 from muster.cli import checking
-from muster.cli.commands import wait
 from muster.cli.context import Context, require_root
 from muster.cli.progress import Progress
 from muster.cluster import cluster_change
+from muster.commands import wait
 from muster.spec import spec_file
 from muster_api.constants import CLUSTER_NAME, Exit
 from muster_api.json_fields import text

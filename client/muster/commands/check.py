@@ -8,8 +8,8 @@ from ipaddress import IPv4Network
 from typing import TYPE_CHECKING
 
 from muster.cli import checking
-from muster.cli.commands.join import cluster_name, founders
 from muster.cli.context import Context
+from muster.commands.join import cluster_name, founders
 from muster.display import zone_verdicts
 from muster_api.constants import SCHEMA, Exit
 from muster_common.messages.message import abbreviate

@@ -14,11 +14,11 @@ from tests.unit.muster.states import sixteen
 
 import source_tree
 from muster.cli import main as cli
-from muster.cli.commands import status as status_command
 from muster.cli.context import Context
 from muster.client import plain_files
 from muster.client.client import Client
 from muster.client.transport import EventStream
+from muster.commands import status as status_command
 from muster.errors import UnreachableError
 
 # What a status may import beyond the interpreter's own start and this package. http.client (email,

@@ -12,8 +12,8 @@ import pytest
 from tests.unit.muster.conftest import Musterd, counted, formed, founding, printed
 
 from muster.cli import main as cli
-from muster.cli.commands import join
 from muster.cli.context import Context
+from muster.commands import join
 from muster.spec import spec_file
 
 ASKED = ["join", "--cluster", "web", "--size", "3"]

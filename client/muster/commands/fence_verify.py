@@ -3,10 +3,10 @@
 import argparse
 
 from muster.cli import failovers, maintenance
-from muster.cli.commands import wait
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
 from muster.cluster.trusted import NOTHING
+from muster.commands import wait
 from muster_api.constants import Exit
 
 TIMEOUT = 900.0  # seconds, the default of --timeout

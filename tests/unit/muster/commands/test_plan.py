@@ -7,8 +7,8 @@ import pytest
 from tests.unit.muster.conftest import Musterd, counted, printed
 
 from muster.cli import main as cli
-from muster.cli.commands import apply
 from muster.cli.context import Context
+from muster.commands import apply
 
 NAME = "ab" * 32
 DRIFT = {"what": "property maintenance-mode", "live": "true", "wanted": "", "drift": True,
