@@ -45,7 +45,8 @@ LAYERS = {
         cib workloads
         ports
         tables
-        plan zone_loss
+        plan storage
+        zone_loss
     """,
     "musterd": """
         election preflight security

@@ -7,11 +7,12 @@ from dataclasses import replace
 from muster_common import postgresql_options
 from muster_common.messages import check as messages
 from muster_common.messages.message import Problem, Problems
-from muster_spec import workloads
-from muster_spec.spec.constraints import Colocation, Order
+from muster_spec import storage, workloads
+from muster_spec.spec.constraints import Order
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
 from muster_spec.tables import resource_ids
+from muster_spec.tables.constraints.layout import Layout, attractions
 
 # These match the last part of an agent's name: its OCF type, or its systemd unit.
 _DATABASE = re.compile(
@@ -22,10 +23,9 @@ _SERVER = re.compile(
     rf"{_DATABASE.pattern}|nginx|apache2?|httpd|haproxy|tomcat[0-9]*|nfs-?server|redis(-server)?"
     r"|smbd?|named|[sS]quid|postfix|SAPHana(Controller)?|ag"
 )
-_STORAGE = re.compile(r"Filesystem|LVM(-activate)?|drbd|ZFS|.+\.mount")
 _ADDRESS = re.compile(r"IPaddr2?|awsvip|awseip|awsaddress|balancer|aws-vpc-(move-ip|route53)")
 _AUXILIARY = re.compile(
-    rf"{_STORAGE.pattern}|Dummy|Stateful|Delay|ping|Health\w+|SysInfo|ClusterMon|MailTo|attribute"
+    rf"{storage.AGENTS.pattern}|Dummy|Stateful|Delay|ping|Health\w+|SysInfo|ClusterMon|MailTo|attribute"
     r"|ethmonitor|remote|.+\.(timer|path)"
 )
 _ANY_ROLE = {None, "Started"}
@@ -35,56 +35,18 @@ Found = Iterator[tuple[str, Problem]]  # dotted key and warning
 
 def warnings(spec: Spec) -> Problems:
     """Return all warnings."""
-    layout = _Layout(spec)
-    rules = (_without_address, _without_role, _address_stops_early, _local_data)
+    layout = Layout(spec)
+    rules = (_without_address, _without_role, _address_stops_early)
     found = (each for rule in rules for each in rule(spec, layout))
-    return tuple(replace(each, params={**each.params, "key": key}) for key, each in found)
-
-
-class _Layout:
-    """Which resources groups and colocations keep on one node."""
-
-    def __init__(self, spec: Spec) -> None:
-        self._leaders: dict[str, str] = {}
-        self.members = resource_ids.members_of(spec)
-        self.promotable = resource_ids.promotable(spec)
-        clones = resource_ids.clones(spec)
-        self.cloned = {*clones, *clones.values(), *(each.id for each in spec.bundle)}
-        self.cloned |= {each for name in self.cloned for each in self.members.get(name, ())}
-        for name, members in self.members.items():
-            self._join(name, *members)
-        for address in spec.address:
-            self._join(address.group, address.with_ or address.group)
-        for _, each in _attractions(spec):
-            in_sets = (name for one in each.sets for name in one.resources)
-            self._join(*filter(None, (each.resource, each.with_, *in_sets)))
-
-    def place(self, name: str) -> str:
-        """Return a value that is equal for the ids of resources that run together."""
-        while name in self._leaders:
-            name = self._leaders[name]
-        return name
-
-    def places(self, resources: list[Resource]) -> set[str]:
-        """Return the places of these resources."""
-        return {self.place(each.id) for each in resources}
-
-    def _join(self, *names: str) -> None:
-        places = [*dict.fromkeys(map(self.place, names))]
-        self._leaders |= dict.fromkeys(places[1:], places[0]) if places else {}
-
-
-def _attractions(spec: Spec) -> Iterator[tuple[int, Colocation]]:
-    for index, each in enumerate(spec.constraint):
-        if isinstance(each, Colocation) and not str(each.score).startswith(("-", "0")):
-            yield index, each
+    located = (replace(each, params={**each.params, "key": key}) for key, each in found)
+    return (*located, *storage.warnings(spec))
 
 
 def _is(kind: re.Pattern[str], resource: Resource) -> bool:
     return kind.fullmatch(resource.agent.rpartition(":")[2].removesuffix(".service")) is not None
 
 
-def _without_address(spec: Spec, layout: _Layout) -> Found:
+def _without_address(spec: Spec, layout: Layout) -> Found:
     """Yield known servers without an address; other services only if an address serves nothing."""
     if not spec.address:
         return
@@ -112,13 +74,13 @@ def _without_address(spec: Spec, layout: _Layout) -> Found:
             yield f"resource.{spec.resource.index(resource)}", problem
 
 
-def _without_role(spec: Spec, layout: _Layout) -> Found:
+def _without_role(spec: Spec, layout: Layout) -> Found:
     # key, the resource whose role is given there, that role, its setting, and the other resources
     ties: list[tuple[str, str | None, str | None, str, list[str | None]]] = [
         (f"address.{index}.with", each.with_, each.with_role, "with-role", [each.group])
         for index, each in enumerate(spec.address)
     ]
-    for index, each in _attractions(spec):
+    for index, each in attractions(spec):
         key = f"constraint.{index}"
         ties.append((f"{key}.with", each.with_, each.with_role, "with-role", [each.resource]))
         ties.append((f"{key}.resource", each.resource, each.role, "role", [each.with_]))
@@ -133,7 +95,7 @@ def _without_role(spec: Spec, layout: _Layout) -> Found:
             yield key, messages.SERVING_WITHOUT_ROLE(resource=single, clone=clone, setting=setting)
 
 
-def _address_stops_early(spec: Spec, layout: _Layout) -> Found:
+def _address_stops_early(spec: Spec, layout: Layout) -> Found:
     """Yield the orders that remove an address while PostgreSQL's standbys replicate through it."""
     replicated = {
         each.id
@@ -153,15 +115,3 @@ def _address_stops_early(spec: Spec, layout: _Layout) -> Found:
             continue
         if each.symmetrical and (each.first_action, each.then_action) == ("promote", "start"):
             yield f"constraint.{index}", messages.SERVING_ADDRESS_STOPS_EARLY(clone=each.first)
-
-
-def _local_data(spec: Spec, layout: _Layout) -> Found:
-    storage = [each for each in spec.resource if _is(_STORAGE, each)]
-    is_everywhere = any(each.id in layout.cloned - layout.promotable for each in storage)
-    if is_everywhere or (spec.shared_disk and not storage):  # the latter: a raw device
-        return
-    stored = layout.places(storage)
-    for index, each in enumerate(spec.resource):
-        has_data = each.id in layout.cloned or layout.place(each.id) in stored
-        if _is(_DATABASE, each) and not has_data:
-            yield f"resource.{index}.agent", messages.SERVING_LOCAL_DATA(resource=each.id)

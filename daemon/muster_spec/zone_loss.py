@@ -10,9 +10,10 @@ from enum import StrEnum
 
 from muster_common import postgresql_options
 from muster_common.messages import zone_loss as messages
-from muster_common.messages.message import Problem, Problems, Severity
+from muster_common.messages.message import Problem, Problems, Severity, abbreviate
 from muster_common.model.api_path import ApiPath, unknown
 from muster_common.pacemaker.values import is_false
+from muster_spec import storage
 from muster_spec.protocol.members import DeviceVote
 from muster_spec.spec.addresses import AddressKind
 from muster_spec.spec.constraints import Location
@@ -22,7 +23,6 @@ from muster_spec.tables.fencing.fence_agents import EC2_AGENTS
 
 _PAIR = 2
 _UNREAD = unknown("only the nodes can read it")
-_REMOTE_FILE_SYSTEMS = frozenset({"nfs", "nfs4", "efs", "cifs", "lustre"})
 # The type of an agent that moves an address -> the service whose API it calls.
 _CALLS = {"aws-vpc-move-ip": "EC2", "aws-vpc-route53": "Route 53", "awsaddress": "AWS"}
 
@@ -92,7 +92,8 @@ class Gap:
 class Verdict:
     """The verdict on the loss of one zone; on that of any zone if `zone` is "".
 
-    A cluster can survive with a gap in its path to the APIs, if its failover calls none.
+    A cluster can survive with a gap in its path to the APIs, if its failover calls none, and with
+    units whose local files stay behind, because many need none.
     """
 
     zone: str
@@ -147,7 +148,12 @@ def _verdict(spec: Spec, layout: Layout, zone: str) -> Verdict:
     }
     gaps = tuple(Gap(need, each) for need, found in problems.items() for each in found)
     calls_api = any(gap.problem.code == messages.ADDRESS_NEEDS_API.code for gap in gaps)
-    deciding = [gap for gap in gaps if gap.need is not Need.API or calls_api]
+    deciding = [
+        gap
+        for gap in gaps
+        if (gap.need is not Need.API or calls_api)
+        and gap.problem.code != messages.LOCAL_FILES_STAY.code
+    ]
     if any(gap.is_known for gap in deciding):
         return Verdict(zone, Survival.NO, gaps)
     return Verdict(zone, Survival.UNKNOWN if deciding else Survival.YES, gaps)
@@ -176,12 +182,13 @@ def _votes(spec: Spec, layout: Layout, zone: str) -> Iterator[Problem]:
 
 
 def _storage(spec: Spec) -> Iterator[Problem]:
-    if spec.shared_disk:
+    if storage.uses_one_volume(spec):
         yield messages.SHARED_DISK()
-    for each in spec.resource:
-        is_remote = each.options.get("fstype") in _REMOTE_FILE_SYSTEMS
-        if is_remote and each.agent.rpartition(":")[2] == "Filesystem":
-            yield messages.STORAGE_UNKNOWN(resource=each.id)
+    yield from storage.warnings(spec)
+    for each in storage.network_mounts(spec):
+        yield messages.STORAGE_UNKNOWN(resource=each.id)
+    if units := [each.id for each in storage.units_without_mount(spec)]:
+        yield messages.LOCAL_FILES_STAY(resources=abbreviate(units))
 
 
 def _copies(spec: Spec, layout: Layout, zone: str, left: Set[str]) -> Iterator[Problem]:

@@ -157,7 +157,7 @@ SERVING_ADDRESS_STOPS_EARLY = Message(
 )
 SERVING_LOCAL_DATA = Message(
     "serving-local-data",
-    "the database {resource} has neither shared nor replicated data",
+    "{resource} has neither shared nor replicated data",
     "after a failover it starts with the other node's files, which are empty or old",
     "put a Filesystem resource on a [[shared_disk]], DRBD or NFS before it in its group, or use a"
     " promotable clone (docs/workloads.md)",

@@ -52,6 +52,13 @@ STORAGE_UNKNOWN = Message(
     fix="make sure that it spans zones, as Regional EFS does",
     severity=_UNKNOWN,
 )
+LOCAL_FILES_STAY = Message(
+    "zone-loss-local-files",
+    "the local files of {resources} do not move to the next node",
+    fix="if the service needs what it has written, mount Regional EFS there with a Filesystem"
+    " resource before it in its group",
+    severity=_UNKNOWN,
+)
 NO_HOST = Message(
     "zone-loss-placement",
     "no node outside {zone} may run {resources}",

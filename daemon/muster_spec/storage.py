@@ -1,0 +1,182 @@
+"""Whether a service's files follow it to the next node, as far as the spec shows."""
+
+import re
+from collections.abc import Iterator
+from functools import cache, partial
+from itertools import product
+from pathlib import PurePosixPath
+
+from muster_common.messages import storage as messages
+from muster_common.messages.check import SERVING_LOCAL_DATA
+from muster_common.messages.message import Problem, Problems
+from muster_common.nvme import LINK_PREFIX
+from muster_spec.spec.constraints import Location
+from muster_spec.spec.resources import Resource
+from muster_spec.spec.schema import Spec
+from muster_spec.tables.checks import at
+from muster_spec.tables.constraints import relations
+from muster_spec.tables.constraints.layout import Layout
+from muster_spec.tables.resources.services import is_unit
+
+AGENTS = re.compile(r"Filesystem|LVM(-activate)?|drbd|ZFS|.+\.mount")
+_NETWORK_TYPES = frozenset({"ceph", "cifs", "efs", "glusterfs", "lustre", "nfs", "nfs4", "smb3"})
+_NETWORK_SOURCE = re.compile(r"[^/{]+:/.*|//.+")
+_BLOCK_DEVICE = re.compile(r"/dev/(?!drbd|rbd|nbd).+|(PART)?(UUID|LABEL)=.+|(-[LU]|--\w+)[ =]?.+")
+# With these agents, a volume group or a label can be on a device that several nodes see.
+_DEVICE_AGENTS = frozenset({"drbd", "iscsi", "rbd"})
+# A unit or an agent -> the directories in which the packages of Debian and RHEL keep its data.
+_STORES = {
+    "clickhouse-server": ("/var/lib/clickhouse",),
+    "couchdb": ("/var/lib/couchdb",),
+    "elasticsearch": ("/var/lib/elasticsearch",),
+    "etcd": ("/var/lib/etcd",),
+    "forgejo": ("/var/lib/forgejo",),
+    "gitea": ("/var/lib/gitea",),
+    "grafana-server": ("/var/lib/grafana",),
+    "influxdb": ("/var/lib/influxdb",),
+    "jenkins": ("/var/lib/jenkins",),
+    "mariadb|mysqld?": ("/var/lib/mysql",),
+    "mongod|mongodb": ("/var/lib/mongodb", "/var/lib/mongo"),
+    "mssql-server": ("/var/opt/mssql",),
+    "opensearch": ("/var/lib/opensearch",),
+    r"postgresql(-[0-9.]+)?|pgsql(ms)?": ("/var/lib/postgresql", "/var/lib/pgsql"),
+    "oracle|db2|SAPDatabase": (),
+    "prometheus": ("/var/lib/prometheus",),
+    "rabbitmq-server": ("/var/lib/rabbitmq",),
+    "redis(-server)?": ("/var/lib/redis",),
+    "slapd": ("/var/lib/ldap",),
+    "valkey(-server)?": ("/var/lib/valkey",),
+}
+
+
+def warnings(spec: Spec) -> Problems:
+    """Return why a failover would leave data behind; `params["key"]` locates each."""
+    return tuple(
+        located
+        for resource, key, problem in _problems(spec)
+        for located in at(f"resource.{spec.resource.index(resource)}{key}", problem)
+    )
+
+
+def network_mounts(spec: Spec) -> list[Resource]:
+    """Return the resources that mount a network file system."""
+    return [
+        each
+        for each in spec.resource
+        if _kind(each) == "Filesystem"
+        and (
+            each.options.get("fstype") in _NETWORK_TYPES or _NETWORK_SOURCE.fullmatch(_device(each))
+        )
+    ]
+
+
+def uses_one_volume(spec: Spec) -> bool:
+    """Return True if all nodes use the same EBS volume."""
+    return bool(spec.shared_disk) or any(LINK_PREFIX in _device(each) for each in _mounts(spec))
+
+
+def units_without_mount(spec: Spec) -> list[Resource]:
+    """Return the units that move without a directory, and of whose data nothing is known."""
+    return [each for each in _without_storage(spec, Layout(spec)) if _directories(each) is None]
+
+
+def _problems(spec: Spec) -> Iterator[tuple[Resource, str, Problem]]:
+    layout = Layout(spec)
+    moving = [each for each in spec.resource if each.id not in layout.cloned]
+    for mount in _mounts(spec):
+        if mount in moving and _is_on_own_disk(spec, mount):
+            problem = messages.DISK_NOT_SHARED(resource=mount.id, device=_device(mount))
+            yield mount, ".options.device", problem
+    for each in _without_storage(spec, layout):
+        if _directories(each) is not None:
+            yield each, ".agent", SERVING_LOCAL_DATA(resource=each.id)
+    if any(not isinstance(each, Location) and each.sets for each in spec.constraint):
+        return  # `relations` does not follow sets
+    before = cache(partial(_reachable, relations.started_before(spec)))
+    # A mount that precedes a service may well follow another one, such as a VPN client.
+    used = {name for each in moving if not _is_storage(each) for name in before(each.id)}
+    for mount, service in product(_mounts(spec), filter(_is_service, moving)):
+        is_beside = mount.id in layout.cloned or layout.place(mount.id) == layout.place(service.id)
+        is_needed = any(_overlap(_directory(mount), each) for each in _directories(service) or ())
+        is_last = service.id in before(mount.id) and mount.id not in used
+        if is_beside and mount.id not in before(service.id) and (is_needed or is_last):
+            yield mount, "", messages.MOUNT_LATE(resource=service.id, mount=mount.id)
+
+
+def _without_storage(spec: Spec, layout: Layout) -> list[Resource]:
+    """Return the services that move alone. Any storage counts, because it may be configured."""
+    storage = [*filter(_is_storage, spec.resource)]
+    is_everywhere = any(each.id in layout.cloned - layout.promotable for each in storage)
+    if is_everywhere or (spec.shared_disk and not storage):  # the latter: a raw device
+        return []
+    stored = layout.places(storage)
+    return [
+        each
+        for each in filter(_is_service, spec.resource)
+        if each.id not in layout.cloned and layout.place(each.id) not in stored
+    ]
+
+
+def _kind(resource: Resource) -> str:
+    return resource.agent.rpartition(":")[2]
+
+
+def _device(mount: Resource) -> str:
+    return str(mount.options.get("device", ""))
+
+
+def _mounts(spec: Spec) -> list[Resource]:
+    return [
+        each
+        for each in spec.resource
+        if _kind(each) in {"Filesystem", "ZFS"} or _kind(each).endswith(".mount")
+    ]
+
+
+def _directory(mount: Resource) -> str:
+    if (unit := _kind(mount)).endswith(".mount"):
+        return "/" + unit.removesuffix(".mount").replace("-", "/")
+    return str(mount.options.get("directory", ""))
+
+
+def _is_storage(resource: Resource) -> bool:
+    return AGENTS.fullmatch(_kind(resource)) is not None
+
+
+def _is_service(resource: Resource) -> bool:
+    has_process = not _kind(resource).endswith((".mount", ".path", ".socket", ".timer"))
+    return (is_unit(resource.agent) and has_process) or _directories(resource) is not None
+
+
+def _directories(resource: Resource) -> tuple[str, ...] | None:
+    """Return where a known store keeps its data; None for any other resource."""
+    name = _kind(resource).removesuffix(".service").partition("@")[0]
+    usual = next((found for names, found in _STORES.items() if re.fullmatch(names, name)), None)
+    named = resource.options.get("datadir") or resource.options.get("pgdata")
+    return (str(named),) if usual is not None and named else usual
+
+
+def _is_on_own_disk(spec: Spec, mount: Resource) -> bool:
+    device = _device(mount)
+    if "bind" in re.split(r"[, ]", str(mount.options.get("options", "")).replace("rbind", "bind")):
+        others = (_directory(each) for each in _mounts(spec) if each is not mount)
+        return not any(other and PurePosixPath(device).is_relative_to(other) for other in others)
+    if re.fullmatch(r"/dev/(nvme\d|xvd|sd).*", device) and not spec.shared_disk:
+        return not any(_kind(each) == "iscsi" for each in spec.resource)
+    may_be_shared = uses_one_volume(spec) or _DEVICE_AGENTS & set(map(_kind, spec.resource))
+    return bool(_BLOCK_DEVICE.fullmatch(device)) and not may_be_shared
+
+
+def _overlap(one: str, other: str) -> bool:
+    first, second = PurePosixPath(one), PurePosixPath(other)
+    return bool(one) and (first.is_relative_to(second) or second.is_relative_to(first))
+
+
+def _reachable(edges: dict[str, frozenset[str]], start: str) -> set[str]:
+    found: set[str] = set()
+    waiting = [start]
+    while waiting:
+        new = edges.get(waiting.pop(), frozenset()) - found
+        found |= new
+        waiting += new
+    return found
