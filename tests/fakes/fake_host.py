@@ -189,6 +189,8 @@ class FakeHost:
 
     async def change(self, verb: Verb, params: Params, progress: Callable[[str], None]) -> Done:
         """Run a verb independently of the daemon, so that it continues if the daemon is killed."""
+        if verb is Verb.RESTORE_FILES:  # asked for an unreadable spec; no file is damaged here
+            return Done()
         before = self.at_work[-1] if self.at_work else None
         task = asyncio.create_task(self._work(verb, params, before))
         self.at_work = [*(t for t in self.at_work if not t.done()), task]

@@ -191,6 +191,8 @@ def test_no_hostile_value_passes_anywhere(verb: Verb) -> None:
             allowed = (None,)  # a member that missed a change has none to tell
         if verb is Verb.PREPARE:
             allowed = ({},)  # it takes none
+        if verb is Verb.RESTORE_FILES and not path:
+            allowed = ({},)  # root then uses only this node's files
         if verb is Verb.SURVEY and path in ((), ("identity",)):
             allowed = ({},) if not path else (None,)
         for value in HOSTILE:

@@ -318,6 +318,11 @@ class RestoreFilesParams:
     member: WireMember | None = None
     files: SharedSpec | None = None
 
+    def __post_init__(self) -> None:
+        """Refuse files without their sender, and the reverse."""
+        if (self.member is None) != (self.files is None):
+            raise ValueError("member and files belong together")
+
 
 @dataclass(frozen=True)
 class ExportParams:
