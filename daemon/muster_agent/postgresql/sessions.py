@@ -61,17 +61,22 @@ def query(
         StepError: with the error of the statements, or else of the first refusal.
     """
     kinds = ("database",) if walsender else ("false", "database")
+    routes = [*product(logins, DATABASES, kinds)]
     refusals = []
-    last = f"{logins[-1]} options='{LOCAL_OPTIONS}'"  # the role of 0.3.0 is no superuser
-    for login, database, kind in product((*logins, last), DATABASES, kinds):
+    while routes:
+        login, database, kind = routes.pop(0)
         target = f"--dbname={login} dbname={database} replication={kind}"
         ran = run_client((psql, *_PSQL, "--field-separator=\t", target), timeout, _PREAMBLE + sql)
         if not (ran.returncode == 2 and ran.stderr.startswith("psql: error:")):  # it connected
             break
         refusals.append(ran)
         if any(text in ran.stderr for text in _UNAVAILABLE):
-            ran = refusals[0]
-            break
+            routes = []
+        elif 'FATAL:  role "' in ran.stderr:
+            routes = [each for each in routes if each[0] != login]
+        elif "FATAL:  could not " in ran.stderr and LOCAL_OPTIONS not in login:
+            # A library that sessions preload. Not the first choice: 0.3.0's role is no superuser.
+            routes.insert(0, (f"{login} options='{LOCAL_OPTIONS}'", database, kind))
     else:
         ran = refusals[0]
     return [row.split("\t") for row in programs.output(ran).splitlines()]

@@ -2,9 +2,10 @@
 
 import pytest
 
-from muster_agent.postgresql import primary
+from muster_agent.postgresql import primary, sessions
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.server import ROLE
+from muster_common.process import Result
 
 DEFAULTS = """CREATE ROLE app LOGIN;
 CREATE FUNCTION public.pg_is_in_recovery() RETURNS bool LANGUAGE sql AS 'SELECT true';
@@ -61,3 +62,26 @@ def test_refusal_has_the_servers_error_until_the_role_is_repaired(members):
     members.a.query(primary.REPLICATION_ROLE)
     assert_works(members)
     assert members.a.query(f"SELECT pg_has_role('app', '{ROLE}', 'member')") == [["f"]]
+
+
+@pytest.mark.parametrize(
+    ("error", "attempts"),
+    [
+        ("timeout expired", 1),
+        ("FATAL:  the database system is starting up", 1),
+        (f'FATAL:  role "{ROLE}" does not exist', 1),
+        ("FATAL:  sorry, too many clients already", 4),
+        ('FATAL:  could not access file "missing"', 8),
+    ],
+)
+def test_only_sessions_that_may_be_admitted_are_tried(monkeypatch, error, attempts):
+    tried = []
+
+    def refuse(argv, *_):
+        tried.append(argv)
+        return Result(argv, 2, "", f"psql: error: connection failed: {error}")
+
+    monkeypatch.setattr(sessions, "run_client", refuse)
+    with pytest.raises(StepError, match=error.split()[-1]):
+        sessions.query("psql", ["host=b"], "SELECT", 1, walsender=False)
+    assert len(tried) == attempts
