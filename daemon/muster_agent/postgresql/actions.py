@@ -75,12 +75,14 @@ class Instance:
 
     def stop(self) -> int:
         """End the jobs and the server, whatever their state: a failed stop gets the node fenced."""
-        from muster_agent.postgresql import pacemaker, tuning
+        from muster_agent.postgresql import pacemaker
 
         server = self._server
         self._stop_jobs()
         server.stop(0 if self._unresponsive.exists() else self._timeout * 0.7)
         if server.run.exists():
+            from muster_agent.postgresql import tuning
+
             shutil.rmtree(server.run)
             cluster = pacemaker.Pacemaker(server.resource, server.node)
             with suppress(StepError):

@@ -7,7 +7,6 @@ omits it for an instance whose last action was a demotion.
 import time
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
-from copy import deepcopy
 
 from muster_agent.postgresql import application, configuration, demotion, rollout, startup
 from muster_agent.postgresql.pacemaker import (
@@ -27,9 +26,10 @@ from muster_common import polling, postgresql_settings
 from muster_common.messages import postgresql_settings as messages
 from muster_common.messages.message import Message
 from muster_common.pacemaker.attributes import SETTINGS_CONSENT, SETTINGS_STAGE
+from muster_common.pacemaker.placement import read_placement
 from muster_common.postgresql_options import OptionError
 from muster_common.postgresql_settings import Settings
-from muster_common.safety import activity, holds
+from muster_common.safety import activity, holds, moves
 
 TOPIC = "settings"
 # Seconds until the next pass.
@@ -81,7 +81,9 @@ class Tuning:
             why = f"{invalid.option}: {invalid.why}"
             return self._publish(Stage.REFUSED, messages.SETTINGS_REFUSED, why, _SETTLED)
         is_primary = (server.run / "promoted").exists()
-        self._configure_archive()
+        if startup.Memory.load(server.directory).fingerprint != self._fingerprint:
+            announce(server)
+            self._configure_archive()
         memory = self._remember(view)
         if configuration.write_access(server):
             server.reload()
@@ -100,8 +102,7 @@ class Tuning:
 
     def _configure_archive(self) -> None:
         """Prepare a standby for a changed archive. The primary's own job reports a failure."""
-        archive = configuration.archive(self._server)
-        if archive and startup.Memory.load(self._server.directory).fingerprint != self._fingerprint:
+        if (archive := configuration.archive(self._server)) is not None:
             with suppress(OSError):
                 archive.configure()
 
@@ -283,18 +284,16 @@ class Tuning:
 
     def _successor(self) -> str:
         """Return the node that Pacemaker would promote instead; "" if something would stay down."""
-        server, cib = self._server, deepcopy(TOOLS.cib())
-        for node in cib.iterfind("configuration/nodes/node"):
+        server, cib = self._server, TOOLS.cib()
+        for node in (*cib.iter("node"), *cib.iter("node_state")):
             for pair in node.iter("nvpair") if node.get("uname") == server.node else ():
                 if pair.get("name") == SCORE + server.resource:
                     pair.set("value", NEVER)
         actions = TOOLS.predict(cib)
-        stopped, started = (
-            {each.resource for each in actions if each.action == verb} for verb in ("stop", "start")
-        )
-        promoted = (each for each in actions if each.action == "promote")
-        found = next((each.node for each in promoted if each.resource == server.resource), "")
-        return "" if stopped - started or found == server.node else found
+        subject = moves.Subject({server.resource}, server.node, promoted=True)
+        found = moves.destination(subject, actions)
+        lost = moves.lost_services(read_placement(TOOLS.status()).resources, actions)
+        return "" if lost or found == server.node else found
 
     @contextmanager
     def _changing(self) -> Iterator[None]:
