@@ -6,6 +6,7 @@ from dataclasses import replace
 from muster_common.corosync import corosync_conf
 from muster_common.host import cluster_mark
 from muster_common.host.systemd import CLUSTER
+from muster_common.model.disks import DiskHold
 from muster_common.model.supervision import Departure, Fault, Link
 from muster_common.pacemaker import crm_mon, live
 from muster_supervisor import liveness, own_fence, readers
@@ -15,6 +16,9 @@ from muster_supervisor.observation import Observation, Options, Placement, Ring,
 from muster_supervisor.rejoin_delay import given_up_after
 
 RECENT = 30.0  # seconds until every peer has announced a change of the CIB
+_WITHOUT_SUCCESSOR = frozenset(
+    {DiskHold.NO_HEALTHY_PEER, DiskHold.QUORUM, DiskHold.NO_SUCCESSOR, DiskHold.LAST_COPY}
+)
 
 
 def read_units(host: Host) -> str:
@@ -87,9 +91,15 @@ class Observer:
             signals=readers.signals(groups),
             placement=self._placement,
             fatal=readers.is_fatal(units),
-            verdicts=readers.verdicts(groups, ring.own_id) if ring is not None else frozenset(),
+            verdicts=self._verdicts(groups, ring.own_id) if ring is not None else frozenset(),
             held_peers=held,
         )
+
+    def _verdicts(self, groups: str, own_id: int) -> frozenset[bool]:
+        """A bad disk can hang Pacemaker, so what holds its recovery objects to a kill too."""
+        own_name, disks = node_name(self._names, own_id), self._host.report.current.disks
+        is_held = any(one.node == own_name and one.hold in _WITHOUT_SUCCESSOR for one in disks)
+        return readers.verdicts(groups, own_id) | ({False} if is_held else set())
 
     def _is_fenced(self, units: str) -> bool:
         """Return True if this node has learned of its own fence, in this boot."""

@@ -52,6 +52,8 @@ or lossy | `muster doctor` tests the [ports](aws.md#ports) |
 resource | repair the stop, or raise its `timeout` |
 | a full or read-only disk (`disk-filling`, `disk-read-only`) | Corosync exits when it cannot \
 write | [free space](operations.md#a-filling-disk) |
+| `muster history` has `repair-disk-fenced` | the node gave up because of \
+[a bad disk](automatic-recovery.md#a-bad-disk) | check its volumes in EC2 |
 
 While you investigate, `sudo pcs node standby NODE` keeps resources off the node.
 

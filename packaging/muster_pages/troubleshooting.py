@@ -259,6 +259,7 @@ SECTIONS = (
                 "token-secret-gone",
                 "disk-filling",
                 "disk-read-only",
+                "disk-stalled",
                 "fence-failed",
                 "fencing-unproven",
                 "resource-not-running",

@@ -99,7 +99,8 @@ def test_units_that_load_the_cib_have_memory_for_the_largest(name):
 @pytest.mark.parametrize("key", EVERYWHERE)
 def test_every_service_has_the_common_directives(unit: str, key: str) -> None:
     lacks = unit == FEEDER and key in FEEDER_LACKS
-    assert values(unit, key) == ([] if lacks else [EVERYWHERE[key]])
+    checks_disks = (unit, key) == ("muster-supervisor.service", "ProtectSystem")
+    assert values(unit, key) == ([] if lacks else ["full" if checks_disks else EVERYWHERE[key]])
 
 
 @pytest.mark.parametrize("unit", SERVICES)

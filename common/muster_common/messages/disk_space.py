@@ -78,7 +78,7 @@ DISK_STANDBY = Message(
     "disk-standby",
     "{node} has put itself on standby",
     "one of its disks is bad, or was until a moment ago",
-    "repair the disk; the standby ends by itself about a minute later",
+    "repair the disk; the standby ends by itself about half a minute later",
     Severity.WARNING,
 )
 DISK_FENCED = Message(
@@ -90,56 +90,56 @@ DISK_FENCED = Message(
 
 _KEEPS = "{node} keeps its resources and roles despite a bad disk"
 _BY_HAND = "To give the node up anyway, run `sudo pcs stonith fence {node}` on another member"
-HELD_OFF = Message(
+DISK_HELD_OFF = Message(
     "disk-recovery-off",
     _KEEPS,
     "this recovery is turned off, as it is by default before edition 4",
     f"set `muster-fence-on-disk-failure = true` in [resource-defaults] to turn it on. {_BY_HAND}",
     Severity.WARNING,
 )
-HELD_MAINTENANCE = Message(
+DISK_HELD_MAINTENANCE = Message(
     "disk-recovery-in-maintenance",
     _KEEPS,
     "the cluster or a node is in maintenance mode",
     "repair the disk before you end the maintenance, or {node} will be given up then",
     Severity.WARNING,
 )
-HELD_FENCING = Message(
+DISK_HELD_FENCING = Message(
     "disk-recovery-without-fencing",
     _KEEPS,
     "fencing is disabled, or no fence device responds",
     "run `sudo muster doctor` on another member; the recovery continues when fencing works",
     Severity.WARNING,
 )
-HELD_NO_HEALTHY_PEER = Message(
+DISK_HELD_NO_HEALTHY_PEER = Message(
     "disk-recovery-without-healthy-peer",
     _KEEPS,
     "the other members have not confirmed that their own disks have worked for the last 25 s",
     "repair their disks; they also need this release of muster, and a running muster-supervisor",
     Severity.WARNING,
 )
-HELD_QUORUM = Message(
+DISK_HELD_QUORUM = Message(
     "disk-recovery-needs-quorum",
     _KEEPS,
     "the members whose disks are known to work would have no quorum without it",
     "bring the other members back, or repair their disks; the recovery then continues",
     Severity.WARNING,
 )
-HELD_NO_SUCCESSOR = Message(
+DISK_HELD_NO_SUCCESSOR = Message(
     "disk-recovery-without-successor",
     _KEEPS,
     "it runs an unmanaged resource, or a service that no member with healthy disks would take over",
     f"end the standby, ban or failure that keeps the service from the others. {_BY_HAND}",
     Severity.WARNING,
 )
-HELD_LAST_COPY = Message(
+DISK_HELD_LAST_COPY = Message(
     "disk-recovery-without-copy",
     _KEEPS,
     "its copy of replicated data is needed, because too few others are current",
     "repair the disk, or let the other replicas catch up. Do not replace {node}",
     Severity.WARNING,
 )
-HELD_SINCE_BOOT = Message(
+DISK_HELD_SINCE_BOOT = Message(
     "disk-recovery-exhausted",
     _KEEPS,
     "that disk has not worked since the node booted, so another fence would not help",

@@ -21,7 +21,8 @@ EDITION_RISKS = {
     " resource runs twice, and a resource that can start nowhere moves its group again and again."
     " The monitor of a systemd unit can also fail during `systemctl daemon-reexec`",
     3: "a systemd unit has 100 s to start or stop unless the spec says otherwise, even if its own"
-    " timeouts allow more, so a database can be killed while it writes its data",
+    " timeouts allow more, so a database can be killed while it writes its data. A node whose"
+    " disk stalls keeps its resources",
 }
 FOUNDER_EDITION_DIFFERS = Message(
     "peer-edition-differs",

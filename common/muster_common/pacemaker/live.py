@@ -161,9 +161,9 @@ def fence(node: str, seconds: float) -> Command:
     return ("stonith_admin", "--reboot", node, f"--timeout={seconds:.0f}")
 
 
-def monitor_fence_device(device: str) -> Command:
+def monitor_fence_device(device: str, seconds: float) -> Command:
     """Run a fence device's monitor on this node; it fails unless the device responds."""
-    return ("stonith_admin", "--query", device)
+    return ("stonith_admin", "--query", device, f"--timeout={seconds:.0f}")
 
 
 def confirm_fence(node: str) -> Command:

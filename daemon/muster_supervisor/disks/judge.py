@@ -15,7 +15,8 @@ from muster_supervisor.host import Host
 from muster_supervisor.observation import Observation
 
 _TIMEOUT = 15.0  # seconds for each tool
-_DEVICE_TESTED = 20.0  # seconds for which a fence device's answer counts
+_DEVICE_TIMEOUT = 10.0  # seconds; a fence would queue behind the test
+_DEVICE_TESTED = 20.0  # seconds for which its result counts
 
 
 class Judge:
@@ -24,8 +25,8 @@ class Judge:
     def __init__(self, host: Host) -> None:
         self._host, self._tools = host, live.Tools(host.run, _TIMEOUT)
         self._version: dict[str, str] = {}
-        self._predictions: dict[str, Element] = {}
-        self._fence_tested = -inf
+        self._predictions: dict[tuple[str, ...], Element] = {}
+        self._tested_at, self._device_responds = -inf, False
 
     def verdicts(self, seen: Observation, peers: Mapping[int, Note]) -> tuple[Verdict, ...]:
         """Answer the peers' requests. Raises HelperError."""
@@ -48,21 +49,28 @@ class Judge:
         return tuple(verdicts)
 
     def _after_loss(self, case: rules.Case) -> Element:
-        if case.node not in self._predictions:
-            after = self._tools.after_loss(ElementTree.tostring(case.cib), down={case.node}, up=())
+        """The witnesses count as online: one that has just booted cannot join a stalled DC."""
+        key = case.node, *case.witnesses.values()
+        if key not in self._predictions:
+            cib = ElementTree.tostring(case.cib)
+            after = self._tools.after_loss(cib, down=key[:1], up=key[1:])
             status = self._tools.status_of(after).find("cluster_status")
-            self._predictions[case.node] = Element("cluster_status") if status is None else status
-        return self._predictions[case.node]
+            self._predictions[key] = Element("cluster_status") if status is None else status
+        return self._predictions[key]
 
     def _can_fence(self, cib: Element) -> bool:
         """A node that leaves and cannot be fenced would block the recovery of every resource."""
-        if fallback.is_enabled(cib) or self._host.monotonic() - self._fence_tested < _DEVICE_TESTED:
+        if fallback.is_enabled(cib):
             return True
-        for device in cib.iterfind("configuration/resources//primitive[@class='stonith']"):
-            try:
-                self._tools.run(live.monitor_fence_device(device.get("id", "")))
-            except HelperError:
-                continue
-            self._fence_tested = self._host.monotonic()
-            return True
-        return False
+        if self._host.monotonic() - self._tested_at >= _DEVICE_TESTED:
+            devices = cib.iterfind("configuration/resources//primitive[@class='stonith']")
+            self._device_responds = any(self._responds(each.get("id", "")) for each in devices)
+            self._tested_at = self._host.monotonic()
+        return self._device_responds
+
+    def _responds(self, device: str) -> bool:
+        try:
+            self._tools.run(live.monitor_fence_device(device, _DEVICE_TIMEOUT))
+        except HelperError:
+            return False
+        return True

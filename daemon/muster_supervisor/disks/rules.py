@@ -115,7 +115,9 @@ def _keeps_quorum(ring: Ring, witnesses: Set[int]) -> bool:
 
 def _without_successor(case: Case, after_loss: Callable[[], Element]) -> DiskHold | None:
     healthy, running = set(case.witnesses.values()), _running(case)
-    if not running:
+    states = (one for one in case.cib.iterfind("status/*") if one.get("uname") == case.node)
+    # A peer that has not joined the DC does not know what the node runs.
+    if not running and any(one.find("lrm//lrm_resource") is not None for one in states):
         return None
     for resource in count(read_placement(case.status)):
         if running & set(resource.primitives) and _needs_copy(resource, case.node, healthy):

@@ -29,6 +29,7 @@ from muster_supervisor.observation import Observation
 # All times are in seconds.
 SURVEY = 30.0
 REPEAT, FORGET = 10.0, 35.0  # a note that does not change
+LINGER = 15.0  # the alarms of a node that has left, until Pacemaker shows that it is lost
 REVIEW = 5.0  # a hold; a remedy's verdict is renewed in every turn
 DELIVERY = 0.5  # for the last note before Corosync is suspended
 FENCE_PAUSE = 180.0  # if the node is still there, Corosync has been resumed
@@ -74,7 +75,7 @@ class DiskWatch(Duty):
         self._heard: dict[int, tuple[float, Note]] = {}
         self._verdicts: tuple[Verdict, ...] = ()
         self._sent, self._sent_at = _QUIET, -inf
-        self._standby_wanted_at = host.monotonic()  # a restart must not end a standby early
+        self._standby_wanted_at = host.monotonic()
         self._left_at = -inf
         self._logged = ""
 
@@ -114,8 +115,10 @@ class DiskWatch(Duty):
 
     def _receive(self, seen: Observation, now: float) -> dict[int, Note]:
         for peer, message in self._channel.receive():
-            self._heard.pop(peer, None)
-            if message is not None and (note := notes.decode(message)) is not None:
+            _, last = self._heard.pop(peer, (now, _QUIET))
+            if message is None:
+                self._heard[peer] = now - FORGET + LINGER, Note(last.alarms)
+            elif (note := notes.decode(message)) is not None:
                 self._heard[peer] = now, note
                 if note.is_leaving:
                     self._record(seen, peer, note)
@@ -157,9 +160,13 @@ class DiskWatch(Duty):
             self._standby_wanted_at = now
         if answer is Remedy.STANDBY and not has_standby:
             self._switching.start(partial(self._switch, (DISK_STANDBY, "standby"), "on"), REPEAT)
-        elif has_standby and now - self._standby_wanted_at > health.GIVE_UP + health.STEADY:
+        elif has_standby and (self._check.is_steady(now) or self._is_standby_unsupported(now)):
             self._switching.start(partial(self._switch, ("standby", DISK_STANDBY), None), REPEAT)
         return has_standby
+
+    def _is_standby_unsupported(self, now: float) -> bool:
+        """Allow for a restarted supervisor, which must first find the disk bad again."""
+        return now - self._standby_wanted_at > 2 * health.GIVE_UP
 
     def _switch(self, names: tuple[str, ...], value: str | None) -> None:
         """Change transient attributes in order; an administrator's standby is a permanent one."""

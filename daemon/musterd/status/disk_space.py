@@ -23,14 +23,14 @@ _MESSAGES = {
     (Trouble.UNCHECKED.value, False): messages.DISK_UNCHECKED,
 }
 _HOLDS = {
-    DiskHold.OFF.value: messages.HELD_OFF,
-    DiskHold.MAINTENANCE.value: messages.HELD_MAINTENANCE,
-    DiskHold.FENCING.value: messages.HELD_FENCING,
-    DiskHold.NO_HEALTHY_PEER.value: messages.HELD_NO_HEALTHY_PEER,
-    DiskHold.QUORUM.value: messages.HELD_QUORUM,
-    DiskHold.NO_SUCCESSOR.value: messages.HELD_NO_SUCCESSOR,
-    DiskHold.LAST_COPY.value: messages.HELD_LAST_COPY,
-    DiskHold.SINCE_BOOT.value: messages.HELD_SINCE_BOOT,
+    DiskHold.OFF.value: messages.DISK_HELD_OFF,
+    DiskHold.MAINTENANCE.value: messages.DISK_HELD_MAINTENANCE,
+    DiskHold.FENCING.value: messages.DISK_HELD_FENCING,
+    DiskHold.NO_HEALTHY_PEER.value: messages.DISK_HELD_NO_HEALTHY_PEER,
+    DiskHold.QUORUM.value: messages.DISK_HELD_QUORUM,
+    DiskHold.NO_SUCCESSOR.value: messages.DISK_HELD_NO_SUCCESSOR,
+    DiskHold.LAST_COPY.value: messages.DISK_HELD_LAST_COPY,
+    DiskHold.SINCE_BOOT.value: messages.DISK_HELD_SINCE_BOOT,
 }
 
 

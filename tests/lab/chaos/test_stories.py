@@ -14,14 +14,6 @@ UNIT, DATABASE = Unit(Setup("unit")), PostgreSQL(Setup("postgresql"))
 on_unit, on_database = pytest.mark.kind(UNIT.kind), pytest.mark.kind(DATABASE.kind)
 
 
-class KnownViolationError(AssertionError):
-    """The only way in which a story is expected to fail."""
-
-
-def known(reason):
-    return pytest.mark.xfail(strict=True, raises=KnownViolationError, reason=reason)
-
-
 @pytest.fixture
 def run(cluster, request):
     workload = UNIT if cluster.kind is UNIT.kind else DATABASE
@@ -29,11 +21,9 @@ def run(cluster, request):
         yield started
 
 
-def play(run, *steps, known_code=None, along_with=None):
+def play(run, *steps):
     violations = run.play(steps, recovery=180)
     assert len(run.history.of("done")) == len(steps), run.history.of("refused")
-    if {each.code for each in violations} - {along_with} == {known_code}:
-        raise KnownViolationError(violations)
     assert violations == [], run.folder
 
 
@@ -56,27 +46,35 @@ def test_no_write_is_lost_in_a_move_and_a_power_cut(run):
 
 
 @on_database
-@known("status stays healthy while the primary's data volume is stalled")
 def test_a_stalled_data_volume_is_not_healthy(run):
-    play(run, Step("stall-data", seconds=45), known_code="false-health")
+    play(run, Step("stall-data", seconds=45))
 
 
 @on_database
-@known("status stays healthy while the data volume is full and every insert fails")
 def test_a_full_data_volume_is_not_healthy(run):
     # With a fresh WAL segment the server keeps running.
     psql(run.lab, run.node("holder").instance_id, "select pg_switch_wal()")
     run.commits.wait_for_commits(5, timeout=30)
-    play(run, Step("fill-data", seconds=50), known_code="false-health")
+    play(run, Step("fill-data", seconds=50))
 
 
 @on_unit
-@known("a DC whose root disk is stalled does not restart a service that crashes on another node")
 def test_a_service_is_restarted_while_the_root_disk_of_the_dc_is_stalled(run):
     if run.node("holder") == run.node("dc"):
         play(run, Step("move", "other"))
     stall = Step("stall-root", "dc", lasting=True)
-    # At times the DC also takes its stale view for a healthy one.
-    play(
-        run, stall, Step("kill-service", at=5), known_code="no-takeover", along_with="false-health"
-    )
+    play(run, stall, Step("kill-service", at=5))
+
+
+@on_unit
+@pytest.mark.soak
+def test_the_disk_check_lets_a_slow_volume_move_and_fences_a_stalled_one(run):
+    holder, show = run.node("holder").instance_id, "systemctl show -p MainPID muster-supervisor"
+    before = run.lab.run(holder, *show.split()).stdout
+    play(run, Step("slow-data", seconds=20), Step("move", "other", at=8))
+    assert run.lab.run(holder, *show.split()).stdout == before
+    assert not run.history.of("fence")
+
+    holder = run.node("holder").instance_id
+    play(run, Step("stall-data", lasting=True))
+    assert {event.node for event in run.history.of("fence")} == {holder}

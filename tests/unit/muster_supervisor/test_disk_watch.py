@@ -63,7 +63,8 @@ class Cluster:
     def cib(self):
         pairs = "".join(f'<nvpair name="{k}" value="{v}"/>' for k, v in self.defaults.items())
         return f"""<cib><configuration><resources><primitive id="f" class="stonith"/></resources>
-        <rsc_defaults><meta_attributes>{pairs}</meta_attributes></rsc_defaults></configuration></cib>"""
+        <rsc_defaults><meta_attributes>{pairs}</meta_attributes></rsc_defaults></configuration>
+        <status><node_state uname="n1"><lrm><lrm_resource/></lrm></node_state></status></cib>"""
 
     def status(self):
         nodes = "".join(f'<node name="{name}" online="true"/>' for name in self.names.values())
@@ -192,6 +193,8 @@ def test_node_with_a_bad_root_disk_has_itself_fenced(tmp_path, size, state):
     assert list(cluster.suspended) == [1]
     [repair] = cluster.duties[size].host.report.current.repairs
     assert repair.parts == ("n1", "/", "n2")
+    assert cluster.shown(2)["n1"].alarms  # Pacemaker may not have noticed the loss yet
+    cluster.run(20)
     assert cluster.shown(2) == {}
 
 

@@ -11,6 +11,7 @@ from fake_quorumtool import quorumtool_output
 from muster_common.host import cluster_mark
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
+from muster_common.model.disks import NodeDisks
 from muster_common.model.supervision import REPORT_FILE
 from muster_common.pacemaker import kill_request
 from muster_common.pacemaker.attributes import DRILL_KILL
@@ -135,6 +136,14 @@ def test_hung_pacemaker_is_killed(node):
     node.silent = ("pacemakerd",)
     node.play(70)
     assert node.done() == [signal.SIGKILL]
+
+
+@pytest.mark.parametrize(("hold", "done"), [("no-healthy-peer", []), ("off", [signal.SIGKILL])])
+def test_hung_pacemaker_is_spared_while_all_disks_are_bad(node, hold, done):
+    node.drill.host.report.update(disks=(NodeDisks("a", hold=hold),))
+    node.silent = ("pacemakerd",)
+    node.play(70)
+    assert node.done() == done
 
 
 def test_record_of_musterd_allows_nothing(node):

@@ -1,0 +1,59 @@
+"""The root disk stalls. tests/lab/chaos/test_stories.py has the case of the DC."""
+
+import pytest
+
+from bad_disks import is_held, stall
+from incidents import MUSTERD, booted_again, served_by, went_down
+from kinds.web import PAIR, TRIO, spec
+from muster_common.messages import disk_space as messages
+from muster_common.model.disks import SWITCH
+
+pytestmark = [pytest.mark.lab, pytest.mark.long]
+
+on_trio, on_pair = pytest.mark.kind(TRIO), pytest.mark.kind(PAIR)
+
+
+@on_trio
+def test_node_stays_if_its_fence_would_cost_the_quorum(cluster):
+    holder = cluster.holder()
+    absent, witness = cluster.others(holder)
+    cluster.defer(cluster.run, absent, "pcs cluster start")
+    cluster.run(absent, "pcs cluster stop")
+    mark = cluster.mark()
+    stall(cluster, [holder])
+    is_held(cluster, mark, messages.DISK_HELD_QUORUM, [witness])
+
+
+@on_trio
+@pytest.mark.soak
+def test_node_stays_while_it_could_not_be_fenced(cluster):
+    holder, mark = cluster.holder(), cluster.mark()
+    cluster.lab.fault("*", status=503, code="Unavailable")
+    stall(cluster, [holder])
+    is_held(cluster, mark, messages.DISK_HELD_FENCING, cluster.others(holder))
+
+
+@on_trio
+@pytest.mark.soak
+def test_only_the_finding_remains_if_the_recovery_is_off(cluster):
+    cluster.configure(spec(more=f"[resource-defaults]\n{SWITCH} = false"))
+    holder, mark = cluster.holder(), cluster.mark()
+    stall(cluster, [holder])
+    is_held(cluster, mark, messages.DISK_HELD_OFF, cluster.others(holder))
+
+
+@pytest.mark.parametrize(
+    "size", [pytest.param(3, marks=[on_trio, pytest.mark.soak]), pytest.param(2, marks=on_pair)]
+)
+def test_holder_is_fenced_without_musterd(cluster, size):
+    holder, mark = cluster.holder(), cluster.mark()
+    others, leader = cluster.others(holder), cluster.lab.node(holder.instance_id).leader
+    assert len(others) == size - 1
+    cluster.everywhere(f"systemctl stop {MUSTERD}")
+    stall(cluster, [holder])
+    served_by(cluster, others)
+    for node in others:
+        cluster.run(node, f"systemctl start {MUSTERD}")
+    booted_again(cluster, holder, leader)
+    cluster.healthy()
+    assert went_down(cluster, mark) == [holder]
