@@ -46,7 +46,8 @@ def on_primary(db, query, dbname="app"):
 def test_standby_is_rebuilt_on_a_full_volume_with_a_tablespace(cluster, db, commits):
     primary = db.primary()
     behind = db.others(primary)[0]
-    cluster.defer(cluster.everywhere, f"umount {SPACE} || true; rm -rf {SPACE}")
+    # The directory stays: a recovery may replay the tablespace's creation.
+    cluster.defer(sh, db, behind, f"umount --lazy {SPACE}")
     cluster.everywhere(f"install -d -o postgres -m 700 {SPACE}")
     sh(db, behind, f"mount -t tmpfs -o size=32M,mode=700 tmpfs {SPACE}; chown postgres {SPACE}")
     db.psql(primary, f"create tablespace space location '{SPACE}'")
@@ -90,12 +91,12 @@ def test_bulk_load_and_waiting_commits_lock_no_standby_out(cluster, db, commits)
         "echo 'select txid_current(), pg_logical_emit_message(true, $$$$, $$$$)' >/run/q",
     )
     pgbench = f"systemd-run --collect {client} pgbench --no-vacuum --transactions=1 --file=/run/q"
-    sh(db, primary, f"{pgbench} --client=90; for n in $(seq 8); do {pgbench}; done")
-    waiting = "select count(*) >= 90 from pg_stat_activity where wait_event = 'SyncRep'"
+    sh(db, primary, f"{pgbench} --client=85")
+    waiting = "select count(*) >= 85 from pg_stat_activity where wait_event = 'SyncRep'"
     db.until(lambda: db.psql(primary, waiting) == "t", "commits wait")
 
     def is_refused():
-        sh(db, primary, pgbench)
+        sh(db, primary, f"for n in 1 2 3 4; do {pgbench}; done")
         return "connection slots" in sh(db, primary, f"{client} psql -c '' 2>&1 || true")
 
     db.until(is_refused, "no connection is left")
@@ -175,9 +176,8 @@ def test_former_data_is_kept_and_shown_where_there_is_room(cluster, db, commits)
 @pytest.mark.soak
 def test_standbys_create_the_location_of_a_new_tablespace(cluster, db, commits):
     primary = db.primary()
-    cluster.defer(cluster.everywhere, f"rm -rf {SPACE}")
-    sh(db, primary, f"install -d -o postgres -m 700 {SPACE}")
-    db.psql(primary, f"create tablespace space location '{SPACE}'")
+    sh(db, primary, f"install -d -o postgres -m 700 {SPACE}-new")
+    db.psql(primary, f"create tablespace space location '{SPACE}-new'")
     cluster.defer(on_primary, db, "drop tablespace space")
     known = "select count(*) from pg_tablespace where spcname = 'space'"
     for node in db.others(primary):
