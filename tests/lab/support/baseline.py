@@ -15,7 +15,7 @@ _FULL_ACCESS = {"Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"
 _SPEC = f"cat {FILE} 2>/dev/null || true"
 _TABLES = "nft list tables"
 _UNITS = """systemctl list-units --plain --no-legend --state=running,listening,waiting \
-    'muster*' 'corosync*' 'pacemaker*' 'pcsd*' | awk '$1 !~ /@/ { print $1 }'"""
+    'muster*' 'corosync*' 'pacemaker*' 'pcsd*' | awk '$1 !~ /@|scope$/ { print $1 }'"""
 _RESUME = "ps -eo pid=,stat= | awk '$2 ~ /^T/ { print $1 }' | xargs -r kill -CONT"
 _PATCH = """cd /run; cat > wanted.xml
 crm_diff --no-version --original found.xml --new wanted.xml | cibadmin --patch --xml-pipe"""
