@@ -99,7 +99,10 @@ class Observer:
         """A bad disk can hang Pacemaker, so what holds its recovery objects to a kill too."""
         own_name, disks = node_name(self._names, own_id), self._host.report.current.disks
         is_held = any(one.node == own_name and one.hold in _WITHOUT_SUCCESSOR for one in disks)
-        return readers.verdicts(groups, own_id) | ({False} if is_held else set())
+        # A peer whose loop is blocked on its disk keeps announcing its last verdict.
+        bad = {one.node for one in disks if one.has_bad_disk}
+        blocked = [node for node, name in self._names.items() if name in bad]
+        return readers.verdicts(groups, own_id, blocked) | ({False} if is_held else set())
 
     def _is_fenced(self, units: str) -> bool:
         """Return True if this node has learned of its own fence, in this boot."""

@@ -1,7 +1,7 @@
 """Parses the output of systemd, Corosync and Pacemaker for the supervisor's rules."""
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
 
@@ -98,12 +98,12 @@ def held_nodes(output: str) -> frozenset[int]:
     return frozenset(node for group, node in _members(output) if group == HELD)
 
 
-def verdicts(output: str, hung: int) -> frozenset[bool]:
-    """Return the announced verdicts on whether a node has a successor."""
+def verdicts(output: str, hung: int, ignore: Collection[int] = ()) -> frozenset[bool]:
+    """Return the verdicts on whether a node has a successor, except those of some peers."""
     return frozenset(
         sign == "+"
-        for group, _ in _members(output)
-        if group.startswith(_VERDICTS)
+        for group, peer in _members(output)
+        if group.startswith(_VERDICTS) and peer not in ignore
         for sign, node in re.findall(r"([+-])(\d+)", group.removeprefix(_VERDICTS))
         if int(node) == hung
     )

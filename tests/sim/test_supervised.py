@@ -8,14 +8,14 @@ from muster_common.safety.holds import Action
 from muster_sim.supervised.life import live, new_life
 
 
-def play(script):
-    """Three nodes; a runs both services, and b is the DC."""
+def play(script, size=3):
+    """Node a runs both services, and b is the DC."""
 
     def run(life):
         life.world.cib.dc, life.patience = "b", 400
         script(life, *life.nodes)
 
-    with new_life() as life:
+    with new_life(size=size) as life:
         return life.play(run), "\n".join(life.world.transcript)
 
 
@@ -151,7 +151,7 @@ def test_failure_that_expires_during_a_slow_start_is_recovered():
     assert "--refresh db on a" in transcript
 
 
-@pytest.mark.parametrize("fault", ["hang"])
+@pytest.mark.parametrize("fault", ["hang", "stall"])
 def test_dc_is_recovered_although_its_successor_cannot_join_it(fault):
     def script(life, a, b, c):
         life.world.cib.dc = "a"
@@ -165,15 +165,18 @@ def test_dc_is_recovered_although_its_successor_cannot_join_it(fault):
     assert not problem, transcript
 
 
-def test_hung_holder_is_not_given_up_for_a_node_whose_disk_is_stalled():
-    def script(life, a, b, c):
-        life.world.cib.dc = "c"
-        life.stand_by(c, 150)
-        life.stall_disk(b, mount="/")
+@pytest.mark.parametrize(("size", "delay"), [(3, 0), (2, 30)], ids=["before", "after its verdict"])
+def test_hung_holder_is_not_given_up_for_a_node_whose_disk_stalls(size, delay):
+    def script(life, a, b, *others):
+        for other in others:
+            life.world.cib.dc = other.name
+            life.stand_by(other, 150)
         life.hang(a, kind="stuck")
-        life.clock.sleep(150)
+        life.clock.sleep(delay)
+        life.stall_disk(b, mount="/")
+        life.clock.sleep(120)
 
-    problem, transcript = play(script)
+    problem, transcript = play(script, size)
     assert not problem, transcript
 
 

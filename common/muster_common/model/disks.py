@@ -82,6 +82,12 @@ class NodeDisks:
     hold: str = ""  # a `DiskHold`
     is_on_standby: bool = False  # because of its disks
 
+    @property
+    def has_bad_disk(self) -> bool:
+        """Whether one of them is stalled, read-only or failing."""
+        bad = {Trouble.STALLED, Trouble.READ_ONLY, Trouble.FAILING}
+        return any(alarm.trouble in bad for alarm in self.alarms)
+
 
 def shortages(found: Filesystem, *, holds_data: bool = False) -> Iterator[Alarm]:
     """Yield a file system's shortages. Data can grow fast, so its warning comes at any size."""

@@ -8,7 +8,6 @@ from dataclasses import replace
 from xml.etree.ElementTree import Element
 
 from muster_common.host.systemd import CLUSTER, COROSYNC, PACEMAKER
-from muster_common.model.disks import Trouble
 from muster_common.model.supervision import VERIFIED_FILE, Fault, Remedy, Repair
 from muster_common.pacemaker import live
 from muster_common.paths import CRM_MON_FILE
@@ -32,7 +31,6 @@ TARGETS = {
     Fault.COROSYNC_HUNG: (COROSYNC, tuple(liveness.COROSYNC)),
     Fault.VIEW_STALE: WATCH,
 }
-_BAD_DISK = {Trouble.STALLED, Trouble.READ_ONLY, Trouble.FAILING}
 
 
 class StackWatch(Duty):
@@ -107,9 +105,7 @@ class StackWatch(Duty):
         """
         absent = seen.hung_peers | (seen.names.keys() - ring.votes.keys())
         down = set(map(seen.name_of, absent))
-        for each in self.host.report.current.disks:
-            if any(alarm.trouble in _BAD_DISK for alarm in each.alarms):
-                down.add(each.node)
+        down |= {each.node for each in self.host.report.current.disks if each.has_bad_disk}
         working = (node for node, announced in seen.signals.items() if announced is Signal.OK)
         return {seen.own_name, *map(seen.name_of, working)} - down, down
 

@@ -9,7 +9,6 @@ from muster_sim.supervised.clock import Event
 from muster_sim.supervised.disks import Channel, Prober
 from muster_sim.supervised.formats import ADDRESS
 from muster_sim.supervised.tools import Tools
-from muster_supervisor.duties.disks import DiskWatch
 from muster_supervisor.host import Host
 from muster_supervisor.liveness import Process
 from muster_supervisor.loop import DUTIES, Loop
@@ -27,7 +26,7 @@ def supervise(world, referee, node):
         clock.wait(lambda: "/" not in node.stalled)
         host.feed_watchdog()
         clock.spawn(watch, owner=host)
-        duties = (each for each in dict.fromkeys((*DUTIES, DiskWatch)) if each.name not in _OMITTED)
+        duties = (each for each in DUTIES if each.name not in _OMITTED)
         Loop(host, [partial(_create, each) for each in duties]).run()
 
     def watch():
