@@ -77,7 +77,10 @@ class Prober:
             disk = self._queue.get()
             with self._lock:
                 began = self._pending[disk.mount.device] = time.monotonic()
-            outcome, usage = write(disk)
+            try:
+                outcome, usage = write(disk)
+            except Exception:  # noqa: BLE001 - a probe that stayed pending would get the node fenced
+                outcome, usage = Outcome.UNKNOWN, None
             with self._lock:
                 self._results[disk.mount.device] = Result(outcome, began, time.monotonic(), usage)
                 del self._pending[disk.mount.device]
@@ -130,8 +133,12 @@ def _write_block(folder: int) -> None:
 
 
 def _completed_writes(device: str) -> int | None:
-    """Return the kernel's count for a block device (Documentation/block/stat.rst)."""
+    """Return a block device's completed writes and discards (Documentation/block/stat.rst).
+
+    Discards count because fstrim can hold up a file system's writes.
+    """
     try:
-        return int(Path(f"/sys/dev/block/{device}/stat").read_bytes().split()[4])
+        fields = Path(f"/sys/dev/block/{device}/stat").read_bytes().split()
+        return int(fields[4]) + sum(map(int, fields[11:12]))
     except (OSError, ValueError, IndexError):
         return None
