@@ -3,6 +3,7 @@
 import ctypes
 import errno
 import os
+import select
 import threading
 import time
 from contextlib import suppress
@@ -39,10 +40,14 @@ class Prober:
         self._pending: dict[str, float | None] = {}  # device -> the start, None while it is queued
         self._results: dict[str, Result] = {}
         self._threads = 0
+        self._mount_changes, self._table = select.poll(), ""
+        self._mount_changes.register(os.open(mounts.TABLE, os.O_RDONLY), select.POLLPRI)
 
     def mount_table(self) -> str:
-        """Return the text of the mount table."""
-        return mounts.read()
+        """Return the text of the mount table. Reading it costs more than a probe."""
+        if self._mount_changes.poll(0) or not self._table:
+            self._table = mounts.read()
+        return self._table
 
     def start(self, disk: Disk) -> None:
         """Begin a probe, unless the device has one pending."""
