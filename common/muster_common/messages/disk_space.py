@@ -70,8 +70,8 @@ DISK_UNCHECKED = Message(
     "the file system {mount} of {node} cannot be checked",
     "muster-supervisor cannot create a file in it, so this node does not count as a healthy"
     " successor of one with a bad disk",
-    "on {node}, look for an immutable flag with `sudo lsattr -d {mount}`, and for denials in the"
-    " audit log",
+    "if it was read-only, run `sudo systemctl restart muster-supervisor` on {node}. Otherwise look"
+    " for an immutable flag with `sudo lsattr -d {mount}`, and for denials in the audit log",
     Severity.WARNING,
 )
 DISK_STANDBY = Message(

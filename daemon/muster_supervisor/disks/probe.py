@@ -45,9 +45,10 @@ class Prober:
 
     def mount_table(self) -> str:
         """Return the text of the mount table. Reading it costs more than a probe."""
-        if self._mount_changes.poll(0) or not self._table:
-            self._table = mounts.read()
-        return self._table
+        table = self._table
+        if self._mount_changes.poll(0) or not table:
+            table = self._table = mounts.read()
+        return table
 
     def start(self, disk: Disk) -> None:
         """Begin a probe, unless the device has one pending."""
@@ -86,6 +87,8 @@ class Prober:
                 outcome, usage = write(disk)
             except Exception:  # noqa: BLE001 - a probe that stayed pending would get the node fenced
                 outcome, usage = Outcome.UNKNOWN, None
+            if outcome is Outcome.READ_ONLY:
+                self._table = ""  # a remount outside the sandbox is not signalled
             with self._lock:
                 self._results[disk.mount.device] = Result(outcome, began, time.monotonic(), usage)
                 del self._pending[disk.mount.device]
@@ -112,6 +115,8 @@ def write(disk: Disk) -> tuple[Outcome, Filesystem | None]:
             if f"{os.major(number)}:{os.minor(number)}" != mount.device and mount.type != "btrfs":
                 return Outcome.UNKNOWN, None  # it was unmounted a moment ago
             usage = Filesystem.of(disk.name, os.fstatvfs(folder))
+            if mount.is_read_only_mount and mount.is_writable:
+                return Outcome.UNKNOWN, usage  # the sandbox's copy of a mount is not remounted
             _write_block(folder)
         finally:
             os.close(folder)

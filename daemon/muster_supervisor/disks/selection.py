@@ -22,6 +22,7 @@ _READ_PATHS = ("WorkingDirectory", "RequiresMountsFor")
 UNIT_PROPERTIES = ("Id", *_PREFIXES, *_READ_PATHS)
 # A network or cluster file system stalls on all nodes at once, and during every recovery.
 _LOCAL = frozenset({"btrfs", "ext2", "ext3", "ext4", "f2fs", "overlay", "xfs", "zfs"})
+_PROTECTED = ("/boot", "/etc", "/usr")  # by ProtectSystem=
 _FILESYSTEM = "ocf:heartbeat:Filesystem"
 # Agent -> its options that name a directory with data.
 _DIRECTORIES = {
@@ -122,7 +123,8 @@ def disks(uses: Iterable[Use], table: Sequence[Mount]) -> dict[str, Disk]:
         mount = holders[use.path]
         if mount is None or mount.type not in _LOCAL:
             continue
-        if mount.is_read_only_mount and mount.is_writable:  # by the sandbox, or on purpose
+        is_sandboxed = any(map(mount.point.is_relative_to, _PROTECTED))
+        if mount.is_read_only_mount and (is_sandboxed or use.need is Need.READ):
             continue
         name = mounts.name(table, mount)
         if use.need is Need.MOUNT and (mount.point != use.path or name == "/"):

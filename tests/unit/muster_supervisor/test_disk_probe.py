@@ -50,7 +50,6 @@ def test_database_has_its_volume_wal_and_tablespaces_checked(tmp_path):
         ("noatime", "/srv/a\\040b rw shared:1 - ext4 b rw", True),
         ("noatime", "/srv/a\\040b ro - ext4 b ro", True),
         ("noatime,ro", "/srv/a\\040b ro - ext4 b ro", False),
-        ("bind", "/srv/a\\040b ro - ext4 b rw", False),
         ("", "/srv rw - ext4 b rw", False),  # it is not mounted here
         ("", "/srv/a\\040b rw - gfs2 b rw", False),
         ("", "/srv/a\\040b rw - nfs4 b rw", False),
@@ -87,6 +86,13 @@ def test_probe_leaves_no_file(tmp_path, monkeypatch, has_nameless_files):
     outcome, usage = probe.write(disk_at(tmp_path))
     assert (outcome, list(tmp_path.iterdir())) == (Outcome.WRITTEN, [])
     assert usage.free_bytes > 0
+
+
+def test_mount_that_is_read_only_only_in_the_sandbox_is_no_bad_disk(tmp_path):
+    uses = [selection.Use(Path("/etc/app"), "r")]
+    assert selected(uses, "9:1 / /etc ro - xfs b rw") == {"/": {""}}
+    mount = disk_at(tmp_path).mount._replace(is_read_only_mount=True)
+    assert probe.write(Disk("/srv", mount))[0] is Outcome.UNKNOWN
 
 
 def test_probe_does_not_write_into_an_empty_mount_point(tmp_path):
