@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from xml.etree.ElementTree import Element
 
+from muster_common.messages import disk_space
 from muster_common.messages.aws import NODE_DRAINED, NODE_TO_DRAIN
 from muster_common.messages.cluster.running import (
     ALL_STOPPED,
@@ -30,6 +31,7 @@ from muster_common.pacemaker.attributes import (
     ACKNOWLEDGED,
     ARMED,
     BAN_PREFIX,
+    DISK_STANDBY,
     FENCE_ERROR,
     HELD,
     KILLS,
@@ -251,19 +253,22 @@ def _all_hindrances(
 ) -> Iterator[Problem]:
     if crm_mon.cluster_option(root, "stop-all-resources") == "true":
         yield ALL_STOPPED()
+    bad_disks = attribute_values(root, DISK_STANDBY)
     for node in (*crm_mon.members(root), *crm_mon.remotes(root)):
         if node.condition is NodeCondition.ONLINE and node.name not in leaving:
-            yield from _hindrances(node, reboots.get(node.name))
+            yield from _hindrances(
+                node, reboots.get(node.name), has_bad_disk=node.name in bad_disks
+            )
 
 
-def _hindrances(node: Node, mark: RebootMark | None) -> Iterator[Problem]:
+def _hindrances(node: Node, mark: RebootMark | None, *, has_bad_disk: bool) -> Iterator[Problem]:
     """Yield the conditions that keep resources off an online node, or unmanaged there."""
     if mark is not None:
         yield _reboot(node.name, mark)
     elif node.standby_onfail:
         yield NODE_STANDBY_AFTER_FAILURE(node=node.name)
     elif node.standby:
-        yield NODE_ON_STANDBY(node=node.name)
+        yield (disk_space.DISK_STANDBY if has_bad_disk else NODE_ON_STANDBY)(node=node.name)
     if node.maintenance:
         yield NODE_IN_MAINTENANCE(node=node.name)
     if node.health != "green":

@@ -289,6 +289,13 @@ def test_restrictions_of_an_online_node_are_parsed(
     assert (cluster.online, away.hindered) == (("a",), ())
 
 
+def test_standby_for_a_bad_disk_is_not_taken_for_an_administrators():
+    root = shown(standby="true")
+    attribute = '<node name="a"><attribute name="muster-disk-standby" value="on"/></node>'
+    root.append(ElementTree.fromstring(f"<node_attributes>{attribute}</node_attributes>"))
+    assert [problem.code for problem in read(root).hindered] == ["disk-standby"]
+
+
 def vip(seen: bytes) -> ResourceState:
     """The state of a resource whose line begins as 2.1.5 was seen to write it."""
     before = b'resource_agent="ocf:heartbeat:awsvip" role="Started" active="true"'
