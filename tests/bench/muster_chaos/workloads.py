@@ -155,7 +155,7 @@ class PostgreSQL(Workload):
 
     def _kind(self) -> Kind:
         spec = postgresql.spec(options='settings = "work_mem=4100kB"')
-        return Kind("chaos-postgresql", spec, packages=postgresql.PACKAGES, data_disk=True)
+        return Kind("chaos-postgresql", spec, packages=postgresql.UPGRADE_PACKAGES, data_disk=True)
 
     def changed_spec(self) -> str:
         return self.kind.spec.replace("4100kB", f"4{next(self._changes)}kB")

@@ -11,7 +11,7 @@ from kinds.databases import EXAMPLE, database_kind
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
 from observe import bring
-from postgresql import SYSTEM_ID, Database, journal
+from postgresql import SYSTEM_ID, UPGRADE_PACKAGES, Database, journal
 from replication import COPIED, await_slots
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
@@ -23,7 +23,7 @@ def test_upgrade_restarts_and_copies_nothing_and_mixed_releases_fail_over():
     older = os.environ.get("MUSTER_OLDER")
     assert older, "no older package is named. Run: make upgrade-from OLDER=FILE"
     kind = database_kind("pgupgrade", EXAMPLE, suite="trixie" if "+deb13" in older else "bookworm")
-    with found(kind, package=Path(older).resolve()) as cluster:
+    with found(kind, extra=UPGRADE_PACKAGES, package=Path(older).resolve()) as cluster:
         db = Database.of(cluster)
         with db.client() as commits:
             first, began = db.primary(), time.time()
