@@ -143,6 +143,7 @@ DISK_HELD_SINCE_BOOT = Message(
     "disk-recovery-exhausted",
     _KEEPS,
     "that disk has not worked since the node booted, so another fence would not help",
-    "repair the file system, or replace the node. " + BEFORE_TERMINATING,
+    "repair the file system, or replace the node, which deletes its root volume. "
+    + BEFORE_TERMINATING,
     Severity.WARNING,
 )
