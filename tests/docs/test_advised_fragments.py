@@ -40,6 +40,7 @@ address = [
 resource = [
   { id = "web", agent = "systemd:nginx" },
   { id = "db", agent = "ocf:muster:postgresql", clone = { promotable = true, notify = true } },
+  { id = "sap", agent = "ocf:heartbeat:SAPInstance" },
 ]
 constraint = [
   { type = "order", first = "db", then = "networking-group" },
@@ -71,12 +72,10 @@ OPTIONS = {
     ("resource", 1, "options"): {
         "archive",
         "create_roles",
-        "keep",
         "min_copies",
         "secret_id",
-        "AUTOMATED_REGISTER",
-        "MINIMAL_PROBE",
     },
+    ("resource", 2, "options"): {"AUTOMATED_REGISTER", "MINIMAL_PROBE"},
     ("bundle", 0, "container"): {"options"},
 }
 MODULE_INPUTS = set(
