@@ -26,6 +26,7 @@ ELSE (SELECT string_agg(concat(application_name, state, width_bucket(
       )), '' ORDER BY application_name) FROM pg_stat_replication WHERE state <> 'startup') END"""  # noqa: S608 - a constant
 _REBALANCE, _MAINTAIN, _RETRY = 30.0, 300.0, 20.0  # seconds
 _RESTART, _LAST_SEGMENTS = 30.0, 15.0  # seconds for a demoted server to return, and to archive
+_HEAD_START = 2.0  # seconds after a promotion in which no job starts
 _IN_PLACE = 300.0  # seconds for which a primary may be silent while it restarts for its settings
 
 
@@ -105,6 +106,8 @@ class Instance:
             return ocf.RUNNING_PROMOTED if self._promoted.exists() else ocf.SUCCESS
         in_recovery, summary = answer
         self._unresponsive.unlink(missing_ok=True)
+        if in_recovery == "f" and self._is_just_promoted():  # the address needs the CPU first
+            return ocf.RUNNING_PROMOTED
         if not is_probe and server.run.exists():
             with suppress(OSError):
                 self._start_tuning()
@@ -237,6 +240,11 @@ class Instance:
             since = float((self._server.run / "changing").read_bytes())
             is_late = self._promoted.exists() and time.monotonic() > since + _IN_PLACE
             return self._tune.is_running and not is_late
+        return False
+
+    def _is_just_promoted(self) -> bool:
+        with suppress(OSError):
+            return 0 <= time.time() - self._promoted.stat().st_mtime < _HEAD_START
         return False
 
     def _is_starting(self) -> bool:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from muster_agent.postgresql import configuration, demotion, election, replay, storage
+from muster_agent.postgresql import actions, configuration, demotion, election, replay, storage
 from muster_agent.postgresql.actions import Instance
 from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
 from muster_agent.postgresql.programs import StepError
@@ -145,6 +145,19 @@ def test_reader_that_holds_up_nothing_is_left_alone(trio):
         assert reader.stdout.readline()
         replay.unblock(trio.b)
         assert reader.communicate("SELECT 2;")[0] == "2\n"
+
+
+def test_first_monitor_after_a_promotion_starts_no_job(node, monkeypatch):
+    started = []
+    monkeypatch.setenv("OCF_RESKEY_CRM_meta_interval", "3000")
+    monkeypatch.setattr(actions, "_HEAD_START", PATIENCE)
+    monkeypatch.setattr(Instance, "_ask_role", lambda _: ["f", ""])
+    monkeypatch.setattr(actions.Job, "start", lambda job, _: started.append(job.lock.stem))
+    (node.run / "promoted").touch()
+    assert (Instance(node, 30).monitor(), started) == (8, [])
+    os.utime(node.run / "promoted", (0, 0))
+    assert Instance(node, 30).monitor() == 8
+    assert "balance" in started
 
 
 def test_lagging_voter_is_second_choice_also_once_the_primary_is_gone(monkeypatch):
