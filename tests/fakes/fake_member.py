@@ -59,6 +59,9 @@ class FakeMember(FakeNode):
             is_blank=lambda address, _token: address in self.blank,
         )
 
+    def _attrd_updater(self, *_):
+        """Accept the marks of planned work; `calls` has them."""
+
     def _corosync_quorumtool(self, *_):
         online = {
             number: name

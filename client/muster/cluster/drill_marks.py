@@ -19,6 +19,8 @@ from muster_common import polling
 from muster_common.pacemaker import kill_request, live
 from muster_common.pacemaker.attributes import DRILL, DRILL_KILL, DRILL_STOP
 from muster_common.paths import HELPER_STATE
+from muster_common.safety.activity import Kind
+from muster_common.safety.marks import Mark
 
 LOCK = Path(HELPER_STATE, "drill.lock")
 VALID = 90.0  # seconds for which a claim outlives a drill that was killed
@@ -126,3 +128,8 @@ def _values(name: str) -> dict[str, str]:
 
 def _publish(name: str, value: str | None, *, node: str = "", private: bool = False) -> None:
     pacemaker(_SECONDS).run(live.publish(name, value, node=node, private=private))
+
+
+def public_mark(node: Trusted) -> Mark:
+    """Return the mark that shows this node's drill to status and to other work."""
+    return Mark(pacemaker(_SECONDS), Kind.DRILL, node)

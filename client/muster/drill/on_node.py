@@ -8,7 +8,6 @@ from contextlib import ExitStack, contextmanager, suppress
 from muster.cli.context import Context
 from muster.cli.main import version
 from muster.cluster import cluster_change, drill_marks, names
-from muster.cluster.programs import pacemaker
 from muster.cluster.trusted import NOTHING
 from muster.display.layout import BAD, GOOD
 from muster.drill import document, files, interrupts, live, poller, sequence
@@ -21,11 +20,9 @@ from muster.history import text as history_text
 from muster_api.json_fields import Document
 from muster_common.messages import drill as messages
 from muster_common.messages.message import Problem
-from muster_common.safety.activity import Kind
 from muster_common.safety.marks import Mark
 
 _WATCH = 1.0  # seconds between two looks for `--stop`
-_TOOL_TIMEOUT = 10.0  # seconds
 
 
 def survey(context: Context, request: Request) -> Document:
@@ -91,7 +88,7 @@ def _claimed() -> Iterator[tuple[drill_marks.Claim, Mark]]:
             claim = stack.enter_context(drill_marks.claimed(node))
         except drill_marks.ClaimedError as error:
             raise refusal(messages.DRILL_RUNNING(node=error)) from None
-        mark = Mark(pacemaker(_TOOL_TIMEOUT), Kind.DRILL, node)
+        mark = drill_marks.public_mark(node)
         try:
             mark.renew(time.time())
             yield claim, mark
