@@ -98,6 +98,7 @@ class Life:
             is_spared = (
                 DISK_STANDBY in self.world.cib.members[node.name].transient and self._serves()
             )
+            is_spared |= bool(node.hang) and self.referee.was(("has the last vote", node), 120)
             if (node.hang or node.stalled) and (is_spared or self._is_irreplaceable(node)):
                 node.hang, node.stalled = "", set()
                 self.world.changed()

@@ -100,15 +100,23 @@ class Referee:
     # --- the supervisor's actions ---
 
     @contextmanager
-    def change(self, what, *, is_renewal=False):
-        """Judge a change of the CIB by the actions that it adds to Pacemaker's plan."""
+    def change(self, what, *, is_renewal=False, returning=""):
+        """Judge a change of the CIB by the actions that it adds to Pacemaker's plan.
+
+        A node that is `returning` gets back what its owner prefers there, as after any boot.
+        """
         self._world.tell(what)
         before = self._steps()
         yield
         self.require(is_renewal or not self.was("maintenance", SHOWN), f"in maintenance, {what}")
         for step in sorted(self._steps() - before, key=str):
             node = self._world.nodes[step.node]
-            if step.action == "stop" and self.was(("works", GROUP_OF[step.resource]), PROBED):
+            group = GROUP_OF.get(step.resource)
+            is_preferred = step.node != returning and any(
+                name == returning and score > 0
+                for _, name, score in self._world.cib.scores(group, self._clock.wall)
+            )
+            if step.action == "stop" and self.was(("works", group), PROBED) and not is_preferred:
                 self.require(False, f"a working service is stopped, because {what}")
             if node in self._hung() and self.was(("serves", node), ANNOUNCED):
                 self.require(False, f"a hung node that serves gets an action, because {what}")

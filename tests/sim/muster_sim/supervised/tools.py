@@ -118,7 +118,8 @@ class Tools:
     def _crm_attribute(self, argv):
         node, name, value = (_option(argv, each) for each in ("--node", "--name", "--update"))
         if name.startswith("fail-count-") or name == "standby":
-            with self._referee.change(f"{self._node.name} sets {name} of {node} to {value}"):
+            what = f"{self._node.name} sets {name} of {node} to {value}"
+            with self._referee.change(what, returning=node if name == "standby" else ""):
                 self._world.set_attribute(node, name, value)
         else:
             self._world.set_attribute(node, name, value)
