@@ -104,6 +104,7 @@ export interface ReplicaStatus {
   settling: boolean;
   score: string;
   bans: string[];
+  note: string;
 }
 
 export interface HeldStatus {
@@ -119,6 +120,12 @@ export interface FindingStatus {
   what: string;
   cure: string;
   code: string;
+}
+
+export interface ActivityStatus {
+  kind: string;
+  node: string;
+  what: string;
 }
 
 export interface Status {
@@ -141,6 +148,7 @@ export interface Status {
   schema: number;
   code: string;
   replicas: ReplicaStatus[];
+  activities: ActivityStatus[];
 }
 
 export interface CheckStatus {
@@ -273,6 +281,7 @@ export function decodeStatus(text: string): Status | undefined {
     balancers: [],
     resources: [],
     replicas: [],
+    activities: [],
     held: [],
     findings: [],
     unseen: [],
