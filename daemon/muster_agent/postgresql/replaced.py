@@ -66,7 +66,7 @@ def delete(aside: Path) -> None:
     """Delete a replaced database. The caller has the proof. Raises StepError or OSError."""
     log(f"deleting {aside} to make room; the primary has all of its acknowledged commits")
     for location in _locations(aside):
-        tablespaces.run("rm", "--recursive", "--force", "--one-file-system", "--", location)
+        tablespaces.run("rm", "-rf", "--one-file-system", "--", location)
     shutil.rmtree(aside)
     _label(aside).unlink()
 

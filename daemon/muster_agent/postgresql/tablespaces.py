@@ -51,7 +51,7 @@ def move(paths: list[Path], target: Path) -> None:
 def link(data: Path, oid: str, location: Path) -> None:
     """Point a data directory at a location. Raises StepError."""
     run("mkdir", "--parents", data / "pg_tblspc")
-    run("ln", "--symbolic", "--force", "--no-dereference", "--", location, data / "pg_tblspc" / oid)
+    run("ln", "-sfn", "--", location, data / "pg_tblspc" / oid)
     run("sync", data / "pg_tblspc")
 
 
