@@ -71,7 +71,7 @@ def test_processes_that_may_be_anothers_are_not_killed(resources):
         ({"quorate": False}, "cluster-not-quorate"),
         ({"maintained": True}, "maintenance-mode"),
         ({"unfenced": True}, "fencing-off"),
-        ({"hindered": (NODE_ON_STANDBY(node="b"),)}, NODE_ON_STANDBY.code),
+        ({"nodes": (ClusterNode("b", NodeCondition.ONLINE, standby=True),)}, NODE_ON_STANDBY.code),
         ({"being_fenced": frozenset("b")}, "drill-node-away"),
         ({"leaving": ("b",)}, "drill-node-away"),
         ({"blocked": frozenset({"site"})}, "resource-not-running"),
