@@ -1,4 +1,4 @@
-"""Finds the files of a member that are missing, empty, truncated or zeroed (ADR 70).
+"""Finds the files of a member that are missing, empty, truncated or zeroed (ADR 68).
 
 Root records which files it has seen intact, so a file that the cluster never had is not missed.
 """

@@ -1,4 +1,4 @@
-"""The state of a node's file systems, and when one of them is in danger (ADR 69)."""
+"""The state of a node's file systems, and when one of them is in danger (ADR 67)."""
 
 import os
 from collections.abc import Iterator

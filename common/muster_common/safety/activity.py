@@ -1,4 +1,4 @@
-"""What is under way in a cluster, derived from what Pacemaker shows (ADR 67).
+"""What is under way in a cluster, derived from what Pacemaker shows (ADR 66).
 
 A caller adds the kinds that only it can see, such as `Activity(Kind.HANG, node)`.
 """

@@ -1,4 +1,4 @@
-"""The one answer to "may I act now?": which action waits for which activity (ADR 67).
+"""The one answer to "may I act now?": which action waits for which activity (ADR 66).
 
 It is not a lock. Each caller evaluates it on its own reads, immediately before it acts. Fences,
 failovers and the watchdog never ask, and no repair waits for planned work.

@@ -1,4 +1,4 @@
-"""Writes the mark of a drill, an apply or a roll (ADR 67).
+"""Writes the mark of a drill, an apply or a roll (ADR 66).
 
 Any change of an attribute makes Pacemaker plan its transition again. So nothing is written during
 a recovery: a mark lapses rather than delay a failover.

@@ -1,4 +1,4 @@
-"""Copies or rewinds a standby's data, and makes room for that (ADR 71)."""
+"""Copies or rewinds a standby's data, and makes room for that (ADR 69)."""
 
 import errno
 import shutil

@@ -1,4 +1,4 @@
-"""The order in which members restart for a change of settings (ADR 73). Pure.
+"""The order in which members restart for a change of settings (ADR 71). Pure.
 
 Each member publishes its stage, and decides on its own step from those of the others.
 """

@@ -1,4 +1,4 @@
-"""Replication slots. Every node keeps the WAL that the other members still need (ADR 71).
+"""Replication slots. Every node keeps the WAL that the other members still need (ADR 69).
 
 No standby attaches to its slot: the agent advances them. So a slot never holds back vacuum, and a
 missing or invalid one never keeps a standby from streaming.

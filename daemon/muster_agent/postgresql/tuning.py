@@ -1,4 +1,4 @@
-"""The job that applies changed options to a running server (ADR 73).
+"""The job that applies changed options to a running server (ADR 71).
 
 The monitor starts each pass, with the current options. `reload-agent` would not do: Pacemaker
 omits it for an instance whose last action was a demotion.

@@ -1,6 +1,6 @@
 """Has the PostgreSQL agent try a plan's options, and adds what it will do to the plan's effects.
 
-Pacemaker predicts only a reload: the agent restarts the servers itself (ADR 73). The trial runs as
+Pacemaker predicts only a reload: the agent restarts the servers itself (ADR 71). The trial runs as
 user postgres, so it is available to root's client, and not in the helper's sandbox.
 """
 

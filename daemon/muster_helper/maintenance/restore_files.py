@@ -1,4 +1,4 @@
-"""`share-files` and `restore-files`: a member gets damaged cluster files from a peer (ADR 70).
+"""`share-files` and `restore-files`: a member gets damaged cluster files from a peer (ADR 68).
 
 The daemons relay them encrypted and signed with the keys of both nodes' pcsd. As in a join, root on
 each side verifies the other instance in EC2. Root's mark names the only cluster whose files this

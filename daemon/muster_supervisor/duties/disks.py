@@ -1,4 +1,4 @@
-"""Checks this node's disks, tells the peers, and gives the node up if they agree (ADR 69).
+"""Checks this node's disks, tells the peers, and gives the node up if they agree (ADR 67).
 
 `work` uses only memory, /run, /proc, Corosync's sockets and a signal. Whatever needs a program or
 a file on a disk runs as a `_Job`.

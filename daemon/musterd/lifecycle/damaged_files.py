@@ -1,4 +1,4 @@
-"""Decides when this member has its damaged cluster files restored, and from whom (ADR 70)."""
+"""Decides when this member has its damaged cluster files restored, and from whom (ADR 68)."""
 
 from muster_common import patience
 from muster_common.messages.cluster.restoring import FILES_DAMAGED
