@@ -146,6 +146,8 @@ def pytest_collection_modifyitems(items):
         return (0, kind.name, bool(item.get_closest_marker("destructive"))) if kind else (1,)
 
     items.sort(key=position)
+    for item in filter(kind_of, items):  # its time may include a founding
+        item.add_marker(pytest.mark.timeout(1200))
 
 
 @pytest.hookimpl(wrapper=True)
