@@ -5,7 +5,7 @@ from contextlib import suppress
 
 from muster_common import atomic_files
 from muster_common.host import mounts
-from muster_common.model.disks import Alarm
+from muster_common.model.disks import Alarm, Trouble
 from muster_supervisor.disks import health, selection
 from muster_supervisor.disks.health import Health
 from muster_supervisor.disks.notes import Request
@@ -66,7 +66,9 @@ class Check:
         bad = [disk for disk, known in self._pairs() if (known.is_lost if lost else known.is_bad)]
         worked = [disk for disk in bad if disk.name in self._worked]
         users = {user for disk in worked or bad for user in disk.users}
-        return Request(tuple(sorted(users)), bool(worked)) if bad else None
+        troubles = {known.trouble for disk, known in self._pairs() if disk in worked}
+        needs_mount = bool(troubles - {Trouble.STALLED})
+        return Request(tuple(sorted(users)), bool(worked), needs_mount) if bad else None
 
     def _pairs(self) -> list[tuple[Disk, Health]]:
         return [(disk, self._health[device]) for device, disk in self._disks.items()]

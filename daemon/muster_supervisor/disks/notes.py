@@ -25,10 +25,12 @@ class Request:
     Attributes:
         users: of the bad disks, as in `selection.Use`.
         has_worked: one of those disks has completed a write since the boot.
+        needs_mount: one of them returns errors, which a file system does until it is mounted again.
     """
 
     users: tuple[str, ...]
     has_worked: bool = True
+    needs_mount: bool = False
 
 
 @dataclass(frozen=True)
@@ -106,7 +108,8 @@ def _alarm(given: dict[str, Any]) -> Alarm:
 
 
 def _request(given: dict[str, Any]) -> Request:
-    return Request(tuple(map(str, given["users"])), given["has_worked"] is True)
+    users = tuple(map(str, given["users"]))
+    return Request(users, given["has_worked"] is True, given["needs_mount"] is True)
 
 
 def _verdict(given: dict[str, Any]) -> Verdict:

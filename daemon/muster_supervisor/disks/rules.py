@@ -71,7 +71,13 @@ def judge(
         return DiskHold.QUORUM
     if hold := _without_successor(case, after_loss):
         return hold
-    return DiskHold.FENCING if remedy is Remedy.FENCE and not can_fence() else remedy
+    if remedy is Remedy.FENCE:
+        return remedy if can_fence() else DiskHold.FENCING
+    # The standby has moved the node's services cleanly. Only a boot mounts the disk again.
+    is_ready_for_boot = case.request.needs_mount and not _running(case)
+    if is_ready_for_boot and _keeps_quorum(case.ring, case.witnesses.keys()) and can_fence():
+        return Remedy.FENCE
+    return remedy
 
 
 def agreed(own_id: int, peers: Mapping[int, Note], now: float) -> Remedy | DiskHold:

@@ -38,6 +38,12 @@ CASES = {
     "idle node, root disk": (Remedy.FENCE, C, ROOT, []),
     "idle node, data disk": (Remedy.STANDBY, C, WEB, []),
     "disk of a resource that is elsewhere": (Remedy.STANDBY, A, DB, []),
+    "failed volume beside a working service": (
+        Remedy.STANDBY,
+        A,
+        Request(("other",), needs_mount=True),
+        [],
+    ),
     "disk that has never worked": (Remedy.STANDBY, A, Request(("web",), has_worked=False), []),
     "peers on standby": (DiskHold.NO_SUCCESSOR, A, WEB, standby(B, C)),
     "peers banned": (DiskHold.NO_SUCCESSOR, A, DB, avoids("g", B, C)),

@@ -225,13 +225,31 @@ def test_restarted_supervisor_remembers_that_a_disk_has_worked(cluster):
     "end", [lambda c: c.set([1], DATA, Outcome.WRITTEN), lambda c: [c.stop(2), c.stop(3)]]
 )
 def test_idle_node_with_a_bad_volume_is_on_standby_while_peers_are_better(cluster, end):
-    cluster.set([1], DATA, Outcome.FAILED)
+    cluster.set([1], DATA, STALLED)
     cluster.run(200)
     assert cluster.attributes == {(1, "standby"), (1, DISK_STANDBY)}
     assert cluster.shown(3)["n1"].is_on_standby
     end(cluster)
     cluster.run(70)
     assert (cluster.suspended, cluster.attributes) == ({}, set())
+
+
+@pytest.mark.parametrize("state", [Outcome.FAILED, Outcome.READ_ONLY])
+def test_idle_node_is_fenced_to_mount_a_failed_volume_again(cluster, state):
+    cluster.device_code = 1
+    cluster.set([1], DATA, state)
+    cluster.run(200)
+    assert (cluster.suspended, cluster.shown(3)["n1"].is_on_standby) == ({}, True)
+    cluster.device_code = 0
+    cluster.run(20)
+    assert list(cluster.suspended) == [1]
+
+
+def test_volume_that_fails_again_after_the_boot_causes_no_second_fence(tmp_path):
+    cluster = Cluster(tmp_path)
+    cluster.set([1], DATA, Outcome.FAILED)
+    cluster.run(200)
+    assert (cluster.suspended, cluster.shown(3)["n1"].is_on_standby) == ({}, True)
 
 
 def test_shortage_reaches_every_member_even_a_restarted_one(cluster):
