@@ -50,7 +50,7 @@ def activities(found: Snapshot, node: str = "") -> Activities:
     """Return what is under way, by root's own reads.
 
     Args:
-        found: a snapshot of a member.
+        found: a snapshot of this node.
         node: the node that is to be taken offline, if any. Its own drain does not count.
     """
     cluster = cluster_state.read_nodes(found.cluster)
@@ -60,6 +60,8 @@ def activities(found: Snapshot, node: str = "") -> Activities:
     # Only musterd knows which remote nodes are expected to run.
     shown = activity.of_cluster(cluster, time.time())
     seen = [one for one in shown if one not in own and one.kind is not Kind.REMOTE_AWAY]
+    if cluster.node(found.host.name).is_remote:  # it has no corosync.conf, and no vote to lose
+        return tuple(seen)
     just_added = found.nodes.keys() - {*cluster.online, *cluster.offline}
     seen += [Activity(Kind.OFFLINE, name) for name in just_added]
     if not (cluster.node(node).is_remote or found.device.lets_one_go(len(found.nodes))):

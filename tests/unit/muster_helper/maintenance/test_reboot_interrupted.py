@@ -42,8 +42,8 @@ class Rebooting(FakeMember):
 
 
 def member(folder: Path) -> Rebooting:
-    """The only member, which root has asked to reboot."""
-    node = Rebooting(folder, quorate=True, nodes={OWN: {"online": "true"}})
+    """The member that root has asked to reboot."""
+    node = Rebooting(folder, quorate=True, nodes={one.name: {"online": "true"} for one in MEMBERS})
     (node.root / "proc/sys/kernel/random").mkdir(parents=True)
     (node.root / "proc/sys/kernel/random/boot_id").write_text("boot-1\n")
     lay(node.host(), LAY)
