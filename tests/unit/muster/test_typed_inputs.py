@@ -2,6 +2,7 @@
 
 import gzip
 import subprocess
+from xml.etree.ElementTree import XML
 
 import pytest
 
@@ -54,7 +55,7 @@ def test_a_node_by_another_name(typed, monkeypatch, tmp_path):
     cib = '<cib><configuration><nodes><node uname="node-1"/><node uname="10"/></nodes>'
     (tmp_path / "hosts").write_text("10.0.0.11 node-1 # 10\n10.0.0.12 other\n")
     monkeypatch.setattr(names, "HOSTS_FILE", str(tmp_path / "hosts"))
-    monkeypatch.setattr(names, "output", lambda *_: f"{cib}</configuration></cib>")
+    monkeypatch.setattr(names, "cib", lambda: XML(f"{cib}</configuration></cib>"))
     assert names.node(typed) == "node-1"
     with pytest.raises(ClientError):
         names.node("10.0.0.12")

@@ -47,7 +47,7 @@ attrd
 STATUS = """<pacemaker-result><summary><current_dc name="a" with_quorum="true"/></summary>
 <nodes><node name="a" online="true"/></nodes><resources>
 <resource id="f" resource_agent="stonith:fence_muster"><node name="a"/></resource>
-<clone><resource id="db" role="Unpromoted"><node name="a"/></resource>
+<clone id="db-clone"><resource id="db" role="Unpromoted"><node name="a"/></resource>
 <resource id="db" role="Promoted"><node name="b"/></resource></clone>
 <group><resource id="web" role="Started"><node name="c"/></resource></group></resources>
 <fence_history><fence_event status="pending" target="a"/></fence_history></pacemaker-result>"""

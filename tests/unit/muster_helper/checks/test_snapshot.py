@@ -41,7 +41,8 @@ def test_an_empty_plan_is_compared_once(node: FakeMember) -> None:
     plan = compare(host(node), asked).digest
     node.calls.clear()
     Request(Verb.APPLY, ApplyParams(asked, plan, restart=False)).perform(host(node))
-    assert set(looks(node).values()) == {1}
+    # The holds and the mark need fresh reads of the status.
+    assert {count for call, count in looks(node).items() if call[0] != "crm_mon"} == {1}
 
 
 def test_new_member_costs_one_cib_read(node: FakeMember) -> None:
