@@ -21,6 +21,7 @@ class Action(StrEnum):
     RESTART_STACK = "resume or restart Pacemaker or Corosync"
     REBOOT_UNCERTAIN = "reboot a node that may have been fenced"
     GIVE_UP_DISK = "fence a node with a bad disk, or put it on standby"
+    USE_BAD_DISK = "end the standby of a node whose disk is still bad"
     RESTORE_QUORUM = "remove lost members, or restart a hung majority"
     GIVE_UP_INSTANCE = "have the Auto Scaling group replace an instance"
     ABANDON_LAUNCH = "give up a new instance that has failed"
@@ -58,6 +59,7 @@ REPAIRS: Mapping[Action, tuple[Kind, ...]] = {
     Action.RESTART_STACK: (Kind.MAINTENANCE,),
     Action.REBOOT_UNCERTAIN: (Kind.MAINTENANCE, Kind.FENCING_OFF),
     Action.GIVE_UP_DISK: (Kind.MAINTENANCE, Kind.FENCING_OFF),  # a stalled DC finishes nothing
+    Action.USE_BAD_DISK: (Kind.MAINTENANCE, Kind.HANG),  # a hung peer may still serve
     Action.RESTORE_QUORUM: (Kind.MANUAL_MODE, Kind.MAINTENANCE, Kind.FENCING_OFF),
     Action.GIVE_UP_INSTANCE: (Kind.MANUAL_MODE, Kind.MAINTENANCE),
     Action.ABANDON_LAUNCH: (Kind.MANUAL_MODE, Kind.MAINTENANCE, Kind.LAUNCH_PAUSE),

@@ -16,6 +16,7 @@ from muster_common.model import supervision
 from muster_common.model.disks import DiskHold, NodeDisks
 from muster_common.pacemaker import crm_mon, live
 from muster_common.pacemaker.attributes import DISK_STANDBY
+from muster_common.safety.holds import Action
 from muster_supervisor import liveness
 from muster_supervisor.disks import health, notes, rules
 from muster_supervisor.disks.check import Check
@@ -157,6 +158,8 @@ class DiskWatch(Duty):
             return False
         has_standby = seen.own_name in crm_mon.attribute_values(seen.status, DISK_STANDBY)
         if has_standby and answer in {Remedy.FENCE, DiskHold.MAINTENANCE, DiskHold.FENCING}:
+            self._standby_wanted_at = now
+        if has_standby and self._check.request() and not seen.allows(Action.USE_BAD_DISK):
             self._standby_wanted_at = now
         if answer is Remedy.STANDBY and not has_standby:
             self._switching.start(partial(self._switch, (DISK_STANDBY, "standby"), "on"), REPEAT)

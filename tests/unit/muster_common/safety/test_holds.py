@@ -50,6 +50,7 @@ from muster_spec.protocol import helper_protocol as verbs
 from muster_spec.protocol.members import DeviceVote
 from muster_spec.spec.schema import Replace, ReplaceMode
 from muster_supervisor.disks import rules as disks
+from muster_supervisor.duties import disks as disk_duty
 from muster_supervisor.duties import expiry, retries
 from muster_supervisor.duties.drill import DrillKill
 from muster_supervisor.retry import failures
@@ -135,7 +136,17 @@ def give_up_disk(kind):
         return reaches(disks, "_remedy", lambda: disks.judge(case, Mock(), Mock()))
 
 
+def use_bad_disk(kind):
+    seen, duty = observation(kind), Mock(_standby_wanted_at=0.0)
+    duty._check.is_steady.return_value = False
+    duty._is_standby_unsupported = lambda now: duty._standby_wanted_at < now
+    with patch.object(disk_duty.crm_mon, "attribute_values", return_value={seen.own_name: "on"}):
+        disk_duty.DiskWatch._follow_standby(duty, seen, None, 1000.0)
+    return duty._switching.start.called
+
+
 SUPERVISOR = {
+    Action.USE_BAD_DISK: use_bad_disk,
     Action.GIVE_UP_DISK: give_up_disk,
     Action.RETRY: retry,
     Action.PROBE: probe,
@@ -327,6 +338,7 @@ FORBIDDEN = {
     Kind.HANG: {
         *TOUCHES_RESOURCES,
         Action.PROBE,
+        Action.USE_BAD_DISK,
         *TAKES_A_NODE_DOWN,
         Action.TAKE_OVER,
         Action.DEPART,
