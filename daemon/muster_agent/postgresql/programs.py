@@ -100,11 +100,15 @@ class Job:
 
     def stop(self) -> None:
         """Kill the group. Every step of a job can be interrupted."""
+        self._kill()
+        while self.is_running:
+            time.sleep(0.01)
+            self._kill()  # a job that the shell has started creates its group a moment later
+        self.lock.unlink(missing_ok=True)
+
+    def _kill(self) -> None:
         with suppress(FileNotFoundError, ProcessLookupError, ValueError):
             pid = int(self.lock.read_text("ascii"))
             # A leader that was killed leaves its children; a pid is not reused while they exist.
             if self.is_running or not Path(f"/proc/{pid}").exists():
                 os.killpg(pid, signal.SIGKILL)
-        while self.is_running:
-            time.sleep(0.01)
-        self.lock.unlink(missing_ok=True)

@@ -94,3 +94,12 @@ def test_notification_returns_at_once_and_leaves_a_job(
     assert job.is_running == acts
     job.stop()
     assert not job.is_running
+
+
+def test_job_is_stopped_although_it_has_no_group_yet(tmp_path):
+    job = Job(tmp_path / "job.lock")
+    script = 'exec 9>>"$0"; flock 9; (sleep 0.5; exec setsid sleep 900) & printf %s $! >"$0"'
+    subprocess.run(["sh", "-c", script, job.lock], check=True)
+    assert job.is_running
+    job.stop()
+    assert not job.is_running
