@@ -29,6 +29,7 @@ _PREFIX = "muster-postgresql-trial-"
 _TIMEOUT = 60  # seconds for each program
 # The server still validates the values that these replace.
 _ISOLATED = ("listen_addresses=", "external_pid_file=", "port=5432", "fsync=off")
+_TITLE = "cluster_name=muster-trial"  # tells its processes from the real server's
 _LOGGED = ("logging_collector=off", "log_destination=stderr", "log_min_messages=warning")
 _SMALL = ("shared_buffers=16MB", "huge_pages=off")
 _PROBLEM = re.compile(r"\b(LOG|ERROR|FATAL|HINT|DETAIL):  (?:[0-9A-Z]{5}: )?(.*)")
@@ -121,7 +122,7 @@ class Trial:
     def _postgres(self, *overrides: str) -> tuple[str | Path, ...]:
         data = self.folder / "data"
         given = (f"config_file={self.folder}/postgresql.conf", f"unix_socket_directories={data}")
-        options = (f"--{each}" for each in (*given, *_ISOLATED, *_LOGGED, *overrides))
+        options = (f"--{each}" for each in (*given, *_ISOLATED, _TITLE, *_LOGGED, *overrides))
         return (self.server.program("postgres"), "-D", data, *options)
 
     def _lock_file(self) -> list[str]:

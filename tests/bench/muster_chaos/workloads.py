@@ -151,7 +151,8 @@ class PostgreSQL(Workload):
 
     cluster, resource, process = postgresql.CLUSTER, postgresql.RESOURCE, "postgres"
     server = r"/usr/lib/postgresql/\d+/bin/postgres -D /run/"
-    writer = r"postgres: (?!\d+/main).*walwriter"  # a standby has none; Debian's own server may
+    # A standby has no WAL writer. Debian's server and the scratch server have other data.
+    writer = r"postgres: (?!\d+/main|muster-trial).*walwriter"
 
     def _kind(self) -> Kind:
         spec = postgresql.spec(options='settings = "work_mem=4100kB"')
