@@ -8,7 +8,7 @@ from muster_agent import ocf
 if TYPE_CHECKING:
     from muster_common.postgresql_options import OptionError, Options
 
-_ACTIONS = ("start", "stop", "monitor", "promote", "demote", "notify", "reload-agent")
+_ACTIONS = ("start", "stop", "monitor", "promote", "demote", "notify")
 
 
 def main() -> int:
@@ -48,7 +48,7 @@ def _perform(action: str) -> int:
     server = Server(resource, ocf.parameter("CRM_meta_on_node"), options)
     instance = Instance(server, ocf.seconds("timeout", 60), given, invalid)
     try:
-        status: int = getattr(instance, action.replace("-", "_"))()
+        status: int = getattr(instance, action)()
     except AgentError as failed:
         ocf.report(failed.sentence, failed.code, failed.fix)
         return failed.status

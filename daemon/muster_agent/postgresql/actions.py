@@ -192,16 +192,6 @@ class Instance:
             replay.unblock(server)
         return ocf.SUCCESS
 
-    def reload_agent(self) -> int:
-        """Have the next monitor start the jobs that apply the options. A failure would restart."""
-        from muster_agent.postgresql import tuning
-
-        with suppress(StepError, OSError):
-            for name in ("balanced", "maintained", "tuned"):
-                (self._server.run / name).unlink(missing_ok=True)
-            tuning.announce(self._server)
-        return ocf.SUCCESS
-
     def _ask_role(self) -> list[str] | None:
         """Return the row of `_MONITOR`; None while a job starts or restarts the server."""
         server = self._server

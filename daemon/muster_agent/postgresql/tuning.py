@@ -45,7 +45,7 @@ WHERE ours.sourcefile = current_setting('config_file') AND ours.setting <> their
 _STREAMING = "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming'"
 
 
-def announce(server: Server) -> None:
+def _announce(server: Server) -> None:
     """Show that changed options are not in effect yet."""
     applying = report("current", messages.SETTINGS_APPLYING, "they are being validated")
     Pacemaker(server.resource, server.node).note(None, TOPIC, applying)
@@ -82,7 +82,7 @@ class Tuning:
             return self._publish(Stage.REFUSED, messages.SETTINGS_REFUSED, why, _SETTLED)
         is_primary = (server.run / "promoted").exists()
         if startup.Memory.load(server.directory).fingerprint != self._fingerprint:
-            announce(server)
+            _announce(server)
             self._configure_archive()
         memory = self._remember(view)
         if configuration.write_access(server):

@@ -95,7 +95,9 @@ def test_reload_restarts_nothing_and_the_owner_gets_roles_and_extensions(cluster
     db.psql(primary, UNLOGGED)
     options = f'archive = "{ARCHIVE}"\nextensions = ["pg_buffercache"]'
     assert effects(cluster, 'work_mem = "9MB"', options) == ["reload"] * 3
+    mark = cluster.mark()
     apply(cluster, 'work_mem = "9MB"', options)
+    assert not cluster.disturbances(mark)
     assert everywhere(db, "show work_mem") == ["9MB"] * 3
     assert db.psql(primary, "select count(*) from cache") == "9"
     assert db.psql(primary, "select to_regclass('pg_buffercache')", login["dbname"])

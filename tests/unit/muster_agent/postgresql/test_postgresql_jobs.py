@@ -96,6 +96,18 @@ def test_notification_returns_at_once_and_leaves_a_job(
     assert not job.is_running
 
 
+def test_reload_only_makes_the_jobs_due(tmp_path):
+    (run := tmp_path / "db").mkdir()
+    for name in ("balanced", "maintained", "tuned", "promoted"):
+        (run / name).touch()
+    script = (Path(__file__).parents[4] / "packaging/ocf/postgresql").read_text()
+    script = script.replace("/usr/libexec/muster", "/nonexistent")
+    script = script.replace("/run/muster-postgresql", str(tmp_path))
+    environment = {"PATH": os.defpath, "OCF_RESOURCE_INSTANCE": "db:1"}
+    subprocess.run(["sh", "-c", script, "postgresql", "reload-agent"], env=environment, check=True)
+    assert [each.name for each in run.iterdir()] == ["promoted"]
+
+
 def test_job_is_stopped_although_it_has_no_group_yet(tmp_path):
     job = Job(tmp_path / "job.lock")
     script = 'exec 9>>"$0"; flock 9; (sleep 0.5; exec setsid sleep 900) & printf %s $! >"$0"'
