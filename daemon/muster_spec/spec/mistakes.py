@@ -173,4 +173,6 @@ def _hint(path: Path, closest: str) -> str:
     name = folded(str(path[-1]))
     if len(path) > 1 and name in map(folded, known_keys({}, ())):
         return f"{name} belongs at the top level of the spec"
+    if name in map(folded, known_keys({"cluster": {}}, ("cluster",))):
+        return f"{path[-1]} belongs in [cluster]"
     return ""

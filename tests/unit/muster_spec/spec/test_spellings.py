@@ -226,6 +226,19 @@ def test_an_unknown_table_is_blamed_on_its_own_source():
     )
 
 
+@pytest.mark.parametrize(
+    ("values", "hint"),
+    [
+        ({"edition": 4}, "edition belongs in [cluster]"),
+        ({"size": 3}, "size belongs in [cluster]"),
+        ({"fencing": {"edition": 4}}, "edition belongs in [cluster]"),
+    ],
+)
+def test_a_key_outside_its_table_is_directed_there(values, hint):
+    _, [problem] = loader.examine(Tags("web"), [("muster.toml", values)])
+    assert problem.why == hint
+
+
 @pytest.mark.parametrize("key", ["muster:Size", "Muster:size", "muster-size", "muster:size "])
 def test_a_misspelled_tag_is_named(key):
     [problem] = tags.misspelled({key: "5", "muster:cluster": "web"}, tags.SIZE_TAG)
