@@ -12,6 +12,7 @@ from fake_ec2.ports import MachineError
 from muster_gate.results import FAILED, NOT_RUN, PASSED, WHOLE, Entry, Part
 from muster_lab.client import Lab
 from muster_lab.layout import RUN
+from muster_lab.priority import BACKGROUND
 
 PYTEST = [sys.executable, "-m", "pytest", "-p", "muster_gate.plugin"]
 LAB_LANES, SIDE_LANE = ("a", "b"), "c"
@@ -38,7 +39,7 @@ class Job:
         part.file("todo").write_text("\n".join(todo), "utf-8")
         files = sorted({test.partition("::")[0] for test in todo})
         pytest = [*PYTEST, "-v", "--tb=short", "-m", "long", f"--gate-todo={part.file('todo')}"]
-        priority = [] if part.boots_nodes else ["nice", "-n", "10"]
+        priority = () if part.boots_nodes else BACKGROUND
         settings = {"MUSTER_LAB": self._lab, "MUSTER_LOGS": str(part.folder / "logs")}
         with part.file("log").open("ab") as log:
             self.process = subprocess.Popen(
