@@ -12,7 +12,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING, NamedTuple
 
 from muster_common.model.placement import Ban, NodeCondition
-from muster_common.pacemaker.values import normalize_role
+from muster_common.pacemaker.values import normalize_agent, normalize_role
 
 if TYPE_CHECKING:  # it takes 10 ms to import
     from xml.etree.ElementTree import Element
@@ -326,7 +326,7 @@ def _resources(within: "Element", parents: tuple[Parent, ...]) -> Iterator[Resou
         if each.tag == "resource":
             yield Resource(
                 id=name,
-                agent=each.get("resource_agent", ""),
+                agent=normalize_agent(each.get("resource_agent", "")),
                 role=normalize_role(each.get("role", "")),
                 nodes=tuple(node.get("name", "") for node in each.findall("node")),
                 parents=parents,

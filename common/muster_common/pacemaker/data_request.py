@@ -119,7 +119,7 @@ def held(status: Element, node: str) -> frozenset[str]:
         each.primitive
         for each in crm_mon.resources(status)
         if node in each.nodes and each.managed and not each.failed
-        if each.role == roles.get(each.agent.replace("::", ":"))
+        if each.role == roles.get(each.agent)
     )
 
 

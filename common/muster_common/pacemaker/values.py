@@ -29,6 +29,11 @@ def normalize_role(role: str) -> str:
     return FORMER_ROLES.get(role, role)
 
 
+def normalize_agent(agent: str) -> str:
+    """Return an agent's usual name: RHEL 8's tools print `ocf::heartbeat:Dummy` (compat-2.0)."""
+    return agent.replace("ocf::", "ocf:", 1)
+
+
 def parse_host_map(text: str) -> dict[str, str]:
     """Return node name -> port of a `pcmk_host_map`.
 
