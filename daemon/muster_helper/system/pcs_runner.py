@@ -2,8 +2,9 @@
 
 import subprocess
 from collections.abc import Mapping, Sequence
+from functools import partial
 
-from muster_common.host.runner import ENVIRONMENT, HardenedRunner, timeout_error
+from muster_common.host.runner import ENVIRONMENT, HardenedRunner, RunResult, timeout_error
 from muster_helper.system.pcs_forkserver import Forks
 
 
@@ -13,6 +14,27 @@ class PcsRunner(HardenedRunner):
     def __init__(self, inherited: tuple[int, ...] = ()) -> None:
         super().__init__(inherited)
         self._pcs = Forks("pcs", ENVIRONMENT, inherited)
+
+    def __call__(
+        self,
+        argv: Sequence[str],
+        *,
+        timeout: float,
+        stdin: bytes = b"",
+        environment: Mapping[str, str] | None = None,
+    ) -> RunResult:
+        """Run `argv`; see Runner.
+
+        pcs 0.10 answers `stonith op` with its usage, and changes a fence device's operations by
+        `resource op`, which pcs 0.12 refuses for a fence device.
+        """
+        run = partial(super().__call__, timeout=timeout, stdin=stdin, environment=environment)
+        ran = run(argv)
+        match argv:
+            case ["pcs", "stonith", "op", *rest] | ["pcs", "-f", _, "stonith", "op", *rest]:
+                if ran.code != 0 and "Usage: pcs stonith" in ran.out + ran.err:
+                    return run([*argv[: -len(rest) - 2], "resource", "op", *rest])
+        return ran
 
     def _wait(
         self,

@@ -62,6 +62,8 @@ def operation(primitive: Element, op: Element, others: Sequence[Element]) -> Arg
     taken = {interval(each.get("name", ""), each.attrib) for each in others}
     if words is None or interval(op.get("name", ""), op.attrib) in taken:
         return None
+    if others and kind == "stonith":
+        return None  # no spelling works with both pcs 0.10 and 0.12
     start = (kind, "op", "add", name) if others else (kind, "update", name, "op")
     return ("pcs", *start, *words, FORCE)
 

@@ -36,7 +36,8 @@ CLUSTER_RENAMED = Message(
     "cluster-renamed",
     "this node's cluster is {found}, not {cluster}",
     "according to cluster_name in {path}",
-    "run `sudo pcs cluster rename {cluster}`, or restore the old name in the spec",
+    "restore the old name in the spec, or run `sudo pcs cluster rename {cluster}`. If your pcs"
+    " lacks that command, as on RHEL 8, undo the change of cluster_name on every node",
 )
 COROSYNC_CONF_FOREIGN = Message(
     "corosync-conf-foreign",

@@ -291,6 +291,13 @@ def test_location_on_an_id_unknown_to_pcs_is_recreated_with_cibadmin(target):
     assert left[-1].command.startswith("cibadmin --modify --scope constraints")
 
 
+def test_a_fence_devices_second_monitor_is_recreated_without_pcs():
+    """Pcs 0.10 lacks `stonith op`, and pcs 0.12 refuses `resource op` for a fence device."""
+    two = MONITOR.replace("<op ", '<op id="{0}-n" name="monitor" interval="9s"/><op ')
+    _, left = export(resources=EC2 + device("second", two, pcmk_host_map="n1:i-1"))
+    assert [each.split()[0] for each in commands(left)] == ["cibadmin"]
+
+
 def test_pacemaker_3_property_names_are_exported_as_muster_writes_them():
     given = {"fencing-enabled": "true", "fencing-timeout": "90s", "stonith-timeout": "60s"}
     given |= {"no-quorum-policy": "fence", "fence-remote-without-quorum": "true"}
