@@ -9,6 +9,7 @@ from muster_check.statements import Scope, Statement
 from muster_common import postgresql_options
 from muster_common.aws.s3_locations import Location
 from muster_spec.cib.pcs import scalar
+from muster_spec.spec import database_options, editions
 from muster_spec.spec.addresses import ALLOCATE, AddressAgent, AddressKind
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import DiscoverySource, SecretSource, Spec
@@ -144,15 +145,20 @@ def _database_options(resource: Resource) -> postgresql_options.Options:
 
 
 def _databases(spec: Spec, scope: Scope) -> Iterator[Statement]:
-    secrets, folders = [], []
+    folders = []
     for each in (each for each in spec.resource if each.agent == postgresql_options.AGENT):
-        options = _database_options(each)
-        secrets.append(postgresql_options.secret_name(options.secret_id, scope.cluster, each.id))
-        if options.archive:
-            bucket, prefix = postgresql_options.parse_archive(options.archive)
+        if archive := _database_options(each).archive:
+            bucket, prefix = postgresql_options.parse_archive(archive)
             folders.append(Location(bucket, prefix and f"{prefix}/"))
-    if secrets := [*filter(None, secrets)]:
-        yield statements.database_secrets(scope, secrets)
+    # A new cluster gets the newest edition, in which `secret_id` can name another secret.
+    newest = database_options.normalized(spec, editions.NEWEST)
+    secrets = dict.fromkeys(
+        postgresql_options.secret_name(_database_options(each).secret_id, scope.cluster, each.id)
+        for each in (*spec.resource, *newest.resource)
+        if each.agent == postgresql_options.AGENT
+    )
+    if names := [*filter(None, secrets)]:
+        yield statements.database_secrets(scope, names)
     if folders:
         yield from statements.database_archives(scope, folders)
 

@@ -4,7 +4,7 @@ import shlex
 
 import pytest
 
-from muster_check import checker
+from muster_check import checker, policy
 from muster_common import postgresql_settings
 from muster_common.messages.postgresql_settings import DATABASE_OPTION_UNKNOWN
 from muster_spec.spec import loader
@@ -140,3 +140,12 @@ def test_setting_among_the_options_is_refused_offline():
 def test_secret_is_turned_off_from_edition_4(value):
     assert loaded(f"secret_id = {value}").spec.resource[0].options == {"secret_id": "none"}
     assert loaded(f"secret_id = {value}", 3).spec.resource[0].options != {"secret_id": "none"}
+
+
+def test_policy_allows_the_secret_of_every_edition():
+    """From edition 4 on, `true` selects the default secret; before, it was a name."""
+    content = f"{HEAD}secret_id = true".encode()
+    report = checker.check(content, "muster.toml", checker.Given(), build=False)
+    allowed = str(policy.for_spec(report.oldest, "eu-west-1", "123456789012"))
+    assert "secret:muster/shop/db-" in allowed
+    assert "secret:true-" in allowed
