@@ -237,6 +237,7 @@ def _with_rules(found: Inspection, subnets: Subnets) -> Inspection:
         *validate(spec, Facts(subnet=subnets[0] if len(subnets) == 1 else None, vpc=subnets)),
         *_across_subnets(spec, subnets),
         *risks.warnings(spec, in_user_data=found.kind == "user-data"),
+        *risks.omissions(found.settings.origins),
         *service_mistakes.warnings(spec),
         *serving.warnings(spec),
         *workloads.warnings(spec),

@@ -1,15 +1,17 @@
 """Warnings about settings that are legal but dangerous. Each names its key in `params`."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from muster_common.messages import check as messages
+from muster_common.messages.auto_scaling import SPEC_NOT_ENABLED
 from muster_common.messages.message import Problem, Problems
 from muster_common.messages.services import HEALTH_UNCHECKED
 from muster_common.pacemaker.values import is_false
 from muster_spec.spec.cluster_tables import Corosync
 from muster_spec.spec.fencing import Proof
 from muster_spec.spec.schema import SecretSource, Spec
+from muster_spec.tables.checks import at
 from muster_spec.tables.fencing.fence_agents import short_limits
 from muster_spec.tables.resources import services
 
@@ -31,6 +33,13 @@ def warnings(spec: Spec, *, in_user_data: bool) -> Problems:
     if in_user_data and spec.secret.source is SecretSource.INLINE:
         found.append(("secret.token", messages.RISK_TOKEN_IN_USER_DATA()))
     return tuple(replace(each, params={**each.params, "key": key}) for key, each in found)
+
+
+def omissions(named: Collection[str]) -> Iterator[Problem]:
+    """Yield the warnings about keys that are missing; `named` has the dotted keys that are set."""
+    has_table = any(key.partition(".")[0] == "auto-scaling" for key in named)
+    if has_table and "auto-scaling.enabled" not in named:
+        yield from at("auto-scaling", SPEC_NOT_ENABLED())
 
 
 def _text(value: object) -> str:

@@ -10,6 +10,13 @@ SPEC_CONFLICT = Message(
     "{why}",
     "change one of the two",
 )
+SPEC_NOT_ENABLED = Message(
+    "spec-auto-scaling-off",
+    "[auto-scaling] has no effect without the key enabled",
+    "it is off by default, and the Terraform module cannot turn it on in a running cluster",
+    "set enabled = true in that table, or remove the table",
+    Severity.WARNING,
+)
 
 # --- the group's settings ---
 

@@ -166,3 +166,18 @@ def test_posix_command_keeps_its_shell(command):
 )
 def test_only_indispensable_programs_are_required(command, needed):
     assert [*health_commands.programs(command)] == needed.split()
+
+
+@pytest.mark.parametrize(
+    ("keys", "codes"),
+    [
+        ("", ["spec-auto-scaling-off"]),
+        ("join_timeout_s = 1800", ["spec-auto-scaling-off"]),
+        ("join_timeout_s = 1800\nenabled = false", []),
+        ("enabled = true", []),
+    ],
+)
+def test_auto_scaling_without_enabled_gets_a_warning(keys, codes):
+    found = report(f'[cluster]\nname = "shop"\n[auto-scaling]\n{keys}\n')
+    assert [each.code for each in found.problems] == codes
+    assert found.valid
