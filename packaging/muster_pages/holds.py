@@ -31,4 +31,5 @@ def _table(title: str, rows: Mapping[holds.Action, tuple[Kind, ...]]) -> Iterato
 
 
 def _meaning(kind: Kind) -> str:
-    return Activity(kind, _SUBJECTS.get(kind, "a node")).description
+    text = Activity(kind, _SUBJECTS.get(kind, "a node")).description
+    return text.replace("the remote node a node", "a remote node")
