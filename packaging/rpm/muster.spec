@@ -136,7 +136,10 @@ fi
 exit 0
 
 %changelog
-* Sun Dec 27 2026 muster maintainers <muster@localhost> - 0.3.0-%{muster_release}
+* Tue Dec 29 2026 muster maintainers <muster@localhost> - 0.4.0-%{muster_release}
+- See CHANGELOG.md
+
+* Sun Dec 27 2026 muster maintainers <muster@localhost> - 0.3.0-1
 - See CHANGELOG.md
 
 * Sat Dec 26 2026 muster maintainers <muster@localhost> - 0.2.0-1
