@@ -137,6 +137,7 @@ class Rolling:
         self._say = say
         self._sleep = sleep
         self._is_marked = False
+        self._replaced: set[str] = set()
 
     def unmark(self) -> None:
         """Remove the roll's mark, which would otherwise expire."""
@@ -182,6 +183,7 @@ class Rolling:
         instances = launch.members(self._aws, self._cluster)
         new = next((one for one in instances if tag(one, REPLACES) == old_id), None)
         others = [one for one in _running(instances) if one != old_id]
+        self._replaced |= {former for one in instances if (former := tag(one, REPLACES))}
         successor = Successor(self._aws, old)
         if new is None:
             asked = [*others, old_id]
@@ -201,6 +203,7 @@ class Rolling:
             if leaves_first:
                 self._remove(old_id, status, others, judges=others)
             new = self._launch(old_id, params)
+            self._replaced.add(old_id)
         else:
             self._mark([*others, old_id])
         successor.complete(new, self._sleep)
@@ -283,7 +286,7 @@ class Rolling:
         return not self._troubles(status)
 
     def _troubles(self, status: Document) -> list[str]:
-        return members.troubles(status, accepts_loss=self.accepts_loss)
+        return members.troubles(status, accepts_loss=self.accepts_loss, replaced=self._replaced)
 
     def _launch(self, old_id: str, params: Answer) -> Answer:
         """Launch the successor of an instance."""

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from fake_ec2 import Instance, Region, State
 from muster.cluster.root_helper import PROGRAM
+from muster_common.messages.tables.shared_disks import VOLUME_ATTACHED_ELSEWHERE
 
 ANSWER = """#!/bin/sh
 case "$1" in
@@ -32,6 +33,7 @@ class Cluster:
         trouble: what musterd finds wrong.
         standby: instances on standby.
         size: members; every further instance becomes a remote node.
+        has_disk: whether a shared disk is attached to every instance, even just after its end.
     """
 
     region: Region
@@ -41,6 +43,7 @@ class Cluster:
     left: list[str] = field(default_factory=list)  # instances that were asked to leave, in order
     most: int = 0  # members at one time
     size: int = 99
+    has_disk: bool = False
     remotes: set[str] = field(default_factory=set)
     activities: list[dict[str, str]] = field(default_factory=list)
     marks: list[str] = field(default_factory=list)  # what the helper was told about the roll
@@ -100,6 +103,9 @@ class Cluster:
             if one.state is State.RUNNING
         ]
         problems = [{"severity": "error", "what": self.trouble}] if self.trouble else []
+        for former in self.left[-1:] if self.has_disk else ():
+            attached = VOLUME_ATTACHED_ELSEWHERE(disk="data", volume="vol-1", instance=former)
+            problems.append({"severity": "error", "what": attached.sentence, "code": attached.code})
         holder, dc = members[0].hostname, members[:2][-1].hostname
         return {
             "phase": "formed",

@@ -82,6 +82,23 @@ async def test_with_remote_nodes_each_new_instance_takes_the_role_of_an_old_one(
     assert len(cluster.remotes & {one.instance_id for one in running(region)}) == 1
 
 
+async def test_roll_does_not_wait_for_a_replaced_instance_to_detach_a_shared_disk(muster, cluster):
+    cluster.has_disk = True
+    assert (await muster(*ROLL, "--canary")).code == 0
+    assert (await muster(*ROLL)).code == 0
+    assert len(cluster.left) == 3
+
+
+async def test_no_successor_is_launched_while_a_former_member_has_the_shared_disk(
+    muster, cluster, region
+):
+    """The successor would not attach the disk, and so never join."""
+    cluster.has_disk, cluster.left = True, [running(region)[2].instance_id]
+    said = await muster(*ROLL)
+    assert f"is attached to {cluster.left[0]}" in said.err
+    assert (said.code, len(running(region))) == (1, 3)
+
+
 async def test_a_canary_is_one_instance_and_the_rest_follows(muster: Any, cluster: Cluster) -> None:
     said = await muster(*ROLL, "--canary")
     assert (said.code, len(cluster.left)) == (0, 1)
@@ -128,7 +145,7 @@ async def test_next_run_resumes_after_a_kill_at_any_point(
     region: Region,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    real = Caller.call
+    real, cluster.has_disk = Caller.call, True
 
     def dying(self: Caller, service: str, operation: str, **params: Any) -> Any:
         script = str(params.get("Parameters", ""))
