@@ -79,6 +79,8 @@ major=$(rpm --eval '%{rhel}')
 [ "$major" != 8 ] || dnf --assumeyes module enable postgresql:16
 dnf --assumeyes install postgresql-server policycoreutils-python-utils
 
+# Label any other directory or tablespace in the same way, and another port with
+#   semanage port --add --type postgresql_port_t --proto tcp PORT
 directory='/var/lib/muster-data/db(/.*)?'
 semanage fcontext --modify --type postgresql_db_t "$directory" 2>/dev/null ||
     semanage fcontext --add --type postgresql_db_t "$directory"

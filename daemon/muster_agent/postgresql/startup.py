@@ -10,7 +10,7 @@ from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from muster_agent.postgresql import configuration, programs, trial
+from muster_agent.postgresql import configuration, programs, selinux, trial
 from muster_agent.postgresql.programs import StepError, as_postgres, log, output
 from muster_agent.postgresql.server import Server
 from muster_common import atomic_files, postgresql_settings
@@ -103,7 +103,8 @@ def start(server: Server, *, reads_archive: bool, as_primary: bool = False) -> N
         configuration.write_settings(server, given)
         _write(server.run / "started.json", given)
         try:
-            server.start(as_primary=as_primary)
+            with selinux.explained(server.program("pg_ctl"), server.data, server.options.port):
+                server.start(as_primary=as_primary)
         except StepError as failed:
             return failed
         return None

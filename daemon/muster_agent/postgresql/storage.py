@@ -10,7 +10,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
-from muster_agent.postgresql import programs, replaced, tablespaces
+from muster_agent.postgresql import programs, replaced, selinux, tablespaces
 from muster_agent.postgresql.programs import StepError, as_postgres, log, output
 from muster_agent.postgresql.rules import NO_DATA, OTHER_DATA, Record
 from muster_agent.postgresql.server import Server, system_id
@@ -193,7 +193,8 @@ def install(
 def initialize(server: Server, target: Path) -> None:
     """Create an empty database."""
     options = ("--encoding=UTF8", "--locale=C.UTF-8", "--data-checksums", "--auth=peer")
-    output(as_postgres([server.program("initdb"), f"--pgdata={target}", *options]))
+    with selinux.explained(initdb := server.program("initdb"), target):
+        output(as_postgres([initdb, f"--pgdata={target}", *options]))
 
 
 def keep_last_wal(server: Server) -> Path:

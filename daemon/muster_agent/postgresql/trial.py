@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from tempfile import mkdtemp
 
-from muster_agent.postgresql import configuration, processes, programs
+from muster_agent.postgresql import configuration, processes, programs, selinux
 from muster_agent.postgresql.programs import StepError, as_postgres, output
 from muster_agent.postgresql.server import Server
 from muster_common import postgresql_settings
@@ -177,6 +177,7 @@ def prepared(
     folder = Path(mkdtemp(prefix=_PREFIX, dir=SCRATCH))
     try:
         folder.chmod(0o755)
+        selinux.label_scratch(folder)
         (folder / "data").mkdir(0o700)
         os.chown(folder / "data", *pwd.getpwnam(programs.USER)[2:4])
         options = ("--no-sync", "--auth=peer", "--encoding=UTF8", "--locale=C")

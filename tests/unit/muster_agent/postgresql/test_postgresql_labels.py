@@ -1,15 +1,84 @@
-"""The directories that the agent creates get the labels of SELinux's policy."""
+"""The agent under SELinux. The types are those that tests/selinux has seen."""
 
 import os
-import pwd
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
 from types import SimpleNamespace
 
-from muster_agent.postgresql import programs, storage
+import pytest
+
+from muster_agent.postgresql import configuration, programs, selinux, startup, storage, trial
+from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.server import Server
+from muster_common.process import Result
 
 
-def test_new_directories_are_relabelled_before_the_database_is_created(tmp_path, monkeypatch):
-    events, directory = [], tmp_path / "volume" / "db"
-    monkeypatch.setattr(programs, "USER", pwd.getpwuid(os.getuid()).pw_name)
+@pytest.fixture
+def types(tmp_path, monkeypatch):
+    """Return the types of files by their names, on a node where every program fails."""
+    known = {"initdb": "postgresql_exec_t", "pg_ctl": "postgresql_exec_t"}
+
+    def get(path, _name):
+        return f"system_u:object_r:{known.get(Path(path).name, 'cluster_tmp_t')}:s0\0".encode()
+
+    def put(path, _name, value):
+        known[Path(path).name] = value.decode().split(":")[2]
+
+    monkeypatch.setattr(os, "getxattr", get)
+    monkeypatch.setattr(os, "setxattr", put)
+    monkeypatch.setattr(selinux, "ENFORCE", tmp_path / "enforce")
+    selinux.ENFORCE.write_text("1")
+    monkeypatch.setattr(programs, "run", lambda argv, *_, **__: Result(argv, 1, "", "denied"))
+    return known
+
+
+def test_new_directories_are_relabelled_before_the_database_is_created(node, monkeypatch):
+    events, directory = [], node.directory
     monkeypatch.setattr(programs, "run", lambda argv, _timeout: events.append(argv))
     staging = storage.stage(SimpleNamespace(directory=directory), events.append)
     assert events == [["restorecon", directory.parent, directory, staging], staging]
+
+
+def test_scratch_server_gets_a_directory_that_it_may_write_to(node, types, tmp_path, monkeypatch):
+    monkeypatch.setattr(trial, "SCRATCH", tmp_path)
+    with suppress(StepError), trial.prepared(node, {"work_mem": "5MB"}, {}):
+        pass
+    assert [types[name] for name in types if "trial" in name] == ["postgresql_tmp_t"]
+
+
+@pytest.mark.usefixtures("types")
+def test_initdb_in_a_directory_without_the_label_names_the_commands(node):
+    with pytest.raises(StepError) as failed:
+        storage.initialize(node, Path("/srv/my.db/staging"))
+    assert r"semanage fcontext -a -t postgresql_db_t '/srv/my\.db(/.*)?'" in str(failed.value)
+    assert "restorecon -R /srv/my.db`; initdb: denied" in str(failed.value)
+
+
+@pytest.mark.parametrize(
+    ("changed", "enforce", "port", "advice"),
+    [
+        ({}, "1", 5544, "semanage fcontext"),
+        (
+            {"data": "postgresql_db_t"},
+            "1",
+            5544,
+            "semanage port -a -t postgresql_port_t -p tcp 5544",
+        ),
+        ({"data": "postgresql_db_t"}, "1", 5432, ""),
+        ({"pg_ctl": "bin_t"}, "1", 5544, ""),  # the PostgreSQL project's packages
+        ({}, "0", 5544, ""),
+    ],
+)
+def test_failed_start_names_selinux_only_where_it_may_be_the_cause(
+    node, types, monkeypatch, changed, enforce, port, advice
+):
+    types.update(changed)
+    selinux.ENFORCE.write_text(enforce)
+    for name in ("write_access", "write_settings", "effective"):
+        monkeypatch.setattr(configuration, name, lambda *_, **__: {})
+    server = Server("db", "a", replace(node.options, port=port))
+    with pytest.raises(StepError, match="denied") as failed:
+        startup.start(server, reads_archive=False)
+    assert advice in str(failed.value)
+    assert ("SELinux" in str(failed.value)) == bool(advice)

@@ -1,0 +1,60 @@
+"""What the server needs where SELinux confines it. Elsewhere, nothing here has an effect.
+
+RHEL's policy runs the agent in Pacemaker's unconfined domain, but initdb, pg_ctl and postgres in
+postgresql_t. That domain cannot write to a directory with one of Pacemaker's labels.
+"""
+
+import os
+import re
+import shlex
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+from muster_agent.postgresql.programs import StepError
+from muster_common.postgresql_options import PORT
+
+ENFORCE = Path("/sys/fs/selinux/enforce")
+_ATTRIBUTE = "security.selinux"
+_PROGRAM, _DATA, _SCRATCH = "postgresql_exec_t", "postgresql_db_t", "postgresql_tmp_t"
+
+
+def label_scratch(folder: Path) -> None:
+    """Let a server write below a new temporary directory."""
+    with suppress(OSError, ValueError):  # there is no policy, or it lacks the type
+        user, role, _, *level = _context(folder)
+        os.setxattr(folder, _ATTRIBUTE, ":".join((user, role, _SCRATCH, *level)).encode())
+
+
+@contextmanager
+def explained(program: Path, data: Path, port: int = PORT) -> Iterator[None]:
+    """Add what to type to a program's StepError, if SELinux may be the cause."""
+    try:
+        yield
+    except StepError as failed:
+        if advice := _advice(program, data, port):
+            raise StepError(f"{advice}; {failed}") from None  # first, since reports are cut short
+        raise
+
+
+def _advice(program: Path, data: Path, port: int) -> str:
+    with suppress(OSError, IndexError):
+        if ENFORCE.read_bytes() != b"1" or _context(program)[2] != _PROGRAM:
+            return ""
+        if _context(data)[2] != _DATA:
+            directory = str(data.parent)
+            pattern = re.sub(r"([.+*?()\[\]{}|^$\\])", r"\\\1", directory) + "(/.*)?"
+            return (
+                f"SELinux needs `sudo semanage fcontext -a -t {_DATA} {shlex.quote(pattern)};"
+                f" sudo restorecon -R {shlex.quote(directory)}`"
+            )
+        if port != PORT:
+            return (
+                "SELinux allows this port only after"
+                f" `sudo semanage port -a -t postgresql_port_t -p tcp {port}`"
+            )
+    return ""
+
+
+def _context(path: Path) -> list[str]:
+    return os.getxattr(path, _ATTRIBUTE).rstrip(b"\0").decode().split(":")
