@@ -4,10 +4,12 @@
 container image (seconds), and `deb` installs the project's package (seconds). Below that last layer
 may be `extra`, with further Debian packages, and `cockpit`, for nodes with the Cockpit page. Each
 layer is named by a digest of its inputs. A node's disk is an overlay on top of them.
+$MUSTER_LAYER names one more layer, built elsewhere, that lies directly on `lab`.
 """
 
 import fcntl
 import hashlib
+import os
 import platform
 import re
 import shutil
@@ -107,26 +109,26 @@ def build(
                 apt_sources(suite, Path(sources))
                 given = (recipe.GUEST_FILES, ca_certificate, sources)
                 _build_layer(lab, [base], _lab_script(), [str(each) for each in given])
-        lower = [lab, base]
+        lower = [*_given_layer(), lab, base]
         if names := sorted(set(extra)):
-            inputs = (lab.name, _EXTRA_SCRIPT, *names)
+            inputs = (_key(lower[0], cache), _EXTRA_SCRIPT, *names)
             added = cache / f"extra-{_digest(*(each.encode() for each in inputs))}"
             if not added.exists():
                 say(f"installing {', '.join(names)} into the image (once)")
-                _build_with_apt(suite, added, lower, _EXTRA_SCRIPT, names)
+                build_with_apt(suite, added, lower, _EXTRA_SCRIPT, names)
             lower = [added, *lower]
         if package is None:
             return Image(tuple(lower))
         packages = [package]
         if page is not None:
-            cockpit_key = _digest(lower[0].name.encode(), _COCKPIT_SCRIPT.encode())
+            cockpit_key = _digest(_key(lower[0], cache).encode(), _COCKPIT_SCRIPT.encode())
             cockpit = cache / f"cockpit-{cockpit_key}"
             if not cockpit.exists():
                 say("installing Cockpit into the image (once)")
-                _build_with_apt(suite, cockpit, lower, _COCKPIT_SCRIPT)
+                build_with_apt(suite, cockpit, lower, _COCKPIT_SCRIPT)
             lower, packages = [cockpit, *lower], [package, page]
         contents = (each.read_bytes() for each in packages)
-        layer = cache / f"deb-{_digest(lower[0].name.encode(), *contents)}"
+        layer = cache / f"deb-{_digest(_key(lower[0], cache).encode(), *contents)}"
         if not layer.exists():
             say(f"installing {' and '.join(each.name for each in packages)} into the image")
             _build_layer(layer, lower, _PACKAGE_SCRIPT, [str(each.resolve()) for each in packages])
@@ -174,6 +176,18 @@ def _locked(path: Path) -> Iterator[None]:
     with path.open("w", encoding="ascii") as handle:
         fcntl.flock(handle, fcntl.LOCK_EX)
         yield
+
+
+def _given_layer() -> list[Path]:
+    given = os.environ.get("MUSTER_LAYER")
+    if given and not Path(given).is_dir():
+        raise MachineError(f"cannot find the layer {given}: build it, or unset MUSTER_LAYER")
+    return [Path(given).resolve()] if given else []
+
+
+def _key(layer: Path, cache: Path) -> str:
+    """Identify a layer. Outside the cache, one may be built again under the same name."""
+    return layer.name if layer.parent == cache else f"{layer} {layer.stat().st_mtime_ns}"
 
 
 def _digest(*parts: bytes) -> str:
@@ -233,7 +247,7 @@ def _build_base(suite: Suite, target: Path) -> None:
 
 # This machine's apt fetches, with its own settings: the image has no sources and no resolver. Over
 # the loopback, a certificate that nobody knows would only warn. $1: folder with the sources.
-_APT = """
+APT = """
 apt() {
     sources=$1
     shift
@@ -276,7 +290,7 @@ for client in {" ".join(recipe.DIVERTED)}; do
 done
 {systemctl} mask {" ".join(recipe.MASKED)}
 {systemctl} disable {" ".join(recipe.DISABLED + recipe.DISABLED_RESOURCES)}
-{_APT}
+{APT}
 apt "$2" update
 cd "$ROOT/tmp"
 apt "$2" download {recipe.BESIDE}
@@ -292,7 +306,7 @@ chroot "$ROOT" sh -c 'dpkg --install /tmp/*.deb' >&2
 
 # $0: folder with the sources.
 _COCKPIT_SCRIPT = f"""
-{_APT}
+{APT}
 apt "$0" update
 apt "$0" install --download-only {" ".join(recipe.COCKPIT)}
 chroot "$ROOT" sh -c 'dpkg --install /tmp/cache/archives/*.deb' >&2
@@ -306,7 +320,7 @@ echo '{recipe.USER}:{recipe.PASSWORD}' | chroot "$ROOT" chpasswd
 # $0: folder with the sources, the rest: packages. Debian's cloud images have this locale, and some
 # packages configure themselves by it: without one, PostgreSQL's default cluster is SQL_ASCII.
 _EXTRA_SCRIPT = f"""
-{_APT}
+{APT}
 apt "$0" update
 apt "$0" install --download-only --option APT::Install-Recommends=true "$@"
 echo LANG=C.UTF-8 > "$ROOT/tmp/locale"
@@ -315,7 +329,7 @@ apt-get --quiet --yes install /tmp/cache/archives/*.deb' >&2
 """
 
 
-def _build_with_apt(
+def build_with_apt(
     suite: Suite, target: Path, lower: list[Path], script: str, arguments: Sequence[str] = ()
 ) -> None:
     with TemporaryDirectory() as folder:

@@ -25,8 +25,10 @@ _TRANSITIONS = 40  # after which the cluster counts as never settling
 
 
 @cache
-def _image(suite: str | None) -> Path:
-    return Lab("files", suite).prepare(package=None).base
+def _layers(suite: str | None) -> tuple[Path, Path]:
+    """Return the layers of the image that have Pacemaker and the C library."""
+    built = Lab("files", suite).prepare(package=None)
+    return next(each for each in built.layers if (each / "usr/sbin/cibadmin").exists()), built.base
 
 
 @dataclass(frozen=True)
@@ -178,9 +180,9 @@ class FileCluster:
 
     def tool(self, program: str, *words: str, stdin: bytes = b"", environment=None) -> RunResult:
         """Run one of the image's programs, with the image's libraries, on the CIB file."""
-        image = _image(self.suite)
-        [loader] = image.glob("usr/lib/*-linux-gnu/ld-linux*")
-        libraries = f"{loader.parent}:{loader.parent.parent}"
+        image, base = _layers(self.suite)
+        [loader] = base.glob("usr/lib/*-linux-gnu/ld-linux*")
+        libraries = f"{image}/usr/lib/{loader.parent.name}:{loader.parent}:{loader.parent.parent}"
         done = subprocess.run(
             [loader, "--library-path", libraries, image / "usr/sbin" / program, *words],
             input=stdin,

@@ -1,5 +1,6 @@
 """The Debian release of the lab's nodes, and its package sources."""
 
+import os
 from pathlib import Path
 
 import pytest
@@ -44,3 +45,26 @@ def test_missing_debian_sources_are_reported(apt: Path) -> None:
     (apt / "sources.list.d/debian.sources").unlink()
     with pytest.raises(MachineError, match="no apt source here is Debian's"):
         image.apt_sources(recipe.suite("trixie"), apt)
+
+
+def test_a_given_layer_lies_below_the_package_which_follows_its_changes(tmp_path, monkeypatch):
+    monkeypatch.setattr(image, "apt_sources", lambda *_: [])
+    monkeypatch.setattr(image, "_build_base", lambda _, target: target.mkdir())
+    monkeypatch.setattr(image, "_build_layer", lambda target, *_: target.mkdir())
+    monkeypatch.delenv("MUSTER_LAYER", raising=False)
+    file, given = tmp_path / "file", tmp_path / "given"
+    file.touch()
+
+    def layers():
+        inputs = {"package": file, "ca_certificate": file, "cache": tmp_path / "cache"}
+        return image.build(recipe.suite(), say=print, **inputs).layers
+
+    plain = layers()
+    monkeypatch.setenv("MUSTER_LAYER", str(given))
+    with pytest.raises(MachineError, match="MUSTER_LAYER"):
+        layers()
+    given.mkdir()
+    first = layers()
+    assert first[1:] == (given, *plain[1:])
+    os.utime(given, (0, 0))
+    assert len({plain[0], first[0], layers()[0]}) == 3
