@@ -93,7 +93,8 @@ def test_shell_names_the_holder(web: Cluster, script: Script) -> None:
 @versions("replicas")
 def test_shell_names_the_replicas_that_could_take_over(web: Cluster, script: Script) -> None:
     located = said(web.lab, web.nodes[0].instance_id, "crm_resource", "--locate", "-r", "db-clone")
-    [primary] = [line.split()[-2] for line in located.splitlines() if line.endswith("Promoted")]
+    roles = ("Promoted", "Master")  # the second on RHEL 8
+    [primary] = [line.split()[-2] for line in located.splitlines() if line.endswith(roles)]
     others = sorted(node.hostname for node in web.nodes if node.hostname != primary)
     # This member's status may lag behind Pacemaker.
     ready = dict.fromkeys(others, "ready") | {primary: "promoted"}

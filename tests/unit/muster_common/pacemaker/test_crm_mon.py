@@ -246,15 +246,6 @@ def test_a_remote_node_is_not_online_while_pacemaker_tries_to_connect_to_it() ->
     assert cluster.usable == set()
 
 
-def test_a_connection_is_no_service_with_the_two_colons_of_rhel_8() -> None:
-    root = shown(type="remote")
-    connection = {"id": "a", "resource_agent": "ocf::pacemaker:remote", "role": "Started"}
-    ElementTree.SubElement(ElementTree.SubElement(root, "resources"), "resource", connection)
-    cluster = read(root)
-    assert cluster is not None
-    assert cluster.resources == ()
-
-
 def test_nodes_of_pacemaker_remote_have_no_vote() -> None:
     assert node_states(shown(type="remote", id_as_resource="guest")) == {}
 

@@ -5,7 +5,7 @@ import pytest
 from muster_common.host.runner import HardenedRunner, RunResult
 from muster_helper.system.pcs_runner import PcsRunner
 
-USAGE = RunResult(1, "\nUsage: pcs stonith [commands]...\n", "")  # pcs 0.10.18
+USAGE = RunResult(1, "\nUsage: pcs stonith ...\n", "")  # pcs 0.10.18
 DONE, REFUSED = RunResult(0, "", ""), RunResult(1, "", "Error: Unable to find resource: a")
 
 
