@@ -4,6 +4,7 @@ import time
 
 from kinds.web import GROUP
 from muster_common import patience
+from muster_common.pacemaker import crm_mon
 from observe import ids
 
 MUSTERD = "musterd-status.socket musterd-admin.socket musterd"
@@ -18,8 +19,8 @@ def spare_of(cluster):
 
 def promoted(cluster):
     """Return the node with the promoted instance, or None."""
-    found = cluster.state().find("resources//resource[@role='Promoted']/node")
-    return None if found is None else cluster.named(found.get("name"))
+    instances = (each for each in crm_mon.resources(cluster.state()) if each.role == "Promoted")
+    return next((cluster.named(name) for each in instances for name in each.nodes), None)
 
 
 def failed_on(cluster, resource, task=None):

@@ -10,6 +10,7 @@ from xml.etree import ElementTree
 
 from clusters import Cluster
 from muster_bench.commits import Commits, committing
+from muster_common.pacemaker import crm_mon
 from muster_lab.client import Lab
 from muster_lab.image import Image
 from muster_lab.views import Node
@@ -148,8 +149,12 @@ class Database:
         for witness in ids(up):
             shown = self.lab.run(witness, "crm_mon", "--output-as=xml", check=False)
             if shown.returncode == 0:
-                path = f".//resource[@id='{RESOURCE}'][@role='Promoted'][@failed='false']/node"
-                names = {each.get("name") for each in ElementTree.XML(shown.stdout).iterfind(path)}
+                names = {
+                    name
+                    for each in crm_mon.resources(ElementTree.XML(shown.stdout))
+                    if (each.id, each.role, each.failed) == (RESOURCE, "Promoted", False)
+                    for name in each.nodes
+                }
                 if found := [node for node in up if node.hostname in names]:
                     return found[-1]
         return None
