@@ -9,7 +9,7 @@ REAL_TIME = ("sh", "-c", 'chrt --rr --pid 99 $$ 2>/dev/null; exec "$@"', "client
 BACKGROUND = (
     "sh",
     "-c",
-    '{ echo 10 >/proc/$$/autogroup; } 2>&-; exec nice -n 10 "$@"',
+    '{ echo 5 >/proc/$$/autogroup; } 2>&-; exec nice -n 5 "$@"',
     "background",
 )
 """The prefix of a command in a new session. With autogroups, nice counts only within a session."""
