@@ -102,3 +102,9 @@ async def test_depends_on_with_a_newer_spec_gives_one_error_with_the_advice(regi
     refused = await asyncio.to_thread(tofu.run, "plan", codes=(1,))
     assert refused.stderr.count("Error:") == 1
     assert "launch_after" in refused.stderr
+
+
+async def test_state_of_0_4_0_keeps_its_resources(region, tmp_path):
+    tofu = root("0.4.0", region, tmp_path)
+    shutil.copyfile(RELEASED / "0.4.0" / "main.tfstate.json", tofu.folder / "terraform.tfstate")
+    assert await changes(tofu, "-refresh=false") == {}
