@@ -1,7 +1,5 @@
 """Interprets a cluster's status for instance replacement."""
 
-from collections.abc import Collection
-
 from muster.client import goals
 from muster_api.constants import REMOTE
 from muster_api.json_fields import Document, flag, part, rows, text
@@ -10,31 +8,28 @@ from muster_common.messages.tables.shared_disks import VOLUME_ATTACHED_ELSEWHERE
 _REPLICA = ("replica-", "no-replica-")  # begin the codes of the findings about copies
 
 
-def troubles(
-    status: Document, *, accepts_loss: bool = False, replaced: Collection[str] = ()
-) -> list[str]:
+def troubles(status: Document, *, accepts_loss: bool = False) -> list[str]:
     """Return the reasons why no instance may be replaced now; empty if there are none.
 
     Args:
         status: the cluster's.
         accepts_loss: whether to disregard the state of the replicas.
-        replaced: the instances with a successor. Only their termination detaches shared disks.
     """
-    findings = [f for f in rows(status, "findings") if not _is_attachment_of(f, replaced)]
     if accepts_loss:
-        findings = [f for f in findings if not text(f, "code").startswith(_REPLICA)]
-        status = {**status, "replicas": []}
+        findings = [f for f in rows(status, "findings") if not text(f, "code").startswith(_REPLICA)]
+        status = {**status, "findings": findings, "replicas": []}
     away = [
         f"{text(node, 'name')} is on standby"
         for node in rows(status, "nodes")
         if flag(node, "standby")
     ]
-    return goals.missing("healthy", {**status, "findings": findings}) + away
+    return goals.missing("healthy", status) + away
 
 
-def _is_attachment_of(finding: Document, instances: Collection[str]) -> bool:
-    is_attachment = text(finding, "code") == VOLUME_ATTACHED_ELSEWHERE.code
-    return is_attachment and any(one in text(finding, "what") for one in instances)
+def without_attachments(status: Document) -> Document:
+    """Return the status without its findings about shared disks that a non-member has."""
+    code = VOLUME_ATTACHED_ELSEWHERE.code
+    return {**status, "findings": [f for f in rows(status, "findings") if text(f, "code") != code]}
 
 
 def has_remotes(status: Document) -> bool:

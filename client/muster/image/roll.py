@@ -137,7 +137,7 @@ class Rolling:
         self._say = say
         self._sleep = sleep
         self._is_marked = False
-        self._replaced: set[str] = set()
+        self._has_successor = False
 
     def unmark(self) -> None:
         """Remove the roll's mark, which would otherwise expire."""
@@ -183,7 +183,9 @@ class Rolling:
         instances = launch.members(self._aws, self._cluster)
         new = next((one for one in instances if tag(one, REPLACES) == old_id), None)
         others = [one for one in _running(instances) if one != old_id]
-        self._replaced |= {former for one in instances if (former := tag(one, REPLACES))}
+        self._has_successor = any(
+            tag(one, REPLACES) and one["ImageId"] == self._image for one in instances
+        )
         successor = Successor(self._aws, old)
         if new is None:
             asked = [*others, old_id]
@@ -203,7 +205,7 @@ class Rolling:
             if leaves_first:
                 self._remove(old_id, status, others, judges=others)
             new = self._launch(old_id, params)
-            self._replaced.add(old_id)
+            self._has_successor = True
         else:
             self._mark([*others, old_id])
         successor.complete(new, self._sleep)
@@ -283,10 +285,14 @@ class Rolling:
                 return
 
     def _is_well(self, status: Document) -> bool:
-        return not self._troubles(status)
+        # A replaced instance keeps its shared disks until its termination has ended. No successor
+        # joins while a non-member has them, so that error needs no wait of its own.
+        return not self._troubles(
+            members.without_attachments(status) if self._has_successor else status
+        )
 
     def _troubles(self, status: Document) -> list[str]:
-        return members.troubles(status, accepts_loss=self.accepts_loss, replaced=self._replaced)
+        return members.troubles(status, accepts_loss=self.accepts_loss)
 
     def _launch(self, old_id: str, params: Answer) -> Answer:
         """Launch the successor of an instance."""

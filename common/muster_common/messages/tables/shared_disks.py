@@ -112,6 +112,7 @@ VOLUME_ATTACHED_ELSEWHERE = Message(
     "spec-volume-attached-elsewhere",
     "[[shared_disk]] {disk}: {volume} is attached to {instance}, which is not a member",
     "the cluster could not fence it",
-    "terminate {instance} if it has been replaced; otherwise make sure that it has unmounted the"
-    " volume, then run `aws ec2 detach-volume --volume-id {volume} --instance-id {instance}`",
+    "make sure that {instance} has unmounted it, then run `aws ec2 detach-volume --volume-id"
+    " {volume} --instance-id {instance}`; or terminate a replaced instance, which deletes its root"
+    " volume",
 )
