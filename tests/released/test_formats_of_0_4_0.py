@@ -1,7 +1,7 @@
 """Everything that 0.4.0 stores opens whole. Never regenerate the samples.
 
-Its package wrote them in the lab: in a cluster with MariaDB on a shared disk, after a drill, and
-on a member of a PostgreSQL cluster. tests/terraform/test_released_state.py plans its state.
+They are from the lab: from a cluster with MariaDB on a shared disk, after a drill, and from a
+standby of PostgreSQL. tests/terraform/test_released_state.py plans its state.
 """
 
 import json
@@ -13,6 +13,8 @@ import pytest
 
 from muster.drill import page
 from muster_agent.data import record as store_record
+from muster_agent.postgresql import startup
+from muster_common import postgresql_options
 from muster_common.host import cluster_files
 from muster_common.host.paths import Paths
 from muster_common.pacemaker import attributes
@@ -105,6 +107,13 @@ def test_files_that_were_intact_are_missed(tmp_path):
         shutil.copy(SAMPLES / name, path)
     missing = stored("intact-files.json").keys() - {"/etc/corosync/corosync.conf"}
     assert set(cluster_files.damaged(paths)) == missing
+
+
+def test_database_settings_load_completely_and_keep_their_fingerprint():
+    memory = startup.Memory.load(SAMPLES)
+    assert is_contained(stored("settings.json"), asdict(memory))
+    options = postgresql_options.parse(lambda name: memory.options.get(name, ""), "db")
+    assert startup.fingerprint(options) == memory.fingerprint  # a new one restarts the servers
 
 
 def test_drill_report_is_drawn():
