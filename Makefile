@@ -351,6 +351,11 @@ softdog: venv softdog-deps deb
 nfs: venv softdog-deps deb
 	$(BIN)/pytest -m long -s tests/lab/workloads/test_real_nfs.py
 
+# The agents in a guest that enforces SELinux: POLICY=DIRECTORY with the policy's source.
+.PHONY: selinux
+selinux: venv softdog-deps deb
+	$(ON_LAB) tests/selinux/record.py $(POLICY)
+
 # Forms clusters and kills something at each point of each verb, a minute each.
 .PHONY: kill-matrix
 kill-matrix: venv lab-deps deb

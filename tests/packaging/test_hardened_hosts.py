@@ -5,7 +5,12 @@ from pathlib import Path
 
 import pytest
 
+from muster.init import services
+from muster_common import postgresql_options
+
 ROOT = Path(__file__).resolve().parents[2]
+# What `make selinux` has seen.
+GUEST = dict(re.findall(r"(?m)^(\w.*?): (.*)", (ROOT / "tests/selinux/c9s.txt").read_text()))
 UNITS = sorted(
     path
     for folder in ("units", "packaging")
@@ -59,3 +64,23 @@ def test_no_unit_needs_a_user_namespace():
     assert [
         unit.name for unit in UNITS if re.search("^PrivateUsers=", unit.read_text(), re.M)
     ] == []
+
+
+def test_the_enforcing_guest_was_denied_only_where_a_label_was_left_out():
+    steps = {name for name in GUEST if name.startswith("denied")} - {"denied at boot"}  # systemd's
+    assert steps == {
+        "denied without restorecon",
+        "denied in that directory",
+        "denied for an unlabelled port",
+    }
+    assert (GUEST["enforcing"], GUEST.get("timed out")) == ("1", None)
+
+
+def test_the_setup_for_rhel_labels_the_directory_as_the_guest_needed_it():
+    script = services.postgresql("name").rhel.script.decode()
+    [pattern] = re.findall(r"(?m)^directory='(.*)'$", script)
+    control = f"{postgresql_options.default_directory('db')}/data/global/pg_control"
+    assert re.fullmatch(pattern, control)
+    assert f"fcontext --add --type {GUEST[f'label {control}']} " in script
+    rule = f"(allow {GUEST['domain postgres']} {GUEST['domain pacemaker']} (unix_stream_socket"
+    assert rule in script

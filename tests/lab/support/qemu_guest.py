@@ -58,13 +58,19 @@ def build(scratch: Path, files: Mapping[str, str], extra: Sequence[str] = ()) ->
         subprocess.run(command, check=True)
 
 
-def boot(scratch: Path, unit: str, timeout: float) -> str:
+def systemd_options(unit: str) -> list[str]:
+    """Return the words of the kernel's command line that start only this unit."""
+    masks = (f"systemd.mask={each}.service" for each in MASKED)
+    return ["cloud-init=disabled", "systemd.show_status=no", f"systemd.unit={unit}", *masks]
+
+
+def boot(scratch: Path, unit: str, timeout: float, *kernel_options: str) -> str:
     """Run the guest with a systemd unit until it reboots or powers off, and return its console."""
     console = scratch / "console.log"
     options = [
         "root=/dev/nvme0n1 rw console=ttyS0 loglevel=4 mitigations=off panic=-1",
-        f"cloud-init=disabled systemd.show_status=no systemd.unit={unit}",
-        *(f"systemd.mask={each}.service" for each in MASKED),
+        *systemd_options(unit),
+        *kernel_options,
     ]
     command = [
         *("qemu-system-x86_64", "-accel", "tcg", "-icount", "shift=0", "-m", "1536"),

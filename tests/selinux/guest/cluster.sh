@@ -1,0 +1,16 @@
+# shellcheck shell=sh
+. /root/guest/common.sh
+. /root/guest/steps.sh
+
+prepare
+start_cluster
+start_aws
+mount_data_volume
+create_database_without_restorecon
+create_database
+change_setting
+demote_and_promote
+change_port
+copy_to_other_directory
+stop_database
+run_service
