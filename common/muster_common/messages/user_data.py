@@ -30,8 +30,9 @@ USER_DATA_AWAITED = Message(
     "user-data-awaited",
     "waiting for cloud-init",
     "user data writes /etc/muster/muster.toml or runs `muster join`, which has not happened yet",
-    "wait for cloud-init. If it failed, see /var/log/cloud-init-output.log; `sudo muster join"
-    " --cluster NAME --size N` continues without it",
+    "wait for cloud-init. If it failed, see /var/log/cloud-init-output.log. If it found no"
+    " datasource, a reboot runs it again. `sudo muster join --cluster NAME --size N` continues"
+    " without it",
 )
 USER_DATA_UNFINISHED = _unread("user-data-unfinished", "muster-user-data has not finished", _RETRY)
 USER_DATA_SILENT = _unread(

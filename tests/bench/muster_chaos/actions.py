@@ -133,6 +133,17 @@ def _aws(action: str, **how: object) -> Action:
     return Action("aws", begin, end, lasts=(20, 75), claims="aws")
 
 
+def _aws_down(t: Target) -> None:
+    """Fail the APIs, and the metadata service of each node that has its spec.
+
+    At a first boot cloud-init would give up, and not install what a user's image already has.
+    """
+    how = {"status": 503, "code": "Unavailable"}
+    t.lab.fault("*", service="[!i]*", **how)  # all but IMDS, and IAM, which no node calls
+    for caller in {call.caller for call in t.lab.calls(action="GetSecretValue")}:
+        t.lab.fault("*", service="imds", caller=caller, **how)
+
+
 def _unstoppable(case: str, ec2: str, t: Target) -> None:
     nodes, holder = existing(t.lab), t.now
     try:
@@ -271,7 +282,7 @@ ACTIONS = {
     "freeze-musterd": _freeze(_MUSTERD, survivable=True),
     "crash-loop": _habit("process", "echo 45 > doom; systemctl kill -s KILL ledger", lasts=LONG),
     "overload": Action("overload", _BURN),
-    "aws-down": _aws("*", service="*", status=503, code="Unavailable"),
+    "aws-down": replace(_aws("*"), begin=_aws_down),
     "aws-throttled": _aws("*", status=503, code="RequestLimitExceeded", probability=0.5),
     "aws-silent-stop": _aws("StopInstances", hang=True),
     "aws-stale": _aws("Describe*", lag=10.0),
