@@ -22,6 +22,7 @@ from math import inf
 from pathlib import Path
 
 import mariadb
+from clusters import MODPROBE
 from fake_ec2.ports import MachineError
 from muster_bench import bare, failover_table, options, services, side_by_side, tables
 from muster_bench.failover_table import SIDES
@@ -172,7 +173,7 @@ def _cluster(lab: Lab, built: Image, side: str, pace: str) -> Iterator[list[Node
         elastic = lab.aws(*allocate, "--output", "text").stdout.strip()
         data = cluster.service_only()
         if side == MARIADB:
-            data = cluster.user_data(elastic, AGENTS[side], mariadb.FILES)
+            data = cluster.user_data(elastic, AGENTS[side], mariadb.FILES | MODPROBE)
             data += "bootcmd:\n  - [systemctl, disable, --now, --no-block, mariadb]\n"
         elif side in AGENTS:
             data = cluster.user_data(elastic, AGENTS[side])

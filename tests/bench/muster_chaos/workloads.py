@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 import mariadb
 import postgresql
-from clusters import Kind
+from clusters import MODPROBE, Kind
 from muster_bench import fallback, tenures
 from muster_bench.commits import Commits, committing
 from muster_chaos.checker import ChaosError, Reading
@@ -49,7 +49,6 @@ _DATA = """data = {{ directory = "{}", on = "data" }}
 name = "data"
 create = {{ size = 4, iops = 100, format = "{}" }}
 """
-_MODPROBE = {"/usr/sbin/modprobe": "#!/bin/sh\n"}  # the Filesystem agent wants to load a module
 # The image is as apt has left it. A user's own would have the unit disabled.
 _DISABLE = "! systemctl -q is-enabled mariadb || systemctl disable --now --no-block mariadb"
 # pgbench ends when it loses a connection.
@@ -137,7 +136,7 @@ class Unit(_Systemd):
             f"ExecStart=/usr/local/bin/ledger serve {self.data}/ledger\n",
             "/etc/systemd/system/ledger.service.d/override.conf": "[Service]\nRestart=always\n",
         }
-        return Kind("chaos-unit", spec, files=files | _MODPROBE, data_disk=not self.is_shared)
+        return Kind("chaos-unit", spec, files=files | MODPROBE, data_disk=not self.is_shared)
 
     @contextmanager
     def client(self, lab: Lab, folder: Path) -> Iterator[Commits]:
@@ -163,7 +162,7 @@ class MariaDB(_Systemd):
     def _kind(self) -> Kind:
         spec = _SPEC.format(unit=self.cluster, health=mariadb.HEALTH)
         spec += _DATA.format(self.data, "xfs")
-        files = mariadb.FILES | _MODPROBE
+        files = mariadb.FILES | MODPROBE
         return Kind("chaos-mariadb", spec, packages=mariadb.PACKAGES, files=files, boot=_DISABLE)
 
     def log_of(self, pid: str) -> tuple[str, ...]:

@@ -21,6 +21,7 @@ from muster_lab.views import Node
 from observe import PACES, PATIENCE, ids, own_lab, status, tags, wait_for, wait_until
 
 SCALED = {"/etc/muster/time-scale": "0.2\n"}  # for `Lab.launch(files=...)`
+MODPROBE = {"/usr/sbin/modprobe": "#!/bin/sh\n"}  # the Filesystem agent wants to load a module
 OUTAGE = 1.5  # seconds without an answer; a busy machine delays single visits by one
 _BOOT_ID = "cat /proc/sys/kernel/random/boot_id"
 

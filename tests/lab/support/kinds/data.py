@@ -1,7 +1,7 @@
 """Debian's MariaDB, enabled as its package leaves it, with its directory on a shared disk."""
 
 import mariadb
-from clusters import Kind
+from clusters import MODPROBE, Kind
 from muster_demo.cluster import PRIVATE
 
 SPEC = f"""[cluster]
@@ -23,5 +23,5 @@ agent = "systemd:mariadb"
 health = "{mariadb.HEALTH}"
 data = {{ directory = "{mariadb.DIRECTORY}", on = "data" }}
 """
-_FILES = mariadb.FILES | {"/usr/sbin/modprobe": "#!/bin/sh\n"}  # the Filesystem agent looks for it
+_FILES = mariadb.FILES | MODPROBE
 DATA = Kind("data", SPEC, packages=mariadb.PACKAGES, files=_FILES, address=None)
