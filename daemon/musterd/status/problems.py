@@ -280,7 +280,9 @@ def absence(state: NodeState, member: Member) -> Problem:
         seconds = f"{restart_pause.seconds(state.cluster, member.name):.0f}"
         return RESTART_PAUSED(member=member.name, instance=instance, count=count, seconds=seconds)
     elif fence is not None and not fence.started:
-        message = phases.MEMBER_FENCED
+        heard = state.hellos.get(instance)  # only the DC asks EC2 during the first minute
+        has_answered = heard is not None and heard.at > fence.noticed
+        message = phases.MEMBER_BOOTS if has_answered else phases.MEMBER_FENCED
     elif states.get(member.instance_id) is InstanceState.STOPPED:
         message = phases.MEMBER_STOPPED
     elif fence is not None and not fence.returned:

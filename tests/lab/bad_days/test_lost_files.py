@@ -25,9 +25,9 @@ DAMAGE = {
 def boot_after(cluster, node, damage):
     """Stop the programs that would notice the damage, cause it, and cut the power."""
     cluster.run(node, f"systemctl stop musterd muster-supervisor; {damage}; sync -f /etc")
+    dc = cluster.dc()
     cluster.lab.kill(node.instance_id)
-    [peer, *_] = cluster.others(node)
-    cluster.until(lambda: "member-boots" in cluster.codes(peer), "it is fenced and started")
+    cluster.until(lambda: "member-boots" in cluster.codes(dc), "it is fenced and started")
 
 
 @pytest.mark.parametrize(

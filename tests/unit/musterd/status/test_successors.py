@@ -78,6 +78,16 @@ def test_a_members_own_reason_replaces_is_booting(member, code, at, expected):
     assert ("its own words" in problem.why) is (expected is phases.MEMBER_OFFLINE)
 
 
+@pytest.mark.parametrize(
+    ("at", "expected"), [(NOW, phases.MEMBER_BOOTS), (NOW - 20, phases.MEMBER_FENCED)]
+)
+def test_a_member_that_has_answered_since_its_fence_is_not_powered_off(member, at, expected):
+    """Only the DC asks EC2 during the first minute."""
+    state = replace(member, fences={MEMBERS[2].instance_id: Fence(0.0, NOW - 10)})
+    state = heard(state, 3, at, phase=Phase.STARTING, online=())
+    assert problems.absence(state, MEMBERS[2]).code == expected.code
+
+
 def test_an_outdated_view_is_not_healthy(member):
     state = replace(
         member, cluster=cluster(A, B, C), supervision=Supervision(is_view_outdated=True)
