@@ -108,8 +108,18 @@ class Container:
             os.kill(self.leader, signal.SIGKILL)
         cgroups.kill(self._name)
 
+    def _is_ending(self) -> bool:
+        try:
+            return Path(f"/proc/{self.leader}/exe").readlink().name == "systemd-shutdown"
+        except OSError:  # PID 1 is exiting
+            return True
+
     async def _wait(self) -> ExitKind:
-        code = await self._process.wait()
+        exited = asyncio.create_task(self._process.wait())
+        while not (await asyncio.wait({exited}, timeout=1))[0]:
+            if self._is_ending():
+                await asyncio.to_thread(enter.resume, self.leader)
+        code = exited.result()
         await asyncio.to_thread(cgroups.end, self._name)
         match code:
             case 0:

@@ -1,6 +1,9 @@
 """Builds command lines that run inside the lab: on a node, on the bastion or on the internet."""
 
+import os
+import signal
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from muster_lab.layout import Layout
@@ -44,6 +47,21 @@ def in_node(leader: int, command: Sequence[str]) -> list[str]:
         *_ENVIRONMENT,
         *command,
     ]
+
+
+def resume(leader: int) -> None:
+    """Continue the commands of `in_node`, so that they reap their children.
+
+    nsenter stops itself when its child is stopped, as by systemd's shutdown. The guest cannot end
+    while that child is a zombie.
+    """
+    start = "\0".join(in_node(leader, ())).encode()
+    for file in Path("/proc").glob("[0-9]*/comm"):
+        with suppress(OSError):  # it has exited
+            if file.read_bytes() == b"nsenter\n" and (
+                file.with_name("cmdline").read_bytes().startswith(start)
+            ):
+                os.kill(int(file.parent.name), signal.SIGCONT)
 
 
 def in_namespace(

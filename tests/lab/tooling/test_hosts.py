@@ -11,7 +11,7 @@ import pytest
 from muster_lab import cleanup
 from muster_lab.client import Lab
 from muster_lab.views import Node
-from observe import ids, own_lab, said
+from observe import ids, own_lab, said, wait_until
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(300)]
 
@@ -137,6 +137,21 @@ def test_a_crash_is_silent(pair: Pair) -> None:
     lab.boot(other)
     lab.wait_boot(other)
     assert _reaches(lab, one, nodes[1].address)
+
+
+def test_a_stopped_command_does_not_hold_up_a_reboot(pair):
+    lab, [node, _] = pair
+    line = lab.node_command(node.instance_id, ["sh", "-c", "kill -STOP $$"])
+    with subprocess.Popen(line) as stopped:
+        try:
+            os.waitid(os.P_PID, stopped.pid, os.WSTOPPED)
+            leader = lab.node(node.instance_id).leader
+            lab.run(node.instance_id, "systemctl", "reboot", "--force", check=False)
+            assert stopped.wait(60) != 0
+        finally:
+            stopped.kill()
+    wait_until(lab, lambda: lab.node(node.instance_id).leader not in {None, leader}, "a boot", 60)
+    lab.wait_boot(node.instance_id)
 
 
 def test_a_second_lab_with_the_same_addresses_is_another_world(pair: Pair) -> None:
