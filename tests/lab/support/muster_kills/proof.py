@@ -11,10 +11,13 @@ CONF = "/etc/corosync/corosync.conf"
 SHARED = (CONF, "/etc/corosync/authkey", "/etc/pacemaker/authkey")
 """Files that must be identical on every node."""
 
+_RECORD = "/var/lib/musterd/record.json"
+# A node may learn of a fence, and of the start after it, up to a minute later.
+_ABOUT_FENCES = ("fences", "started", "real", "real_for")
 # Everything that muster writes on a node, including its own record and a built configuration.
 _WRITTEN = (
     *SHARED,
-    *("/etc/hosts", "/root/.aws/config", "/var/lib/musterd/record.json"),
+    *("/etc/hosts", "/root/.aws/config", _RECORD),
     *("/var/lib/pcsd/known-hosts", "/var/lib/pcsd/pcs_users.conf", "/var/lib/muster-helper"),
 )
 _LOOK = """
@@ -51,16 +54,24 @@ def enabled(lab: Lab, nodes: Sequence[str]) -> None:
 
 def second_run(lab: Lab, nodes: Sequence[str]) -> None:
     """Restart every daemon; assert that no file and no configuration changed."""
-    before = {node: (_files(lab, node), epoch(lab, node)) for node in nodes}
+    before = {node: (_record(lab, node), _files(lab, node), epoch(lab, node)) for node in nodes}
     with ThreadPoolExecutor() as at_once:
         list(at_once.map(lambda node: lab.run(node, "systemctl", "restart", "musterd"), nodes))
     wait_for(lab, "healthy", nodes)
     for node in nodes:
-        files, configuration = before[node]
+        record, files, configuration = before[node]
         changed = set(files) ^ set(_files(lab, node))
+        if (now := _record(lab, node)) != record:
+            unknown = dict.fromkeys(_ABOUT_FENCES)
+            assert now | unknown == record | unknown, "a second run changed the record"
+            changed = {line for line in changed if _RECORD not in line}
         assert not changed, f"a second run changed {', '.join(sorted(changed))}"
         assert epoch(lab, node) == configuration, "a second run changed the CIB"
         assert _steps(lab, node) == [], f"a second run did {_steps(lab, node)}"
+
+
+def _record(lab: Lab, node: str) -> dict:
+    return json.loads(said(lab, node, "cat", _RECORD))["record"]
 
 
 def _files(lab: Lab, node: str) -> list[str]:
