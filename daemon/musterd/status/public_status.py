@@ -136,8 +136,12 @@ def _held(state: NodeState) -> tuple[HeldStatus, ...]:
     """Return the current administrative states; the next survey adds who set them."""
     known = {(one.kind, one.name): one for one in (state.facts.held if state.facts else ())}
     # crm_mon shows only bans; the preferences left by `move` come from the survey.
-    preferred = {one for one in known if one[1].startswith("cli-prefer-")}
-    found = ((one, known.get(one)) for one in sorted(queries.held(state.cluster) | preferred))
+    states = {one for one in known if one[1].startswith("cli-prefer-")}
+    states |= queries.held(state.cluster)
+    if any(kind == "maintenance" for kind, _ in states):  # crm_mon then shows all as unmanaged
+        states = {one for one in states if one[0] != "unmanaged"}
+        states |= {one for one in known if one[0] == "unmanaged"}
+    found = ((one, known.get(one)) for one in sorted(states))
     return tuple(
         HeldStatus(*one, by.since, by.user, by.node) if by else HeldStatus(*one, "", "", "")
         for one, by in found

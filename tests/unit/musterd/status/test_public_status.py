@@ -368,6 +368,18 @@ def test_standby_names_its_originator(healthy: NodeState) -> None:
     assert [(one.kind, one.name, one.user) for one in status.held] == [("standby", node, "anna")]
 
 
+@pytest.mark.parametrize("node", ["", "ip-10-0-0-12"], ids=["cluster", "node"])
+def test_maintenance_neither_adds_nor_hides_an_unmanaged_resource(healthy, node):
+    resources = tuple(replace(one, unmanaged="group") for one in healthy.cluster.resources)
+    nodes = (ClusterNode(node, NodeCondition.ONLINE, maintenance=True),) if node else ()
+    seen = replace(healthy.cluster, resources=resources, nodes=nodes, maintained=not node)
+    held = (HeldState("unmanaged", "web", "2026-01-01T00:00:00Z", "anna", "ip-10-0-0-12"),)
+    facts = replace(samples.facts(running=True), held=held)
+    status = status_of(replace(healthy, cluster=seen, facts=facts), WALL)
+    shown = [(one.kind, one.name, one.user) for one in status.held]
+    assert shown == [("maintenance", node, ""), ("unmanaged", "web", "anna")]
+
+
 def test_reason_for_not_starting_a_fenced_member_is_a_finding_while_it_lasts(
     healthy: NodeState,
 ) -> None:
