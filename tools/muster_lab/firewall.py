@@ -14,6 +14,8 @@ IMDS_ADDRESS = IPv4Address("169.254.169.254")
 # The router's port: it carries whatever the VPC routes.
 ROUTER_PORT = "aws"
 
+Addresses = Mapping[str, frozenset[IPv4Address]]  # by port
+
 
 class Cut(StrEnum):
     """The traffic that a partition blocks for a machine."""
@@ -51,7 +53,7 @@ class VpcState:
         partitions: the active partitions.
     """
 
-    addresses: Mapping[str, frozenset[IPv4Address]] = field(default_factory=dict)
+    addresses: Addresses = field(default_factory=dict)
     partitions: tuple[Partition, ...] = ()
 
 
@@ -94,19 +96,21 @@ def _cut_rules(state: VpcState) -> Iterable[str]:
         ports = partition.ports & set(state.addresses)
         if not ports:
             continue
+        others = {port: owned for port, owned in state.addresses.items() if port not in ports}
         if partition.direction is not Direction.IN:
-            yield from _out_rules(partition.cut, ports, set(state.addresses) - ports)
+            yield from _out_rules(partition.cut, ports, others)
         if partition.direction is not Direction.OUT:
-            yield from _in_rules(partition.cut, ports, set(state.addresses) - ports)
+            yield from _in_rules(partition.cut, ports, others)
 
 
-def _out_rules(cut: Cut, ports: Iterable[str], others: Iterable[str]) -> Iterable[str]:
+def _out_rules(cut: Cut, ports: Iterable[str], others: Addresses) -> Iterable[str]:
     source = f"iifname {_names(ports)}"
     match cut:
         case Cut.ALL:
             yield f"{source} drop"
         case Cut.PEERS if others:
             yield f"{source} oifname {_names(others)} drop"
+            yield f"{source} ip daddr {_owned_by(others)} drop"  # another subnet is routed
         case Cut.API:
             yield f"{source} ip daddr {API_ADDRESS} tcp dport 443 drop"
         case Cut.IMDS:
@@ -115,13 +119,14 @@ def _out_rules(cut: Cut, ports: Iterable[str], others: Iterable[str]) -> Iterabl
             yield f"{source} oifname != {_names(ports)} ip daddr != {IMDS_ADDRESS} drop"
 
 
-def _in_rules(cut: Cut, ports: Iterable[str], others: Iterable[str]) -> Iterable[str]:
+def _in_rules(cut: Cut, ports: Iterable[str], others: Addresses) -> Iterable[str]:
     target = f"oifname {_names(ports)}"
     match cut:
         case Cut.ALL:
             yield f"{target} drop"
         case Cut.PEERS if others:
             yield f"iifname {_names(others)} {target} drop"
+            yield f"{target} ip saddr {_owned_by(others)} drop"
         case Cut.API:
             yield f"{target} ip saddr {API_ADDRESS} tcp sport 443 drop"
         case Cut.IMDS:
@@ -132,6 +137,11 @@ def _in_rules(cut: Cut, ports: Iterable[str], others: Iterable[str]) -> Iterable
 
 def _names(ports: Iterable[str]) -> str:
     return "{ " + ", ".join(f'"{port}"' for port in sorted(ports)) + " }"
+
+
+def _owned_by(ports: Addresses) -> str:
+    owned = sorted({address for addresses in ports.values() for address in addresses})
+    return "{ " + ", ".join(map(str, owned)) + " }"
 
 
 def edge_rules(associations: Mapping[IPv4Address, IPv4Address]) -> str:

@@ -34,10 +34,12 @@ def test_without_partitions_nothing_more_is_dropped() -> None:
     assert _dropped() == []
 
 
-def test_cut_from_its_peers_a_node_still_reaches_the_router() -> None:
+def test_cut_from_its_peers_a_node_reaches_the_router_but_no_peer_behind_it() -> None:
     assert _dropped(Partition(frozenset({ONE}), Cut.PEERS)) == [
         'iifname { "i-1" } oifname { "i-2" } drop',
+        'iifname { "i-1" } ip daddr { 10.0.0.12 } drop',
         'iifname { "i-2" } oifname { "i-1" } drop',
+        'oifname { "i-1" } ip saddr { 10.0.0.12 } drop',
     ]
 
 
