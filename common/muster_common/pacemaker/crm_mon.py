@@ -323,6 +323,8 @@ def _resources(within: "Element", parents: tuple[Parent, ...]) -> Iterator[Resou
         name, blocked = each.get("id", ""), _is_set(each, "blocked")
         disabled = _is_set(each, "disabled") or each.get("target_role", "").lower() == "stopped"
         managed = each.get("managed") != "false"
+        if _is_surplus(each):
+            continue
         if each.tag == "resource":
             yield Resource(
                 id=name,
@@ -339,6 +341,12 @@ def _resources(within: "Element", parents: tuple[Parent, ...]) -> Iterator[Resou
             promotable = each.get("multi_state") == "true"
             parent = Parent(each.tag, name, promotable, disabled, managed, blocked)
             yield from _resources(each, (*parents, parent))
+
+
+def _is_surplus(element: "Element") -> bool:
+    """Return True for the stopped orphan that a probe adds to a clone beyond its clone-max."""
+    is_orphan = _is_set(element, "orphaned") or _is_set(element, "removed")
+    return is_orphan and element.get("active") == "false" and not _is_set(element, "failed")
 
 
 def _operation(element: "Element") -> Operation:

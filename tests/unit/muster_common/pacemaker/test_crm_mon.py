@@ -315,6 +315,17 @@ def test_pending_monitor_does_not_affect_a_running_resource() -> None:
     assert vip(b'role="Started" active="true" pending="Monitoring"') is ResourceState.STARTED
 
 
+@pytest.mark.parametrize("word", ["orphaned", "removed"])
+@pytest.mark.parametrize(("active", "count"), [("false", 1), ("true", 2)])
+def test_surplus_instance_of_a_clone_counts_only_while_it_runs(word, active, count):
+    """With clone-max below the number of nodes, a probe on a further node leaves one."""
+    root = ElementTree.fromstring(RUNNING)
+    clone = ElementTree.SubElement(root.find("resources"), "clone", id="app-clone")
+    ElementTree.SubElement(clone, "resource", id="app", role="Started", active="true")
+    ElementTree.SubElement(clone, "resource", {word: "true"}, id="app", active=active)
+    assert [one.id for one in read(root).resources].count("app") == count
+
+
 def test_other_roles_that_run_count_as_started() -> None:
     assert vip(b'role="Promoted" active="true"') is ResourceState.STARTED
 
