@@ -16,8 +16,9 @@ pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(UNARCHIVED)]
 
 MIB = 1024**2
 BULK = "create table bulk as select generate_series(1, 600000); checkpoint; drop table bulk"
+# Before the supervisor's first probe: a volume that has worked since the boot is fenced again.
 READ_ONLY_AT_BOOT = f"""[Service]
-ExecStartPre=/usr/bin/mount -o remount,ro {DATA}
+ExecStartPre=+/usr/bin/mount -o remount,ro {DATA}
 """
 
 
@@ -91,7 +92,7 @@ def test_primary_with_a_stalled_volume_is_fenced(cluster, db, commits):
 
 def test_standby_whose_volume_stays_bad_is_fenced_only_once(cluster, db, commits):
     standby = db.others(db.primary())[0]
-    drop_in = "/etc/systemd/system/corosync.service.d/read-only.conf"
+    drop_in = "/etc/systemd/system/muster-supervisor.service.d/read-only.conf"
     repair = f"rm -f {drop_in}; systemctl daemon-reload; mount -o remount,rw {DATA}"
     cluster.defer(cluster.run, standby, repair)
     cluster.run(standby, f"install -Dm 644 /dev/stdin {drop_in}", READ_ONLY_AT_BOOT)
