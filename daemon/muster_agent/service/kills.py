@@ -1,5 +1,6 @@
 """Reports the kill of a unit, for the status and the history of every member."""
 
+import os
 import sys
 import time
 from contextlib import suppress
@@ -20,6 +21,9 @@ def report(unit: str, cause: str) -> None:
     earlier = unit_reports.parse_values({"": unit_state.read_kills(path)})
     value = unit_reports.format_value([kill, *earlier])
     cluster.publish(KILLS, value)
-    with suppress(OSError):  # not synced: a busy disk must not turn this stop into a fence
+    with suppress(OSError):
         path.parent.mkdir(exist_ok=True)
         path.write_text(value, "utf-8")
+        # A fence may follow. Not awaited: a busy disk must not turn this stop into one.
+        silent = [(os.POSIX_SPAWN_OPEN, fd, os.devnull, os.O_RDWR, 0) for fd in range(3)]
+        os.posix_spawnp("sync", ("sync", path, path.parent), os.environ, file_actions=silent)
