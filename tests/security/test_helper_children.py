@@ -134,6 +134,7 @@ def test_an_answer_is_never_longer_than_its_line() -> None:
 
 STARTERS = {
     "muster_agent/postgresql/programs.py": {"fork"},
+    "muster_agent/service/kills.py": {"posix_spawnp"},
     "muster_common/health_probes.py": {"posix_spawn"},
     "muster_common/process.py": {"run"},
     "muster_helper/__main__.py": {"fork"},
