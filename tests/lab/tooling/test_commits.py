@@ -15,6 +15,7 @@ OPEN = """
 cd /etc/postgresql/*/main
 echo "listen_addresses = '*'" >> postgresql.conf
 echo 'host all all all scram-sha-256' >> pg_hba.conf
+sync  # the power cut would discard these edits
 systemctl restart postgresql
 """
 
