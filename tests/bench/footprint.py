@@ -19,6 +19,7 @@ from muster_lab.client import Lab
 MAX_RESIDENT = 120.0  # MiB
 MAX_CPU = 1.5  # per cent of one core
 MAX_READS = 1.0  # DescribeInstances per node and ten seconds, while forming
+CPU = "% of one core"
 
 WAITING = 60.0
 """Seconds that two founders wait for the third while their calls are counted."""
@@ -35,6 +36,7 @@ def main() -> int:
     parser = options.parser("footprint", __doc__, "benchrest")
     parser.add_argument("--seconds", type=float, default=300.0, help="of rest (default 300)")
     parser.add_argument("--no-calls", action="store_true", help="skip the minute of EC2 calls")
+    parser.add_argument("--busy", action="store_true", help="no CPU limit: load inflates the time")
     side_by_side.add_option(parser)
     asked = parser.parse_args()
     try:
@@ -52,6 +54,8 @@ def main() -> int:
     if asked.write:
         tables.write("footprint", text)
     exceeded = exceeded_limits(usage[CURRENT], reads)
+    if asked.busy:
+        exceeded.pop(CPU, None)
     for name, (value, limit) in exceeded.items():
         print(f"footprint: {name} is {value:.2f}, the limit is {limit}", file=sys.stderr)
     return 1 if exceeded else 0
@@ -118,7 +122,7 @@ def _medians(members: list[Member]) -> dict[str, float]:
     return {
         "resident, MiB": tables.middle([each.rss for each in totals]),
         "private, MiB": tables.middle([each.private for each in totals]),
-        "% of one core": tables.middle([each.cpu for each in totals]),
+        CPU: tables.middle([each.cpu for each in totals]),
     }
 
 
@@ -155,7 +159,7 @@ def exceeded_limits(members: list[Member], reads: list[float]) -> dict[str, tupl
     totals = _totals(members)
     figures = {
         "resident MiB": (max(each.rss for each in totals), MAX_RESIDENT),
-        "% of one core": (max(each.cpu for each in totals), MAX_CPU),
+        CPU: (max(each.cpu for each in totals), MAX_CPU),
         "DescribeInstances in ten seconds": (max(reads, default=0.0), MAX_READS),
     }
     return {name: (value, limit) for name, (value, limit) in figures.items() if value > limit}

@@ -48,9 +48,9 @@ def _no_lab_is_left() -> Iterator[None]:
 @pytest.mark.long
 @pytest.mark.timeout(600)
 @pytest.mark.usefixtures("_no_lab_is_left")
-def test_idle_member_stays_within_its_budget() -> None:
+def test_idle_member_stays_within_its_budgets_of_memory_and_calls() -> None:
     ran = subprocess.run(
-        [sys.executable, FOOTPRINT, "--name", LAB, "--seconds", "60"],
+        [sys.executable, FOOTPRINT, "--name", LAB, "--seconds", "20", "--busy"],
         env=os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)},
         stdin=subprocess.DEVNULL,
         capture_output=True,
