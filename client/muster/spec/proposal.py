@@ -68,6 +68,7 @@ def read(name: str) -> bytes:
 @contextmanager
 def one_at_a_time(show: cluster_change.Show) -> Iterator[None]:
     """Wait until no other plan or apply of a file runs on this node."""
+    Path(LOCK).parent.mkdir(0o700, exist_ok=True)  # a new node has not run the helper yet
     with open(os.open(LOCK, os.O_WRONLY | os.O_CREAT, 0o600), "wb") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)

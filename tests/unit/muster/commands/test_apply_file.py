@@ -118,3 +118,9 @@ def test_file_is_taken_back_if_another_member_refuses_it(member, monkeypatch):
 def test_record_of_musterd_names_no_file(tmp_path):
     (path := tmp_path / "applied.json").write_text('{"resource": "/../x", "alert": "0a", "b": 1}')
     assert preview._read_applied(path) == {"alert": "0a"}
+
+
+def test_plan_does_not_need_the_helper_to_have_run(member, tmp_path, monkeypatch):
+    monkeypatch.setattr(proposal, "LOCK", str(tmp_path / "state/lock"))
+    assert len(member.plan()["commands"]) == 1
+    assert (tmp_path / "state").stat().st_mode & 0o777 == 0o700
