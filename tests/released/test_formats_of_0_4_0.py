@@ -1,22 +1,26 @@
 """Everything that 0.4.0 stores opens whole. Never regenerate the samples.
 
 They are from the lab: from a cluster with MariaDB on a shared disk, after a drill, and from a
-standby of PostgreSQL. tests/terraform/test_released_state.py plans its state.
+standby of PostgreSQL. The agent's code wrote `database` outside a node.
+tests/terraform/test_released_state.py plans its state.
 """
 
 import json
 import shutil
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from pathlib import Path
 
 import pytest
 
 from muster.drill import page
 from muster_agent.data import record as store_record
-from muster_agent.postgresql import startup
+from muster_agent.postgresql import replaced, startup, storage
+from muster_agent.postgresql.server import Server
 from muster_common import postgresql_options
-from muster_common.host import cluster_files
+from muster_common.host import cluster_files, unit_state
 from muster_common.host.paths import Paths
+from muster_common.model import unit_reports
+from muster_common.model.kill_causes import Kill
 from muster_common.pacemaker import attributes
 from muster_helper.cluster import cib
 from muster_helper.repair.memory import Memory
@@ -114,6 +118,23 @@ def test_database_settings_load_completely_and_keep_their_fingerprint():
     assert is_contained(stored("settings.json"), asdict(memory))
     options = postgresql_options.parse(lambda name: memory.options.get(name, ""), "db")
     assert startup.fingerprint(options) == memory.fingerprint  # a new one restarts the servers
+
+
+def test_interrupted_rebuild_and_replaced_data_keep_their_generation():
+    values = startup.Memory.load(SAMPLES).options
+    options = postgresql_options.parse(lambda name: values.get(name, ""), "db")
+    server = Server("db", "node", replace(options, directory=str(SAMPLES / "database")))
+    assert storage.generation(server) == storage.REWINDING
+    assert storage.last_generation(server) == "71c3bc930d0f"
+    assert [*replaced.generations(server).values()] == ["71c3bc930d0f"]
+
+
+def test_kills_keep_their_unit_cause_and_time():
+    kills = unit_reports.parse_values({"node": unit_state.read_kills(SAMPLES / "kills")})
+    assert [(each.unit, each.kind, each.at) for each in kills] == [
+        ("client.service", Kill.OPERATION_TIMEOUT, 1798548822.949),
+        ("vendor.service", Kill.OPERATION_TIMEOUT, 1798548820.488),
+    ]
 
 
 def test_drill_report_is_drawn():
