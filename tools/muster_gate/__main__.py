@@ -18,8 +18,9 @@ from muster_lab.image import newest_package
 MARKERS = {"release-check": "long and not soak", "soak": "long and soak"}
 # The longest parts start first, so that the lanes end together. The others follow by their size.
 LONGEST = (
-    *("test", "kind-trio", "kills", "kind-trio13", "kind-postgresql", "terraform", "founding"),
-    *("kind-fallback", "kind-pair", "kind-features", "deployment", "terraform-no-nodes"),
+    *("test", "kind-trio13", "kind-postgresql", "kind-trio", "kind-pair", "kills", "terraform"),
+    *("kind-fallback", "deployment", "founding", "kind-data", "kind-unarchived", "kind-features"),
+    "terraform-no-nodes",
 )
 # These would change what the tests do, and the results are kept by commit alone.
 IGNORED = ("MAKEFLAGS", "MUSTER_LAB_KEEP", "MUSTER_SUITE", "PYTEST_ADDOPTS", "SUITE")
