@@ -194,6 +194,11 @@ def query_status(*, fence_history: bool = False) -> Command:
     return ("crm_mon", "--output-as=xml", *(("--fence-history=3",) if fence_history else ()))
 
 
+def query_controller(node: str) -> Command:
+    """Print the state of a node's controller as XML."""
+    return ("crmadmin", f"--status={node}", "--output-as=xml")
+
+
 def query_full_status(*, xml: bool) -> Command:
     """Print all that crm_mon knows, for a report."""
     shown = ("--inactive", "--failcounts", "--fence-history=3")
@@ -266,7 +271,7 @@ class Tools:
 
     def is_idle(self, dc: str) -> bool:
         """Return True if that node is the DC, and has no transition under way."""
-        state = self._xml(("crmadmin", f"--status={dc}", "--output-as=xml"))
+        state = self._xml(query_controller(dc))
         return state.find("*[@state='S_IDLE']") is not None
 
     def node_name(self) -> str:

@@ -19,6 +19,7 @@ from muster_supervisor.observation import Observation, Ring, Signal
 from muster_supervisor.rules import Decision
 from muster_supervisor.store import Store
 from muster_supervisor.takeover import Takeover
+from muster_supervisor.view_doubt import ViewDoubt
 from muster_supervisor.view_lag import ViewLag
 
 ALERT = 3.0  # seconds between turns while a peer hangs: its kill depends on this node's verdict
@@ -46,7 +47,7 @@ class StackWatch(Duty):
         if not readers.was_respawned(observer.read_units(host)):
             # A node that was stopped on request has left cleanly, and nobody fences it.
             self._change_standing(joined=False)
-        self._lag = ViewLag()
+        self._lag, self._doubt = ViewLag(), ViewDoubt(host.output)
         host.report.update(repairs=repairs)
 
     def work(self, seen: Observation) -> float | None:
@@ -57,7 +58,10 @@ class StackWatch(Duty):
             decision = self._decide(seen)
         self._memory, self._state.group = decision.memory, decision.signal or ""
         parts = seen.parts if decision.fault else ()
-        self.host.report.update(fault=decision.fault, parts=parts, hold=decision.hold)
+        is_in_doubt = self._doubt.follow(seen)
+        self.host.report.update(
+            fault=decision.fault, parts=parts, hold=decision.hold, is_view_outdated=is_in_doubt
+        )
         self._announce_successors(decision, seen)
         if decision.fault is not None and decision.remedy is not None:
             self._repair(decision.fault, decision.remedy, seen.parts)
@@ -68,7 +72,7 @@ class StackWatch(Duty):
                 self._lag.reset()
                 self._repair(Fault.VIEW_STALE, Remedy.KILL, WATCH[1])
         self._save()
-        return ALERT if seen.hung_peers else None
+        return ALERT if seen.hung_peers or is_in_doubt else None
 
     def _decide(self, seen: Observation) -> Decision:
         if seen.ring is not None:

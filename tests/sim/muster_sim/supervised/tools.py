@@ -52,7 +52,7 @@ class Tools:
             return not node.corosync_stopped
         if not program.startswith(_OF_PACEMAKER):
             return True
-        is_local = program in _LOCAL or "--local" in argv
+        is_local = program in _LOCAL or "--local" in argv or f"--status={node.name}" in argv
         has_dc = world.cib.dc and not world.nodes[world.cib.dc].hang
         return node.in_ring and not node.hang and (is_local or has_dc)
 
