@@ -86,7 +86,7 @@ LAYERS = {
         disks.selection disks.notes disks.channel
         disks.health
         disks.probe
-        rules host
+        rules host view_doubt
         readers store duty
         takeover addresses retry units readiness observer disks
         duties
