@@ -24,6 +24,7 @@ from muster_lab.views import Node
 from observe import ids
 
 RECOVERY = 300.0  # seconds from the end of the last step until the cluster must be healthy
+DETECTION = 14.0  # seconds in which Corosync loses a node, and the other members' statuses show it
 TAKEOVER = 90.0  # seconds in which the service must return while a fault lasts
 CLEANUP = 120.0  # seconds after the recovery; the claim of a killed drill lasts for 90
 # The lab's answers when another step has changed the node first. Any other one is an error.
@@ -53,8 +54,10 @@ class Run:
         self.wait(lambda: min(self.seen.last_seen[k] for k in checker.WITNESSES) > began, 10)
         targets, takeover = self.perform(steps, recovery)
         calm = time.time()
-        self.over.wait(checker.STEADY)  # no earlier status may count
-        ended, statuses = self.recover(recovery - checker.STEADY)
+        planned = all(ACTIONS[step.action].kind == "work" for step in steps)
+        pause = checker.STEADY if planned else DETECTION  # no earlier status may count
+        self.over.wait(pause)
+        ended, statuses = self.recover(recovery - pause)
         self.seen.collect(began)
         if self.workload.is_shared and self.seen.last_seen.get("mount", 0) < began:
             raise ChaosError("the round has recorded no mount")
@@ -73,7 +76,7 @@ class Run:
             began=began,
             calm=calm,
             ended=ended,
-            planned=all(ACTIONS[step.action].kind == "work" for step in steps),
+            planned=planned,
             nodes=ids(existing(self.lab)),
             online=online,
             writes=self.commits.acknowledged(),
