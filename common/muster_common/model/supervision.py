@@ -103,8 +103,8 @@ class Supervision:
         addresses: those that other nodes cannot reach, in the whole cluster.
         backup: the state of the automatic backup.
         disks: of the members whose disks have a trouble.
-        is_view_outdated: while the node rejoins after a hang. musterd also sets it from
-            `VERIFIED_FILE`.
+        is_view_outdated: after a crash of the stack, and while the node rejoins after a hang.
+            musterd also sets it from `VERIFIED_FILE`.
     """
 
     running: bool = True

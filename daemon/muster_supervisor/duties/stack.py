@@ -59,8 +59,10 @@ class StackWatch(Duty):
         self._memory, self._state.group = decision.memory, decision.signal or ""
         parts = seen.parts if decision.fault else ()
         is_in_doubt = self._doubt.follow(seen)
+        # crm_mon keeps its last status after a crash, and the fault is reported only if it lasts.
+        is_outdated = is_in_doubt or seen.fault is Fault.UNIT_FAILED
         self.host.report.update(
-            fault=decision.fault, parts=parts, hold=decision.hold, is_view_outdated=is_in_doubt
+            fault=decision.fault, parts=parts, hold=decision.hold, is_view_outdated=is_outdated
         )
         self._announce_successors(decision, seen)
         if decision.fault is not None and decision.remedy is not None:

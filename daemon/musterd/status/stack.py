@@ -6,7 +6,7 @@ from muster_common.messages import phases
 from muster_common.messages.cluster import health
 from muster_common.messages.message import Problem
 from muster_common.messages.monitoring import LINK_DOWN
-from muster_common.model.supervision import VERIFIED_WITHIN, Fault, Hold
+from muster_common.model.supervision import Fault, Hold
 from musterd.lifecycle import damaged_files
 from musterd.preflight import backup_checks
 from musterd.state.node_state import NodeState
@@ -44,7 +44,7 @@ def outdated_view(state: NodeState) -> tuple[Problem, ...]:
     is_outdated = state.supervision is not None and state.supervision.is_view_outdated
     if state.cluster is None or not is_outdated:
         return ()
-    return (health.VIEW_OUTDATED(seconds=f"{VERIFIED_WITHIN:.0f}"),)
+    return (health.VIEW_OUTDATED(),)
 
 
 def hung_peers(state: NodeState) -> tuple[Problem, ...]:

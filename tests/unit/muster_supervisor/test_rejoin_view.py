@@ -65,3 +65,13 @@ def test_controller_is_not_asked_in_ordinary_turns(node):
     assert all(node.is_confirmed_at(now) for now in range(1020, 1100, 10))
     node.asked = 0
     assert (node.is_confirmed_at(1100, "S_ELECTION"), node.asked) == (True, 0)
+
+
+@pytest.mark.parametrize(
+    ("fault", "is_outdated"), [(Fault.UNIT_FAILED, True), (Fault.COROSYNC_HUNG, False)]
+)
+def test_crash_casts_doubt_at_once_but_one_timeout_does_not(node, fault, is_outdated):
+    node.watch.work(Observation(1001, 1001, silent=("corosync",), fault=fault))
+    report = json.loads(node.host.paths.below(REPORT_FILE).read_text())
+    assert (report["fault"], report["is_view_outdated"]) == (None, is_outdated)
+    assert node.is_confirmed_at(1010)

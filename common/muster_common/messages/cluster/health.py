@@ -53,8 +53,8 @@ MEMBER_REPORTS = Message(
 VIEW_OUTDATED = Message(
     "cluster-view-outdated",
     "this status may be out of date",
-    "this node has not confirmed it with Pacemaker for {seconds} s; it is overloaded, its root"
-    " disk is stalled, or it is rejoining after a hang",
+    "this node cannot confirm it with Pacemaker. It is overloaded, its root disk is stalled,"
+    " Corosync has just crashed, or it is rejoining after a hang",
     "run `muster status` on another member, or `sudo crm_mon -1` here",
 )
 SUPERVISOR_MISSING = Message(
