@@ -24,6 +24,12 @@ class ScriptedHost(Host):
     def log(self, line):
         self.lines.append(line)
 
+    def processes(self, unit, programs):
+        return []  # /proc also has those of a lab that runs beside the tests
+
+    def signal(self, unit, programs, signal):
+        raise AssertionError(f"signal {signal} for {unit}, which has no processes here")
+
     def announcer(self):
         self.announcers.append(SimpleNamespace(group="", changed=threading.Event(), changed_at=0.0))
         return self.announcers[-1]
