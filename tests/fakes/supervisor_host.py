@@ -24,10 +24,10 @@ class ScriptedHost(Host):
     def log(self, line):
         self.lines.append(line)
 
-    def processes(self, unit, programs):
+    def processes(self, _unit, _programs):
         return []  # /proc also has those of a lab that runs beside the tests
 
-    def signal(self, unit, programs, signal):
+    def signal(self, unit, _programs, signal):
         raise AssertionError(f"signal {signal} for {unit}, which has no processes here")
 
     def announcer(self):

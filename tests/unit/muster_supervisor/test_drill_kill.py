@@ -6,7 +6,6 @@ import pytest
 
 from muster_common.host.runner import RunResult
 from muster_common.pacemaker import kill_request
-from muster_supervisor import liveness
 from muster_supervisor.duties.drill import DrillKill
 from muster_supervisor.loop import Worker
 from muster_supervisor.observation import Observation, Ring
@@ -68,7 +67,7 @@ def test_nothing_but_a_working_known_service_is_killed(other):
 @pytest.mark.parametrize(("processes", "reply"), [([(7,)], "killed"), ([], "no-process")])
 def test_daemon_of_an_agent_is_killed_only_in_pacemakers_unit(monkeypatch, processes, reply):
     sent = []
-    monkeypatch.setattr(liveness, "processes", lambda *_: processes)
-    monkeypatch.setattr(liveness, "send", lambda *arguments: sent.append(arguments))
+    monkeypatch.setattr(ScriptedHost, "processes", lambda *_: processes)
+    monkeypatch.setattr(ScriptedHost, "signal", lambda _, *arguments: sent.append(arguments))
     assert turns(status("db"))[-1] == f"--update={reply}"
     assert sent == [("pacemaker.service", ("postgres", "postmaster"), 9)]

@@ -125,8 +125,10 @@ def node(tmp_path, monkeypatch):
     monkeypatch.setattr(
         liveness, "unresponsive", lambda names, _: tuple(one for one in made.silent if one in names)
     )
-    monkeypatch.setattr(liveness, "processes", lambda *_: made.watchers)
-    monkeypatch.setattr(liveness, "send", lambda *given: made.actions.append((made.now, given[2])))
+    monkeypatch.setattr(ScriptedHost, "processes", lambda *_: made.watchers)
+    monkeypatch.setattr(
+        ScriptedHost, "signal", lambda *given: made.actions.append((made.now, given[3]))
+    )
     made.start()
     made.play(10)
     return made
