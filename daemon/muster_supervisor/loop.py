@@ -7,6 +7,7 @@ from muster_common import patience
 from muster_common.errors import HelperError
 from muster_supervisor.duties.addresses import AddressWatch
 from muster_supervisor.duties.backups import BackupWatch
+from muster_supervisor.duties.cib_file import CibFileWatch
 from muster_supervisor.duties.disks import DiskWatch
 from muster_supervisor.duties.drill import DrillKill
 from muster_supervisor.duties.drill_data import DrillData
@@ -32,6 +33,7 @@ DUTIES: Sequence[Callable[[Host], Duty]] = (
     AddressWatch,
     BackupWatch,
     DiskWatch,
+    CibFileWatch,
 )
 _SHORTEST_PAUSE = 0.2  # seconds; bounds the rate while the membership flaps
 _AFTER_ERROR = 2.0  # seconds

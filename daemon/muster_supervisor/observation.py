@@ -42,7 +42,7 @@ class Placement:
 
 @dataclass(frozen=True)
 class Options:
-    """Cluster options from this node's on-disk CIB."""
+    """Cluster options from this node's on-disk CIB, or from Pacemaker if that file is behind."""
 
     maintenance: bool = False  # of the cluster, or of any node
     fencing: bool = True

@@ -37,6 +37,7 @@ class Observer:
         self._placement: Placement | None = None
         self._down: dict[tuple[int, int], float] = {}  # links to connected nodes, and since when
         self._options: tuple[int, Options] | None = None  # with their file's mtime
+        self._unsaved: Options | None = None  # Pacemaker's own, while the file lacks them
 
     def observe(self) -> Observation:
         """Probe the daemons, and ask those that respond."""
@@ -54,6 +55,7 @@ class Observer:
         status = readers.xml(self._host.output(*live.query_status()))
         if status is None or not crm_mon.is_connected(status):
             return seen
+        self._unsaved = self._query_options() if report.current.is_cib_unsaved else None
         if ring is not None:
             ids = {name: node for node, name in self._names.items()}
             self._placement = readers.placement(status, ids, seen.own_name)
@@ -148,7 +150,13 @@ class Observer:
             for (link, node), up in found.items()
         )
 
+    def _query_options(self) -> Options:
+        cib = readers.xml(self._host.output(*live.query_cib(local=True)))
+        return readers.options(cib, recent=True)
+
     def _read_options(self) -> Options:
+        if self._unsaved is not None:
+            return self._unsaved
         file = self._host.paths.cib
         try:
             written = file.stat().st_mtime_ns

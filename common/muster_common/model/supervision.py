@@ -25,6 +25,7 @@ class Fault(StrEnum):
     FAILURE_EXPIRED = "failure-expired"  # before Pacemaker had acted on it
     RESOURCE_FAILED = "resource-failed"
     DISK_FAILED = "disk-failed"  # on a peer
+    CIB_UNSAVED = "cib-unsaved"
 
     @property
     def stack(self) -> str:
@@ -44,6 +45,7 @@ class Remedy(StrEnum):
     FENCE = "fence"  # the peer has suspended its Corosync
     RETRY = "retry"  # a failure is cleared, so that its resource starts again
     CLEAR = "clear"  # the failure of a resource that has recovered
+    SAVE = "save"  # Pacemaker writes the CIB again
 
 
 class Hold(StrEnum):
@@ -105,6 +107,7 @@ class Supervision:
         disks: of the members whose disks have a trouble.
         is_view_outdated: after a crash of the stack, and while the node rejoins after a hang.
             musterd also sets it from `VERIFIED_FILE`.
+        is_cib_unsaved: cib.xml is damaged, or stays behind Pacemaker's configuration.
     """
 
     running: bool = True
@@ -121,3 +124,4 @@ class Supervision:
     backup: BackupReport = field(default_factory=BackupReport)
     disks: tuple[NodeDisks, ...] = ()
     is_view_outdated: bool = False
+    is_cib_unsaved: bool = False

@@ -95,6 +95,11 @@ def node_names(root: Element) -> frozenset[str]:
     return frozenset(node.get("uname", "") for node in root.iterfind("configuration/nodes/node"))
 
 
+def version(cib: Element) -> str:
+    """Return the version of the configuration, which a change of the status leaves alone."""
+    return f"{cib.get('admin_epoch')}.{cib.get('epoch')}"
+
+
 def stored_edition(root: Element) -> int:
     """Return the edition that a CIB stores, which may be a later release's; 1 if it has none."""
     mark = root.find(_MARK)

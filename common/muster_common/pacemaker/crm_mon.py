@@ -155,6 +155,12 @@ def last_update(root: "Element") -> float:
     return parse_ctime(update.get("time", "")) if update is not None else 0.0
 
 
+def last_change(root: "Element") -> dict[str, str]:
+    """Return the time and the author of the latest change of the configuration."""
+    change = root.find("summary/last_change")
+    return dict(change.attrib) if change is not None else {}
+
+
 def timeless_sections(root: "Element") -> list["Element"]:
     """Return the elements that two outputs share if the cluster has not changed."""
     sections = (*root.iterfind("summary/*"), *root)

@@ -19,6 +19,7 @@ class Action(StrEnum):
     PROBE = "probe a resource whose failure has expired"
     MOVE_ADDRESS = "move an unreachable address"
     RESTART_STACK = "resume or restart Pacemaker or Corosync"
+    SAVE_CIB = "have Pacemaker save the CIB again"
     REBOOT_UNCERTAIN = "reboot a node that may have been fenced"
     GIVE_UP_DISK = "fence a node with a bad disk, or put it on standby"
     USE_BAD_DISK = "end the standby of a node whose disk is still bad"
@@ -58,6 +59,10 @@ REPAIRS: Mapping[Action, tuple[Kind, ...]] = {
     Action.PROBE: (Kind.MAINTENANCE, Kind.HANG),  # a hung node is fenced for an unanswered action
     Action.MOVE_ADDRESS: (Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCE, Kind.HANG, Kind.TRANSITION),
     Action.RESTART_STACK: (Kind.MAINTENANCE,),
+    Action.SAVE_CIB: (
+        *(Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCE, Kind.START_OR_STOP),
+        *(Kind.HANG, Kind.TRANSITION),
+    ),
     Action.REBOOT_UNCERTAIN: (Kind.MAINTENANCE, Kind.FENCING_OFF),
     Action.GIVE_UP_DISK: (Kind.MAINTENANCE, Kind.FENCING_OFF),  # a stalled DC finishes nothing
     Action.USE_BAD_DISK: (Kind.MAINTENANCE, Kind.HANG),  # a hung peer may still serve

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from xml.etree.ElementTree import Element
 
 from muster_common.model.retries import Key, Outlook
-from muster_common.pacemaker import crm_mon
+from muster_common.pacemaker import cib_reader, crm_mon
 from muster_common.pacemaker.crm_mon import Resource
 from muster_common.pacemaker.failure_options import Configuration
 from muster_common.safety import activity, holds
@@ -166,7 +166,7 @@ def read(status: Element, cib: Element, configuration: Configuration) -> Facts:
             name for name, all_ in instances.items() if any(map(_is_unsettled, all_))
         ),
         is_held=holds.reason(Action.RETRY, activity.of_status(status)) is not None,
-        epoch=f"{cib.get('admin_epoch')}.{cib.get('epoch')}",
+        epoch=cib_reader.version(cib),
     )
 
 

@@ -60,6 +60,7 @@ _REMEDIES = {
     Remedy.START: health.STACK_STARTED,
     Remedy.REBOOT: health.NODE_REBOOTED,
     Remedy.REFRESH: health.RESOURCE_REFRESHED,
+    Remedy.SAVE: health.CIB_SAVE_REQUESTED,
     Remedy.RETRY: retries.RESOURCE_RETRIED,
     Remedy.CLEAR: retries.FAILURE_CLEARED,
 }

@@ -65,6 +65,8 @@ def findings(state: NodeState) -> Iterator[Problem]:
         yield damage
     if report is not None and report.hold is not None:
         yield _HOLDS[report.hold](members=", ".join(report.held_peers))
+    if report is not None and report.is_cib_unsaved:
+        yield health.CIB_UNSAVED()
     if report is not None:
         yield from backup_checks.failure(report.backup)
     yield from hung_peers(state)

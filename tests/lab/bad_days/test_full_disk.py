@@ -61,6 +61,18 @@ def test_every_member_reports_a_shortage_while_the_cluster_still_works(cluster):
     assert cluster.disturbances(mark) == []
 
 
+def test_cib_is_saved_again_after_a_full_disk(cluster):
+    node, folder = cluster.others(cluster.holder())[0], "/var/lib/pacemaker/cib"
+    mark, note = cluster.mark(), f"crm_attribute --node {node.hostname} --name note"
+    cluster.defer(cluster.run, node, f"{each(folder, REPAIR, UNMOUNT)}; {note} --delete")
+    cluster.run(node, f"{each(folder, MOUNT, FULL)}; {note} --update unsaved")
+    reported(cluster, "cib-not-saved", [node])
+    cluster.run(node, each(folder, REPAIR))
+    cluster.until(lambda: "cib-not-saved" not in cluster.codes(node), "the file is current")
+    assert 'value="unsaved"' in cluster.run(node, f"cat {folder}/cib.xml")
+    assert cluster.disturbances(mark) == []
+
+
 def test_fenced_node_is_started_while_the_record_cannot_be_written(cluster):
     lab, holder = cluster.lab, cluster.holder()
     others, daemon = cluster.others(holder), "systemctl show --property=InvocationID musterd"

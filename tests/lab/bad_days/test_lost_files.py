@@ -6,15 +6,15 @@ from grown import FILES, assert_one_cluster
 from kinds.web import TRIO
 from muster_common.messages.cluster import restoring
 from observe import status
+from repairs import repaired
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(600), pytest.mark.kind(TRIO)]
 
 CONF, KEY, _ = FILES
 SPEC = "/etc/muster/muster.toml"
 DIGESTS = f"sha256sum {' '.join(FILES)} {SPEC}"
-OTHERS = (
-    "/var/lib/pcsd/pcs*.{key,crt,conf} /var/lib/pcsd/known-hosts /var/lib/pacemaker/cib/cib.xml"
-)
+CIB = "/var/lib/pacemaker/cib/cib.xml"
+OTHERS = f"/var/lib/pcsd/pcs*.{{key,crt,conf}} /var/lib/pcsd/known-hosts {CIB}"
 DAMAGE = {
     "empty": f"bash -c 'truncate -s 0 {' '.join(FILES)} {SPEC} {OTHERS}'",
     "zeros": f"truncate -s 0 {KEY}; truncate -s 256 {KEY}; truncate -s 100 /var/lib/pcsd/pcsd.crt",
@@ -43,6 +43,10 @@ def test_a_member_with_damaged_files_returns(cluster, damage):
 
     assert cluster.run(node, DIGESTS) == before
     assert restoring.FILES_RESTORED.code in cluster.run(node, "muster events --json")
+    if damage == "empty":
+        repaired(cluster, node, "repair-cib-save-requested", mark.at)
+        cluster.healthy(60)
+        assert cluster.run(node, f"grep -c '</cib>' {CIB}; wc -c < {CIB}.damaged") == "1\n0"
     assert_one_cluster(cluster)
     assert cluster.disturbances(mark) == [f"{node.hostname}: went down"]
 

@@ -57,6 +57,14 @@ VIEW_OUTDATED = Message(
     " Corosync has just crashed, or it is rejoining after a hang",
     "run `muster status` on another member, or `sudo crm_mon -1` here",
 )
+CIB_UNSAVED = Message(
+    "cib-not-saved",
+    "Pacemaker's configuration on this node's disk is out of date",
+    "a write has failed, or /var/lib/pacemaker/cib/cib.xml is damaged or was edited",
+    "free or repair the disk: muster then has the file saved again. If this warning stays,"
+    " restart Pacemaker here with `sudo muster reboot`",
+    Severity.WARNING,
+)
 SUPERVISOR_MISSING = Message(
     "supervisor-not-running",
     "a hang of Pacemaker on this node would go unnoticed",
@@ -155,6 +163,12 @@ VIEW_RESTARTED = Message(
     "repair-view-restarted",
     "muster-watch on {node} was restarted",
     "it had stopped receiving cluster updates",
+    severity=Severity.OK,
+)
+CIB_SAVE_REQUESTED = Message(
+    "repair-cib-save-requested",
+    "Pacemaker on {node} was told to save its configuration again",
+    "the file on its disk was damaged or out of date",
     severity=Severity.OK,
 )
 RESOURCE_REFRESHED = Message(

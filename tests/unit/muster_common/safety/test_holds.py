@@ -52,6 +52,7 @@ from muster_spec.spec.schema import Replace, ReplaceMode
 from muster_supervisor.disks import rules as disks
 from muster_supervisor.duties import disks as disk_duty
 from muster_supervisor.duties import expiry, retries
+from muster_supervisor.duties.cib_file import CibFileWatch
 from muster_supervisor.duties.drill import DrillKill
 from muster_supervisor.duties.drill_data import DrillData
 from muster_supervisor.retry import failures
@@ -153,7 +154,15 @@ def use_bad_disk(kind):
     return duty._switching.start.called
 
 
+def save_cib(kind):
+    duty = CibFileWatch(ScriptedHost(Mock()))
+    duty.seen = seen = observation(kind)
+    duty._tools = Mock(status=lambda: seen.status, is_idle=lambda _: kind is not Kind.TRANSITION)
+    return duty._may_save()
+
+
 SUPERVISOR = {
+    Action.SAVE_CIB: save_cib,
     Action.USE_BAD_DISK: use_bad_disk,
     Action.GIVE_UP_DISK: give_up_disk,
     Action.RETRY: retry,
@@ -372,6 +381,8 @@ for _kind in (  # a restart of the database needs a complete cluster that nobody
     *(Kind.MAINTENANCE, Kind.REBOOT, Kind.LEAVE, *MARKED),
 ):
     FORBIDDEN[_kind] = {*FORBIDDEN[_kind], Action.RESTART_DATABASE}
+for _kind in (Kind.NO_QUORUM, Kind.FENCE, Kind.START_OR_STOP, Kind.HANG, Kind.TRANSITION):
+    FORBIDDEN[_kind] = {*FORBIDDEN[_kind], Action.SAVE_CIB}
 UNSEEN_BY_ROOT = {Kind.HANG, Kind.REMOTE_AWAY, Kind.JOIN, Kind.UNHEARD, Kind.MANUAL_MODE}
 
 

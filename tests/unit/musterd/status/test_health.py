@@ -52,6 +52,11 @@ def test_held_recovery_reports_why(healthy, hold):
     assert [code.partition("-")[0] for code in found] == ["stack", "recovery"]
 
 
+def test_an_unsaved_cib_is_a_warning(healthy):
+    report = Supervision(is_cib_unsaved=True)
+    assert findings(replace(healthy, supervision=report)) == {"cib-not-saved": "warning"}
+
+
 def test_a_hung_peer_is_an_error_although_it_is_online(healthy):
     report = Supervision(hung_peers=(PEER_NAME,))
     assert findings(replace(healthy, supervision=report)) == {"member-hung": "error"}
