@@ -12,11 +12,12 @@ from muster.cluster.trusted import Command
 from muster.errors import ClientError, SpecConflictError, TimedOutError
 from muster_common import polling, toml_text
 from muster_common.model.spec_offer import ANY, SpecOffer, digest
-from muster_common.pacemaker import crm_mon, live
+from muster_common.pacemaker import cib_reader, crm_mon, live
 from muster_common.pacemaker.attributes import HELD, MISSED, OFFER
 
 PATIENCE = 60.0  # seconds; typically a few
 REMOTE_PATIENCE = 30.0  # seconds more for remote nodes; those added by hand never answer
+OTHER_PUSH = 15.0  # seconds for a push from another node to finish
 _POLL = 0.5  # seconds; crm_mon takes 20 ms
 _LARGEST = 90_000  # characters: the kernel takes 128 KiB for one argument
 
@@ -41,6 +42,7 @@ def push(content: bytes, show: cluster_change.Show, seen: str = "") -> list[str]
     """
     require_distributable(content)
     here, nodes = _nodes()
+    _withdraw_others(here, show)
     new = digest(content)
     offer = SpecOffer(ANY, new, content)
     try:
@@ -70,6 +72,17 @@ def require_distributable(content: bytes) -> None:
             why=f"packed it has {size} characters, and {_LARGEST} are possible",
             fix="copy it to every member yourself, then run: muster plan",
         )
+
+
+def _withdraw_others(here: str, show: cluster_change.Show) -> None:
+    """Remove the offers that interrupted pushes have left: members read only the first one."""
+    deadline = time.monotonic() + OTHER_PUSH
+    while nodes := sorted(cib_reader.attribute_values(pacemaker().cib(), OFFER).keys() - {here}):
+        if not polling.pause(_POLL, deadline):
+            break
+    for node in nodes:
+        show(f"withdrawing the unfinished push from {node}")
+        _set(node, OFFER, None)
 
 
 def _leave_for(nodes: set[str], offer: str) -> None:

@@ -95,6 +95,13 @@ def node_names(root: Element) -> frozenset[str]:
     return frozenset(node.get("uname", "") for node in root.iterfind("configuration/nodes/node"))
 
 
+def attribute_values(root: Element, name: str) -> dict[str, str]:
+    """Return a permanent attribute by node. Unlike crm_mon, the CIB has those of offline nodes."""
+    nodes = root.iterfind("configuration/nodes/node")
+    found = {node.get("uname", ""): pairs(node, "instance_attributes") for node in nodes}
+    return {node: values[name] for node, values in found.items() if name in values}
+
+
 def version(cib: Element) -> str:
     """Return the version of the configuration, which a change of the status leaves alone."""
     return f"{cib.get('admin_epoch')}.{cib.get('epoch')}"

@@ -15,7 +15,7 @@ from muster_common.messages.cluster.running import CIB_NOT_SHOWN
 from muster_common.model.reboot_mark import RebootMark
 from muster_common.model.spec_offer import SpecOffer
 from muster_common.pacemaker.attributes import LEAVES, MISSED, OFFER, REBOOTS
-from muster_common.pacemaker.cib_reader import pairs, properties
+from muster_common.pacemaker.cib_reader import attribute_values, pairs, properties
 from muster_common.pacemaker.live import Tools, failing_with, query_cib
 from muster_helper.system.node import Host
 
@@ -126,10 +126,7 @@ def missed_spec(root: ElementTree.Element, node: str) -> str | None:
 
 def node_attribute(root: ElementTree.Element, node: str, name: str) -> str | None:
     """Return a permanent attribute of a node, None if it is not set."""
-    for each in root.iterfind("configuration/nodes/node"):
-        if each.get("uname") == node:
-            return pairs(each, "instance_attributes").get(name)
-    return None
+    return attribute_values(root, name).get(node)
 
 
 def preferences(root: ElementTree.Element) -> Iterator[tuple[str, str, str]]:

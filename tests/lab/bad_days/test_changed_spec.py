@@ -7,6 +7,8 @@ from incidents import booted_again, disturbances_of, served_by, spare_of, termin
 from kinds.web import GROUP, TRIO, spec
 from muster_common.messages.cluster.repairs import RETIRED_STARTED
 from muster_common.messages.cluster.spreading import SPEC_CAUGHT_UP, SPEC_RESTORED
+from muster_common.model.spec_offer import SpecOffer, digest
+from muster_common.pacemaker.attributes import OFFER
 from repairs import repaired, repairs
 from spec_changes import FILE, apply, push
 
@@ -23,7 +25,10 @@ def test_member_catches_up_with_a_push_and_keeps_it_through_a_scheduled_stop(clu
     lab, holder, node, mark = cluster.lab, cluster.holder(), spare_of(cluster), cluster.mark()
     text = spec(more="[replace]\nstart_timeout_s = 900")
     lab.stop(node.instance_id)
+    left = SpecOffer(digest(b"old"), digest(b"new"), b"new").value  # by a push that the stop ended
+    cluster.run(holder, f"crm_attribute --node {node.hostname} --name {OFFER} --update '{left}'")
     assert node.hostname in push(lab, holder.instance_id, text)
+    assert f'name="{OFFER}"' not in cluster.run(holder, "cibadmin -Q")
     lab.start_node(node.instance_id)
     cluster.until(lambda: has(cluster, node, text), "the member has the pushed spec")
     repaired(cluster, node, SPEC_CAUGHT_UP.code, mark.at)

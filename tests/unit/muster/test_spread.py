@@ -18,12 +18,20 @@ PACEMAKER = """#!/usr/bin/env python3
 import hashlib, sys
 from pathlib import Path
 here, name = Path("{folder}"), Path(sys.argv[0]).name
-offer, two = here / "offer", here / "two"
+offer, two, left = here / "offer", here / "two", here / "left"  # `three` has left an offer
 if any(word.startswith("- ") for word in sys.argv):
     sys.exit("Unknown option")  # Pacemaker splits such an argument into short options
 sys.argv[-1] = sys.argv[-1].removeprefix("--update=")
 if name == "crm_node":
     print("one")
+elif name == "cibadmin":
+    pair = '<nvpair name="muster-spec" value="x"/>' if left.exists() else ""
+    node = f'<node uname="three"><instance_attributes>{{pair}}</instance_attributes></node>'
+    print(f"<cib><configuration><nodes>{{node}}</nodes></configuration></cib>")
+    if left.exists() and left.read_text() == "ends":
+        left.unlink()
+elif name == "crm_attribute" and sys.argv[2:5:2] == ["three", "muster-spec"]:
+    left.unlink()
 elif name == "crm_attribute" and sys.argv[4] == "muster-spec-missed":
     (here / f"missed-{{sys.argv[2]}}").write_text(sys.argv[-1])
 elif name == "crm_attribute":
@@ -34,7 +42,7 @@ elif name == "crm_attribute":
     else:
         offer.write_text(sys.argv[-1])
         seen, new, _ = sys.argv[-1].split()
-        if seen == two.read_text() and not (here / "deaf").exists():
+        if seen == two.read_text() and not (here / "deaf").exists() and not left.exists():
             two.write_text(new)
 else:
     own = hashlib.sha256((here / "muster.toml").read_bytes()).hexdigest()
@@ -64,7 +72,7 @@ def member(
 ) -> Path:
     """A folder with Pacemaker's tools, beside the muster.toml of this member."""
     folder = Path(context.spec_file).parent
-    for name in ("crm_node", "crm_attribute", "crm_mon"):
+    for name in ("crm_node", "crm_attribute", "crm_mon", "cibadmin"):
         program = tmp_path / "bin" / name
         program.parent.mkdir(exist_ok=True)
         program.write_text(PACEMAKER.format(folder=folder))
@@ -77,6 +85,7 @@ def member(
     monkeypatch.setenv("EDITOR", f"cp {folder}/edited")
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     monkeypatch.setattr(spread, "PATIENCE", 0.0)
+    monkeypatch.setattr(spread, "OTHER_PUSH", 0.0)
     monkeypatch.setattr(spread, "REMOTE_PATIENCE", 0.0)
     plan = {"plan": "0" * 64, "commands": [], "differences": [], "schema": 1}
     musterd.raw["/v1/plan"] = counted(plan)
@@ -183,6 +192,20 @@ def test_the_offer_is_left_for_a_member_that_is_off(member: Path, context: Conte
         NEW,
     )
     assert "three" in printed(context.err)
+
+
+def test_the_offer_of_an_interrupted_push_does_not_hide_a_later_one(member, context):
+    (member / "left").touch()
+    assert cli.main(["spec", "edit"], context) == 0
+    assert held(member) == (NEW, spec_offer.digest(NEW))
+    assert "withdrawing the unfinished push from three" in printed(context.out)
+
+
+def test_a_push_that_is_under_way_elsewhere_may_finish(member, context, monkeypatch):
+    monkeypatch.setattr(spread, "OTHER_PUSH", 600.0)
+    (member / "left").write_text("ends")
+    assert cli.main(["spec", "edit"], context) == 0
+    assert "withdrawing" not in printed(context.out)
 
 
 def test_nothing_is_left_for_it_if_the_others_do_not_take_the_file(member, context) -> None:
