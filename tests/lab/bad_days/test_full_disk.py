@@ -17,7 +17,7 @@ MIB = 1024**2
 COROSYNC, STATE = "/var/lib/corosync", "/var/lib/musterd /var/lib/muster-helper"
 # A folder moves to a small file system and back, so that a fault hits nothing else.
 MOVE = "cp -a $folder /run/kept; {} $folder; cp -a /run/kept/. $folder; rm -r /run/kept"
-MOUNT = MOVE.format("mount -t tmpfs -o size=10m,nr_inodes=1000 none")
+MOUNT = MOVE.format("mount -t tmpfs -o size=10m,nr_inodes=1000,mode=755 none")
 UNMOUNT = f"if mountpoint -q $folder; then {MOVE.format('umount --lazy')}; fi"
 FULL, READ_ONLY = "cat /dev/zero > $folder/filler || true", "mount -o remount,ro $folder"
 REPAIR = "if mountpoint -q $folder; then mount -o remount,rw $folder; rm -f $folder/filler*; fi"
