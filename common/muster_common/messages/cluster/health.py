@@ -62,7 +62,7 @@ CIB_UNSAVED = Message(
     "Pacemaker's configuration on this node's disk is out of date",
     "a write has failed, or /var/lib/pacemaker/cib/cib.xml is damaged or was edited",
     "free or repair the disk: muster then has the file saved again. If this warning stays,"
-    " restart Pacemaker here with `sudo muster reboot`",
+    " run `sudo muster reboot NODE` for this node, which moves its resources away first",
     Severity.WARNING,
 )
 SUPERVISOR_MISSING = Message(
