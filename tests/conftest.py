@@ -1,7 +1,9 @@
 """Settings and fixtures for all tests."""
 
+import ctypes
 import gc
 import os
+import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -42,3 +44,16 @@ def quiet_daemons() -> Iterator[None]:
     structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(50))
     yield
     structlog.reset_defaults()
+
+
+@pytest.fixture(scope="module")
+def own_mounts() -> Iterator[None]:
+    """A lab node that boots meanwhile would copy a module's mounts, and keep their disks busy."""
+    libc, new_mounts, folder = ctypes.CDLL(None), 0x20000, Path.cwd()
+    with Path("/proc/thread-self/ns/mnt").open("rb") as original:
+        assert libc.unshare(new_mounts) == 0
+        subprocess.run(["mount", "--make-rslave", "/"], check=True)
+        yield
+        # setns(2) refuses while a thread that was started meanwhile shares the root directory.
+        assert libc.unshare(new_mounts) == libc.setns(original.fileno(), new_mounts) == 0
+    os.chdir(folder)

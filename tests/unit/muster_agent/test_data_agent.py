@@ -23,7 +23,10 @@ from muster_common.errors import AgentError
 from muster_common.messages import data as messages
 from muster_common.messages.tables.data import DIRECTORY_OF_NODE
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="loop devices need root")
+pytestmark = [
+    pytest.mark.skipif(os.geteuid() != 0, reason="loop devices need root"),
+    pytest.mark.usefixtures("own_mounts"),
+]
 
 DAEMON, BIN = (pwd.getpwnam(name) for name in ("daemon", "bin"))
 ACL = "system.posix_acl_access"

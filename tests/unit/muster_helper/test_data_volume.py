@@ -21,7 +21,10 @@ from muster_helper.system.node import Host
 from muster_helper.system.pcs_runner import PcsRunner
 from muster_spec.spec.loader import of_tables
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="loop devices need root")
+pytestmark = [
+    pytest.mark.skipif(os.geteuid() != 0, reason="loop devices need root"),
+    pytest.mark.usefixtures("own_mounts"),
+]
 
 GIB, MIB, PATH = 2**30, 2**20, "/var/lib/muster-data"
 ROOT_ENTRY = "UUID=1234 / ext4 defaults 0 1"
