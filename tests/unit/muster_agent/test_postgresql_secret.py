@@ -32,8 +32,9 @@ async def admin(region, monkeypatch):
     connect = partial(socket.create_connection, source_address=(str(own.interface.primary), 0))
     monkeypatch.setattr(imds, "create_connection", connect)
     allow(region, "GetSecretValue", "CreateSecret", "PutSecretValue")
+    monkeypatch.setattr(secret, "_TIMEOUT", 120.0)  # moto loads its parts on first use
     aws = Aws(region)
-    await aws.call("secretsmanager", "list_secrets")  # loads moto, outside any deadline
+    await aws.call("secretsmanager", "list_secrets")
     return partial(aws.call, "secretsmanager")
 
 
