@@ -2,6 +2,7 @@
 
 import json
 import shlex
+from xml.etree.ElementTree import fromstring
 
 import pytest
 
@@ -47,6 +48,16 @@ def everywhere(db, query):
 
 def starts(db):
     return everywhere(db, "select pg_postmaster_start_time()")
+
+
+def restart_probed_instances(cluster, db):
+    """Pacemaker cannot reload an instance that an earlier test's cleanup has found running."""
+    cib = fromstring(cluster.run(cluster.dc(), "cibadmin --query"))
+    for record in cib.iterfind(".//lrm_rsc_op[@id='db_last_failure_0'][@interval='0']"):
+        for verb in ("standby", "unstandby"):
+            cluster.run(cluster.dc(), f"muster {verb} {record.get('on_node')}")
+            cluster.settle()
+        db.healthy()
 
 
 def finding(db, message, node=None):
@@ -95,6 +106,7 @@ def test_restart_reaches_a_former_primary_and_limits_can_be_lowered(cluster, db,
 
 
 def test_reload_restarts_nothing_and_the_owner_gets_roles_and_extensions(cluster, db, commits):
+    restart_probed_instances(cluster, db)
     primary, before, login = db.primary(), starts(db), db.login()
     db.psql(primary, UNLOGGED)
     options = f'archive = "{ARCHIVE}"\nextensions = ["pg_buffercache"]'
