@@ -1,5 +1,6 @@
 """Redaction of secrets by name, shared by config, plan, journal, status, events and errors."""
 
+import time
 from xml.etree.ElementTree import Element, fromstring, tostring
 
 import pytest
@@ -165,9 +166,10 @@ def test_tables_keep_their_shape() -> None:
         "-----BEGIN PRIVATE KEY-----" * 7_000,
     ],
 )
-@pytest.mark.timeout(60)
 def test_a_secret_after_many_near_matches_is_hidden(text: str) -> None:
-    """A pattern that backtracks quadratically would run into the test's timeout."""
+    """A pattern that backtracks quadratically would take minutes of processor time."""
+    began = time.process_time()
     hostile = text * 2 + "\npassword=hunter2\n"
     assert "hunter2" not in redact(hostile)
     assert "hunter2" not in redact_output(hostile)
+    assert time.process_time() - began < 60
