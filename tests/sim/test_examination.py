@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Mapping
+from dataclasses import replace
 
 import pytest
 
@@ -188,3 +189,20 @@ async def test_a_plan_is_never_older_than_its_question(boot: Simulate) -> None:
     asked = node.monotonic()
     await asyncio.gather(earlier, *(node.engine.plan() for _ in range(5)))
     assert node.monotonic() - asked == pytest.approx(5.0 + 10.0, abs=1.0)
+
+
+@pytest.mark.parametrize(
+    ("seconds", "code"), [(0.5, "differs"), (3.0, "differs"), (5.5, "differs"), (40.0, "unknown")]
+)
+async def test_a_slow_survey_does_not_hide_an_edited_corosync_conf(boot, seconds, code):
+    region = boot(1)
+    await whole(region)
+    node, slow, _ = region.nodes
+
+    async def survey(params, plain=slow.host.survey):
+        await asyncio.sleep(seconds)
+        return replace(await plain(params), corosync_digest="edited")
+
+    slow.host.survey = survey
+    codes = [check.code for check in (await examined(node)).checks]
+    assert [one for one in codes if one.startswith("corosync-conf-")] == [f"corosync-conf-{code}"]

@@ -132,7 +132,7 @@ COROSYNC_CONF_DIFFERS = Message(
 COROSYNC_CONF_UNKNOWN = Message(
     "corosync-conf-unknown",
     "cannot compare corosync.conf with {nodes}",
-    why="musterd does not answer there",
+    why="musterd does not answer there, or is too busy to read the file",
     severity=Severity.UNPROVEN,
 )
 COROSYNC_CONF_SAME = Message(

@@ -51,6 +51,7 @@ from musterd.status import units
 _LONGEST = 12.0  # timeout in seconds of each part of the checks
 _ASKED = 2.0  # seconds the responder exchanges datagrams; the requester does until the reply
 _ARRIVING = 1.0  # seconds for the last datagrams to arrive
+_SURVEY_RETRIES = 3  # further probes of a member whose survey has not ended
 
 Found = TypeVar("Found")
 _deadline = ContextVar[float]("deadline")  # of the examination that this task belongs to
@@ -355,6 +356,7 @@ class Examiner:
             return Connectivity(
                 peer, name, address, trouble, there, udp_back=udp_back, online=online
             )
+        stale = state.formed and not await self._surveyed(peer, address, nonce, probed)
         return Connectivity(
             instance_id=peer,
             name=name,
@@ -366,7 +368,17 @@ class Examiner:
             udp_back=udp_back if probed.heard is not None else None,
             offset=offset,
             online=online,
+            stale=stale,
         )
+
+    async def _surveyed(self, peer: str, address: str, nonce: str, first: Probed) -> bool:
+        """Return True once the member's facts are fresh; a busy one needs several requests."""
+        probed: Probed | None = first
+        for _ in range(_SURVEY_RETRIES):
+            if probed is None or not probed.survey_timed_out:
+                break
+            probed, _offset, _failure = await self._ask(peer, address, nonce)
+        return probed is not None and not probed.survey_timed_out
 
     async def _ask(
         self, peer: str, address: str, nonce: str

@@ -20,7 +20,7 @@ from musterd.engine.loop import Loop, Received
 from musterd.events import requests
 from musterd.events.node import FactsOutdated, TokenDoubted
 from musterd.events.peers import HelloReceived, StrangerCalled
-from musterd.interfaces.peer_protocol import Hello, Probe, Probed
+from musterd.interfaces.peer_protocol import PEER_SURVEY_WITHIN, Hello, Probe, Probed
 from musterd.lifecycle import membership_inputs
 from musterd.operations import maintenance
 from musterd.state import queries
@@ -29,7 +29,6 @@ from musterd.status.metrics import metrics_of
 from musterd.status.public_status import config_of, preflight_of
 
 SURVEY_WITHIN = 10.0  # max. seconds preflight waits for a fresh survey (usually 0.5 s)
-PEER_SURVEY_WITHIN = 2.5  # the same for a peer's request, which has its own timeout
 HELLO_WITHIN = 0.2  # seconds for a hello with the new facts to arrive
 
 
@@ -156,13 +155,19 @@ class Engine(Loop):
 
     async def _survey(self) -> None:
         """Refresh the node facts, unless a helper command takes longer than `SURVEY_WITHIN`."""
+        if await self._helper_idle():
+            await self._inbox.put(FactsOutdated())
+            await self._survey_ended()
+
+    async def _helper_idle(self) -> bool:
         commands = {task for action, task in self._under_way.items() if action.spec.exclusive}
-        if commands:
-            _, running = await asyncio.wait(commands, timeout=SURVEY_WITHIN)
-            await self.ping()
-            if running:
-                return
-        await self._inbox.put(FactsOutdated())
+        if not commands:
+            return True
+        _, running = await asyncio.wait(commands, timeout=SURVEY_WITHIN)
+        await self.ping()
+        return not running
+
+    async def _survey_ended(self) -> None:
         await self.ping()
         surveys = {task for action, task in self._under_way.items() if action.spec is SURVEY}
         if surveys:
@@ -219,13 +224,17 @@ class Engine(Loop):
         answering = self._tools.examiner.answer(self._state, sender, probe)
         if not self._state.formed:
             return await answering
-        probed, _ = await asyncio.gather(answering, self._survey_for_peer())
+        probed, _ = await asyncio.gather(answering, self._survey_for_peer(sender, probe.nonce))
         return replace(probed, answered_at=self._wall())
 
-    async def _survey_for_peer(self) -> None:
+    async def _survey_for_peer(self, sender: str, nonce: str) -> None:
+        """Refresh the node facts. A repeated probe waits for the survey that the first began."""
         with suppress(TimeoutError):
             async with asyncio.timeout(PEER_SURVEY_WITHIN):
-                await self._survey()
+                if self._surveyed_for.get(sender) != nonce and await self._helper_idle():
+                    await self._inbox.put(FactsOutdated())
+                    self._surveyed_for[sender] = nonce
+                await self._survey_ended()
                 await self._ports.clock.sleep(HELLO_WITHIN)
 
     async def share_spec(self, peer: str, challenge: str) -> SharedSpec:

@@ -101,6 +101,7 @@ class Loop:
         self._under_way: dict[Action, asyncio.Task[None]] = {}
         self._sending: set[asyncio.Task[None]] = set()
         self._last_hello: Hello | None = None
+        self._surveyed_for: dict[str, str] = {}  # member -> the probe that last began a survey
         self._published = -inf
         self._unpublished = False
         self._since = phase.Since(before)

@@ -46,6 +46,7 @@ from musterd.election.messages import (
 
 VERSION: Literal[1] = 1
 BODY_LIMIT = 65_536  # bytes
+PEER_SURVEY_WITHIN = 2.5  # seconds that a member's probe response waits for its survey
 PORT = 7224  # TCP
 MISDIRECTED = 421  # RFC 9110: retry on a new connection; this one uses an earlier token
 
@@ -125,6 +126,11 @@ class Probed:
     heard: bool | None  # whether the datagram arrived; None if its port is in use
     asked_at: WallTime  # its wall clock when the request arrived
     answered_at: WallTime  # and when it responded
+
+    @property
+    def survey_timed_out(self) -> bool:
+        """Whether the peer responded before its survey ended, so that its facts may be stale."""
+        return self.answered_at - self.asked_at >= PEER_SURVEY_WITHIN - 0.05  # timers fire early
 
 
 @dataclass(frozen=True)

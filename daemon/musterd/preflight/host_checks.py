@@ -33,7 +33,7 @@ def corosync_conf(seen: Observations) -> Iterator[Problem]:
     """Compare the members' files by the digests of their latest surveys."""
     if seen.facts is None or len(seen.members) < 2:
         return
-    answering = {one.name for one in seen.connectivity if not one.trouble}
+    answering = {one.name for one in seen.connectivity if not (one.trouble or one.stale)}
     known = {name: facts for name, facts in seen.peer_facts.items() if name in answering}
     known[seen.own_name] = seen.facts
     groups: dict[str, list[str]] = {}

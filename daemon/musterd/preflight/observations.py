@@ -52,6 +52,7 @@ class Connectivity:
         udp_back: whether this node heard the peer; None when the own port was taken.
         offset: seconds by which the peer's clock is ahead, None when unknown.
         online: whether Pacemaker counts the peer as online.
+        stale: whether the peer's facts may be older than this examination.
     """
 
     instance_id: str
@@ -64,6 +65,7 @@ class Connectivity:
     udp_back: bool | None = None
     offset: float | None = None
     online: bool = False
+    stale: bool = False
 
 
 @dataclass(frozen=True)
