@@ -344,7 +344,7 @@ class Lab:
         return ["journalctl", "--no-pager", *(f"--file={file}" for file in files)]
 
     def save_logs(self, folder: Path) -> None:
-        """Write the server's log, and each node's journal and Pacemaker log, into a folder."""
+        """Write the server's log, and each node's journal and detail logs, into a folder."""
         folder.mkdir(parents=True, exist_ok=True)
         shutil.copy(self.layout.server_log, folder)
         for node in self.nodes():
@@ -352,9 +352,10 @@ class Lab:
             with contextlib.suppress(MachineError), (folder / f"{name}.log").open("wb") as log:
                 command = [*self.journalctl(node.instance_id), "--output=short-precise"]
                 subprocess.run(command, stdout=log, stderr=log, check=False)
-            with contextlib.suppress(OSError):
-                detail = self._disks(node.instance_id).upper / "var/log/pacemaker/pacemaker.log"
-                shutil.copy(detail, folder / f"{name}-pacemaker.log")
+            for program in ("pacemaker", "pcsd"):
+                with contextlib.suppress(OSError):
+                    logs = self._disks(node.instance_id).upper / "var/log" / program
+                    shutil.copy(logs / f"{program}.log", folder / f"{name}-{program}.log")
 
     def witness(self, node: str) -> Path:
         """Return the host path of the node's /var/log/lab, which no fault touches."""
