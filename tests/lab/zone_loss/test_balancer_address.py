@@ -75,9 +75,12 @@ def test_move_needs_no_api_and_resets_only_the_balancers_connections(cluster, fr
         assert (ask(redirected), ask(direct)) == ("ConnectionResetError", holder.hostname)
     cluster.until(lambda: clients(cluster, front) == {successor.hostname}, "clients follow")
     cluster.until(lambda: AWS_SERVICE_FAILED.code in codes(lab, successor), "a failed read")
+    cluster.settle()  # the move returns before the services that follow the address have started
+    cluster.healthy()
     shown = status(lab, successor.instance_id)
     assert shown["balancers"][0]["views"] == {"pacemaker": successor.hostname}
-    assert "error" not in {each["severity"] for each in shown["findings"]}
+    assert AWS_SERVICE_FAILED.code in {each["code"] for each in shown["findings"]}
+    assert [each for each in shown["findings"] if each["severity"] == "error"] == []
 
 
 @pytest.mark.soak
