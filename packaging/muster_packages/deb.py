@@ -14,7 +14,7 @@ from muster_packages.checkout import Checkout, digest, is_intact, publish
 from muster_packages.distribution import Target, debian
 from muster_packages.errors import PackagingError
 
-SCRIPTS = ("postinst", "prerm", "postrm")
+SCRIPTS = ("preinst", "postinst", "prerm", "postrm")
 CHANGELOG = """\
 muster ({version}) {suite}; urgency=medium
 

@@ -107,6 +107,7 @@ def spec_arguments(checkout: Checkout, target: Target) -> list[str]:
         "muster_needs": " ".join(target.distribution.needs),
         "muster_stage": checkout.build / target.name,
         "muster_files": checkout.build / f"{target.name}.files",
+        "muster_pre": checkout.root / "packaging" / "deb" / "preinst",
         "muster_bundled": bundled(checkout.lock),
     }
     defined = [word for key, value in definitions.items() for word in ("-D", f"{key} {value}")]

@@ -68,6 +68,8 @@ cp -a %{muster_stage}/. %{buildroot}/
 
 %files -f %{muster_files}
 
+%pre -f %{muster_pre}
+
 %post
 # For this machine's Python; also over the byte code of an older version.
 %{muster_python} -I -X no_debug_ranges /usr/lib/muster/byte_code.py || :
@@ -127,6 +129,7 @@ exit 0
 # `muster seal` erases them.
 if [ "$1" -eq 0 ]; then
     rm -f /etc/fapolicyd/trust.d/muster /etc/systemd/system/*.d/muster-start-guard.conf || :
+    rm -rf /usr/lib/muster-previous.* || :
 fi
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload >/dev/null 2>&1 || :

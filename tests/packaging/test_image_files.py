@@ -28,7 +28,7 @@ SHELLCHECK = Path(sys.executable).with_name("shellcheck")
 
 def test_shell_scripts_are_clean() -> None:
     scripts = [*IMAGE.glob("*.sh"), ROOT / "packaging/terraform/files/install.sh"]
-    scripts += [*(ROOT / "packaging/deb/" / n for n in ("postinst", "prerm"))]
+    scripts += [*(ROOT / "packaging/deb/" / n for n in ("preinst", "postinst", "prerm"))]
     done = subprocess.run(
         [SHELLCHECK, *scripts, ROOT / "packaging/deb/postrm"],
         capture_output=True,

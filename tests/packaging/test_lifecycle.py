@@ -62,6 +62,10 @@ def present(lab: Lab, *paths: str) -> set[str]:
     return set(listed.split())
 
 
+def copies(lab):
+    return lab.run("1", "find", "/usr/lib", "-maxdepth", "1", "-name", "muster-*").stdout.split()
+
+
 def status(lab: Lab) -> str:
     return lab.run("1", "muster", "status", "--json").stdout
 
@@ -86,6 +90,9 @@ def test_the_life_of_the_package(lab: Lab) -> None:
     upgraded = since(lab, *started)
     assert {unit for unit in started if upgraded[unit] != started[unit]} == {"musterd.service"}
 
+    assert "/usr/lib/" not in lab.run("1", "dpkg", "--verify", "muster").stdout
+    assert len(copies(lab)) == 1
+
     lab.run("1", "systemctl", "disable", "--quiet", "muster-watch.service")
     install(lab)
     enabled = lab.run("1", "systemctl", "is-enabled", "muster-watch.service", check=False)
@@ -94,6 +101,7 @@ def test_the_life_of_the_package(lab: Lab) -> None:
 
     lab.run("1", "dpkg", "--remove", "muster")
     assert present(lab, *STATE, "/usr/lib/muster", "/usr/libexec/muster") == set(STATE)
+    assert copies(lab) == []
     assert not any(since(lab, *started).values())
 
     install(lab)

@@ -301,8 +301,13 @@ def test_byte_code_is_in_fapolicyds_trust_file(unpacked, commands, tmp_path):
     assert (rules / "muster").read_text() == entry
 
 
+def test_an_upgrade_is_prepared_as_on_debian(unpacked):
+    shared = Path(__file__).resolve().parents[2] / "packaging/deb/preinst"
+    assert script(unpacked.package, "PREIN").strip() == shared.read_text().strip()
+
+
 def test_scripts_are_plain_shell(unpacked: Unpacked, tmp_path: Path) -> None:
-    for name in ("POSTIN", "PREUN", "POSTUN"):
+    for name in ("PREIN", "POSTIN", "PREUN", "POSTUN"):
         file = tmp_path / f"{name.lower()}.sh"
         file.write_text(script(unpacked.package, name), encoding="utf-8")
         told(Path(sys.executable).with_name("shellcheck"), "--shell=sh", file)

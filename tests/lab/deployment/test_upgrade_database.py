@@ -17,6 +17,15 @@ from replication import COPIED, await_slots
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
 
 STARTED = "select pg_postmaster_start_time()"
+# A monitor seldom runs just while the modules are replaced; one of these calls always does.
+INSTALL = """
+(while [ ! -e /run/installed ]; do
+    OCF_RESOURCE_INSTANCE=db /usr/lib/ocf/resource.d/muster/postgresql validate-all || echo failed
+done) 2>&1 &
+trap 'touch /run/installed; wait; rm /run/installed' EXIT
+dpkg --install /root/newer.deb >&2
+sync -f /usr/lib/muster
+"""
 
 
 def test_upgrade_restarts_and_copies_nothing_and_mixed_releases_fail_over():
@@ -49,7 +58,7 @@ def upgrade(cluster, db, node):
     """Install the package, and wait until its agent has set the bound of the slots."""
     before = [db.psql(each, STARTED) for each in db.nodes]
     bring(db.lab, node.instance_id, newest_package(CHECKOUT, db.lab.suite), "/root/newer.deb")
-    cluster.run(node, "dpkg --install /root/newer.deb; sync -f /usr/lib/muster")
+    assert cluster.run(node, INSTALL) == "", "a call of the agent failed during the installation"
     db.until(lambda: db.psql(node, "show max_slot_wal_keep_size") != "-1", "the new agent works")
     db.healthy()
     assert [db.psql(each, STARTED) for each in db.nodes] == before
