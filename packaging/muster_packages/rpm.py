@@ -19,6 +19,7 @@ OWNED = (
     "/usr/lib/systemd/system/nftables.service.d",
     "/usr/lib/systemd/system/pacemaker.service.d",
     "/usr/lib/systemd/system/pacemaker_remote.service.d",
+    "/usr/lib/systemd/system/pcsd-ruby.service.d",
     "/usr/lib/systemd/system/pcsd.service.d",
     "/usr/libexec/muster",
     "/usr/share/doc/muster",

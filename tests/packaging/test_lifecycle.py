@@ -86,6 +86,10 @@ def test_the_life_of_the_package(lab: Lab) -> None:
         "/run/muster 755 root root",
     ]
 
+    for unit in ("pcsd.service", "pcsd-ruby.service"):  # neither may hold up a shutdown
+        shown = lab.run("1", "systemctl", "show", "--value", "--property=TimeoutStopUSec", unit)
+        assert shown.stdout == "5s\n"
+
     install(lab)  # an upgrade, as dpkg sees it
     upgraded = since(lab, *started)
     assert {unit for unit in started if upgraded[unit] != started[unit]} == {"musterd.service"}
