@@ -1,6 +1,7 @@
 """A Network Load Balancer checks, lags, fails open and forwards."""
 
 import asyncio
+import socket
 from contextlib import closing, suppress
 
 import pytest
@@ -55,7 +56,8 @@ async def test_clients_follow_the_checks_and_reach_all_targets_if_none_is_health
     with closing(await serve(FIRST, PORT)), closing(await serve(SECOND, PORT)):
         await until("unhealthy", "unhealthy")
         assert await answers() == {FIRST, SECOND}
-        with closing(await serve(SECOND, PORT + 1)):
+        # A plain socket: an asyncio server leaks a check's connection if it closes during accept.
+        with socket.create_server((SECOND, PORT + 1), backlog=1024):
             assert region.balancers.groups[arn].targets[SECOND, PORT].state == "unhealthy"
             await until("unhealthy", "healthy")
             assert await answers() == {SECOND}

@@ -21,11 +21,9 @@ def port() -> int:
 
 
 async def test_tcp_is_open_refused_or_silent() -> None:
-    server = await asyncio.start_server(lambda _, writer: writer.close(), ONE, 0)
-    number = server.sockets[0].getsockname()[1]
-    assert await Reachability().connect(ONE, number) is Contact.OPEN
-    server.close()
-    await server.wait_closed()
+    with socket.create_server((ONE, 0)) as server:
+        number = server.getsockname()[1]
+        assert await Reachability().connect(ONE, number) is Contact.OPEN
     assert await Reachability().connect(ONE, number) is Contact.REFUSED
     with socket.socket() as deaf, socket.socket() as first, socket.socket() as second:
         deaf.bind((ONE, 0))
