@@ -5,17 +5,15 @@ That Elastic IPs cannot leave it is from AWS's status reports on mec1-az2 of Mar
 """
 
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from .errors import AwsError
 from .estate import Estate
 from .faults import Effect, Faults
 from .lifecycle import Lifecycle
 from .model import Instance, State
+from .outage import Outage
 from .ports import Machines
-
-NODES = ("dead", "cut")
-CALLS = ("accept", "fail", "hang")
 
 _HELD = ("StopInstances", "TerminateInstances")
 _ADDRESS_CHANGES = ("AssociateAddress", "DisassociateAddress", "ReleaseAddress")
@@ -24,31 +22,6 @@ _LISTINGS = (
     *("DescribeRouteTables", "DescribeAddresses", "DescribeVolumes"),
 )
 _ZONAL_IDS = ("i-", "eni-", "vol-")
-
-
-@dataclass(frozen=True)
-class Outage:
-    """How a zone is lost.
-
-    Attributes:
-        nodes: `dead` crashes its guests. With `cut` they run on; the network's owner isolates them.
-        calls: what happens to a call that names one of its instances, interfaces or volumes.
-            `accept`: it is answered, but a stop or termination is held. `fail`: 503, without
-            effect. `hang`: no answer, though a stop or termination is accepted and held.
-        listings: reads that name no such id at all fail or hang too.
-    """
-
-    nodes: str = "dead"
-    calls: str = "accept"
-    listings: bool = False
-
-    def __post_init__(self) -> None:
-        if self.nodes not in NODES:
-            raise ValueError(f"nodes must be one of {', '.join(NODES)}, not {self.nodes}")
-        if self.calls not in CALLS:
-            raise ValueError(f"calls must be one of {', '.join(CALLS)}, not {self.calls}")
-        if self.listings and self.calls == "accept":
-            raise ValueError("listings needs calls that fail or hang")
 
 
 class Zones:

@@ -7,8 +7,8 @@ from ipaddress import IPv4Address
 from pathlib import Path
 from typing import TypeAlias
 
+from fake_ec2.outage import CALLS, NODES
 from fake_ec2.ports import MachineError
-from fake_ec2.zones import CALLS, NODES
 from muster_lab import verbs
 from muster_lab.client import Lab
 from muster_lab.disks import DATA_DIRECTORY

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
 
-from fake_ec2 import ADMIN_KEY, ADMIN_SECRET, ensure_ca
+import fake_ec2  # loads a name at its first use, which most commands never reach
 from fake_ec2.ports import MachineError
 from muster_lab import cleanup, enter, image, recipe, requirements, watchdog
 from muster_lab.disks import JOURNAL, Disks
@@ -80,7 +80,7 @@ class Lab:
         """
         if reason := requirements.why_not():
             raise MachineError(reason)
-        certificate = ensure_ca(CA_CERTIFICATE.parent)
+        certificate = fake_ec2.ensure_ca(CA_CERTIFICATE.parent)
         return image.build(
             self.suite,
             package=package,
@@ -552,7 +552,8 @@ class Lab:
         path = enter.credentials(self.layout)
         path.touch(mode=0o600)
         path.write_text(
-            f"[default]\naws_access_key_id = {ADMIN_KEY}\naws_secret_access_key = {ADMIN_SECRET}\n",
+            f"[default]\naws_access_key_id = {fake_ec2.ADMIN_KEY}\n"
+            f"aws_secret_access_key = {fake_ec2.ADMIN_SECRET}\n",
             encoding="ascii",
         )
 

@@ -8,12 +8,15 @@ use no network, so a node that is cut off can still write.
 import asyncio
 import contextlib
 from pathlib import Path
+from typing import TYPE_CHECKING
 
-from fake_ec2.estate import Estate
 from muster_lab import disks
 from muster_lab.commands import run_now
 from muster_lab.image import Image
 from muster_lab.layout import Layout
+
+if TYPE_CHECKING:  # the `lab` command imports this module, and needs no region
+    from fake_ec2.estate import Estate
 
 PORT = 2049
 HELPER = "/usr/sbin/mount.nfs4"
@@ -57,7 +60,7 @@ def remove(layout: Layout) -> None:
 class MountTargets:
     """Allows a mount if the file system has a mount target in the caller's zone."""
 
-    def __init__(self, layout: Layout, estate: Estate) -> None:
+    def __init__(self, layout: Layout, estate: "Estate") -> None:
         self._directory = directory(layout)
         self._estate = estate
 
