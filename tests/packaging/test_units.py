@@ -101,6 +101,12 @@ def value(unit: str, key: str) -> list[str]:
     return re.findall(rf"^{key}=(.*)$", text, re.MULTILINE)
 
 
+@pytest.mark.parametrize("unit", ["pacemaker", "pacemaker_remote"])
+@pytest.mark.parametrize("key", ["Wants", "After"])
+def test_network_mounts_outlast_pacemaker_at_a_shutdown(unit: str, key: str) -> None:
+    assert "remote-fs.target" in value(f"{unit}.service.d/muster.conf", key)
+
+
 @pytest.mark.parametrize(
     ("socket", "path", "owner", "mode"),
     [
