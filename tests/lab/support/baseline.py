@@ -117,7 +117,7 @@ class Baseline:
             cluster.kind.restore(cluster)
         self._forget_failures()
         cluster.settle()
-        cluster.healthy()
+        cluster.ready()
         if cluster.visits:
             cluster.holder()
         if self._restore_cib():

@@ -40,6 +40,7 @@ class Kind:
         address: where a client polls a page on port 80; None for no client.
         launch: replaces the plain launch, and passes `options` to `Lab.launch` itself.
         restore: the kind's own clean-up, once the nodes run and before the health check.
+        errors: codes that its spec causes on purpose, so that it is never healthy.
     """
 
     name: str
@@ -55,6 +56,7 @@ class Kind:
     address: str | None = PRIVATE
     launch: Callable[[Lab], object] | None = None
     restore: Callable[["Cluster"], object] | None = None
+    errors: frozenset[str] = frozenset()
 
     @property
     def options(self) -> dict:
@@ -163,6 +165,18 @@ class Cluster:
         wait_for(self.lab, "healthy", ids(self.nodes), self.patience(timeout))
         return time.monotonic() - began
 
+    def ready(self) -> None:
+        """Wait until the cluster is healthy, apart from the `errors` of its kind."""
+        if not self.kind.errors:
+            self.healthy()
+            return
+        wait_for(self.lab, "formed", ids(self.nodes), self.patience())
+        self.settle()
+        self.until(
+            lambda: all(self.codes(node, "error") <= self.kind.errors for node in self.nodes),
+            "no other error is left",
+        )
+
     def outage(self, since: float, timeout: float = PATIENCE) -> float:
         """Wait for the end of the first outage after a moment, and return its seconds."""
 
@@ -263,7 +277,7 @@ def found(kind: Kind, **options: object) -> Iterator[Cluster]:
             lab.launch(kind.size, **kind.options)
         lab.wait_boot()
         cluster = Cluster(lab, [node for node in lab.nodes() if node.machine == "up"], kind=kind)
-        cluster.healthy()
+        cluster.ready()
         cluster.uuid = status(lab, _id(cluster.nodes[0]))["cluster"]["uuid"]
         if kind.address:
             cluster.visits = stack.enter_context(visited(lab, kind.address))
