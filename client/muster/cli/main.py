@@ -6,6 +6,7 @@ import sys
 from collections.abc import Sequence
 from importlib import import_module
 
+from muster.cli import repeats
 from muster.cli.context import Context
 from muster.errors import ClientError
 from muster_api.constants import Exit
@@ -119,6 +120,8 @@ def dispatch(arguments: Sequence[str], context: Context) -> int:
         return _unknown(verb, context)
     command: Command = import_module(VERBS[verb][0])
     options = parse(parser_of(verb, command, context.width or HELP_WIDTH), rest)
+    for warning in repeats.warnings(options):
+        context.complain(f"warning: {warning}")
     return int(command.run(options, context))
 
 
@@ -137,7 +140,7 @@ def parse(parser: argparse.ArgumentParser, words: Sequence[str]) -> argparse.Nam
 def parser_of(verb: str, command: "Command", width: int) -> argparse.ArgumentParser:
     """Return the parser of one verb, its help at most HELP_WIDTH columns wide."""
     summary = VERBS[verb][1]
-    parser = argparse.ArgumentParser(
+    parser = repeats.RecordingParser(
         prog=f"muster {verb}",
         description=f"{summary[0].upper()}{summary[1:]}.",
         # Without a width, argparse would import shutil (and bz2, lzma, ...) to find one.

@@ -39,7 +39,11 @@ def configure(parser: argparse.ArgumentParser) -> None:
         "--allow-restart", action="store_true", help="allow a plan that stops the whole cluster"
     )
     parser.add_argument(
-        "--prune", nargs="*", metavar="ID", help="then delete what the spec lacks; without ID, ask"
+        "--prune",
+        nargs="*",
+        action="extend",
+        metavar="ID",
+        help="then delete what the spec lacks; without ID, ask",
     )
     parser.add_argument(
         "--wait", action="store_true", help="then wait until the cluster is healthy"

@@ -7,7 +7,7 @@ from dataclasses import asdict
 from ipaddress import IPv4Network
 from typing import TYPE_CHECKING
 
-from muster.cli import checking
+from muster.cli import checking, repeats
 from muster.cli.context import Context
 from muster.commands.join import cluster_name, founders
 from muster.display import zone_verdicts
@@ -43,13 +43,14 @@ def configure(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--zones",
         type=_zones,
-        default=(),
+        action="extend",
+        default=[],
         metavar="A,B,C",
         help="the zones that the nodes take in turn",
     )
     parser.add_argument(
         "--build",
-        action=argparse.BooleanOptionalAction,
+        action=repeats.Switch,
         help="build the CIB on a file (default: if pcs is installed)",
     )
     parser.add_argument("--strict", action="store_true", help="treat warnings as errors")
@@ -95,7 +96,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
         context.say(*checker.json_schema().splitlines())
         return Exit.OK
     subnets = tuple(dict.fromkeys(options.subnet))
-    given = checker.Given(options.cluster, options.size, subnets, options.zones)
+    given = checker.Given(options.cluster, options.size, subnets, tuple(options.zones))
     reports = []
     for file in options.files:
         report = checker.check_file(file, given, build=options.build)

@@ -4,7 +4,7 @@ import argparse
 from collections.abc import Callable
 from functools import partial
 
-from muster.cli import maintenance, remote_options
+from muster.cli import maintenance, remote_options, repeats
 from muster.cli.context import Context, require_root
 from muster.cli.options import seconds
 from muster.cluster import names
@@ -27,7 +27,8 @@ def configure(parser: argparse.ArgumentParser) -> None:
     add = parser.add_argument
     add("service", nargs="?", default="", metavar="SERVICE", help="a resource, group or address")
     add("--target", type=seconds, metavar="S", help="the longest acceptable outage, such as 60s")
-    add("--steps", type=_steps, metavar="LIST", help="some of move,kill,crash; default: all")
+    text = "some of move,kill,crash; default: all"
+    add("--steps", type=_steps, action=repeats.Joined, metavar="LIST", help=text)
     add("--probe", type=_probe, metavar="CHECK", help="what the client polls: a URL or a command")
     add(
         "--timeout",

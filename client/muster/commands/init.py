@@ -105,11 +105,13 @@ def run(options: argparse.Namespace, context: Context) -> int:
     script = f"{contents.SCRIPT}, " * bool(project.setup.script)
     where = f"{address}:{service.port}" if address else f"port {service.port} of a load balancer"
     notes = (*_notes(options, place, zones), _zone_note(project), shortage)
+    directories = ", ".join(service_options.directories(options) or ())
+    context.complain(*(f"warning: {each}" for each in service_options.warnings(options)))
     context.say(
         f"wrote {target}: muster.toml, main.tf, image.pkrvars.hcl, {script}"
         "and the module in muster/",
         f"  cluster  {name}: {options.service} on three nodes, at {where}",
-        *[f"  data     {options.data}, on {'EFS' if survives else 'a shared disk'}"]
+        *[f"  data     {directories}, on {'EFS' if survives else 'a shared disk'}"]
         * service.has_data,
         f"  network  {place.vpc}{f' in {region}' * bool(region)}: {', '.join(place.subnets)}",
         *(f"  note: {each}" for each in notes if each),
@@ -215,7 +217,7 @@ def _notes(options: argparse.Namespace, place: Network, zones: int) -> Iterator[
         yield "the zones share a NAT gateway; without one each, all can lose AWS's APIs at once"
     if not options.package and (options.packages or options.script):
         yield "only Packer installs --packages and --script; with --package, each new node does"
-    if options.data is None and options.service not in {services.NGINX, services.POSTGRESQL}:
+    if not options.data and options.service not in {services.NGINX, services.POSTGRESQL}:
         yield f"{options.service} leaves its files behind when it moves, unless --data names them"
 
 

@@ -4,6 +4,7 @@ import argparse
 import codecs
 import re
 import stat
+from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -11,7 +12,7 @@ from typing import TYPE_CHECKING
 from muster.errors import ClientError, UsageError
 from muster.init import contents, services
 from muster.init.package import Package
-from muster.init.services import NGINX, POSTGRESQL, Service
+from muster.init.services import NGINX, NO_DATA, POSTGRESQL, Service
 from muster_common.messages.check import SERVING_LOCAL_DATA
 from muster_common.messages.fallback import FALLBACK_UNSAFE
 
@@ -28,7 +29,7 @@ _NODE_UNITS = re.compile(
     r"pacemaker|corosync|pcsd|musterd|muster-.+|amazon-ssm-agent|chronyd?|dbus|NetworkManager"
     r"|cloud-(init|config|final).*|systemd-(journal|network|resolve|udev|login)d"
 )
-_DIRECTORY_KEY = r"(key )?resource\.0\.data\.directory"
+_DIRECTORY_KEY = r"(key )?resource\.0\.data(\.[0-9]+)?\.directory"
 _NODE_PORTS = {2224: "pcsd", 7224: "musterd"}
 
 
@@ -37,7 +38,8 @@ def declare(parser: argparse.ArgumentParser) -> None:
     add = parser.add_argument
     add("--port", type=_port, metavar="N", help="TCP port on which the unit listens")
     add("--health", metavar="CHECK", help="URL or command (default: the port accepts)")
-    add("--data", type=_directory, metavar="DIR", help="directory that follows the unit, or `none`")
+    text = "follows the unit; repeatable, or `none`"
+    add("--data", type=_directories, action="extend", default=[], metavar="DIR", help=text)
     text = "of the distribution, to install"
     add("--packages", type=_packages, action="extend", default=[], metavar="A,B", help=text)
     add("--script", type=Path, metavar="FILE", help="run by root after the packages")
@@ -57,7 +59,8 @@ def unit(text: str) -> str:
 
 def service(options: argparse.Namespace, cluster: str, package: Package | None) -> Service:
     """Return the service that the options describe. Raises ClientError."""
-    texts = {"health": options.health, "data": options.data, "packages": " ".join(options.packages)}
+    lists = {"data": options.data, "packages": options.packages}
+    texts = {"health": options.health} | {name: " ".join(each) for name, each in lists.items()}
     for option, text in texts.items():
         if text and (len(text.encode(errors="replace")) > LONGEST or not text.isprintable()):
             raise UsageError(
@@ -74,6 +77,26 @@ def service(options: argparse.Namespace, cluster: str, package: Package | None) 
         each.extended((*options.packages,), script) for each in (base.debian, base.rhel)
     )
     return replace(base, debian=debian, rhel=rhel)
+
+
+def directories(options: argparse.Namespace) -> tuple[str, ...] | None:
+    """Return the directories that follow the unit; None if --data is not given.
+
+    One that lies inside another follows with it.
+    """
+    if not options.data:
+        return None
+    if options.data[-1] == NO_DATA:
+        return ()
+    named = dict.fromkeys(each for each in options.data if each != NO_DATA)
+    return tuple(each for each in named if not any(_is_inside(each, other) for other in named))
+
+
+def warnings(options: argparse.Namespace) -> Iterator[str]:
+    """Yield a warning for each value that another one overrules."""
+    if NO_DATA in options.data and set(options.data) != {NO_DATA}:
+        used = ", ".join(directories(options) or (NO_DATA,))
+        yield f"--data names directories and `{NO_DATA}`; only {used} is used"
 
 
 def has_private_script(options: argparse.Namespace) -> bool:
@@ -104,7 +127,7 @@ def require_valid(project: contents.Project) -> None:
 
 def _postgresql(options: argparse.Namespace, cluster: str, package: Package | None) -> Service:
     built = services.postgresql(cluster)
-    if options.port not in {None, built.port} or (options.health, options.data) != (None, None):
+    if options.port not in {None, built.port} or options.health is not None or options.data:
         raise UsageError(
             "postgresql takes no --port, --health or --data",
             why="muster's own agent checks it, and replicates it to a volume on each node",
@@ -133,7 +156,7 @@ def _unit(options: argparse.Namespace, *, is_stock: bool) -> Service:
             why="the nodes start from the distribution's own image",
             fix="add --packages or --script, or an --image that has it",
         )
-    return services.unit(name, options.port or 80, options.health, options.data)
+    return services.unit(name, options.port or 80, options.health, directories(options))
 
 
 def _script(path: Path) -> bytes:
@@ -164,9 +187,13 @@ def _port(text: str) -> int:
     return int(text)
 
 
-def _directory(text: str) -> str:
+def _directories(text: str) -> list[str]:
     """Drop the slash that a shell's completion appends; the spec's rules judge the rest."""
-    return text.rstrip("/") or text
+    return [each.rstrip("/") or each for each in map(str.strip, text.split(","))]
+
+
+def _is_inside(directory: str, other: str) -> bool:
+    return directory.startswith(f"{other}/") and ".." not in directory.split("/")
 
 
 def _packages(text: str) -> list[str]:

@@ -107,8 +107,8 @@ def postgresql(cluster: str) -> Service:
     )
 
 
-def unit(name: str, port: int, health: str | None, directory: str | None) -> Service:
-    """Return a systemd unit, and the directory that follows it."""
+def unit(name: str, port: int, health: str | None, directories: tuple[str, ...] | None) -> Service:
+    """Return a systemd unit with the directories that follow it; None if they are unknown."""
     if health is None:
         url = "http://localhost/" if port == 80 else f"http://localhost:{port}/"
         health = url if name == NGINX else f"tcp://localhost:{port}"
@@ -118,11 +118,17 @@ def unit(name: str, port: int, health: str | None, directory: str | None) -> Ser
         agent=format_value(f"systemd:{name}"),
         health=format_value(False if health_checks.is_off(health) else health),
     )
-    has_data = directory not in {None, NO_DATA}
-    if directory is not None:
-        spec += f"data = {format_value(has_data and {'directory': directory, 'on': STORAGE})}\n"
+    if directories is not None:
+        spec += f"data = {_format_data(directories)}\n"
     setup = Setup(packages=(NGINX,) * (name == NGINX), services=(name,))
-    return Service(port, spec, debian=setup, rhel=setup, has_data=has_data)
+    return Service(port, spec, debian=setup, rhel=setup, has_data=bool(directories))
+
+
+def _format_data(directories: tuple[str, ...]) -> str:
+    entries = [format_value({"directory": each, "on": STORAGE}) for each in directories]
+    if len(entries) > 1:
+        return "[\n" + "".join(f"    {each},\n" for each in entries) + "]"
+    return entries[0] if entries else "false"
 
 
 def cluster_name(service: str) -> str:

@@ -56,6 +56,29 @@ def test_spec_passes_the_strict_check_and_survives_a_zone_only_on_request(words,
     assert sum(SURVIVE in each for each in said) == (not survives)
 
 
+@pytest.mark.parametrize(
+    ("words", "directories"),
+    [
+        ("/srv/a /var/log/a/", ["/srv/a", "/var/log/a"]),
+        ("/srv/a,/srv/ab /srv/c", ["/srv/a", "/srv/ab", "/srv/c"]),
+        ("/srv/a/db /srv/a /srv/b /srv/a/", ["/srv/a", "/srv/b"]),
+    ],
+)
+def test_every_directory_follows(words, directories):
+    assert muster("init", *SHOP, *(f"--data={each}" for each in words.split())) == 0
+    assert [each["directory"] for each in spec("shop")["resource"][0]["data"]] == directories
+
+
+@pytest.mark.parametrize(
+    ("words", "has_data"), [((DATA, "--data=none"), False), (("--data=none", DATA), True)]
+)
+def test_last_of_none_and_a_directory_counts_with_a_warning(words, has_data):
+    err = io.StringIO()
+    assert cli.main(["init", *SHOP, *words], Context(out=io.StringIO(), err=err)) == 0
+    assert bool(spec("shop")["resource"][0]["data"]) == has_data
+    assert "--data" in err.getvalue()
+
+
 def test_option_is_not_advised_where_it_would_be_refused():
     assert muster("init", *MARIADB, SURVIVE) == 2
     [note] = [each for each in notes(*MARIADB) if "zone" in each]
@@ -153,6 +176,7 @@ def test_unusable_script_is_refused(content):
             (*SHOP, f"--health={check}")
             for check in ("", "a\nb", "\udcff", "localhost:80", "true", "x" * (LONGEST + 1))
         ),
+        *((*SHOP, DATA, f"--data={directory}") for directory in ("/etc", "", "/srv/shop/../x")),
         (*SHOP, "--health=mariadb-admin -pTulip7 ping"),
         *((*SHOP, f"--packages={names}") for names in ("a;b", "${x}", "a'", "-y", ",", "a.deb")),
         ("postgresql", "--port=5433"),
