@@ -7,6 +7,7 @@ import re
 import subprocess
 import sys
 import tomllib
+from configparser import ConfigParser
 from fnmatch import fnmatchcase
 from io import StringIO
 from pathlib import Path
@@ -236,6 +237,46 @@ def test_users_script_runs_after_the_packages_and_before_units_are_disabled(syst
     assert manifest["packages"] == ["muster 1 all", *["pcs 1 all"] * (system == RHEL9)]
     assert manifest["package_sha256"] == hashlib.sha256(b"package").hexdigest()
     assert manifest["script_sha256"] == hashlib.sha256(script.read_bytes()).hexdigest()
+
+
+@pytest.mark.parametrize("system", [RHEL9, DEBIAN])
+def test_script_without_an_interpreter_runs_in_bash_until_a_command_fails(system, tmp_path):
+    (tmp_path / "names").write_text("name=app")
+    (tmp_path / "setup").write_text("source names\nmkdir -p $name/{data,log}\nfalse\ntouch app/x")
+    assert provision(tmp_path, system, SCRIPT="setup")[0] == 1
+    assert {each.name for each in (tmp_path / "app").iterdir()} == {"data", "log"}
+
+
+def test_script_for_debians_sh_keeps_its_echo(tmp_path):
+    (tmp_path / "setup").write_text(r"(echo 'a\nb'; echo -e 'c\nd') > lines")
+    assert provision(tmp_path, DEBIAN, SCRIPT="setup")[0] == 0
+    assert (tmp_path / "lines").read_text().split() == [*"abcd"]
+
+
+@pytest.mark.parametrize("code", [0, 1])
+def test_apt_and_debconf_ask_nothing_only_while_the_script_runs(code, tmp_path):
+    (tmp_path / "etc/sudoers.d").mkdir(parents=True)
+    script = f"cat etc/apt/apt.conf.d/* > apt; cat etc/sudoers.d/* > sudo; exit {code}"
+    (tmp_path / "setup").write_text(script)
+    assert provision(tmp_path, DEBIAN, SCRIPT="setup")[0] == code
+    settings = subprocess.check_output(["apt-config", "-c", tmp_path / "apt", "dump"], text=True)
+    assert 'APT::Get::Assume-Yes "true";' in settings
+    assert '"--force-confold";' in settings
+    assert "DEBIAN_FRONTEND" in (tmp_path / "sudo").read_text()
+    assert not [*tmp_path.glob("etc/**/*provision")]
+
+
+@pytest.mark.parametrize("code", [0, 1])
+def test_dnf_asks_nothing_only_while_the_script_runs(code, tmp_path):
+    settings = tmp_path / "etc/dnf/dnf.conf"
+    settings.parent.mkdir(parents=True)
+    settings.write_text("[main]\ngpgcheck=1\n")
+    script = f"cp {settings} seen; echo best=False >> {settings}; exit {code}"
+    (tmp_path / "setup").write_text(script)
+    assert provision(tmp_path, RHEL9, SCRIPT="setup")[0] == code
+    (seen := ConfigParser()).read(tmp_path / "seen")
+    assert seen.getboolean("main", "assumeyes")
+    assert settings.read_text() == "[main]\ngpgcheck=1\nbest=False\n"
 
 
 @pytest.mark.parametrize("start", ["", "#!/bin/sh\r\n", "\ufeff#!/usr/bin/env bash\r\n"])

@@ -5,7 +5,7 @@
 #
 # PACKAGE    muster's .rpm or .deb
 # PACKAGES   further packages of the distribution, separated by spaces
-# SCRIPT     a script of yours, which runs after they are installed
+# SCRIPT     a script of yours, which runs after they are installed; in Bash, unless it begins with #!
 # SERVICES   units that the cluster starts; they are stopped and disabled
 # SSM_AGENT  no: do not install the Systems Manager agent; see also fetch-ssm-agent.sh
 # DRIVERS    no: do not rebuild RHEL's initramfs with EC2's drivers
@@ -18,6 +18,10 @@ journal=/etc/systemd/journald.conf.d/90-muster.conf
 manifest=/etc/muster-image.json
 upgrades=/etc/apt/apt.conf.d/90muster
 networkd=/etc/systemd/system/systemd-networkd.service.d
+apt_answers=/etc/apt/apt.conf.d/99muster-provision
+sudo_answers=/etc/sudoers.d/muster-provision
+dnf_settings=/etc/dnf/dnf.conf
+dnf_mark='# The next line is here only while muster provisions.'
 
 fail() {
     echo "error: $1" >&2
@@ -175,8 +179,33 @@ disable_kdump() {
     done
 }
 
+# Install guides expect somebody to answer. These are files, because sudo clears the environment.
+answer_questions() {
+    restore_questions # after a power cut
+    if [ "$format" = deb ]; then
+        cat >"$apt_answers" <<'END'
+APT::Get::Assume-Yes "true";
+DPkg::Lock::Timeout "600";
+DPkg::Options { "--force-confdef"; "--force-confold"; };
+END
+        if [ -d "${sudo_answers%/*}" ]; then
+            (umask 337 && echo 'Defaults:root env_keep += "DEBIAN_FRONTEND"' >"$sudo_answers")
+        fi
+    elif [ -f "$dnf_settings" ]; then
+        sed -i --follow-symlinks "s/^\[main\].*/&\n$dnf_mark\nassumeyes=True/" "$dnf_settings"
+    fi
+}
+
+restore_questions() {
+    rm -f "$apt_answers" "$sudo_answers"
+    if grep -qsxF "$dnf_mark" "$dnf_settings"; then
+        sed -i --follow-symlinks "/^$dnf_mark\$/,+1d" "$dnf_settings"
+    fi
+}
+
 # shellcheck disable=SC2086 # lists of words
 workload() {
+    answer_questions
     [ -z "${PACKAGES:-}" ] || add_packages $PACKAGES
     if [ -n "${SCRIPT:-}" ]; then
         runnable=$SCRIPT
@@ -187,8 +216,12 @@ workload() {
             LC_ALL=C sed -e "1s/^$mark//" -e "s/$cr\$//" "$SCRIPT" >"$runnable"
         fi
         interpreter=$(sed -n '1s/^#!//p' "$runnable") # it may be on a noexec mount
-        ${interpreter:-sh -e} "$runnable" </dev/null || fail "$SCRIPT failed"
+        shell='bash -e'
+        # Scripts that were written for Debian's sh rely on its echo, which expands \n.
+        [ "$format" = rpm ] || shell='bash -O xpg_echo -e'
+        ${interpreter:-$shell} "$runnable" </dev/null || fail "$SCRIPT failed"
     fi
+    restore_questions
     for unit in ${SERVICES:-}; do
         systemctl disable --now "$unit" || fail "cannot disable $unit" "add its package to the packages"
     done
@@ -243,7 +276,7 @@ PACKAGE=$(realpath "$PACKAGE") # apt takes a bare file name for a package's name
 
 umask 022
 work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+trap 'rm -rf "$work"; restore_questions' EXIT
 if [ "$format" = deb ]; then
     export DEBIAN_FRONTEND=noninteractive
     # An old image may name a suite that is gone, as each release's backports will be.
