@@ -15,7 +15,7 @@ unexport PYTHONDONTWRITEBYTECODE
 ON_LAB := PYTHONPATH=tests/bench:tests/lab/support:tools $(BIN)/python
 
 # The commit of the last release, and its package for Debian 12, from which an upgrade is tested.
-LAST_RELEASE := ce3ed9c7
+LAST_RELEASE := 63d17361
 RELEASED := build/released/$(LAST_RELEASE).deb
 export PATH := $(PATH):$(CURDIR)/build/tofu/bin
 
@@ -269,6 +269,12 @@ pages: venv
 .PHONY: recordings
 recordings: venv
 	@PYTHONPATH=common:daemon:client:tests/fakes $(BIN)/python tests/fakes/recordings.py
+
+# At a release, adds the new interfaces to tests/released/surface.txt. It removes no promise.
+.PHONY: surface
+surface: venv
+	@PYTHONPATH=tests/released:packaging:common:daemon:client $(BIN)/python -m muster_surface \
+	    --write tests/released/surface.txt
 
 # Copies the policies and the image's scripts into the template and the Terraform module. Commit the result.
 .PHONY: stack

@@ -1,7 +1,7 @@
 """Everything that 0.2.0 stores opens whole. Never regenerate the samples.
 
 Its package wrote them, in a lab cluster of three whose last member was launched with other user
-data, and whose webhook could not be delivered.
+data, and whose webhook could not be delivered. record-unfenced.json is from another cluster.
 """
 
 import json
@@ -70,7 +70,9 @@ def settings():
     return loader.load(Tags("demo", 3), none, none, SAMPLES / "inherited.json").in_edition(2)
 
 
-@pytest.mark.parametrize("name", ["record-founder.json", "record-joined.json"])
+@pytest.mark.parametrize(
+    "name", ["record-founder.json", "record-joined.json", "record-unfenced.json"]
+)
 def test_record_loads_completely(name, tmp_path):
     FileStore(tmp_path / name).save(FileStore(SAMPLES / name).load())
     assert is_contained(stored(name), json.loads((tmp_path / name).read_text()))

@@ -13,18 +13,15 @@ from musterd.adapters.node.record_file import FileStore
 from musterd.security import cluster_token
 
 HERE = Path(__file__).parent
-SPEC = HERE / "defaults-written-out.toml"
-DIGESTS = {
-    SPEC.name: "c8bae388d42a13effd77d3d9f1c097f6571a1c5445d2ada542c332c7c1671197",
-    "postgresql.toml": "6e05fb03553de676d29f58ee6bc5a4e9a299f5fec9fa5ec34765428dc1df48e8",
-}
+SPEC = HERE / "specs/defaults-written-out.toml"
 
 
 @pytest.mark.parametrize("edition", range(editions.FIRST, editions.NEWEST + 1))
-@pytest.mark.parametrize("name", DIGESTS)
-def test_a_spec_keeps_its_digest(name, edition):
-    settings = loader.load(Tags(), HERE / "none", HERE / name)
-    assert settings.in_edition(edition).digest == DIGESTS[name]
+@pytest.mark.parametrize("name", [SPEC.name, "postgresql.toml"])
+def test_a_spec_keeps_its_digest_in_every_edition(name, edition):
+    settings = loader.load(Tags(), HERE / "none", HERE / "specs" / name)
+    promises = (HERE / "surface.txt").read_text().splitlines()
+    assert f"digest {name} {settings.in_edition(edition).digest}" in promises
 
 
 @pytest.mark.parametrize("name", ["record-5efeae2.json", "record-2be8614.json"])
