@@ -30,8 +30,8 @@ LAYERS = {
         toml_writer proxies address_options health_checks pacemaker.values pacemaker.attributes
         messages toml_text join_spec corosync pacemaker.transition
         errors interruption
-        model.readiness
-        aws fence_options postgresql_options host tcp_sockets
+        model.readiness tcp_sockets
+        aws fence_options postgresql_options host
         model health_probes health_commands
         replicas tcp_probe
         pacemaker

@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 
 from muster_agent import cluster, ocf
 from muster_agent.service import __main__ as agent
-from muster_agent.service import processes, systemd
+from muster_agent.service import systemd
 from muster_common import health_probes, process
-from muster_common.host import unit_state
+from muster_common.host import processes, unit_state
 from muster_common.model import unit_reports
 
 HANGS = health_probes.CheckError("silent", timed_out=True)

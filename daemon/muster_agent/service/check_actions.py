@@ -5,9 +5,9 @@ import time
 from collections.abc import Callable
 
 from muster_agent import ocf
-from muster_agent.service import processes
 from muster_agent.service.check import Check, Results
 from muster_common.errors import AgentError
+from muster_common.host import processes
 from muster_common.messages import services as messages
 
 _FIRST_PAUSE, _LONGEST_PAUSE = 0.02, 1.0  # seconds between the checks of a start

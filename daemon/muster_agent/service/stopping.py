@@ -6,14 +6,16 @@ import time
 from contextlib import suppress
 
 from muster_agent import ocf
-from muster_agent.service import launchers, processes, restarts
+from muster_agent.service import restarts
 from muster_agent.service.check import Check, Results, number
-from muster_agent.service.processes import Process
+from muster_agent.service.record import record_path
 from muster_agent.service.systemd import Unit
-from muster_agent.service.work import Work, record_path
 from muster_common import health_checks, polling
 from muster_common.errors import AgentError
+from muster_common.host import launchers, processes
+from muster_common.host.processes import Process
 from muster_common.host.unit_state import State
+from muster_common.host.unit_work import Work
 from muster_common.messages import services as messages
 from muster_common.messages.units import STOP_UNPROVEN
 from muster_common.model.kill_causes import Kill
@@ -37,10 +39,14 @@ def stop(unit: Unit, check: Check | None) -> None:
     # The service of a socket or timer, and those that an umbrella unit or a target stands for.
     parts = (*unit.related(state, "Triggers"), *unit.related(state, "ConsistsOf"))
     states = [(part, part.state()) for part in parts]
-    others = [_Stop(part, now, Work(), None) for part, now in states if not now.is_stopped]
+    others = [
+        _Stop(part, now, Work(record_path(), is_new=True), None)
+        for part, now in states
+        if not now.is_stopped
+    ]
     for trigger in unit.related(state, "TriggeredBy"):
         trigger.systemctl("stop", "--no-block")
-        others.append(_Stop(trigger, trigger.state(), Work(), None))
+        others.append(_Stop(trigger, trigger.state(), Work(record_path(), is_new=True), None))
     try:
         for each in (main, *others):
             each.run()

@@ -5,13 +5,15 @@ import time
 from contextlib import suppress
 
 from muster_agent import ocf
-from muster_agent.service import check_actions, launchers, restarts, systemd
+from muster_agent.service import check_actions, restarts, systemd
 from muster_agent.service.check import Check, Results, number
+from muster_agent.service.record import record_path
 from muster_agent.service.systemd import Unit
-from muster_agent.service.work import Work, record_path
 from muster_common.errors import AgentError
 from muster_common.health_checks import START_TIMEOUT, UNIT_TIMEOUT
+from muster_common.host import launchers
 from muster_common.host.unit_state import State
+from muster_common.host.unit_work import Work
 from muster_common.messages import services as messages
 
 _STARTS = 3  # requests; a re-execution of systemd can drop one
@@ -44,7 +46,7 @@ def start(unit: Unit, check: Check | None) -> None:
         raise AgentError(problem, ocf.ERR_INSTALLED)
     _require_running(unit, state)
     unit.reload_if_needed(state)
-    work = Work()
+    work = Work(record_path(), is_new=True)
     work.start_timeout = ocf.seconds("timeout", START_TIMEOUT)
     if check is not None:
         deadline = min(unit.deadline, time.monotonic() + _time_to_pass(work))

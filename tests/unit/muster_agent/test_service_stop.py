@@ -9,8 +9,7 @@ import time
 import pytest
 
 from muster_agent.ocf import ERR_GENERIC, NOT_RUNNING, SUCCESS
-from muster_agent.service import launchers, processes
-from muster_common.host import unit_state
+from muster_common.host import launchers, processes, unit_state
 from muster_common.host.unit_state import State
 from muster_common.messages.units import STOP_UNPROVEN
 from muster_common.model.kill_causes import Kill

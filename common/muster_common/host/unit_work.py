@@ -5,12 +5,11 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
-from muster_agent import ocf
-from muster_agent.service import launchers, processes
-from muster_agent.service.processes import Process, Table
-from muster_common.host import unit_state
+from muster_common.host import launchers, processes, unit_state
+from muster_common.host.processes import Process, Table
 from muster_common.host.unit_state import State
 
+RECORD = "muster-{resource}.work"  # in the folder of all agents' state
 _LAUNCH = 5.0  # seconds after a start in which another daemon may fork the unit's work
 # Units that run no work for others. `..` is outside this node's control groups.
 _INFRASTRUCTURE = re.compile(
@@ -21,11 +20,6 @@ _ENGINES = frozenset({"docker.service", "containerd.service"})
 # The first container or session starts these for all later ones.
 _SHARED_PROGRAMS = {"aardvark-dns", "dnsmasq", "dbus-daemon", "dbus-broker", "dbus-broker-lau"}
 _SHARED_GROUPS = re.compile(r"user@\d+\.service/init\.scope|podman-pause|rootless-netns")
-
-
-def record_path() -> Path:
-    """Return the file of the current resource; the agent's shell script looks for it too."""
-    return Path(f"{ocf.STATE}/muster-{ocf.resource()}.work")
 
 
 class Work:
@@ -39,7 +33,8 @@ class Work:
         servers: the keys of new processes elsewhere that listen on its checked port instead.
     """
 
-    def __init__(self, record: Path | None = None) -> None:
+    def __init__(self, record: Path, *, is_new: bool = False) -> None:
+        self._record = record
         self.began = self.launched = self.ready = self.start_timeout = 0.0
         self.listens = False
         self.servers: set[str] = set()
@@ -47,7 +42,7 @@ class Work:
         self._hosts = _ENGINES  # daemons that may run its work, even if they are resources
         self._known: set[str] = set()
         with suppress(OSError, ValueError):
-            text = record.read_text("ascii") if record is not None else ""
+            text = "" if is_new else record.read_text("ascii")
             numbers, known, servers = map(str.split, text.split("\n"))
             self.began, self.ready, self.start_timeout, listens = map(float, numbers)
             self.listens, self._known, self.servers = bool(listens), set(known), set(servers)
@@ -57,25 +52,29 @@ class Work:
         numbers = map(str, (self.began, self.ready, self.start_timeout, int(self.listens)))
         lines = (" ".join(numbers), " ".join(self._known), " ".join(self.servers))
         with suppress(OSError):
-            record_path().parent.mkdir(exist_ok=True)
-            record_path().write_text("\n".join(lines), "ascii")
+            self._record.parent.mkdir(exist_ok=True)
+            self._record.write_text("\n".join(lines), "ascii")
 
     def survey(self, state: State, port: int = 0) -> list[Process]:
         """Add what the unit shows now, and return its processes. `port` is that of its check."""
-        self._unit, self._invocation = state["Id"], state["InvocationID"]
-        self._hosts |= set(state.words("Requires", "BindsTo"))
-        self.launched = state.time("InactiveExit") or self.began or time.monotonic()
-        self.began = self.began or self.launched
-        self.ready = max(self.ready, self.launched, state.time("ActiveEnter"))
         live = processes.table()
-        if main := live.get(int(state["MainPID"] or 0)):
-            self._known.add(main.key)
-        own = self.own(live)
+        own = self.follow(state, live)
         self.listens = self.listens or any(processes.listeners(own))
         if port and not self.listens:
             newcomers = self._newcomers(live, self.began)
             self.servers = {each.key for each in processes.listeners(newcomers, port)}
         return own
+
+    def follow(self, state: State, live: Table) -> list[Process]:
+        """Return the unit's processes, without looking at their sockets."""
+        self._unit, self._invocation = state["Id"], state["InvocationID"]
+        self._hosts |= set(state.words("Requires", "BindsTo"))
+        self.launched = state.time("InactiveExit") or self.began or time.monotonic()
+        self.began = self.began or self.launched
+        self.ready = max(self.ready, self.launched, state.time("ActiveEnter"))
+        if main := live.get(int(state["MainPID"] or 0)):
+            self._known.add(main.key)
+        return self.own(live)
 
     def own(self, live: Table | None = None) -> list[Process]:
         """Return the processes in the unit's control group, and those that have left it."""
@@ -91,12 +90,14 @@ class Work:
                 self._known.add(each.key)
         return [each for each in live.values() if each.key in self._known]
 
-    def suspects(self, kinds: set[str], since: float, until: float) -> list[Process]:
+    def suspects(
+        self, kinds: set[str], since: float, until: float, live: Table | None = None
+    ) -> list[Process]:
         """Return the processes that such launchers may have started for the unit in that period."""
         # Other daemons fork all the time.
         forked = (self.launched, min(until, self.ready + _LAUNCH))
         periods = {kind: forked if kind == launchers.MANAGER else (since, until) for kind in kinds}
-        live = processes.table()
+        live = processes.table() if live is None else live
         claimed = self._claimed_by_others(live)
         return [
             each
@@ -108,7 +109,7 @@ class Work:
 
     def _claimed_by_others(self, live: Table) -> set[str]:
         """Return the keys of other resources' recorded processes, and of their descendants."""
-        paths = set(record_path().parent.glob("muster-*.work")) - {record_path()}
+        paths = set(self._record.parent.glob(RECORD.format(resource="*"))) - {self._record}
         keys = {key for other in map(Work, paths) for key in other.recorded} - self.recorded
         keys -= {
             each.key for each in live.values() if each.unit in self._hosts and each.parent == 1
