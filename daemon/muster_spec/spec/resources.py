@@ -64,6 +64,8 @@ class Resource:
     health: str | Health | bool | None = None
     native_agent: bool = False  # Pacemaker runs the unit itself, as before edition 3
     data: Data | tuple[Data, ...] | bool | None = None  # false: it keeps nothing of value
+    # Each node may have its own files there.
+    local_directories: tuple[Annotated[str, text(f"^{_PARTS}+/?$", _ABSOLUTE, 200)], ...] = ()
 
     @property
     def directories(self) -> tuple[Data, ...]:

@@ -82,3 +82,9 @@ DISK_NOT_ATTACHED = Message(
     "create a Multi-Attach volume with the tag muster:cluster, and apply a spec that names it in"
     " `volume`. Run `sudo mkfs.xfs` for it on one node; then add data",
 )
+LOCAL_DIRECTORY_FOLLOWS = Message(
+    "spec-local-directory-follows",
+    "{local} cannot be local",
+    "{directory} is in `data`, so all of it follows the service",
+    "remove {local} from local_directories",
+)

@@ -1,6 +1,8 @@
 """Finds the `data` that cannot be mounted, or that would not be safe."""
 
 from collections.abc import Iterator
+from itertools import product
+from pathlib import PurePosixPath
 
 from muster_common import data_directories, nvme
 from muster_common.data_directories import overlap
@@ -25,6 +27,7 @@ def validate(spec: Spec) -> Iterator[Problem]:
     names, earlier = {each.name for each in found}, dict[Data, None]()
     for index, resource in enumerate(spec.resource):
         yield from at(f"resource.{index}.data", *_of_resource(resource, spec))
+        yield from at(f"resource.{index}.local_directories", *_of_local_directories(resource))
         yield from at(f"resource.{index}.options", *_other_uses(resource, spec, found))
         for number, data in enumerate(map(stores.normalized, resource.directories)):
             key = f"resource.{index}.data" + f".{number}" * isinstance(resource.data, tuple)
@@ -48,6 +51,12 @@ def _of_resource(resource: Resource, spec: Spec) -> Iterator[Problem]:
         yield messages.DATA_NEEDS_EDITION(resource=resource.id, edition=spec.edition)
     if resource.bundle or {resource.id, resource.group} & resource_ids.clones(spec).keys():
         yield messages.DATA_ON_SEVERAL_NODES(resource=resource.id)
+
+
+def _of_local_directories(resource: Resource) -> Iterator[Problem]:
+    for local, data in product(resource.local_directories, resource.directories):
+        if PurePosixPath(local).is_relative_to(data.directory):
+            yield messages.LOCAL_DIRECTORY_FOLLOWS(local=local, directory=data.directory)
 
 
 def _of_directory(data: Data, resource: Resource, earlier: list[Data]) -> Iterator[Problem]:
