@@ -52,7 +52,8 @@ class Members:
     def found(self):
         for each in (self.a, self.b, self.c):
             each.run.mkdir(parents=True)
-        initdb = (self.a.program("initdb"), "--no-sync", "--auth=trust", "--wal-segsize=1")
+        options = ("--no-sync", "--auth=trust", "--wal-segsize=1", "--data-checksums")
+        initdb = (self.a.program("initdb"), *options)
         storage.stage(self.a, lambda to: self.run(*initdb, to)).rename(self.a.data)
         with (self.a.data / "postgresql.conf").open("a") as file:
             file.write(f"{SETTINGS}unix_socket_directories = '{self.root}'\n")

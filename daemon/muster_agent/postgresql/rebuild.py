@@ -23,6 +23,8 @@ _RECHECK = 30.0  # seconds: the longest pause after a failure that cost the prim
 _HEADROOM = 1.1
 _RESERVE, _KEPT_FREE = 0.1, 0.2  # shares of a volume that stay free during a copy, and after it
 _COPIED = "copying;progress;copied "
+_CHECKING = "copying;progress;it checks that the primary's data can be read"
+_WORKING = (_COPIED, _CHECKING)
 _SIZES = "SELECT oid, pg_tablespace_size(oid) FROM pg_tablespace"
 _PROGRESS = """SELECT backup_streamed, backup_total FROM pg_stat_progress_basebackup
 JOIN pg_stat_activity USING (pid) WHERE application_name = '{}' AND backup_total > 0"""
@@ -58,6 +60,15 @@ def is_redundant(record: Record, node: str, generation: str, primary: State) -> 
         and primary.replayed >= record.floor
         and primary.replayed.timeline >= record.timeline
     )
+
+
+def is_last_standby(record: Record, node: str, holdings: Mapping[str, str | None]) -> bool:
+    """Return True if a node must keep its data while no standby streams. Pure.
+
+    That is the last by name of the standbys that have data. A fixed order needs no claim, which
+    could be late or lost. `holdings` are those of the other standbys that are online.
+    """
+    return not any(name > node and held == record.system_id for name, held in holdings.items())
 
 
 def progress(text: str, state: str = "copying") -> str:
@@ -131,12 +142,7 @@ class Rebuild:
         server, name = self._server, slots.name(self._server.node)
         self._make_room(record, self._sizes(record, locations))
         log(f"copying the database from {record.primary}")
-        argv = [
-            str(server.program("pg_basebackup")),
-            f"--dbname={server.conninfo(record.primary)} application_name={name}",
-            f"--pgdata={target}",
-            "--checkpoint=fast",
-        ]
+        argv = [*self._base_backup(record), f"--pgdata={target}"]
         for oid, location in locations.items():
             paths = (location, tablespaces.workspace(server, oid, location))
             argv.append("-T" + "=".join(str(each).replace("=", r"\=") for each in paths))
@@ -151,6 +157,11 @@ class Rebuild:
         output(copying.result())
         if system_id(target) != record.system_id:
             raise StepError(f"{record.primary} sent another database")
+
+    def _base_backup(self, record: Record) -> list[str]:
+        server = self._server
+        source = f"{server.conninfo(record.primary)} application_name={slots.name(server.node)}"
+        return [str(server.program("pg_basebackup")), f"--dbname={source}", "--checkpoint=fast"]
 
     def _sizes(self, record: Record, locations: tablespaces.Locations) -> dict[Path, float]:
         """Return the bytes that the copy takes, by one folder of each volume."""
@@ -202,7 +213,9 @@ class Rebuild:
     def _discard(self, record: Record) -> None:
         server = self._server
         self._await_turn(record)
+        self._read_primary(record)
         server.stop(60)
+        self._await_turn(record)
         if not self._is_proven(record, storage.last_generation(server)):
             raise StepError(f"{record.primary} is no longer the primary")
         self._pacemaker.set_score(server.node, NEVER)
@@ -210,23 +223,33 @@ class Rebuild:
         replaced.delete(storage.set_aside(server))
 
     def _await_turn(self, record: Record) -> None:
-        """While no standby streams, let one node at a time give up its data."""
+        """Return only if another standby streams, or is sure to keep its data."""
         server, pacemaker = self._server, self._pacemaker
         streaming = "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming'"
-        others = {name[:63] for name in record.voters.names if name != server.node}
-        if others.intersection(row[0] for row in server.query(streaming, record.primary)):
+        voters = {name[:63] for name in record.voters.names if name != server.node}
+        if voters.intersection(row[0] for row in server.query(streaming, record.primary)):
             return
-        for is_announced in (False, True):
-            view = pacemaker.read()
-            for name in (each for each in view.online if each != server.node):
-                is_copying = (pacemaker.attribute(view, name, REPLICA) or "").startswith(_COPIED)
-                is_empty = pacemaker.attribute(view, name, HOLDING) == NO_DATA
-                if is_copying and (is_empty or name < server.node):
-                    self._due = time.monotonic() + _FIRST_PAUSE
-                    raise _PostponedError(f"it keeps its data until {name} has finished its copy")
-            if not is_announced:
-                self._publish(f"{_COPIED}0 %")
-                time.sleep(3)
+        view = pacemaker.read()
+        others = [name for name in view.online if name not in {server.node, record.primary}]
+        holdings = {name: pacemaker.attribute(view, name, HOLDING) for name in others}
+        reports = [pacemaker.attribute(view, name, REPLICA) or "" for name in others]
+        is_last = is_last_standby(record, server.node, holdings)
+        if not is_last and not any(each.startswith(_COPIED) for each in reports):
+            return
+        if any(each == report("copying") or each.startswith(_WORKING) for each in reports):
+            self._due = time.monotonic() + _FIRST_PAUSE
+            raise _PostponedError("it keeps its data until another standby has finished its copy")
+        raise _NoRoomError(
+            f"it does not fit beside {server.data}, which is kept until another standby streams"
+        )
+
+    def _read_primary(self, record: Record) -> None:
+        """Have the primary read all that a copy would, and verify its checksums."""
+        command = self._base_backup(record)
+        if "--target=" in output(sessions.run_client([command[0], "--help"], 30)):  # PostgreSQL 15
+            self._publish(_CHECKING)
+            # Without the WAL, it would wait for the archive.
+            output(sessions.run_client([*command, "--target=blackhole", "--wal-method=fetch"]))
 
     def _is_proven(self, record: Record, generation: str) -> bool:
         """Ask the cluster and the primary again. Raises StepError."""

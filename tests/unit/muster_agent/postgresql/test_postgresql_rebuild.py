@@ -48,14 +48,15 @@ def rows(member, table):
 @pytest.fixture
 def resize(monkeypatch):
     """Return a function that gives a member a volume of which its data fills a share."""
+    totals = {}
+
+    def usage(path):
+        [volume] = (each for each in totals if path.is_relative_to(each))
+        used = sum(replaced.usage(each).total() for each in volume.iterdir())
+        return SimpleNamespace(total=totals[volume], free=totals[volume] - used)
 
     def run(member, share):
-        total = replaced.usage(member.data).total() / share
-
-        def usage(_path):
-            used = sum(replaced.usage(each).total() for each in member.directory.iterdir())
-            return SimpleNamespace(total=total, free=total - used)
-
+        totals[member.directory] = replaced.usage(member.data).total() / share
         monkeypatch.setattr(shutil, "disk_usage", usage)
 
     return run
@@ -116,6 +117,91 @@ def test_full_volume_is_cleared_only_with_proof(members, resize, monkeypatch):
     assert not own.exists()
     assert not kept(b)
     members.follow(b, members.a)
+
+
+@pytest.mark.parametrize(
+    ("holdings", "is_last"),
+    [
+        ({}, True),
+        ({"a": "7"}, True),
+        ({"d": "none"}, True),
+        ({"d": None}, True),
+        ({"d": "8"}, True),
+        ({"a": "none", "d": "7"}, False),
+    ],
+)
+def test_one_standby_with_data_is_always_the_last(holdings, is_last):
+    assert rebuild.is_last_standby(RECORD, "c", holdings) == is_last
+
+
+@pytest.fixture
+def outdated(members, resize):
+    """Return the members. Both standbys lack removed WAL, and room for a second database."""
+    members.a.query(TABLE.format("old", ""))
+    for each in (members.b, members.c):
+        members.copy(each)
+        members.stop(each)
+        members.run("touch", each.data / "own")
+        Pacemaker(each.node, each.node).publish(HOLDING, members.record.system_id)
+    members.write_segments(members.a, 8)
+    for each in (members.b, members.c):
+        members.start(each)
+        resize(each, 0.7)
+    return members
+
+
+def attempt(member):
+    """Take a new job's steps until one has tried a copy; publish and return its report."""
+    job, reports = Standby(member), []
+    wait_for(lambda: reports.append(job.step()) or code(reports[-1]) or not has_own_data(member))
+    Pacemaker(member.node, member.node).publish(REPLICA, reports[-1])
+    return code(reports[-1])
+
+
+def has_own_data(member):
+    return (member.data / "own").exists()
+
+
+@pytest.mark.long
+def test_no_standby_deletes_its_data_while_a_page_of_the_primary_is_damaged(outdated):
+    a, b, c = outdated.a, outdated.b, outdated.c
+    [[table]] = a.query("SELECT pg_relation_filepath('public.old')")
+    with (a.data / table).open("r+b") as file:
+        file.seek(4000)
+        file.write(b"damage")
+    assert [attempt(b), attempt(c)] == [messages.STEP_FAILED.code, messages.NO_ROOM.code]
+    assert (rows(b, "old"), rows(c, "old")) == (1000, 1000)
+
+
+@pytest.mark.long
+def test_last_standby_keeps_its_data_until_the_other_streams(outdated, monkeypatch):
+    b, c = outdated.b, outdated.c
+    assert attempt(c) == messages.NO_ROOM.code
+    with monkeypatch.context() as during:
+        during.setattr(rebuild, "system_id", lambda _: "8")  # the copy fails at its end
+        assert attempt(b) == messages.STEP_FAILED.code
+    assert not b.data.exists()
+    assert attempt(c) == messages.NO_ROOM.code
+    outdated.online.remove("b")
+    assert attempt(c) == messages.NO_ROOM.code
+    outdated.online.add("b")
+    assert attempt(b) == ""
+    Pacemaker("b", "b").publish(HOLDING, outdated.record.system_id)
+    assert attempt(c) == "progress"  # the new copy has not run yet
+    assert rows(c, "old") == 1000
+
+    outdated.follow(b, outdated.a)
+    wait_for(lambda: outdated.a.standbys()["b"].state == "streaming")
+    assert attempt(c) == ""
+    assert not has_own_data(c)
+    outdated.follow(c, outdated.a)
+
+
+@pytest.mark.long
+def test_standby_keeps_its_data_if_the_other_is_lost_during_the_check(outdated, monkeypatch):
+    monkeypatch.setattr(Rebuild, "_read_primary", lambda *_: outdated.online.remove("c"))
+    assert attempt(outdated.b) == messages.NO_ROOM.code
+    assert has_own_data(outdated.b)
 
 
 @pytest.mark.long
