@@ -82,6 +82,7 @@ LAYERS = {
         address balancer data service watchdog
     """,
     "muster_supervisor": """
+        data
         observation liveness own_fence successor rejoin_delay report announcer view_lag drill_token
         disks.selection disks.notes disks.channel
         disks.health

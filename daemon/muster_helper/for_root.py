@@ -48,6 +48,8 @@ def answer(host: Host, question: Sequence[str]) -> dict[str, Any]:
             }
         case ["backup"]:
             return backup_settings.read(host)
+        case ["local-directories"]:
+            return {"resources": _list_local_directories(host)}
         case ["surplus"]:
             return {"surplus": _surplus(host)}
         case ["preview", folder]:
@@ -70,18 +72,28 @@ def answer(host: Host, question: Sequence[str]) -> dict[str, Any]:
             _roll_mark(host).remove()
             return {}
     raise malformed(
-        "the questions are export, adoption, backup, surplus, addresses, preview FOLDER,"
-        " nodes INSTANCE-ID, copies COMMAND NODE... and roll goes-on|ends"
+        "the questions are export, adoption, backup, surplus, addresses, local-directories,"
+        " preview FOLDER, nodes INSTANCE-ID, copies COMMAND NODE... and roll goes-on|ends"
     )
 
 
 def needs_lock(question: Sequence[str]) -> bool:
     """Return False for a question that must not wait for a verb, such as a long drain."""
-    return question[0] not in {"copies", "roll"}
+    return question[0] not in {"copies", "local-directories", "roll"}
 
 
 def _roll_mark(host: Host) -> Mark:
     return Mark(Tools(host.run, _TIMEOUT), Kind.ROLL, host.name)
+
+
+def _list_local_directories(host: Host) -> dict[str, list[str]]:
+    """Return resource -> where it may keep files on each node; with `data = false`, anywhere."""
+    # The size only has to pass validation, also with a short list of static peers.
+    spec = host.settings(Tags(Snapshot(host).conf.get("totem", "cluster_name"), 2)).spec
+    return {
+        each.id: ["/"] if each.data is False else [x.rstrip("/") for x in each.local_directories]
+        for each in spec.resource
+    }
 
 
 def _surplus(host: Host) -> list[dict[str, str]]:

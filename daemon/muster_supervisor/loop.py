@@ -8,6 +8,7 @@ from muster_common.errors import HelperError
 from muster_supervisor.duties.addresses import AddressWatch
 from muster_supervisor.duties.backups import BackupWatch
 from muster_supervisor.duties.cib_file import CibFileWatch
+from muster_supervisor.duties.data import DataWatch
 from muster_supervisor.duties.disks import DiskWatch
 from muster_supervisor.duties.drill import DrillKill
 from muster_supervisor.duties.drill_data import DrillData
@@ -29,6 +30,7 @@ DUTIES: Sequence[Callable[[Host], Duty]] = (
     DrillData,
     UnitWatch,
     ReadinessWatch,
+    DataWatch,
     FeederStart,
     AddressWatch,
     BackupWatch,

@@ -13,12 +13,14 @@ from muster_api.json_fields import Document
 
 
 def check_move(context: Context, resource: Trusted, to: Trusted, *, accepted: bool = False) -> Move:
-    """Return a move that works, and promotes only current replicas unless that is `accepted`.
+    """Return a move that works, and loses no data unless that is `accepted`.
 
     Raises:
         ClientError: it is refused.
     """
     move = moves.prepare(resource, to, context.wall(), context.complain)
+    if move.left_behind is not None:
+        last_copy.refuse(move.left_behind, accepted=accepted, warn=context.complain)
     for promotion in move.promotions:
         last_copy.check(last_copy.MOVE, promotion, accepted=accepted, warn=context.complain)
     return move

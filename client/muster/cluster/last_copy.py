@@ -9,6 +9,7 @@ from collections.abc import Callable, Sequence
 from muster.cluster import cluster_change, names, root_helper
 from muster.cluster.trusted import Trusted
 from muster.errors import ClientError
+from muster_common.messages.message import Problem
 from muster_common.pacemaker import attributes
 
 OPTION = "--accept-data-loss"
@@ -39,9 +40,19 @@ def check(
     try:
         root_helper.check_copies(request, words)
     except ClientError as error:
-        if not accepted:
-            raise
-        warn(f"muster: warning: {error.what}; continuing because of {OPTION}")
+        _raise_or_warn(error, accepted=accepted, warn=warn)
+
+
+def refuse(problem: Problem, *, accepted: bool, warn: Warn) -> None:
+    """Raise ClientError for a loss that root has found itself, as `check` does."""
+    error = ClientError(f"{problem.what} ({problem.code})", why=problem.why, fix=problem.fix)
+    _raise_or_warn(error, accepted=accepted, warn=warn)
+
+
+def _raise_or_warn(error: ClientError, *, accepted: bool, warn: Warn) -> None:
+    if not accepted:
+        raise error
+    warn(f"muster: warning: {error.what}; continuing because of {OPTION}")
 
 
 def authorize(

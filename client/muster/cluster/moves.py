@@ -15,10 +15,11 @@ from muster.cluster import names
 from muster.cluster.programs import pacemaker
 from muster.cluster.trusted import Trusted
 from muster.errors import ClientError
+from muster_common.messages.message import Problem
 from muster_common.pacemaker import crm_mon
 from muster_common.pacemaker.placement import read_placement
 from muster_common.pacemaker.transition import Action
-from muster_common.safety import moves
+from muster_common.safety import local_data, moves
 
 
 @dataclass(frozen=True)
@@ -33,6 +34,7 @@ class Move:
         primitives: the resources that must arrive.
         promotions: each resource that would be promoted, with the node. The move's constraint
             outweighs a negative promotion score, also through a colocation.
+        left_behind: why a service that moves would lose its data.
     """
 
     resource: Trusted
@@ -41,6 +43,7 @@ class Move:
     promoted: bool
     primitives: frozenset[str]
     promotions: tuple[tuple[Trusted, Trusted], ...] = ()
+    left_behind: Problem | None = None
 
     @property
     def constraint(self) -> Trusted:
@@ -80,7 +83,13 @@ def prepare(resource: Trusted, to: Trusted, now: float, warn: Callable[[str], ob
     promotions = moves.promotions(actions)
     if move.promoted and to and not promotions:  # not simulated
         promotions = [(resource, to)]
-    return replace(move, promotions=tuple((Trusted(a), Trusted(b)) for a, b in promotions))
+    # Without a simulation, at least the resource itself leaves.
+    leaving = actions or [Action("move", name, move.source, to or "?") for name in move.primitives]
+    return replace(
+        move,
+        promotions=tuple((Trusted(a), Trusted(b)) for a, b in promotions),
+        left_behind=local_data.move_objection(local_data.read(cib), leaving),
+    )
 
 
 def _resolved(cib: Element, status: Element, resource: Trusted, to: Trusted) -> Move:

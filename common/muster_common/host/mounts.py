@@ -2,10 +2,14 @@
 
 import re
 from collections.abc import Sequence
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
 TABLE = Path("/proc/self/mountinfo")
+LOCAL_TYPES = frozenset({"btrfs", "ext2", "ext3", "ext4", "f2fs", "overlay", "xfs", "zfs"})
+SHARED_TYPES = frozenset(
+    {"ceph", "cifs", "fuse.glusterfs", "gfs2", "lustre", "nfs", "nfs4", "ocfs2", "smb3"}
+)
 _READ_ONLY = {"ro", "emergency_ro", "shutdown"}  # ext4 shows the last two after an error
 _ESCAPE = re.compile(r"\\([0-7]{3})")
 
@@ -18,6 +22,9 @@ class Mount(NamedTuple):
     type: str
     is_writable: bool  # by its superblock, which a sandbox does not change
     is_read_only_mount: bool
+    id: int = 0
+    root: PurePosixPath = PurePosixPath("/")  # the directory of its file system that it shows
+    upper: str = ""  # where an overlay keeps its changes
 
 
 def read(table: Path = TABLE) -> str:
@@ -30,16 +37,29 @@ def read(table: Path = TABLE) -> str:
 
 def parse(text: str) -> tuple[Mount, ...]:
     """Return the mounts, in the order in which they were made."""
-    return tuple(
-        Mount(
-            Path(_ESCAPE.sub(lambda match: chr(int(match[1], 8)), row[4])),
-            row[2],
-            row[row.index("-", 6) + 1],
-            _READ_ONLY.isdisjoint(row[-1].split(",")),
-            "ro" in row[5].split(","),
-        )
-        for row in (line.split(" ") for line in text.split("\n") if line)
+    return tuple(_parse_row(line.split(" ")) for line in text.split("\n") if line)
+
+
+def _parse_row(row: list[str]) -> Mount:
+    kind, source = row[row.index("-", 6) + 1 :][:2]
+    options = row[-1].split(",")
+    # NFS shows `/` as the root of every mount, and the directory in its source.
+    root = "/" + source.rpartition(":/")[2].lstrip("/") if kind in {"nfs", "nfs4"} else row[3]
+    upper = next((each[9:] for each in options if each.startswith("upperdir=")), "")
+    return Mount(
+        Path(_unescape(row[4])),
+        row[2],
+        kind,
+        _READ_ONLY.isdisjoint(options),
+        "ro" in row[5].split(","),
+        int(row[0]),
+        PurePosixPath(_unescape(root)),
+        _unescape(upper),
     )
+
+
+def _unescape(text: str) -> str:
+    return _ESCAPE.sub(lambda match: chr(int(match[1], 8)), text)
 
 
 def holding(mounts: Sequence[Mount], path: Path) -> Mount | None:

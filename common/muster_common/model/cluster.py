@@ -7,6 +7,7 @@ from functools import cached_property
 
 from muster_common.messages.message import Problem, Problems
 from muster_common.model.cloud import Instance
+from muster_common.model.local_data import LocalData
 from muster_common.model.placement import ClusterNode, ClusterResource, NodeCondition, Placement
 from muster_common.model.reboot_mark import RebootMark
 from muster_common.model.retries import Retry
@@ -134,6 +135,7 @@ class ClusterState:
     unit_notices: tuple[Report, ...] = ()
     lacks: tuple[Report, ...] = ()  # see `model.readiness`
     stranded: Mapping[str, str] = field(default_factory=dict)  # online node -> `STRANDED`
+    local_data: tuple[LocalData, ...] = ()  # of online nodes
     kills: tuple[Report, ...] = ()  # of units on online nodes
     acknowledged: float = 0.0  # the latest `ACKNOWLEDGED`
     marks: tuple[WorkMark, ...] = ()  # of online nodes, expired ones too

@@ -17,6 +17,7 @@ ACKNOWLEDGED     permanent     client             musterd                       
 ARMED            permanent     watchdog           watchdog, musterd             when it disarms
 FORMATTED        permanent     format-disk        format-disk                   with the node
 LEAVES           permanent     client, helper     helper, musterd               with the node
+LOCAL_DATA       permanent     supervisor         all, data agent               with the files
 MISSED           permanent     client             helper, musterd               once installed
 OFFER            permanent     client             helper, musterd               once installed
 REBOOTS          permanent     client, helper     helper, musterd, client       after the reboot
@@ -192,6 +193,9 @@ LACKS = "muster-lacks"
 
 STRANDED = "muster-stranded"
 """The transient node attribute with its services that a fault leaves without a successor."""
+
+LOCAL_DATA = "muster-local-data-"
+"""With a digest: the node attribute with files that would not follow (`model.local_data`)."""
 
 FORMATTED = "muster-formatted-"
 """With a volume's serial number: the node attribute of the member that has formatted it."""

@@ -19,7 +19,7 @@ from muster_common.messages.cluster.running import (
     REBOOT_PROGRAM_FAILED,
 )
 from muster_common.messages.message import Problem
-from muster_common.model import retries, unit_reports
+from muster_common.model import local_data, retries, unit_reports
 from muster_common.model.cluster import ClusterState, FailCount, PastFence, Start
 from muster_common.model.placement import INFINITY, NodeCondition
 from muster_common.model.reboot_mark import RebootMark, Stage
@@ -139,6 +139,7 @@ def read(root: Element) -> ClusterState | None:
         unit_notices=unit_reports.parse_values(attribute_values(root, UNIT_NOTICES)),
         lacks=unit_reports.parse_values(attribute_values(root, LACKS)),
         stranded=attribute_values(root, STRANDED),
+        local_data=local_data.parse_attributes(crm_mon.node_attributes(root)),
         kills=unit_reports.parse_values(attribute_values(root, KILLS)),
         acknowledged=_acknowledged(root),
     )

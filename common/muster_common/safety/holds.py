@@ -27,6 +27,7 @@ class Action(StrEnum):
     GIVE_UP_INSTANCE = "have the Auto Scaling group replace an instance"
     ABANDON_LAUNCH = "give up a new instance that has failed"
     DRAIN_FOR_EVENT = "move resources off a node before EC2 interrupts it"
+    REPORT_DATA = "record that a service's files would stay behind"
 
     DRAIN = "move resources off a node for its reboot"
     REBOOT = "reboot a drained node"
@@ -70,6 +71,7 @@ REPAIRS: Mapping[Action, tuple[Kind, ...]] = {
     Action.GIVE_UP_INSTANCE: (Kind.MANUAL_MODE, Kind.MAINTENANCE),
     Action.ABANDON_LAUNCH: (Kind.MANUAL_MODE, Kind.MAINTENANCE, Kind.LAUNCH_PAUSE),
     Action.DRAIN_FOR_EVENT: _TURN_TAKEN,
+    Action.REPORT_DATA: (Kind.NO_QUORUM, Kind.FENCE, Kind.HANG),  # it would restart a transition
 }
 """What answers a fault. These rows never contain `activity.MARKED`."""
 

@@ -36,21 +36,18 @@ def objection(
     return next(filter(None, found), None)
 
 
-def drain_objection(
-    resources: Iterable[ReplicaSet], node: str, *, is_event: bool, accepted: str
-) -> Problem | None:
-    """Return why a node that is marked for a reboot or an EC2 event keeps its resources for now.
+def drain_request(node: str, *, is_event: bool, accepted: str) -> tuple[Request, str] | None:
+    """Return `objection`'s request and command for a marked node; None if it is overridden.
 
     Args:
-        resources: every promotable resource.
         node: its name.
-        is_event: EC2 has announced the interruption.
+        is_event: EC2 has announced the interruption; otherwise it is a planned reboot.
         accepted: the request for which an administrator has overridden the rule on this node.
     """
     if is_event:
-        return objection(resources, node, Request.STANDBY)
+        return Request.STANDBY, ""
     again = f"reboot --cancel {node} && sudo muster reboot {node}"
-    return None if accepted == Request.REBOOT else objection(resources, node, Request.REBOOT, again)
+    return None if accepted == Request.REBOOT else (Request.REBOOT, again)
 
 
 def promotion_objection(resources: Iterable[ReplicaSet], name: str, node: str) -> Problem | None:

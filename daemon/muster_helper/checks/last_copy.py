@@ -11,9 +11,9 @@ from muster_common.model.reboot_mark import RebootMark
 from muster_common.pacemaker import replica_configuration
 from muster_common.pacemaker.attributes import ACCEPTS_LOSS
 from muster_common.pacemaker.crm_mon import is_quorate
-from muster_common.pacemaker.placement import node_states, remote_states
+from muster_common.pacemaker.placement import node_states, read_placement, remote_states
 from muster_common.replicas.model import ReplicaSet
-from muster_common.safety import last_copy, moves
+from muster_common.safety import last_copy, local_data, moves
 from muster_common.safety.last_copy import Request
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import cib, pcs_cluster
@@ -42,7 +42,8 @@ def require_for_step(found: Snapshot, node: str, request: Request, instance_id: 
 def require_for_drain(found: Snapshot, node: str, mark: RebootMark) -> None:
     """Hold a planned interruption back while a node's data is needed. Raises HelperError."""
     is_event, accepted = bool(mark.event), _accepted(found, node)
-    _raise(last_copy.drain_objection(_replicas(found), node, is_event=is_event, accepted=accepted))
+    if held := last_copy.drain_request(node, is_event=is_event, accepted=accepted):
+        _raise(_copy_objection(found, node, *held))
 
 
 def withdraw_override(found: Snapshot, node: str, request: Request) -> None:
@@ -72,11 +73,12 @@ def require_for_command(
         if stored is None:
             return
         live, has_quorum = cib.parse(stored), False
-    promotable = ", ".join(sorted(replica_configuration.promotable(live)))
-    if not promotable:
+    marked = {mark.resource for mark in local_data.read(live) if mark.is_error}
+    needed = ", ".join(sorted({*replica_configuration.promotable(live), *marked}))
+    if not needed:
         return
     if not has_quorum:
-        _raise(COPIES_UNKNOWN(resource=promotable, node=", ".join(nodes)))
+        _raise(COPIES_UNKNOWN(resource=needed, node=", ".join(nodes)))
     for name, instance_id in map(resolve, nodes):
         _raise(_objection(found, name, request, instance_id))
 
@@ -87,12 +89,20 @@ def require_for_promotion(found: Snapshot, resource: str, node: str) -> None:
 
 
 def _objection(found: Snapshot, node: str, request: Request, instance_id: str) -> Problem | None:
-    problem = last_copy.objection(_replicas(found), node, request)
+    problem = _copy_objection(found, node, request)
     states = node_states(found.cluster) | remote_states(found.cluster)
     may_be_gone = states.get(node) is not NodeCondition.ONLINE
     if problem is None or not (may_be_gone and re.fullmatch(INSTANCE_ID, instance_id)):
         return problem
     return None if terminated.state(found.host, instance_id) == terminated.TERMINATED else problem
+
+
+def _copy_objection(
+    found: Snapshot, node: str, request: Request, command: str = ""
+) -> Problem | None:
+    marks, resources = local_data.read(found.cib), read_placement(found.cluster).resources
+    replicated = last_copy.objection(_replicas(found), node, request, command)
+    return replicated or local_data.objection(marks, resources, node, request, command)
 
 
 def _replicas(found: Snapshot) -> tuple[ReplicaSet, ...]:

@@ -19,7 +19,7 @@ from muster_common.pacemaker import cluster_state, live
 from muster_common.pacemaker.attributes import LEAVES, TAKEOVER
 from muster_common.pacemaker.placement import services
 from muster_common.pacemaker.transition import Action
-from muster_common.safety import holds, moves, pinned
+from muster_common.safety import holds, local_data, moves, pinned
 from muster_common.safety.last_copy import Request
 from muster_helper.checks import last_copy, preconditions
 from muster_helper.checks.guards import own_spec, refuse, unless_of_cluster, unless_running
@@ -171,6 +171,8 @@ def _feasible_moves(
         if moves.rebound(subject, node, released, scheduler.predict):
             continue
         if problem := moves.stale_promotion(moves.read_replicas(found.cluster, found.cib), actions):
+            raise HelperError(problem, refused=False)
+        if problem := local_data.move_objection(local_data.read(found.cib), actions):
             raise HelperError(problem, refused=False)
         planned, accepted = trial, actions
         yield name, one

@@ -14,6 +14,7 @@ from muster_common.messages.cluster.running import STATE_NOT_SHOWN
 from muster_common.model.cloud import InstanceState
 from muster_common.pacemaker import cluster_state, replica_configuration
 from muster_common.pacemaker.attributes import RETIRING
+from muster_common.safety import local_data
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import cib, stonith_device, votequorum
 from muster_helper.membership import join_token
@@ -58,6 +59,7 @@ def gather(found: Snapshot, spec: Spec, params: RepairParams) -> Facts:
         leaving=cib.leaving(live),
         retiring=cib.marked(live, RETIRING),
         promotable=promotable,
+        local_data=local_data.read(live),
         histories=_histories(live, promotable),
         wall=time.time(),
         runs_without_quorum=_runs_without_quorum(live),

@@ -6,6 +6,7 @@ from functools import cached_property
 
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import ClusterState
+from muster_common.model.local_data import LocalData
 from muster_common.replicas.count import count
 from muster_common.replicas.model import Configuration, ReplicaSet
 from muster_common.safety import activity, holds
@@ -89,6 +90,7 @@ class Facts:
         leaving: names of members that `muster leave` has marked.
         retiring: names of members that are marked for replacement.
         promotable: ids of the resources that can be promoted.
+        local_data: the supervisors' reports, also those of absent members.
         histories: node name -> the last operation of each promotable resource there.
         machines: instance id -> description, of the absent members.
         others: instance id -> whether its pcsd reports no cluster files, for each instance with the
@@ -110,6 +112,7 @@ class Facts:
     leaving: Set[str] = frozenset()
     retiring: Set[str] = frozenset()
     promotable: Set[str] = frozenset()
+    local_data: tuple[LocalData, ...] = ()
     histories: Mapping[str, str] = field(default_factory=dict)
     machines: Mapping[str, Machine] = field(default_factory=dict)
     others: Mapping[str, bool] | None = None

@@ -13,7 +13,7 @@ from muster_common.messages.cluster.last_copy import REPLACEMENT_NEEDS_COPY
 from muster_common.messages.message import Problem
 from muster_common.model.cloud import InstanceState
 from muster_common.model.placement import NodeCondition
-from muster_common.safety import last_copy
+from muster_common.safety import last_copy, local_data
 from muster_common.safety.activity import Kind
 from muster_helper.repair import hung
 from muster_helper.repair import memory as proof
@@ -303,8 +303,15 @@ def needs_quorum(facts: Facts, _: Memory) -> Problem | None:
 
 
 def leaves_current_copy(facts: Facts, _: Memory) -> Problem | None:
-    """No promotable resource may need the member's data."""
+    """No resource may need the member's data."""
     member = facts.absent[0]
+    if only := local_data.objection(facts.local_data, (), member.name, last_copy.Request.LEAVE):
+        return REPLACEMENT_NEEDS_COPY(
+            member=member.name,
+            instance=member.instance_id,
+            resource=only.params["resource"],
+            copies=only.what,
+        )
     needed = last_copy.objection(facts.replicas, member.name, last_copy.Request.LEAVE)
     if needed is None:
         return None

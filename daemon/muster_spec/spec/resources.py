@@ -1,5 +1,6 @@
 """`[[resource]]`, `[[group]]`, `[[bundle]]`, `[[tag]]` and the sets of resource defaults."""
 
+import re
 from dataclasses import dataclass, field
 from typing import Annotated, ClassVar
 
@@ -12,6 +13,11 @@ Utilization = dict[str, Annotated[int, Field(ge=0)]]
 # No `.` or `..`, and nothing that a shell, a unit file or /proc/mounts would need quoted.
 _PARTS = r"(?:/\.?[A-Za-z0-9_@+-][A-Za-z0-9_@+.-]*)"
 _ABSOLUTE = "an absolute path of letters, digits and _ . @ + -"
+
+
+def is_plain_path(path: str) -> bool:
+    """Return True if `data` accepts the characters of a path."""
+    return re.fullmatch(f"{_PARTS}+/?", path) is not None
 
 
 @dataclass(frozen=True)

@@ -20,8 +20,6 @@ ANY_RESOURCE = "*"
 _PREFIXES = {"StateDirectory": "/var/lib", "LogsDirectory": "/var/log", "ReadWritePaths": "/"}
 _READ_PATHS = ("WorkingDirectory", "RequiresMountsFor")
 UNIT_PROPERTIES = ("Id", *_PREFIXES, *_READ_PATHS)
-# A network or cluster file system stalls on all nodes at once, and during every recovery.
-_LOCAL = frozenset({"btrfs", "ext2", "ext3", "ext4", "f2fs", "overlay", "xfs", "zfs"})
 _PROTECTED = ("/boot", "/etc", "/usr")  # by ProtectSystem=
 _FILESYSTEM = "ocf:heartbeat:Filesystem"
 # Agent -> its options that name a directory with data.
@@ -121,7 +119,8 @@ def disks(uses: Iterable[Use], table: Sequence[Mount]) -> dict[str, Disk]:
         if use.path not in holders:
             holders[use.path] = mounts.holding(table, use.path)
         mount = holders[use.path]
-        if mount is None or mount.type not in _LOCAL:
+        # A network or cluster file system stalls on all nodes at once, and during every recovery.
+        if mount is None or mount.type not in mounts.LOCAL_TYPES:
             continue
         is_sandboxed = any(map(mount.point.is_relative_to, _PROTECTED))
         if mount.is_read_only_mount and (is_sandboxed or use.need is Need.READ):

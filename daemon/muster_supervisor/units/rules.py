@@ -6,13 +6,13 @@ from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
-from muster_common import data_directories, health_checks
+from muster_common import health_checks
 from muster_common.host.unit_state import STOP_RESERVE, State
 from muster_common.model import unit_reports
 from muster_common.model.unit_reports import Report
 from muster_common.pacemaker import kill_request
-from muster_common.pacemaker.cib_reader import pairs
 from muster_common.pacemaker.failure_options import Configuration
+from muster_supervisor.data.layout import read_directories
 
 STARTED_BY = ("TriggeredBy", "WantedBy", "RequiredBy", "UpheldBy", "BoundBy")
 NEEDS = ("Requires", "BindsTo", "Triggers", "ConsistsOf")
@@ -39,7 +39,7 @@ class Service(NamedTuple):
 
 def services(cib: Element) -> tuple[Service, ...]:
     """Return the resources that are units of the node itself."""
-    configuration, directories = Configuration(cib), _directories(cib)
+    configuration, directories = Configuration(cib), read_directories(cib)
     return tuple(
         Service(
             name,
@@ -48,25 +48,13 @@ def services(cib: Element) -> tuple[Service, ...]:
             top.tag in {"clone", "master"},
             configuration.timeout(name, "start") or _PACEMAKER_TIMEOUT,
             configuration.timeout(name, "stop") or _PACEMAKER_TIMEOUT,
-            directories.get(name, ()),
+            tuple(filter(_PATH.fullmatch, (each.directory for each in directories.get(name, ())))),
         )
         for top in cib.iterfind("configuration/resources/*")
         if top.tag != "bundle"
         for primitive in top.iter("primitive")
         if (unit := kill_request.unit_of(primitive)) and (name := primitive.get("id", ""))
     )
-
-
-def _directories(cib: Element) -> dict[str, tuple[str, ...]]:
-    """Return resource -> the directories that muster mounts for it."""
-    found: dict[str, tuple[str, ...]] = {}
-    for each in cib.iterfind("configuration/resources/group/primitive"):
-        if kill_request.agent_of(each) == data_directories.AGENT:
-            options = pairs(each, "instance_attributes")
-            directory = options.get("directory", "")
-            for name in options.get("users", "").split() if _PATH.fullmatch(directory) else ():
-                found[name] = (*found.get(name, ()), directory)
-    return found
 
 
 def starter(state: State, outsiders: Mapping[str, State]) -> str:

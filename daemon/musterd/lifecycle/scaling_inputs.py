@@ -117,14 +117,13 @@ def _subject(state: NodeState, group: ScalingGroup, instance: GroupInstance) -> 
     instance_id, memory = instance.instance_id, state.scaling
     member = next((one for one in state.members if one.instance_id == instance_id), None)
     name = member.name if member is not None else ""
-    copies = needed_copies.confirmed(state)
     subject = Subject(
         instance,
         name,
         is_terminated=instance_id in state.candidates.gone,
         is_fresh=instance_id in memory.fresh,
         is_heard=_phase(state, instance_id) not in {None, Phase.FAILED},
-        needed=last_copy.objection(copies, name or instance_id, last_copy.Request.LEAVE),
+        needed=needed_copies.judge(state, name or instance_id, last_copy.Request.LEAVE),
         predates_roll=_predates_roll(state, group, instance_id),
         overdue_for=memory.overdue.get(instance_id, 0.0),
         proven_for=memory.proven.get(instance_id, 0.0),

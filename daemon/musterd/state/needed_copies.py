@@ -6,7 +6,7 @@ from dataclasses import replace
 from muster_common.messages.message import Problem, Severity
 from muster_common.model.reboot_mark import Stage
 from muster_common.replicas.model import Replica, ReplicaSet, ReplicaState
-from muster_common.safety import last_copy
+from muster_common.safety import last_copy, local_data
 from muster_common.safety.last_copy import Request
 from musterd.state import replicas
 from musterd.state.node_state import NodeState, once
@@ -17,7 +17,7 @@ def objection(state: NodeState, node: str, request: Request) -> Problem | None:
     cluster = state.cluster
     if cluster is None or node not in cluster.usable or cluster.accepts_loss.get(node) == request:
         return None
-    return _as_warning(last_copy.objection(confirmed(state), node, request))
+    return _as_warning(judge(state, node, request))
 
 
 def drain_objection(state: NodeState, node: str) -> Problem | None:
@@ -28,8 +28,16 @@ def drain_objection(state: NodeState, node: str) -> Problem | None:
     if mark.stage is not Stage.ASKED:
         return None
     is_event, accepted = bool(mark.event), cluster.accepts_loss.get(node, "")
-    found = last_copy.drain_objection(confirmed(state), node, is_event=is_event, accepted=accepted)
-    return _as_warning(found)
+    held = last_copy.drain_request(node, is_event=is_event, accepted=accepted)
+    return _as_warning(judge(state, node, *held)) if held else None
+
+
+def judge(state: NodeState, node: str, request: Request, command: str = "") -> Problem | None:
+    """Return why a node's replica or its own files are needed, whatever has been overridden."""
+    problem, cluster = last_copy.objection(confirmed(state), node, request, command), state.cluster
+    if problem is not None or cluster is None:
+        return problem
+    return local_data.objection(cluster.local_data, cluster.resources, node, request, command)
 
 
 def held_drains(state: NodeState) -> Iterator[Problem]:

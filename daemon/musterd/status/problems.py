@@ -58,6 +58,7 @@ from musterd.status import (
     disk_space,
     failed_actions,
     fallback,
+    local_data,
     membership_findings,
     replicas,
     scaling,
@@ -217,6 +218,7 @@ def _of_cluster(state: NodeState, wall: float) -> Iterator[Problem]:
         yield from _of_spec(state)
     if state.cluster is not None:
         yield from replicas.findings(state)
+        yield from local_data.findings(state)
         yield from needed_copies.held_drains(state)
         yield from failed_actions.findings(state.cluster)
 

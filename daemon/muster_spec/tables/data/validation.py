@@ -34,7 +34,7 @@ def validate(spec: Spec) -> Iterator[Problem]:
             if data.on not in names:
                 problem = messages.STORE_UNKNOWN(resource=resource.id, name=data.on)
                 yield from at(f"{key}.on", problem)
-            yield from at(f"{key}.directory", *_of_directory(data, resource, [*earlier]))
+            yield from at(f"{key}.directory", *of_directory(data, resource, [*earlier]))
             earlier[data] = None
     for index, disk in enumerate(spec.shared_disk):
         if disk.create is not None and disk.create.format and disk.name not in names:
@@ -59,7 +59,8 @@ def _of_local_directories(resource: Resource) -> Iterator[Problem]:
             yield messages.LOCAL_DIRECTORY_FOLLOWS(local=local, directory=data.directory)
 
 
-def _of_directory(data: Data, resource: Resource, earlier: list[Data]) -> Iterator[Problem]:
+def of_directory(data: Data, resource: Resource, earlier: list[Data]) -> Iterator[Problem]:
+    """Yield why a directory cannot be mounted, or not beside the earlier ones."""
     if data_directories.belongs_to_node(data.directory):
         yield messages.DIRECTORY_OF_NODE(resource=resource.id, directory=data.directory)
     for other in (each for each in earlier if each != data):

@@ -14,8 +14,8 @@ from muster_supervisor.liveness import Process
 from muster_supervisor.loop import DUTIES, Loop
 
 WATCHDOG = 60.0  # seconds; the unit's WatchdogSec
-# These nodes lack the files that readiness reports on, and their Pacemaker always saves the CIB.
-_OMITTED = {"readiness", "CIB file"}
+# These nodes lack the files that two duties report on, and their Pacemaker always saves the CIB.
+_OMITTED = {"readiness", "data", "CIB file"}
 _POLLS = {"address watch": 2.5, "backup": 30.0}  # seconds; their own would dominate a life's cost
 
 

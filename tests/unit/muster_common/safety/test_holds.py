@@ -29,6 +29,7 @@ from muster_agent.postgresql import tuning
 from muster_api.constants import Work
 from muster_common.errors import MusterError
 from muster_common.host.runner import RunResult
+from muster_common.model.local_data import Cause, LocalData
 from muster_common.model.reboot_mark import RebootMark, Stage
 from muster_common.model.scaling_group import Takeover
 from muster_common.model.supervision import Remedy
@@ -53,6 +54,7 @@ from muster_supervisor.disks import rules as disks
 from muster_supervisor.duties import disks as disk_duty
 from muster_supervisor.duties import expiry, retries
 from muster_supervisor.duties.cib_file import CibFileWatch
+from muster_supervisor.duties.data import DataWatch
 from muster_supervisor.duties.drill import DrillKill
 from muster_supervisor.duties.drill_data import DrillData
 from muster_supervisor.retry import failures
@@ -161,7 +163,17 @@ def save_cib(kind):
     return duty._may_save()
 
 
+def report_data(kind):
+    duty = DataWatch(ScriptedHost(Mock()))
+    duty.seen = seen = observation(kind)
+    duty._tools = Mock(status=lambda: seen.status)
+    mark = LocalData(OWN, "db", Cause.DATABASE, "/var/lib/db", "/var/lib/db/file", 1)
+    duty._publish(OWN, {}, {mark.name: mark})
+    return duty._tools.run.called
+
+
 SUPERVISOR = {
+    Action.REPORT_DATA: report_data,
     Action.SAVE_CIB: save_cib,
     Action.USE_BAD_DISK: use_bad_disk,
     Action.GIVE_UP_DISK: give_up_disk,
@@ -383,6 +395,9 @@ for _kind in (  # a restart of the database needs a complete cluster that nobody
     FORBIDDEN[_kind] = {*FORBIDDEN[_kind], Action.RESTART_DATABASE}
 for _kind in (Kind.NO_QUORUM, Kind.FENCE, Kind.START_OR_STOP, Kind.HANG, Kind.TRANSITION):
     FORBIDDEN[_kind] = {*FORBIDDEN[_kind], Action.SAVE_CIB}
+for _kind in (Kind.NO_QUORUM, Kind.FENCE, Kind.HANG):
+    FORBIDDEN[_kind] = {*FORBIDDEN[_kind], Action.REPORT_DATA}
+FORBIDDEN[Kind.MAINTENANCE] -= {Action.REPORT_DATA}  # work by hand is when a mount goes wrong
 UNSEEN_BY_ROOT = {Kind.HANG, Kind.REMOTE_AWAY, Kind.JOIN, Kind.UNHEARD, Kind.MANUAL_MODE}
 
 

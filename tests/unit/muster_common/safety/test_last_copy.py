@@ -99,7 +99,8 @@ def test_every_resource_counts_and_the_refusal_names_each_copy():
 )
 def test_override_covers_only_its_own_request(is_event, accepted, wanted):
     found = replicas("primary", "behind")
-    held = last_copy.drain_objection(found, "a", is_event=is_event, accepted=accepted)
+    request = last_copy.drain_request("a", is_event=is_event, accepted=accepted)
+    held = request and last_copy.objection(found, "a", *request)
     assert code(held) == code(wanted)
 
 

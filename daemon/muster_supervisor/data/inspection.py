@@ -1,0 +1,176 @@
+"""Looks at the services that run on this node, and judges what they write."""
+
+import json
+import os
+import time
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import NamedTuple
+
+from muster_common.errors import HelperError
+from muster_common.host import processes, systemd
+from muster_common.host.paths import Paths
+from muster_common.host.runner import Runner
+from muster_common.host.unit_state import RESTART_FILE, State
+from muster_common.model.local_data import Cause, LocalData
+from muster_supervisor.data import files, names, rules
+from muster_supervisor.data.files import Entry, Walk
+from muster_supervisor.data.layout import Layout, MountMap, ObservedService
+from muster_supervisor.data.look import Mismatch, resolve
+from muster_supervisor.data.tracker import UNIT_PROPERTIES, Sighting, Tracker
+
+DECLARED = ("/usr/libexec/muster/muster-helper", "local-directories")
+_ASK = 60.0  # seconds
+_REFRESH = 600.0  # seconds after which a unit's properties and its directories are read again
+_SWEEP_ENTRIES, _SWEEP_STEPS = 1000, 200  # in each look; until it begins again
+_SWEEP = ("/var/lib", "/var/spool", "/srv", "/opt", "/home", "/etc", "/var", "/usr/local", "/")
+# A container is examined through its own mounts.
+_UNSWEPT = {"/usr", "/var/lib/containerd", "/var/lib/containers", "/var/lib/docker"}
+
+
+class Usage(NamedTuple):
+    """Where a service writes.
+
+    Attributes:
+        on_store: the files that it has open for writing there, without logs and temporary files.
+        findings: what would not follow it. A single look may take a temporary file for data.
+    """
+
+    resource: str
+    on_store: frozenset[str]
+    findings: tuple[LocalData, ...]
+
+
+class Inspector:
+    """Each call does a bounded amount of work, and later calls see more."""
+
+    def __init__(self, paths: Paths, run: Runner, node: str) -> None:
+        self._paths, self._run, self._node = paths, run, node
+        self._trackers: dict[str, tuple[Tracker, float]] = {}  # with the time of their refresh
+        self._sweep, self._steps = Walk(_SWEEP), 0
+        self._spec: object = None  # the files that `_declared` comes from
+        self._declared: Mapping[str, Sequence[str]] = {}
+
+    def inspect(self, layout: Layout, resources: Sequence[str]) -> list[Usage]:
+        """Look at these services, which run here. Those without a process are left out."""
+        services = [layout.services[name] for name in resources if name in layout.services]
+        if not services:
+            return []
+        node, live = read_node(layout), processes.table()
+        swept, usages = self._advance_sweep(node, layout), []
+        for tracker in self._track(services):
+            name = tracker.service.resource
+            for _ in range(2):  # the spec is read only once there is something to report
+                declared = self._declared.get(name, ())
+                ignored = [*layout.replicated, *declared, *(resolve(x, node) for x in declared)]
+                sighting = tracker.look(node, live, ignored, swept)
+                if sighting is None or not (sighting.strays or declared) or not self.read_spec():
+                    break
+            if sighting is not None:
+                usages.append(
+                    Usage(name, sighting.on_store, (*self._judge(tracker, sighting, node),))
+                )
+        return usages
+
+    def forget(self, resource: str) -> None:
+        """Drop what is known about a run of a service that has ended."""
+        self._trackers.pop(resource, None)
+
+    def is_declared(self, resource: str, path: str, node: MountMap) -> bool:
+        """Return True if the spec, as last read, lets a path stay on the node."""
+        declared = self._declared.get(resource, ())
+        return names.is_below_any(path, (*declared, *(resolve(each, node) for each in declared)))
+
+    def read_spec(self) -> bool:
+        """Read `local_directories` if the spec has changed; return True if they have too.
+
+        The helper does it, which keeps the spec's loader out of the supervisor.
+        """
+        paths, before = self._paths, self._declared
+        spec = [_stamp(path) for path in (paths.user_data, paths.spec, paths.inherited)]
+        if spec != self._spec:
+            with suppress(HelperError, ValueError, KeyError):  # musterd reports an invalid spec
+                answer = json.loads(self._run(DECLARED, timeout=_ASK).out)
+                self._spec = spec
+                self._declared = answer["result"]["resources"]
+        return self._declared != before
+
+    def _track(self, services: Sequence[ObservedService]) -> Iterator[Tracker]:
+        now, known = time.monotonic(), self._trackers
+        outdated = [
+            each
+            for each in services
+            if each.resource not in known
+            or known[each.resource][0].service != each
+            or known[each.resource][1] + _REFRESH < now
+        ]
+        units = sorted({each.unit for each in outdated if each.unit})
+        shown = systemd.show(self._run, UNIT_PROPERTIES, units) if units else {}
+        records = self._paths.below(RESTART_FILE).parent
+        for each in outdated:
+            previous = known.get(each.resource, (None,))[0]
+            tracker = previous if previous and previous.service == each else Tracker(each, records)
+            tracker.refresh(State(shown[each.unit]) if each.unit in shown else None)
+            known[each.resource] = tracker, now
+        return (known[each.resource][0] for each in services)
+
+    def _advance_sweep(self, node: MountMap, layout: Layout) -> list[Entry]:
+        def admits(folder: str) -> bool:
+            is_skipped = folder in _UNSWEPT or folder in layout.replicated
+            return not (is_skipped or names.is_disposable_folder(folder)) and node.is_local(folder)
+
+        self._steps += 1
+        if self._sweep.is_finished or self._steps > _SWEEP_STEPS:
+            self._sweep, self._steps = Walk(_SWEEP), 0
+        return [entry for entry in self._sweep.advance(_SWEEP_ENTRIES, admits) if entry.owner]
+
+    def _judge(self, tracker: Tracker, sighting: Sighting, node: MountMap) -> Iterator[LocalData]:
+        service, began = tracker.service, int(tracker.began)
+        mismatches = [*_compare_mounts(service, node), *sighting.mismatches]
+        store = (
+            tracker.examine_store(node) if any(map(rules.needs_store, sighting.strays)) else None
+        )
+        findings = {
+            each.directory: LocalData(self._node, service.resource, *each, began)
+            for each in reversed(mismatches)
+        }
+        for stray in sighting.strays:  # files on the node outlast a wrong mount, so they go first
+            findings[stray.directory] = LocalData(
+                self._node,
+                service.resource,
+                rules.judge(stray, store),
+                stray.directory,
+                stray.path,
+                began,
+                stray.is_in_container,
+            )
+        return iter(findings.values())
+
+
+def read_node(layout: Layout) -> MountMap:
+    """Return the node's mounts. Raises OSError."""
+    if not (table := files.read_mounts(1)):
+        raise OSError("cannot read the node's mounts")
+    plain = MountMap(table, frozenset())
+    return MountMap(table, frozenset(resolve(point, plain) for point in layout.mount_points))
+
+
+def _compare_mounts(service: ObservedService, node: MountMap) -> Iterator[Mismatch]:
+    for entry in service.directories:
+        point = resolve(entry.directory, node)
+        for cause, detail in node.find_mismatches(entry, point):
+            yield Mismatch(cause, point, detail)
+        if entry.device and (store := node.points.get(entry.store)):
+            with suppress(OSError):  # the disk check reports a missing device
+                number = os.stat(files.NODE + entry.device).st_rdev
+                if number and f"{os.major(number)}:{os.minor(number)}" != store.device:
+                    yield Mismatch(Cause.OTHER_DEVICE, point, entry.device)
+
+
+def _stamp(path: Path) -> tuple[int, int] | None:
+    try:
+        status = path.stat()
+    except OSError:
+        return None
+    return status.st_ino, status.st_ctime_ns

@@ -1,0 +1,99 @@
+"""Whether files outside a store are a service's state, or only something beside it. No I/O."""
+
+from enum import IntEnum
+from typing import NamedTuple
+
+from muster_common.model.local_data import Cause
+from muster_supervisor.data import names
+
+
+class Weight(IntEnum):
+    """How strongly a changed file on the node's own disk suggests that it is the service's data."""
+
+    SETTINGS = 0  # below /etc
+    POSSIBLE = 1  # another program may have written it, or it may be a log
+    STATE = 2
+    DATABASE = 3  # the service keeps it open, and updates it in place
+
+
+class Stray(NamedTuple):
+    """A file on the node's own disk that has changed since the service's start.
+
+    Attributes:
+        path: on the node.
+        directory: the one to report; a container's own path if `is_in_container`.
+        is_in_container: it is in a container's own file system, and on none of its volumes.
+        is_hidden: it is in a directory of `data`, but not on the store.
+    """
+
+    path: str
+    directory: str
+    weight: Weight
+    modified: float
+    is_in_container: bool = False
+    is_hidden: bool = False
+
+
+class StoreUse(NamedTuple):
+    """What a service's directories on its stores hold, without logs and temporary files.
+
+    Attributes:
+        has_files: they are not empty.
+        was_written: a file has been written there, and not only copied; or they are too large to
+            tell.
+        is_active: a file there is open for writing, or has changed since the service's start.
+        file_names: without their directories.
+    """
+
+    has_files: bool = False
+    was_written: bool = False
+    is_active: bool = False
+    file_names: frozenset[str] = frozenset()
+
+
+ACTIVE = StoreUse(has_files=True, was_written=True, is_active=True)
+
+
+def weigh_open_file(path: str, *, is_updated_in_place: bool, is_appended: bool) -> Weight:
+    """Return the weight of a file that the service has open for writing."""
+    if is_updated_in_place:
+        return Weight.DATABASE
+    return _weigh(path, is_certain=not is_appended or names.is_for_state(path))
+
+
+def weigh_changed_file(path: str, *, is_own_account: bool, is_own_directory: bool) -> Weight:
+    """Return the weight of a file that belongs to an account of the service.
+
+    Args:
+        path: as the service sees it.
+        is_own_account: no other service runs as its owner, and that is not root.
+        is_own_directory: it is in a directory that the service names, or that has its name.
+    """
+    is_certain = is_own_account or (is_own_directory and names.is_for_state(path))
+    return _weigh(path, is_certain=is_certain)
+
+
+def _weigh(path: str, *, is_certain: bool) -> Weight:
+    if names.is_below(path, "/etc"):
+        return Weight.SETTINGS
+    return Weight.STATE if is_certain else Weight.POSSIBLE
+
+
+def needs_store(stray: Stray) -> bool:
+    """Return True if `judge` depends on what the store holds."""
+    return not stray.is_hidden and stray.weight in {Weight.POSSIBLE, Weight.STATE}
+
+
+def judge(stray: Stray, store: StoreUse | None) -> Cause:
+    """Return what a file means; `store` is None for a service without `data`."""
+    if stray.is_hidden:
+        return Cause.BYPASSED
+    if stray.weight is Weight.DATABASE:
+        return Cause.DATABASE
+    if store is None or store.is_active or stray.weight is Weight.SETTINGS:
+        return Cause.BESIDE
+    if stray.weight is Weight.POSSIBLE:
+        return Cause.BESIDE if store.has_files else Cause.STORE_UNUSED
+    # The same name on the store: the service has been pointed at another directory.
+    is_replaced = stray.path.rpartition("/")[2] in store.file_names
+    return Cause.BESIDE if store.was_written and not is_replaced else Cause.STORE_UNUSED

@@ -1,0 +1,182 @@
+"""Reports the files that would not follow a service. It stops, moves and fences nothing."""
+
+import time
+from collections.abc import Collection, Mapping
+from xml.etree.ElementTree import Element
+
+from muster_common import patience
+from muster_common.model.local_data import OF_MOUNTS, LocalData, parse_attributes
+from muster_common.pacemaker import crm_mon, live
+from muster_common.safety import activity
+from muster_common.safety.holds import Action
+from muster_supervisor import readers
+from muster_supervisor.data import inspection, marks, names
+from muster_supervisor.data.inspection import Inspector, Usage
+from muster_supervisor.data.layout import Layout, read_layout
+from muster_supervisor.data.look import resolve
+from muster_supervisor.duty import Duty
+from muster_supervisor.host import ANSWER, Host
+from muster_supervisor.observation import Observation
+
+_FIRST_LOOKS = 12  # after a start, one in each turn
+_SHARE = 0.0005  # of a processor, at most, after those
+_SERVICES = 8  # in one look
+_MARKS = 20  # of this node; only errors are added beyond that
+
+
+class DataWatch(Duty):
+    """Writes a finding to the CIB once two looks in a row have made it."""
+
+    name = "data"
+
+    def __init__(self, host: Host) -> None:
+        super().__init__(host)
+        self._tools = live.Tools(host.run, ANSWER)
+        self._inspector: Inspector | None = None
+        self._layout = Layout({}, frozenset(), frozenset())
+        self._configured = 0  # the modification time of the CIB that the layout is from
+        self._runs: dict[str, str] = {}  # resource -> the call of its start on this node
+        self._looks: dict[str, int] = {}  # resource -> their number in this run
+        self._previous: dict[str, set[str]] = {}  # resource -> what its last look has found
+        self._due_at = 0.0
+
+    def is_due(self, seen: Observation) -> bool:
+        """Return True on a working member."""
+        return seen.status is not None and bool(seen.own_name) and seen.managed
+
+    def work(self, seen: Observation) -> None:
+        """Look at the services that are due, and update this node's reports."""
+        status, node = seen.status, seen.own_name
+        if status is None:
+            return
+        is_changed = self._follow_configuration()
+        if self._inspector is None:
+            self._inspector = Inspector(self.host.paths, self.host.run, node)
+        is_changed |= self._follow_runs(status, node, self._inspector)
+        if not (is_changed or self.host.monotonic() >= self._due_at):
+            return
+        self._due_at = 0.0
+        if not readers.has_joined(status, node):
+            return
+        if not seen.allows(Action.REPORT_DATA, activity.of_status(status)):
+            return
+        began = time.thread_time()
+        is_unsettled = self._look(status, node, self._inspector)
+        if not is_unsettled and min(self._looks.values(), default=_FIRST_LOOKS) >= _FIRST_LOOKS:
+            pause = max(patience.DATA_LOOK.seconds, (time.thread_time() - began) / _SHARE)
+            self._due_at = self.host.monotonic() + pause
+
+    def _follow_configuration(self) -> bool:
+        if (written := self.host.paths.cib.stat().st_mtime_ns) == self._configured:
+            return False
+        cib = self._tools.cib(local=True)  # the file may be damaged, or behind
+        if cib.find("configuration/resources/*") is None:  # a node that joins has an empty one
+            return False
+        before, self._layout, self._configured = self._layout, read_layout(cib), written
+        if self._layout != before:
+            self._previous.clear()  # a restart for the change may be about to begin
+        return self._layout != before
+
+    def _follow_runs(self, status: Element, node: str, inspector: Inspector) -> bool:
+        if not (self._layout.services or self._runs):
+            return False
+        running = {
+            each.id
+            for each in crm_mon.resources(status)
+            if each.id in self._layout.services and node in each.nodes and each.role == "Started"
+        }
+        runs = dict.fromkeys(running, "")
+        for history in crm_mon.resource_histories(status) if running else ():
+            if history.node == node and history.resource in running:
+                starts = (each for each in history.operations if each.task == "start")
+                runs[history.resource] = " ".join(each.last_change for each in starts)
+        for name in {name for name, _ in self._runs.items() - runs.items()}:
+            inspector.forget(name)
+            del self._looks[name]
+            self._previous.pop(name, None)
+        self._looks = {name: self._looks.get(name, 0) for name in runs}
+        before, self._runs = self._runs, runs
+        return runs != before
+
+    def _look(self, status: Element, node: str, inspector: Inspector) -> bool:
+        """Return True if a finding awaits its second look."""
+        chosen = sorted(self._looks, key=lambda name: (self._looks[name], name))[:_SERVICES]
+        usages = inspector.inspect(self._layout, chosen)
+        for name in chosen:
+            self._looks[name] += 1
+        attributes = crm_mon.node_attributes(status).get(node, {})
+        present = {mark.name: mark for mark in parse_attributes({node: attributes})}
+        wanted = self._review(present.values(), usages, status, inspector) if present else {}
+        is_unsettled = False
+        for usage in usages:
+            previous = self._previous.get(usage.resource, set())
+            self._previous[usage.resource] = {_identify(each) for each in usage.findings}
+            for finding in usage.findings:
+                if _identify(finding) not in previous:
+                    is_unsettled |= finding.name not in present
+                elif finding.is_error or finding.name in wanted or len(wanted) < _MARKS:
+                    wanted[finding.name] = marks.merge(wanted.get(finding.name), finding)
+        self._publish(node, present, wanted)
+        return is_unsettled
+
+    def _review(
+        self,
+        present: Collection[LocalData],
+        usages: list[Usage],
+        status: Element,
+        inspector: Inspector,
+    ) -> dict[str, LocalData]:
+        """Return the earlier reports that still hold."""
+        inspector.read_spec()
+        mounts, resources = inspection.read_node(self._layout), crm_mon.resources(status)
+        seen = {usage.resource: {each.name for each in usage.findings} for usage in usages}
+        running = {each.id for each in resources if each.role == "Started" and each.nodes}
+        kept = {}
+        for mark in present:
+            service = self._layout.services.get(mark.resource)
+            remains: LocalData | None = mark
+            if mark.cause in OF_MOUNTS:
+                is_over = mark.name not in seen.get(mark.resource, {mark.name})
+                remains = None if is_over or mark.resource not in self._runs else mark
+            elif any(
+                inspector.is_declared(mark.resource, path, mounts)
+                for path in (mark.example, mark.directory)
+            ):
+                remains = None
+            elif mark.name not in seen.get(mark.resource, ()):
+                entries = service.directories if service else ()
+                tops = (
+                    resolve(each.directory, mounts) for each in entries if each.mount in running
+                )
+                is_replaced = names.is_below_any(mark.example, tops)
+                remains = marks.review(mark, mounts, is_replaced=is_replaced)
+            is_deleted = resources and all(each.primitive != mark.resource for each in resources)
+            if remains is not None and not (is_deleted and service is None):
+                kept[mark.name] = remains
+        return kept
+
+    def _publish(
+        self, node: str, present: Mapping[str, LocalData], wanted: Mapping[str, LocalData]
+    ) -> None:
+        changed = [name for name in {**present, **wanted} if present.get(name) != wanted.get(name)]
+        if not changed:
+            return
+        # The observation may be old: a first copy removes a report, and a minority must not write.
+        status = self._tools.status()
+        attributes = crm_mon.node_attributes(status).get(node, {})
+        if {mark.name: mark for mark in parse_attributes({node: attributes})} != present:
+            return
+        if self.seen.allows(Action.REPORT_DATA, activity.of_status(status)):
+            for name in changed:
+                mark = wanted.get(name)
+                self._tools.run(live.set_attribute(node, name, mark.value if mark else None))
+                subject = mark or present[name]
+                self.host.log(
+                    f"{self.name}: {subject.resource}: {subject.directory!a}:"
+                    f" {mark.cause if mark else 'no longer reported'}"
+                )
+
+
+def _identify(finding: LocalData) -> str:
+    """A temporary file has another name at the next look."""
+    return f"{finding.name} {finding.example}"

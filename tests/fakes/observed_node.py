@@ -1,0 +1,211 @@
+"""The supervisor's observation of real processes and mounts, in namespaces of their own.
+
+The root is an empty overlay, and the store a tmpfs. Only the answers of Pacemaker, systemd and the
+helper are scripted. `ObservedNode` runs as process 1 there, and `observed_node` is its proxy.
+"""
+
+import json
+import os
+import subprocess
+import sys
+import time
+from contextlib import contextmanager
+from pathlib import Path
+from xml.etree.ElementTree import fromstring
+
+from muster_common.host.paths import Paths
+from muster_common.host.runner import RunResult
+from muster_common.model.local_data import parse_attributes
+from muster_supervisor.duties.data import DataWatch
+from muster_supervisor.observation import Observation, Ring
+from supervisor_host import ScriptedHost
+
+ACCOUNT, STORE = 4321, "/mnt/muster/disk"
+_ROOT = """set -e
+mount -t tmpfs tmpfs "$0"; cd "$0"; mkdir lower upper work root
+mount -t overlay overlay -o lowerdir=lower,upperdir=upper,workdir=work root; cd root
+mkdir -p usr dev proc etc/muster opt srv tmp var/log var/lib/pacemaker/cib .{store}
+for top in bin sbin lib lib64; do
+    if [ -L /$top ]; then cp -P /$top .
+    elif [ -d /$top ]; then mkdir $top; mount --bind /$top $top; fi
+done
+mount --bind /usr usr; mount -o remount,bind,ro usr; mount --rbind /dev dev
+mount -t proc proc proc; mount -t tmpfs tmpfs .{store}
+echo vendor:x:{account}:{account}::/nonexistent:/bin/false > etc/passwd
+"""
+_CIB = """<cib><configuration><resources><group id="disk-store">{members}</group>{service}
+</resources></configuration></cib>"""
+_DIRECTORY = """<primitive id="bind{index}-copy" class="ocf" provider="muster" type="data">
+<instance_attributes><nvpair name="store" value="{store}"/><nvpair name="users" value="app"/>
+<nvpair name="directory" value="{directory}"/></instance_attributes></primitive>"""
+_MOUNT = """<primitive id="{id}" class="ocf" provider="heartbeat" type="Filesystem">
+<instance_attributes><nvpair name="directory" value="{directory}"/></instance_attributes>
+</primitive>"""
+_STATUS = """<r><summary><current_dc present="true" name="a" with_quorum="true"/></summary>
+<nodes><node name="a" online="true" pending="false" health="green" type="member"/></nodes>
+<resources>{resources}</resources>
+<node_attributes><node name="a">{attributes}</node></node_attributes>
+<node_history><node name="a"><resource_history id="app">
+<operation_history task="start" rc="0" last-rc-change="{began}"/>
+</resource_history></node></node_history></r>"""
+
+
+class ObservedNode:
+    """Node `a`, with the one service `app`."""
+
+    def __init__(self):
+        self.directories, self.local, self.holder = [], [], "a"
+        self.agent = 'class="systemd" type="app"'
+        self.attributes, self.commands = {}, []
+        self.process, self.began, self.now = None, 0.0, 0.0
+        self.restart_supervisor()
+
+    def restart_supervisor(self):
+        self.duty = DataWatch(ScriptedHost(self._run, lambda: self.now, Paths()))
+
+    def sh(self, script):
+        return subprocess.run(["sh", "-ec", script], check=True, stdout=-1, text=True).stdout
+
+    def configure(self, **values):
+        """Set attributes of this class, as a change of the spec and the CIB."""
+        vars(self).update(values)
+        for path in (Paths().cib, Paths().spec):
+            path.unlink(missing_ok=True)
+            path.touch()
+            os.utime(path, (time.time(), time.time()))
+
+    def mount(self, directory):
+        """Add a directory to `data`, with a copy of the node's files."""
+        self.sh(
+            f"mkdir -p {directory} {STORE}{directory}; chown {ACCOUNT} {directory}\n"
+            f"cp -a {directory}/. {STORE}{directory}; mount --bind {STORE}{directory} {directory}"
+        )
+        self.configure(directories=[*self.directories, directory])
+
+    def start(self, script, account=ACCOUNT, prefix=()):
+        """Start the service. It runs the script, and then each line from `tell`."""
+        self.began, self.holder = time.monotonic() - 0.05, "a"  # files have a coarser clock
+        become = ("setpriv", f"--reuid={account}", f"--regid={account}", "--clear-groups")
+        self.process = subprocess.Popen(
+            [*prefix, *become, "sh", "-e"],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            text=True,
+            env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "OCF_RESOURCE_INSTANCE": "app"},
+        )
+        self.tell(script)
+
+    def tell(self, script):
+        print(f"{script}\necho done", file=self.process.stdin, flush=True)
+        assert self.process.stdout.readline() == "done\n"
+
+    def stop(self):
+        """Stop the service and unmount its directories, as for a failover to node `b`."""
+        self.process.communicate()
+        self.holder = "b"
+        self.sh("\n".join(f"umount {each}" for each in self.directories))
+
+    def turns(self, count=3):
+        """Return the node's reports after some turns of the supervisor."""
+        for _ in range(count):
+            self.now += 3600
+            ring = Ring(1, {1: 1}, 1, 1, quorate=True)
+            status = fromstring(self._status())
+            self.duty.seen = Observation(0, 0, ring=ring, names={1: "a"}, status=status)
+            self.duty.work(self.duty.seen)
+        return {mark.directory: mark.cause for mark in parse_attributes({"a": self.attributes})}
+
+    def count(self, program):
+        return sum(program in command[0] for command in self.commands)
+
+    def count_entries(self):
+        """Return the number of directory entries that one turn reads."""
+        scandir, read = os.scandir, []
+
+        @contextmanager
+        def counting(folder):
+            with scandir(folder) as entries:
+                yield (read.append(None) or entry for entry in entries)
+
+        os.scandir = counting
+        try:
+            self.turns(1)
+        finally:
+            os.scandir = scandir
+        return len(read)
+
+    def _status(self):
+        names = ("app", *(f"bind{index}" for index in range(len(self.directories))))
+        running = '<resource id="{}" role="Started"><node name="{}"/></resource>'
+        pairs = self.attributes.items()
+        return _STATUS.format(
+            resources="".join(running.format(name, self.holder) for name in names),
+            attributes="".join(f'<attribute name="{key}" value="{text}"/>' for key, text in pairs),
+            began=self.began,
+        )
+
+    def _cib(self):
+        members = [_MOUNT.format(id="disk-mount", directory=STORE)]
+        for index, directory in enumerate(self.directories):
+            members.append(_DIRECTORY.format(index=index, store=STORE, directory=directory))
+            members.append(_MOUNT.format(id=f"bind{index}", directory=directory))
+        return _CIB.format(members="".join(members), service=f'<primitive id="app" {self.agent}/>')
+
+    def _run(self, command, **_):
+        self.commands.append(command)
+        match command:
+            case ["cibadmin", "--query", *_]:
+                printed = self._cib()
+            case ["crm_mon", *_]:
+                printed = self._status()
+            case ["systemctl", "show", *_]:
+                started = f"InactiveExitTimestampMonotonic={self.began * 1e6:.0f}"
+                printed = f"Id=app.service\nMainPID={self.process.pid}\n{started}\n"
+            case [_, "local-directories"]:
+                printed = json.dumps({"result": {"resources": {"app": self.local}}})
+            case ["crm_attribute", "--node", "a", "--name", name, "--update", value]:
+                self.attributes[name], printed = value, ""
+            case ["crm_attribute", "--node", "a", "--name", name, "--delete"]:
+                printed = self.attributes.pop(name)
+            case _:
+                raise AssertionError(f"the observation must not run {command}")
+        return RunResult(0, printed, "")
+
+
+class _Proxy:
+    def __init__(self, process):
+        self._process = process
+
+    def __getattr__(self, name):
+        def call(*arguments, **options):
+            print(json.dumps([name, arguments, options]), file=self._process.stdin, flush=True)
+            return json.loads(self._process.stdout.readline())
+
+        return call
+
+
+@contextmanager
+def observed_node(folder):
+    """Yield an `ObservedNode`. All its processes and mounts end with the block."""
+    command = ["unshare", "--mount", "--pid", "--kill-child", sys.executable, __file__, folder]
+    environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
+    with subprocess.Popen(command, stdin=-1, stdout=-1, text=True, env=environment) as process:
+        yield _Proxy(process)
+
+
+def _serve(folder):
+    subprocess.run(["sh", "-c", _ROOT.format(store=STORE, account=ACCOUNT), folder], check=True)
+    "".encode("ascii")  # the codec's module is out of reach afterwards
+    os.chdir(Path(folder, "root"))
+    subprocess.run(["mount", "-n", "-c", "--move", ".", "/"], check=True)
+    os.chroot(".")
+    os.chdir("/")
+    os.umask(0o022)
+    node = ObservedNode()
+    node.configure()
+    for name, arguments, options in map(json.loads, sys.stdin):
+        print(json.dumps(getattr(node, name)(*arguments, **options)), flush=True)
+
+
+if __name__ == "__main__":
+    _serve(sys.argv[1])
