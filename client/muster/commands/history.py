@@ -16,8 +16,8 @@ EXAMPLE = """examples:
   sudo muster history --json | jq '.happenings[] | select(.kind == "failover")'
 
 It reads this node's journal, which survives restarts, and Pacemaker's fencing
-history. An outage is measured from the last contact with the crashed node;
-other times from the detection of its loss."""
+history. An outage is the time in which clients got no answer; other times
+count from the detection of a node's loss."""
 TIME = "30min, 12h, 2d, yesterday, or 2026-12-17T03:00 (UTC)"
 
 

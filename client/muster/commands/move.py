@@ -16,10 +16,11 @@ FLAGS = ("accept_data_loss", "timeout")
 EXAMPLE = """example, on any member:
   sudo muster move vip-10-0-0-100-group ip-10-0-0-12
 
-Without NODE, Pacemaker chooses. The constraint that moves the resource is
-removed afterwards; all others stay. A move is refused if a constraint would
-keep the resource from NODE, or bring it back, and if it would promote a
-replica that is not current."""
+Without NODE, Pacemaker chooses. The command ends when the service and its
+addresses run there, and names any fence that a failed stop has caused. The
+constraint that moves the resource is removed afterwards; all others stay. A
+move is refused if a constraint would keep the resource from NODE, or bring it
+back, and if it would promote a replica that is not current."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
@@ -33,7 +34,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
 
 
 def run(options: argparse.Namespace, context: Context) -> int:
-    """Move the resource, wait until it runs, and remove the constraint."""
+    """Move the resource, wait until its service and addresses run, and remove the constraint."""
     if remote_options.is_forwarded(options):
         from muster.workstation import operations  # lazy import: it loads boto3
 
@@ -51,11 +52,13 @@ def run(options: argparse.Namespace, context: Context) -> int:
 
     def again() -> Document:
         """Reconstruct the move from the cluster state after a restart of musterd."""
-        parts = _parts(context.client.status(), resource)
+        current = context.client.status()
+        parts = _parts(current, resource)
         places = {text(one, "node") for one in parts}
         there = places == {to} if to else not places & left
         started = there and all(text(one, "state") == "Started" for one in parts)
-        return {**operation, "state": "done" if started else "running"}
+        is_acting = any(text(one, "state") == "Pending" for one in rows(current, "resources"))
+        return {**operation, "state": "done" if started and not is_acting else "running"}
 
     with failovers.moving(move, context.say):
         return follow(operation, context, options.timeout, again if before else None)

@@ -5,13 +5,17 @@ from dataclasses import asdict, dataclass, field, replace
 from datetime import UTC, datetime
 
 from muster_api.json_fields import Document, text
+from muster_common.messages.cluster.fence_causes import FENCED_AFTER_FAILURE
 
 # The kinds of events that are read.
-KINDS = ("lost", "fenced", "failover", "moved", "promoted", "recovered", "work", "repair", "outage")
+KINDS = (
+    *("lost", "fenced", "fence-cause", "failover", "recovered", "outage"),
+    *("moved", "resumed", "promoted", "work", "repair"),
+)
 REPAIR = "repair"
 FAILOVER, FENCED, FENCE_FAILED = "failover", "fenced", "fence-failed"
 LOST, STOPPED, MOVED, PROMOTED, WORK = "lost", "stopped", "moved", "promoted", "work"
-CLUSTER = "pacemaker-controld"  # requests the fences that the cluster itself initiates
+FAILED_ACTION, MANUAL = "failed-action", "manual"  # why a running node was fenced
 UNCLEAN = "unclean"  # Pacemaker's term for a lost node that may still be running
 SAME = 30.0  # maximum seconds between related records, such as a fence and its event
 
@@ -52,9 +56,8 @@ class Started:
     Attributes:
         name: an address, or a promoted resource.
         node: where it runs now.
-        after: seconds from the loss to its start; from its stop, if no node was lost.
-        outage: after a crash, seconds from the node's last sign of life until the address and its
-            whole group ran again; None if that is not known.
+        after: seconds from the loss to its start; the outage, if no node was lost.
+        outage: seconds for which clients got no answer at the address; None if that is not known.
     """
 
     name: str
@@ -71,12 +74,14 @@ class Incident:
         at: when it began, or was noticed; seconds since 1970.
         kind: one of the constants above.
         node: the node that was lost, fenced or left.
-        cause: in one word, "" if it is not known; for a lost node, its state in Pacemaker.
+        cause: in one word, "" if it is not known; for a lost node, its state in Pacemaker,
+            `FAILED_ACTION` or `MANUAL`.
         by: the requester: a program for a fence, a user for planned work.
         fenced: seconds until the node was fenced, None if it was not.
         back: seconds until it was online again.
         started: the resources that other nodes took over.
         detail: for a repair, the action and its reason; `cause` is the code of that message.
+            For `FAILED_ACTION`, the action, its resource and its reason.
         assumed: the fence was a watchdog's reset, which nobody has seen.
     """
 
@@ -121,6 +126,7 @@ def incidents(events: Iterable[Event], fences: Sequence[Fence] = ()) -> list[Inc
         found.add(event)
     for fence in fences:
         found.compare(fence)
+    found.explain_fences()
     return sorted(found.all, key=lambda one: one.at)
 
 
@@ -131,6 +137,8 @@ class _Collector:
         self.all: list[Incident] = []
         self._losses: dict[str, Incident] = {}
         self._fences: set[tuple[str, str]] = set()  # node and time, as the events have them
+        self._causes: list[Document] = []  # the fields of the events `fence-cause`
+        self._pending: dict[str, Incident] = {}  # address -> its move, until its service runs
 
     def add(self, event: Event) -> None:
         """Process the next event."""
@@ -156,7 +164,12 @@ class _Collector:
             case "repair":
                 self._repair(node, event)
             case "outage":
+                self._end_move(event)
                 self._end_outage(event)
+            case "resumed":
+                self._resume(event)
+            case "fence-cause":
+                self._causes.append(event.fields)
 
     def _repair(self, node: str, event: Event) -> None:
         """Add a repair. After each start, musterd repeats the supervisor's, with their times."""
@@ -176,6 +189,7 @@ class _Collector:
             loss = self._lose(source, event.at - (outage or 0.0), FAILOVER)
         if all(one.name != address for one in loss.started):
             loss.started.append(Started(address, text(fields, "to"), event.at - loss.at))
+        loss.kind = FAILOVER
         loss.started = [
             replace(one, outage=outage) if one.name == address else one for one in loss.started
         ]
@@ -225,10 +239,65 @@ class _Collector:
     def _move(self, event: Event) -> None:
         fields = event.fields
         what = text(fields, "address") or text(fields, "resource")
-        started = Started(what, text(fields, "to"), _seconds(fields))
+        seconds = None if text(fields, "pending") else _seconds(fields)
+        started = Started(what, text(fields, "to"), seconds, seconds)
         moved = Incident(event.at, event.kind, text(fields, "from"), text(fields, "cause"))
         moved.started.append(started)
         self.all.append(moved)
+        if text(fields, "pending"):
+            self._pending[what] = moved
+        else:
+            self._pending.pop(what, None)
+
+    def _resume(self, event: Event) -> None:
+        """Add the outage to its move, or to the takeover from a node that was shut down."""
+        if self._end_move(event):
+            return
+        address, loss = text(event.fields, "address"), self._losses.get(text(event.fields, "from"))
+        is_recent = loss is not None and loss.at > event.at - (_seconds(event.fields) or 0.0) - SAME
+        if loss and is_recent and any((e.name, e.outage) == (address, None) for e in loss.started):
+            self._end_outage(event)
+        else:
+            self._move(replace(event, kind=MOVED))
+
+    def _end_move(self, event: Event) -> bool:
+        """Add an outage to the move during which it lasted; return False if there is none."""
+        moved, seconds = (
+            self._pending.pop(text(event.fields, "address"), None),
+            _seconds(event.fields),
+        )
+        if moved is None or seconds is None or moved.at < event.at - seconds - SAME:
+            return False
+        moved.started = [replace(one, after=seconds, outage=seconds) for one in moved.started]
+        return True
+
+    def explain_fences(self) -> None:
+        """Add the causes to their fences. A fenced node may know of its own only by the cause."""
+        for fields in self._causes:
+            node, at = text(fields, "node"), _seconds(fields, "when")
+            if at is None:
+                continue
+            distances = [
+                (abs(one.at + one.fenced - at), index)
+                for index, one in enumerate(self.all)
+                if one.node == node and one.fenced is not None
+            ]
+            distance, index = min(distances, default=(SAME, 0))
+            if distance >= SAME:
+                index = len(self.all)
+                self.all.append(Incident(at, FENCED, node, fenced=0.0))
+            incident = self.all[index]
+            if text(fields, "resource"):
+                incident.cause = FAILED_ACTION
+                incident.detail = FENCED_AFTER_FAILURE(
+                    node=node,
+                    at=at,
+                    resource=text(fields, "resource"),
+                    action=text(fields, "action"),
+                    reason=text(fields, "reason"),
+                ).why
+            elif incident.cause != FAILED_ACTION:
+                incident.cause = MANUAL
 
     def compare(self, fence: Fence) -> None:
         """Add a fence, unless an event already reported it."""

@@ -5,11 +5,12 @@ from datetime import UTC, datetime
 
 from muster.display.layout import BAD, FAINT, GOOD, ODD, Screen, host
 from muster.history.incidents import (
-    CLUSTER,
+    FAILED_ACTION,
     FAILOVER,
     FENCE_FAILED,
     FENCED,
     LOST,
+    MANUAL,
     MOVED,
     PROMOTED,
     REPAIR,
@@ -20,6 +21,7 @@ from muster.history.incidents import (
 )
 from muster.history.sources import History
 from muster_api.json_fields import Document, rows, text
+from muster_common.pacemaker.cluster_state import CLUSTER_CLIENTS, FENCER
 
 GLUE = "\N{NO-BREAK SPACE}"
 KIND = 8  # columns of the first word
@@ -115,11 +117,13 @@ def _moved(one: Incident, node: str) -> str:
         return f"{what.name} on {host(what.node)}" + (f" instead of {node}" if node else "")
     cause = f" ({CAUSES[one.cause]})" if one.cause in CAUSES else ""
     down = f", down for {what.after:.1f} s" if what.after is not None else ""
+    if what.node == one.node:
+        return f"{what.name} is back on {node} after a failed move{down}"
     return f"{what.name} from {node}{cause} to {host(what.node)}{down}"
 
 
 def _by_cluster(one: Incident) -> bool:
-    return one.by in {"", CLUSTER}
+    return one.by in {"", *CLUSTER_CLIENTS} and one.cause != MANUAL
 
 
 def _after(each: Started) -> str:
@@ -130,6 +134,12 @@ def _after(each: Started) -> str:
 
 def _why(one: Incident) -> str:
     """Describe the outcome for a node that was lost or fenced."""
+    if one.cause == FAILED_ACTION:
+        return f"was fenced because {one.detail}"
+    if one.cause == MANUAL:
+        return "was fenced manually (by a command on that node)"
+    if one.by == FENCER:
+        return "was fenced at its own request"
     if not _by_cluster(one):
         return f"was fenced manually ({one.by})"
     if one.cause == UNCLEAN:

@@ -67,16 +67,36 @@ class PastFence:
 
     node: str
     at: str  # completion time, as Pacemaker formats it
-    by: str = ""  # requester: `pacemaker-controld` (the cluster) or `stonith_admin` (a user)
+    # Requester: `pacemaker-controld` (the cluster), `stonith_admin` (a user), or `pacemaker-fenced`
+    # (either of them, on the fenced node itself).
+    by: str = ""
     assumed: bool = field(default=False, compare=False)  # a watchdog's reset; EC2 did not stop it
 
 
 @dataclass(frozen=True)
+class FatalFailure:
+    """A failed action for which Pacemaker fences its node."""
+
+    resource: str
+    action: str
+    reason: str
+
+
+@dataclass(frozen=True)
 class Start:
-    """The latest start of a resource, as Pacemaker has recorded it."""
+    """The latest start or promotion of a resource, as Pacemaker has recorded it."""
 
     at: float  # whole seconds since 1970
     took: float  # seconds
+
+
+@dataclass(frozen=True)
+class LastAction:
+    """The latest start, stop, promotion or demotion of a resource on a node."""
+
+    task: str
+    at: float  # its beginning, in whole seconds since 1970
+    took: float | None  # seconds; None while it is under way
 
 
 @dataclass(frozen=True)
@@ -114,9 +134,11 @@ class ClusterState:
     unreachable: frozenset[tuple[str, str]] = frozenset()  # those bans that move an address
     moves: tuple[Problem, ...] = ()  # constraints left by `pcs resource ban` or `move`
     fences: tuple[PastFence, ...] = ()
-    unseen: tuple[PastFence, ...] = ()  # initiated by the cluster since `ACKNOWLEDGED`
+    unseen: tuple[PastFence, ...] = ()  # of `CLUSTER_CLIENTS`, since `ACKNOWLEDGED`
     failed: frozenset[tuple[str, str]] = frozenset()  # resources, and where an action failed
     being_fenced: frozenset[str] = frozenset()  # nodes
+    fatal_failures: Mapping[str, FatalFailure] = field(default_factory=dict)  # by node
+    fenced_by_command: frozenset[str] = frozenset()  # clean nodes that have asked for their fence
     # node -> when it was last fenced to be rebooted (seconds since 1970)
     fenced: Mapping[str, float] = field(default_factory=dict)
     # lost node -> the current time (same unit), if nobody will complete or repeat its fence
@@ -125,6 +147,9 @@ class ClusterState:
     fence_failures: Mapping[str, str] = field(default_factory=dict)
     blocked: frozenset[str] = frozenset()  # resources that Pacemaker neither stops nor recovers
     starts: Mapping[str, Start] = field(default_factory=dict)  # by resource, where it runs
+    last_actions: Mapping[tuple[str, str], LastAction] = field(default_factory=dict)  # id, node
+    # node -> how many unmanaged resources ran there when its Pacemaker was stopped
+    left_running: Mapping[str, int] = field(default_factory=dict)
     fail_counts: tuple[FailCount, ...] = ()
     retries: Mapping[str, Retry] = field(default_factory=dict)  # by entry of `failures`
     placement: Placement = field(default_factory=Placement)  # for counting replicas

@@ -20,7 +20,14 @@ from muster_common.messages.cluster.running import (
 )
 from muster_common.messages.message import Problem
 from muster_common.model import local_data, retries, unit_reports
-from muster_common.model.cluster import ClusterState, FailCount, PastFence, Start
+from muster_common.model.cluster import (
+    ClusterState,
+    FailCount,
+    FatalFailure,
+    LastAction,
+    PastFence,
+    Start,
+)
 from muster_common.model.placement import INFINITY, NodeCondition
 from muster_common.model.reboot_mark import RebootMark, Stage
 from muster_common.model.scaling_group import Takeover
@@ -58,6 +65,10 @@ from muster_common.pacemaker.crm_mon import (
 from muster_common.pacemaker.placement import node_states, read_node_list, read_placement
 
 CONTROLLER = "pacemaker-controld"  # requests the fences that the cluster itself initiates
+# Relays a node's request for its own fence, the DC's or a user's (`create_remote_stonith_op`).
+FENCER = "pacemaker-fenced"
+CLUSTER_CLIENTS = frozenset({CONTROLLER, FENCER})
+_ROLE_CHANGES = frozenset({"start", "stop", "promote", "demote"})
 _FENCING_OPTIONS = ("fencing-enabled", "stonith-enabled")  # the former since Pacemaker 3.0.2
 
 
@@ -105,6 +116,7 @@ def read(root: Element) -> ClusterState | None:
     resources, histories = crm_mon.resources(root), crm_mon.resource_histories(root)
     fences = tuple(_past_fences(root, events))
     latest = {each.node: each for each in sorted(fences, key=completed)}
+    last_actions = dict(_last_actions(histories))
     total = [ban for ban in placement.bans if ban.is_total]
     return replace(
         outline,
@@ -126,12 +138,24 @@ def read(root: Element) -> ClusterState | None:
         fences=fences,
         unseen=_unacknowledged(root, fences),
         failed=frozenset(failed_actions.key_of(each) for each in failures if each.op_key),
+        fatal_failures=dict(_fatal_failures(root, resources, failures)),
+        fenced_by_command=frozenset(
+            each.target
+            for each in events
+            if (each.status, each.client) == ("pending", FENCER) and each.target in outline.online
+        ),
         retries=dict(_retries(root, failures)),
         fenced=_rebooted(events),
         abandoned=_abandoned(root, events),
         fence_failures=_fence_failures(root, events),
         blocked=frozenset(each.id for each in resources if each.blocked),
-        starts=dict(_starts(resources, histories)),
+        starts=dict(_starts(resources, last_actions)),
+        last_actions=last_actions,
+        left_running={
+            node.name: node.resources_running
+            for node in crm_mon.members(root)
+            if node.condition is NodeCondition.OFFLINE and node.resources_running
+        },
         fail_counts=tuple(_fail_count(each) for each in histories if each.fail_count),
         armed=frozenset(attribute_values(root, ARMED)),
         unarmed=attribute_values(root, UNARMED),
@@ -155,6 +179,27 @@ def _retries(root: Element, failures: list[FailedAction]) -> Iterator[tuple[str,
     for each in failures:
         if each.op_key and (key := failed_actions.key_of(each)) in marks:
             yield _describe_failure(each), retries.Retry(*key, marks[key].outlook)
+
+
+def _fatal_failures(
+    root: Element, resources: list[crm_mon.Resource], failures: list[FailedAction]
+) -> Iterator[tuple[str, FatalFailure]]:
+    """Yield the failures that have made a node unclean; a failed stop after any other."""
+    unclean = {node.name: node for node in crm_mon.nodes(root) if node.unclean}
+    failed = {
+        (each.primitive, node)
+        for each in resources
+        if each.failed and not each.blocked
+        for node in each.nodes
+        if node in unclean
+    }
+    for each in sorted(failures, key=lambda failure: (failure.task == "stop", failure.call)):
+        resource, node = failed_actions.key_of(each)
+        if (resource.partition(":")[0], node) not in failed:
+            continue
+        if each.task == "stop" or unclean[node].online:  # else it has crashed during a recovery
+            reason = html.unescape(each.exit_reason) or each.exit_status
+            yield node, FatalFailure(resource, each.task, reason)
 
 
 def _fail_count(history: ResourceHistory) -> FailCount:
@@ -182,17 +227,31 @@ def _fence_errors(root: Element, target: str) -> str:
     return "; ".join(f"on {', '.join(names)}: {error}" for error, names in nodes.items())
 
 
-def _starts(
-    resources: list[crm_mon.Resource], histories: list[ResourceHistory]
-) -> Iterator[tuple[str, Start]]:
-    running = {(each.id, node) for each in resources for node in each.nodes}
+def _last_actions(
+    histories: list[ResourceHistory],
+) -> Iterator[tuple[tuple[str, str], LastAction]]:
     for history in histories:
-        start = next((op for op in history.operations if (op.task, op.rc) == ("start", "0")), None)
-        if start is None or (history.resource, history.node) not in running:
+        changes = (op for op in history.operations if op.task in _ROLE_CHANGES)
+        last = max(changes, key=lambda op: (op.is_pending, op.call), default=None)
+        if last is None:
             continue
-        at, took = crm_mon.parse_ctime(start.last_change), start.exec_time.removesuffix("ms")
-        if at and took.isdecimal():
-            yield history.resource, Start(at, int(took) / 1000)
+        at, took = crm_mon.parse_ctime(last.last_change), last.exec_time.removesuffix("ms")
+        if at and (took.isdecimal() or last.is_pending):
+            seconds = None if last.is_pending else int(took) / 1000
+            yield (history.resource, history.node), LastAction(last.task, at, seconds)
+
+
+def _starts(
+    resources: list[crm_mon.Resource], actions: Mapping[tuple[str, str], LastAction]
+) -> Iterator[tuple[str, Start]]:
+    for each in resources:
+        if each.role == "Unpromoted":
+            continue
+        task = "promote" if each.role == "Promoted" else "start"
+        for node in each.nodes:
+            action = actions.get((each.id, node))
+            if action is not None and action.task == task and action.took is not None:
+                yield each.id, Start(action.at, action.took)
 
 
 def _past_fences(root: Element, events: list[FenceEvent]) -> Iterator[PastFence]:
@@ -208,10 +267,10 @@ def _acknowledged(root: Element) -> float:
 
 
 def _unacknowledged(root: Element, fences: tuple[PastFence, ...]) -> tuple[PastFence, ...]:
-    """Return the cluster-initiated fences that have not been acknowledged."""
+    """Return the unacknowledged fences that the cluster may have initiated."""
     acknowledged = _acknowledged(root)
     return tuple(
-        each for each in fences if each.by == CONTROLLER and completed(each) > acknowledged
+        each for each in fences if each.by in CLUSTER_CLIENTS and completed(each) > acknowledged
     )
 
 

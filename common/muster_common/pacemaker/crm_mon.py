@@ -36,6 +36,7 @@ class Node(NamedTuple):
     standby_onfail: bool
     maintenance: bool
     health: str
+    resources_running: int
 
 
 class Parent(NamedTuple):
@@ -114,6 +115,11 @@ class Operation(NamedTuple):
     rc: str
     last_change: str  # see `parse_ctime`
     exec_time: str
+
+    @property
+    def is_pending(self) -> bool:
+        """Whether it is under way."""
+        return not self.call and self.rc != "0"
 
 
 class ResourceHistory(NamedTuple):
@@ -223,7 +229,7 @@ def failed_actions(root: "Element") -> list[FailedAction]:
             id=each.get("id", ""),
             task=each.get("task", ""),
             node=each.get("node", ""),
-            call=_call(each),
+            call=_number(each, "call"),
             exit_status=each.get("exitstatus", ""),
             exit_reason=each.get("exitreason", ""),
         )
@@ -305,6 +311,7 @@ def _node(element: "Element") -> Node:
         standby_onfail=_is_set(element, "standby_onfail"),
         maintenance=_is_set(element, "maintenance"),
         health=element.get("health", "green"),
+        resources_running=_number(element, "resources_running"),
     )
 
 
@@ -358,15 +365,15 @@ def _is_surplus(element: "Element") -> bool:
 def _operation(element: "Element") -> Operation:
     return Operation(
         element.get("task", ""),
-        _call(element),
+        _number(element, "call"),
         element.get("rc", ""),
         element.get("last-rc-change", ""),
         element.get("exec-time", ""),
     )
 
 
-def _call(element: "Element") -> int:
-    text = element.get("call", "")
+def _number(element: "Element", name: str) -> int:
+    text = element.get(name, "")
     return int(text) if text.isdecimal() else 0
 
 

@@ -152,6 +152,8 @@ class Loop:
                 self._say("scheduled", notice)
         if isinstance(event, HelloReceived):
             self.journal.node(event.hello, self._state.outlook.phase)
+            for each in cluster_events.derive_causes(before, self._state):
+                self._say(each.kind, each.problem, **each.fields)
         return news
 
     def _report_store(self) -> None:

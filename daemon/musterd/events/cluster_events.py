@@ -1,11 +1,12 @@
 """Derives journal events from the changes between two states of the running cluster."""
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from muster_common.messages.cluster import health, retries
 from muster_common.messages.cluster import running as messages
 from muster_common.messages.cluster.address_moves import UNREACHABLE_MOVED
+from muster_common.messages.cluster.recovery import SERVICE_RESUMED
 from muster_common.messages.disk_space import DISK_FENCED
 from muster_common.messages.fallback import NODE_ASSUMED
 from muster_common.messages.message import Problem
@@ -16,7 +17,7 @@ from muster_common.pacemaker import cluster_state
 from muster_spec.tables import resource_ids
 from musterd.events import outages
 from musterd.events.repairs import Repaired
-from musterd.state import queries
+from musterd.state import fence_causes, queries
 from musterd.state.node_state import Moving, NodeState
 
 _OLD = 120.0  # seconds after which a fence is too old to report
@@ -36,21 +37,60 @@ def derive_events(before: NodeState, after: NodeState, wall: float) -> Iterator[
     yield from _repairs(before, after)
     yield from _address_moves(before, after)
     yield from _kills(before, after, wall)
-    earlier_ones = before.moving
+    earlier_ones, moved = before.moving, set()
     for address, known in after.moving.items():
         earlier = earlier_ones.get(address)
         if earlier is not None and earlier.runs_on not in {"", known.runs_on}:
-            yield _moved(address, earlier, known, before, after)
+            event = _moved(address, earlier, known, before, after)
+            outage = after.outages.get(address)
+            if event.kind == "moved" or (outage is not None and not outage.is_crash):
+                event = _with_outage(event, before, after, wall)
+                moved.add(address)
+            yield event
     yield from _of_nodes(before, after, wall)
+    yield from derive_causes(before, after)
     for address, outage in after.outages.items():
-        if outage.target and outage != before.outages.get(address):
-            source, target = outage.source, outage.target
-            seconds = f"{outages.seconds(after, address, wall):.1f}"
-            ended = health.OUTAGE_ENDED(
-                address=address, node=target, source=source, seconds=seconds
-            )
-            fields = {"address": address, "from": source, "to": target, "seconds": seconds}
-            yield ClusterEvent("outage", ended, fields)
+        is_reported = not outage.is_crash and (address in moved or not outage.has_left)
+        if outage.target and outage != before.outages.get(address) and not is_reported:
+            yield _outage_ended(after, address, wall)
+
+
+def _with_outage(
+    moved: ClusterEvent, before: NodeState, after: NodeState, wall: float
+) -> ClusterEvent:
+    """Return a move with the seconds for which clients have had no answer."""
+    address = moved.fields["address"]
+    outage = after.outages.get(address)
+    if outage is None or (outage.target and outage == before.outages.get(address)):
+        return moved
+    fields = {**moved.fields, "seconds": _length(after, address, wall)}
+    return replace(moved, fields=fields if outage.target else {**fields, "pending": "true"})
+
+
+def _length(state: NodeState, address: str, wall: float) -> str:
+    seconds = outages.seconds(state, address, wall)
+    return f"{seconds:.1f}" if seconds is not None else ""
+
+
+def _outage_ended(state: NodeState, address: str, wall: float) -> ClusterEvent:
+    outage = state.outages[address]
+    source, target = outage.source, outage.target
+    seconds = _length(state, address, wall) or "0.0"
+    fields = {"address": address, "from": source, "to": target, "seconds": seconds}
+    if outage.is_crash:
+        ended = health.OUTAGE_ENDED(address=address, node=target, source=source, seconds=seconds)
+        return ClusterEvent("outage", ended, fields)
+    resumed = SERVICE_RESUMED(address=address, node=target, seconds=seconds)
+    return ClusterEvent("resumed", resumed, fields)
+
+
+def derive_causes(before: NodeState, after: NodeState) -> Iterator[ClusterEvent]:
+    """Yield the new causes of fences. A fenced node hears its own from a peer, once it is back."""
+    for cause in after.fence_causes:
+        if cause not in before.fence_causes:
+            fields = {"node": cause.node, "when": f"{cause.at:.3f}", "resource": cause.resource}
+            fields |= {"action": cause.action, "reason": cause.reason}
+            yield ClusterEvent("fence-cause", fence_causes.describe(cause), fields)
 
 
 _REMEDIES = {
@@ -135,6 +175,8 @@ def _of_nodes(before: NodeState, after: NodeState, wall: float) -> Iterator[Clus
         if 0 < cluster_state.completed(fence) < wall - _OLD:
             continue  # a Pacemaker that has just started gets the history from its peers
         fenced = messages.NODE_FENCED(node=fence.node, at=fence.at)
+        if cause := fence_causes.find(after.fence_causes, fence):
+            fenced = fenced.because(fence_causes.describe(cause).why)
         fields = {"node": fence.node, "completed": fence.at, "by": fence.by}
         if seconds := _fenced_after(after, fence, wall):
             fields["seconds"] = seconds
@@ -161,7 +203,8 @@ def _moved(
     """Return the event for an address that moved: a failover if its previous node was lost."""
     source, target, deserted = earlier.runs_on, known.runs_on, earlier.is_deserted
     since, outage = earlier.down_since, after.outages.get(address)
-    if not deserted and source in after.lost and outage and outage != before.outages.get(address):
+    has_crashed = outage is not None and outage.is_crash and outage != before.outages.get(address)
+    if not deserted and source in after.lost and outage and has_crashed:
         deserted, since = True, outage.since  # no view showed the loss before the takeover
     down = f"{after.now - since:.1f}" if since is not None else ""
     moved = messages.ADDRESS_FAILED_OVER if deserted else messages.ADDRESS_MOVED

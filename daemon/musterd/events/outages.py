@@ -1,19 +1,21 @@
-"""Outages as a client sees them: from a crashed node's last sign of life until its service runs.
+"""Outages as a client sees them: from the last answer at an address until its service runs again.
 
 musterd sees both ends up to three seconds late, since crm_mon delays a burst of changes. So the
-times come from the source: the supervisor for the loss, Pacemaker for the starts.
+times come from the source: the supervisor for a crash, Pacemaker for the stops and the starts.
 """
 
+from collections.abc import Iterator
 from dataclasses import replace
 
 from muster_common.corosync import timeouts
 from muster_common.model.cluster import ClusterState
-from muster_common.model.placement import ClusterResource, ResourceState
+from muster_common.model.placement import ClusterResource, NodeCondition, ResourceState
 from muster_common.model.supervision import Departure
 from muster_spec.tables import resource_ids
-from musterd.state import queries
+from muster_spec.tables.constraints import relations
+from musterd.state import queries, services
 from musterd.state.evolve import evolve
-from musterd.state.node_state import NodeState, Outage
+from musterd.state.node_state import NodeState, Outage, Part, Service
 
 ROUNDING = 0.5  # seconds; Pacemaker truncates its times to whole ones
 # Before 2.1.10 and 3.0.1, Pacemaker polls systemd every two seconds for a unit's start, and records
@@ -21,6 +23,10 @@ ROUNDING = 0.5  # seconds; Pacemaker truncates its times to whole ones
 SYSTEMD_POLL = 2.0
 # The fence of a DC is in the history before its successor has marked it as offline in the CIB.
 FENCE_LEAD = 10.0  # seconds
+# A stop that seems older when it first shows was recorded by a wrong clock.
+RECORD_LAG = 30.0  # seconds
+# Then the clients of an address do without a colocated resource that Pacemaker does not start.
+ABANDONED = 60.0  # seconds
 
 
 def followed(before: NodeState, after: NodeState) -> NodeState:
@@ -29,22 +35,112 @@ def followed(before: NodeState, after: NodeState) -> NodeState:
     if cluster is None:
         return after
     fences = _recent_fences(before, cluster, after.now)
+    if not before.moving:
+        return evolve(after, outages={}, services={}, recent_fences=fences)
     crashed = (fences.keys() - cluster.usable) | _unclean(after, cluster)
-    outages = {}
-    for address, known in before.moving.items():
-        outage = before.outages.get(address)
-        if (outage is None or outage.target) and known.runs_on in crashed:
-            noticed = fences.get(known.runs_on, after.now)
-            since = noticed if known.down_since is None else known.down_since
-            outage = Outage(known.runs_on, since)
-        if outage is None:
+    ties = relations.find_ties(queries.spec_of(after))
+    outages, running = {}, {}
+    for address in before.moving:
+        outage, service = before.outages.get(address), before.services.get(address)
+        if outage is not None and _is_abandoned(outage, after.now):
+            outage, service = None, _find_service(before, ties, address)
+        if outage is not None and not outage.target:
+            is_crash = outage.source in crashed and _was_on_source(before, outage, address)
+            outage = _advance(after, address, replace(outage, is_crash=outage.is_crash or is_crash))
+        elif service is not None and (service.node in crashed or _is_down(after, address, service)):
+            is_crash = service.node in crashed
+            since = fences.get(service.node, after.now) if is_crash else after.now
+            outage = Outage(service.node, since, parts=service.parts, is_crash=is_crash)
+            outage = _advance(after, address, outage)
+        if outage is not None:
+            outages[address] = outage
+        if outage is None or outage.target:
+            service = _find_service(after, ties, address) or service
+        if service is not None:
+            running[address] = service
+    return evolve(after, outages=outages, services=running, recent_fences=fences)
+
+
+def _is_abandoned(outage: Outage, now: float) -> bool:
+    return outage.idle_since is not None and now - outage.idle_since > ABANDONED
+
+
+def _find_service(state: NodeState, ties: relations.Ties, address: str) -> Service | None:
+    """Return what runs with an address now, None unless the address runs."""
+    node = queries.started_on(state, address)
+    if state.cluster is None or node not in state.cluster.usable:
+        return None
+    group = {each.id for each in _group(state, address)}
+    return Service(node, services.find_parts(state.cluster, ties, group, node))
+
+
+def _is_down(state: NodeState, address: str, service: Service) -> bool:
+    """Return True if an address or a part of its service no longer runs on their node.
+
+    An address serves until the end of its stop, which may include a database's checkpoint. Without
+    Pacemaker's management, resources run on while their records come and go.
+    """
+    cluster, own = state.cluster, _resource_id(state, address)
+    if cluster is None or cluster.maintained or cluster.node(service.node).maintenance:
+        return False
+    if service.node in cluster.left_running:
+        return False
+    if cluster.node(service.node).state is NodeCondition.OFFLINE:
+        return True
+    is_stopping = any((each.id, each.role) == (own, "Stopping") for each in cluster.resources)
+    has_address = is_stopping or queries.started_on(state, address) == service.node
+    return not has_address or bool(services.find_missing(cluster, service.parts, service.node))
+
+
+def _was_on_source(state: NodeState, outage: Outage, address: str) -> bool:
+    """Return False if the whole service had left its node, whose loss then delays nothing."""
+    if state.cluster is None:
+        return True
+    shown = services.select(state.cluster, {*outage.parts, Part(_resource_id(state, address))})
+    return any(
+        each.node == outage.source or (each.role == "Stopping" and not each.node) for each in shown
+    )
+
+
+def _advance(state: NodeState, address: str, outage: Outage) -> Outage:
+    """Return an outage with what the present view shows of its beginning and its end."""
+    cluster = state.cluster
+    if cluster is None:
+        return outage
+    left = departure(state, outage.source) if outage.is_crash else None
+    stops = [*_stops(state, cluster, address, outage)]
+    stops += [outage.stopped_at] if outage.stopped_at is not None else []
+    shown = services.select(cluster, {*outage.parts, Part(_resource_id(state, address))})
+    elsewhere = {each.node for each in shown if not each.clone} - {"", outage.source}
+    node = _serves(state, cluster, address)
+    is_whole = not services.find_missing(cluster, outage.parts, node)
+    idle_since = None
+    if node and not is_whole and services.is_idle(cluster):
+        idle_since = state.now if outage.idle_since is None else outage.idle_since
+    return replace(
+        outage,
+        silent_since=left.silent_since if left is not None else outage.silent_since,
+        stopped_at=min(stops, default=None),
+        has_left=outage.has_left or bool(elsewhere),
+        target=node if is_whole else "",
+        idle_since=idle_since,
+    )
+
+
+def _stops(
+    state: NodeState, cluster: ClusterState, address: str, outage: Outage
+) -> Iterator[float]:
+    """Yield when the address was removed, and when each part began to stop (monotonic seconds)."""
+    own = _resource_id(state, address)
+    for name in (own, *(part.id for part in outage.parts)):
+        action = cluster.last_actions.get((name, outage.source))
+        if action is None or action.task not in {"stop", "demote"}:
             continue
-        if not outage.target:
-            left = departure(after, outage.source)
-            silent = left.silent_since if left is not None else outage.silent_since
-            outage = replace(outage, silent_since=silent, target=_serves(after, cluster, address))
-        outages[address] = outage
-    return evolve(after, outages=outages, recent_fences=fences)
+        delay = action.took if name == own else 0.0
+        if delay is not None:
+            at = action.at + ROUNDING + delay - state.clock_offset
+            if -RECORD_LAG < at - state.now < 1:
+                yield min(at, state.now)
 
 
 def _recent_fences(before: NodeState, cluster: ClusterState, now: float) -> dict[str, float]:
@@ -67,14 +163,19 @@ def departure(state: NodeState, node: str) -> Departure | None:
     return state.supervision.departures.get(node) if state.supervision is not None else None
 
 
-def seconds(state: NodeState, address: str, wall: float) -> float:
-    """Return the length of the outage that has just ended; `wall` is now, in seconds since 1970."""
-    outage, silent = state.outages[address], state.outages[address].silent_since
-    began = outage.since - _detection(state) if silent is None else min(silent, outage.since)
-    started = _started(state.cluster, _group(state, address)) if state.cluster else None
+def seconds(state: NodeState, address: str, wall: float) -> float | None:
+    """Return the length of an outage that goes on or has just ended, None if it was missed.
+
+    `wall` is now, in seconds since 1970.
+    """
+    outage = state.outages[address]
+    known = [at for at in (outage.stopped_at, outage.silent_since) if at is not None]
+    if outage.is_crash:
+        known.append(outage.since if known else outage.since - _detection(state))
+    longest = state.now - min(known, default=outage.since)
+    started = _started(state, address, outage) if outage.target else None
     late = wall - started if started is not None else 0.0
-    longest = state.now - began
-    return longest - late if 0 < late < longest else longest
+    return (longest - late if 0 < late < longest else longest) or None
 
 
 def _detection(state: NodeState) -> float:
@@ -84,9 +185,13 @@ def _detection(state: NodeState) -> float:
     return float(timeouts.noticed_after(corosync.token_ms, consensus))
 
 
+def _resource_id(state: NodeState, address: str) -> str:
+    return resource_ids.address_ids(queries.spec_of(state)).get(address, "")
+
+
 def _group(state: NodeState, address: str) -> list[ClusterResource]:
     """Return an address's resource and the others of its group that are to run, in their order."""
-    own = resource_ids.address_ids(queries.spec_of(state)).get(address)
+    own = _resource_id(state, address)
     shown = state.cluster.resources if state.cluster is not None else ()
     group = next((one.group for one in shown if one.id == own), "")
     found = []
@@ -106,10 +211,16 @@ def _serves(state: NodeState, cluster: ClusterState, address: str) -> str:
     return node if whole and node in cluster.usable else ""
 
 
-def _started(cluster: ClusterState, group: list[ClusterResource]) -> float | None:
-    """Return when the last resource of a group was up, in seconds since 1970."""
-    up = None
-    for one in group:
+def _started(state: NodeState, address: str, outage: Outage) -> float | None:
+    """Return when the last resource of a service was up, in seconds since 1970."""
+    cluster, up = state.cluster, None
+    if cluster is None:
+        return None
+    for one in services.select(
+        cluster, {*outage.parts, *(Part(r.id) for r in _group(state, address))}
+    ):
+        if one.node != outage.target or (one.clone and one.role != "Promoted"):
+            continue  # `starts` has one entry for all instances of a clone
         start = cluster.starts.get(one.id)
         if start is None:
             return None

@@ -10,7 +10,7 @@ from muster_common.model.supervision import Supervision
 from musterd.events import outages
 from musterd.events.event import Event
 from musterd.interfaces.peer_protocol import Hello, differ
-from musterd.state import cluster_peers, fences, queries, replicas
+from musterd.state import cluster_peers, fence_causes, fences, queries, replicas, unrecorded_starts
 from musterd.state.evolve import evolve
 from musterd.state.node_state import (
     RECENT,
@@ -38,7 +38,10 @@ class HelloReceived(Event):
         if token is not None and self.hello.tokens not in {(), token.names}:
             # A token rotation is in progress: reread the token if this node is behind.
             state = evolve(state, token=replace(token, doubted=True))
-        return evolve(state, hellos={**state.hellos, self.peer: received})
+        state = evolve(state, hellos={**state.hellos, self.peer: received})
+        if self.hello.starting:
+            state = unrecorded_starts.restore(state, state)
+        return fence_causes.learn(state, self.hello.fence_causes)
 
     def is_news(self, before: NodeState, now: float) -> bool:
         """Return False for a timely repeat of the last hello, from the same read of EC2."""
@@ -135,6 +138,7 @@ class ClusterSeen(Event):
             quorate_since=self._quorate_since(state),
             lost=self._lost(state),
         )
+        after = unrecorded_starts.restore(state, after)
         floating_ips = {}
         for address, known in state.floating_ips.items():
             moved = queries.floating_node(after, address) != queries.floating_node(state, address)
@@ -146,7 +150,7 @@ class ClusterSeen(Event):
         names = {name: self._followed(after, name, one) for name, one in state.dns_names.items()}
         ports = {name: self._followed(after, name, one) for name, one in state.balancers.items()}
         after = evolve(after, floating_ips=floating_ips, dns_names=names, balancers=ports)
-        after = replicas.followed(state, after)
+        after = fence_causes.follow_view(state, replicas.followed(state, after))
         return fences.noted(outages.followed(state, after), state.cluster)
 
     def _followed(self, after: NodeState, address: str, known: Followed) -> Followed:

@@ -14,6 +14,7 @@ from muster_api.models import Status
 from muster_common.model.cloud import Contact
 from muster_common.model.cluster import Phase
 from muster_spec.protocol.disk_space import DiskAlarm
+from muster_spec.protocol.fence_cause import FenceCause
 from muster_spec.protocol.helper_protocol import Digest, PcsdToken, SharedSpec, WireMember
 from muster_spec.protocol.node_facts import NodeFacts
 from muster_spec.shapes import adapter
@@ -101,6 +102,9 @@ class Hello:
     misses: Many[Word] = ()  # floating addresses it cannot reach, although their node responds
     spec_sources: Word = ""  # `Settings.sources`; "" from a release that cannot share its spec
     disk_alarms: Many[DiskAlarm] = ()
+    fence_causes: Many[FenceCause] = ()
+    # starts whose record Pacemaker has lost: resource -> its node, and when it began
+    starting: ByWord[tuple[Word, WallTime]] = field(default_factory=dict)
 
 
 def differ(one: Hello, other: Hello, but: tuple[str, ...]) -> bool:

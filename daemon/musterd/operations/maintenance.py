@@ -5,12 +5,12 @@ a mark that the conductor acts on (`reboots`), so any member can accept the requ
 """
 
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from muster_api.constants import Work
 from muster_common.errors import MusterError
 from muster_common.messages.cluster import running as messages
-from muster_common.messages.cluster.maintenance import WORK_NODE_IN_MAINTENANCE
+from muster_common.messages.cluster.maintenance import WORK_NODE_IN_MAINTENANCE, WORK_WOULD_FENCE
 from muster_common.messages.cluster.membership import HAS_LEFT, MEMBER_UNKNOWN, REMOVAL_AWAITED
 from muster_common.messages.cluster.quorum import WORK_ENDS_QUORUM
 from muster_common.messages.message import Problems
@@ -21,6 +21,7 @@ from muster_common.safety import holds, last_copy, pinned
 from muster_common.safety.activity import Kind
 from muster_common.safety.holds import Action
 from muster_spec.protocol.members import Member
+from musterd.operations.arrival import Arrival
 from musterd.state import activities, cluster_peers, needed_copies, queries
 from musterd.state.node_state import NodeState
 
@@ -38,6 +39,7 @@ class Request:
         left: where the resource ran when the move was requested.
         at: when musterd accepted it (monotonic seconds).
         marked: True once Pacemaker has shown that a reboot is requested.
+        arrival: what else a move waits for.
     """
 
     work: Work
@@ -46,6 +48,7 @@ class Request:
     left: str = ""
     at: float = 0.0
     marked: bool = False
+    arrival: Arrival = field(default_factory=Arrival)
 
 
 def checked(state: NodeState, request: Request) -> Request:
@@ -64,6 +67,8 @@ def checked(state: NodeState, request: Request) -> Request:
         request = replace(request, target=_named(cluster_peers.everybody(state), request.target))
     if request.work in {Work.STANDBY, Work.REBOOT} and request.target not in cluster.standby:
         _require_other_nodes(state, request, but=request.target)
+    if request.work is Work.MAINTENANCE_OFF:
+        _refuse_fence(cluster, request.target)
     if request.work is Work.REBOOT:
         _unless_asked(cluster, request)
         nodes = [request.target] if request.target else cluster.usable
@@ -96,6 +101,9 @@ def noticed(state: NodeState, request: Request) -> Request:
     """Return the request, updated from Pacemaker's state."""
     reboots = state.cluster.reboots if state.cluster is not None else {}
     marked = request.marked or any(request.target in {"", node} for node in reboots)
+    if request.work is Work.MOVE and state.cluster is not None:
+        has_arrived = not _arriving(state.cluster, request)
+        return replace(request, arrival=request.arrival.follow(state, has_arrived=has_arrived))
     return replace(request, marked=marked)
 
 
@@ -117,7 +125,10 @@ def progress(state: NodeState, request: Request) -> tuple[str, Problems]:
             here = cluster.node(request.target).maintenance
             waiting = _unless((here if request.target else cluster.maintained) is wanted)
         case Work.MOVE:
-            waiting = _arriving(cluster, request)
+            if waiting := _arriving(cluster, request):
+                return request.arrival.with_fences(state, "running", waiting)
+            node = min(one.node for one in _parts(cluster, request.target))
+            return request.arrival.report(state, request.target, node)
         case Work.REBOOT:
             return _rebooting(state, cluster, request)
     return ("running", waiting) if waiting else ("done", (messages.WORK_DONE(),))
@@ -160,7 +171,8 @@ def _checked_move(state: NodeState, cluster: ClusterState, request: Request) -> 
     if to and cluster.node(to).maintenance:
         raise MusterError(WORK_NODE_IN_MAINTENANCE(what=f"move {resource}", node=to))
     _require_other_nodes(state, request, but=left)
-    return replace(request, to=to, left=left)
+    arrival = Arrival.expect(state, {one.id for one in parts}, left)
+    return replace(request, to=to, left=left, arrival=arrival)
 
 
 def _require_other_nodes(state: NodeState, request: Request, but: str) -> None:
@@ -176,6 +188,18 @@ def _require_other_nodes(state: NodeState, request: Request, but: str) -> None:
         raise MusterError(messages.WORK_UNDER_WAY(what=what, other=", ".join(rebooting)))
     if away := holds.absent_nodes(reasons):
         raise MusterError(messages.WORK_UNSAFE(what=what, away=", ".join(away), first=away[0]))
+
+
+def _refuse_fence(cluster: ClusterState, target: str) -> None:
+    """Refuse to end the last maintenance mode that keeps Pacemaker from fencing a node.
+
+    Raises:
+        MusterError: it names the node.
+    """
+    for node in cluster.left_running:
+        modes = {"": cluster.maintained, node: cluster.node(node).maintenance}
+        if [name for name, is_on in modes.items() if is_on] == [target]:
+            raise MusterError(WORK_WOULD_FENCE(node=node))
 
 
 def _unless_asked(cluster: ClusterState, request: Request) -> None:
@@ -219,7 +243,7 @@ def _arriving(cluster: ClusterState, request: Request) -> Problems:
     started = all(one.state is ResourceState.STARTED for one in parts)
     places = {one.node for one in parts}
     there = places == {request.to} if request.to else request.left not in places
-    if started and there:
+    if parts and started and there:
         return ()
     return (
         messages.RESOURCES_ARRIVE(resource=request.target, node=request.to or "another member"),

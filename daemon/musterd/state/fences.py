@@ -85,7 +85,7 @@ def to_start(state: NodeState) -> Iterator[str]:
         fence = state.fences.get(node.instance_id)
         if fence is None or fence.started or node.instance_id in spared:
             continue
-        wait = _wait(state, node) + restart_pause.seconds(shown, node.name)
+        wait = _wait(state, node) + restart_pause.seconds(shown, node.name, state.fence_causes)
         if state.moment.passed(fence.noticed, wait):
             yield node.instance_id
 
@@ -105,7 +105,7 @@ def is_paused(state: NodeState, node: Member) -> bool:
     fence = awaited(state, node)
     if fence is None or fence.started:
         return False
-    pause = restart_pause.seconds(state.cluster, node.name)
+    pause = restart_pause.seconds(state.cluster, node.name, state.fence_causes)
     return pause > 0 and not state.moment.passed(fence.noticed, pause)
 
 
@@ -205,5 +205,5 @@ def awaited(state: NodeState, member: Member) -> Fence | None:
         return None
     if fence is None or not fence.started:
         return fence
-    back_within = RETURN + restart_pause.seconds(state.cluster, member.name)
+    back_within = RETURN + restart_pause.seconds(state.cluster, member.name, state.fence_causes)
     return None if state.moment.passed(fence.noticed, back_within) else fence

@@ -29,6 +29,7 @@ from muster_common.model.scaling_group import ScalingGroup
 from muster_common.model.steps import Step
 from muster_common.model.supervision import Supervision
 from muster_spec.protocol.disk_space import DiskAlarm
+from muster_spec.protocol.fence_cause import FenceCause
 from muster_spec.protocol.members import Member, Membership
 from muster_spec.protocol.node_facts import NodeFacts
 from muster_spec.spec.addresses import ALLOCATE, Address, Balancer, DnsName
@@ -128,6 +129,14 @@ class Fence:
 
 
 @dataclass(frozen=True)
+class ExpectedFence:
+    """The cause of a fence that has not ended yet."""
+
+    cause: FenceCause
+    gone: float | None = None  # since when Pacemaker no longer shows it (monotonic seconds)
+
+
+@dataclass(frozen=True)
 class FenceTest:
     """A fence test that was requested on this node."""
 
@@ -161,14 +170,34 @@ class Moving:
     is_deserted: bool = False
 
 
+class Part(NamedTuple):
+    """A primitive that clients need, and whether it must be promoted."""
+
+    id: str
+    is_promoted: bool = False
+
+
+@dataclass(frozen=True)
+class Service:
+    """Where an address last served clients, and the other resources that ran there for them."""
+
+    node: str
+    parts: frozenset[Part]
+
+
 @dataclass(frozen=True)
 class Outage:
-    """The latest crash of the node that had an address or name. Times are monotonic seconds."""
+    """The latest time in which an address did not serve clients. Times are monotonic seconds."""
 
-    source: str  # that node
-    since: float  # when this node saw the address go down
-    silent_since: float | None = None  # the last sign of life of that node, if known
-    target: str = ""  # where its whole group runs again, "" until it does
+    source: str  # the node that served them before
+    since: float  # when this node saw that end
+    silent_since: float | None = None  # after a crash, the last sign of life of that node, if known
+    target: str = ""  # the node that serves them again, "" until one does
+    parts: frozenset[Part] = frozenset()  # see `Service`
+    stopped_at: float | None = None  # the first stop that clients noticed, by Pacemaker's records
+    is_crash: bool = False  # the source was lost or fenced before the service had left it
+    has_left: bool = False  # another node has at least tried to start a part
+    idle_since: float | None = None  # the group runs, and Pacemaker does not start the other parts
 
 
 @dataclass(frozen=True)
@@ -366,6 +395,9 @@ class NodeState:
     cluster: ClusterState | None = None
     clock_offset: float = 0.0  # wall minus monotonic seconds, for the expiry of its marks
     supervision: Supervision | None = None  # None: not read yet
+    # resource -> its node, and the beginning of the start (seconds since 1970)
+    unrecorded_starts: Mapping[str, tuple[str, float]] = field(default_factory=dict)
+    services: Mapping[str, Service] = field(default_factory=dict)  # by address or name
     outages: Mapping[str, Outage] = field(default_factory=dict)  # by address or name
     recent_fences: Mapping[str, float] = field(default_factory=dict)  # node -> when first seen
     # By resource and node; None before the first view of the cluster.
@@ -380,6 +412,8 @@ class NodeState:
     proofs: Mapping[str, FencingProof] = field(default_factory=dict)  # by instance id
     fenced: Mapping[str, FencedMember] = field(default_factory=dict)  # by instance id
     fences: Mapping[str, Fence] = field(default_factory=dict)  # the latest, by instance id
+    expected_fences: Mapping[str, ExpectedFence] = field(default_factory=dict)  # by node
+    fence_causes: tuple[FenceCause, ...] = ()  # the latest, oldest first
     rechecked_at: float | None = None  # when the daily dry run last succeeded (monotonic)
     recheck_refused: bool = False  # EC2 has denied it since
     # terminated instance -> when this node told Pacemaker that it is off (monotonic)

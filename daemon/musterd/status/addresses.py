@@ -1,6 +1,7 @@
 """The location of each floating address and DNS name, according to each source."""
 
 from muster_api.models import AddressStatus, NameStatus
+from muster_common.pacemaker.cluster_state import completed
 from musterd.state import provisioned, queries
 from musterd.state.node_state import GREET_FORMED, RECENT, NodeState
 
@@ -55,14 +56,19 @@ def _kernel_view(state: NodeState, address: str, *, here: bool) -> str:
     """Name the nodes that have the address in their kernel, as each reports itself.
 
     That it was reached there once proves nothing later, so `reached` does not count. Nor does the
-    last hello of a node that is offline or no member any more, once it has missed its next one.
+    last hello of a node that is offline or no member any more, once it has missed its next one,
+    or one from before the node's fence.
     """
     holders = {state.own_name} if here else set()
     online = state.cluster.online if state.cluster is not None else None
+    fences = state.cluster.fences if state.cluster is not None else ()
     for peer, received in state.hellos.items():
         if address not in received.hello.holds:
             continue
         name, gone = received.hello.name, peer in state.candidates.gone
+        said_at = received.at + state.clock_offset
+        if any(fence.node == name and completed(fence) > said_at for fence in fences):
+            continue
         late = state.moment.passed(received.at, GREET_FORMED + RECENT)
         # The next instance may have its private address, and with it the name.
         if not late or online is None or (name in online and not gone):

@@ -1,6 +1,7 @@
 """Builds the hello, this node's report to its peers."""
 
 from functools import lru_cache
+from itertools import islice
 
 from muster_spec.protocol.helper_protocol import WireMember
 from muster_spec.protocol.members import Member
@@ -15,6 +16,7 @@ from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState, once
 
 _CAN_WAIT = ("roster_age", "reason", "code", "online")  # these can wait for the next regular hello
+_STARTS = 8  # reported at most
 
 
 @once
@@ -49,6 +51,8 @@ def hello_of(state: NodeState) -> Hello | None:
         real_for=fencing_proofs.fingerprint(state) if fenced else "",
         disks=state.disks.visible,
         disk_alarms=state.disk_alarms,
+        fence_causes=state.fence_causes,
+        starting=dict(islice(state.unrecorded_starts.items(), _STARTS)),
         fence_me=fence_verification.asks(state),
         awaits=fence_verification.awaited(state),
         members=_wire_members(cluster.members) if is_member and cluster is not None else (),

@@ -57,7 +57,7 @@ def metrics_of(
         *_of_failovers(events.get("failover", 0), last_failover),
         _gauge(
             "muster_last_outage_seconds",
-            "From the last sign of life of a crashed node until its address and group ran again.",
+            "How long clients got no answer after the last crash or fence of an address's node.",
             [({}, last_outage)] if last_outage is not None else [],
         ),
         _events(events),

@@ -45,6 +45,7 @@ from muster_spec.tables.constraints import relations
 from musterd.lifecycle import bootstrap
 from musterd.state import (
     cluster_peers,
+    fence_causes,
     fences,
     fencing_proofs,
     needed_copies,
@@ -60,6 +61,7 @@ from musterd.status import (
     fallback,
     local_data,
     membership_findings,
+    recovery,
     replicas,
     scaling,
     service,
@@ -155,10 +157,13 @@ def unseen(state: NodeState) -> tuple[FindingStatus, ...]:
     kills = (kill for kill in cluster.kills if kill.at > cluster.acknowledged)
     incidents = [(kill.at, describe_kill(kill)) for kill in kills]
     for fence in cluster.unseen:
+        if not fence_causes.is_by_cluster(state.fence_causes, fence):
+            continue
         fenced = NODE_FENCED_UNSEEN(node=fence.node, at=fence.at)
-        incidents.append(
-            (completed(fence), fenced.because(RESET_ASSUMED().what if fence.assumed else ""))
-        )
+        if cause := fence_causes.find(state.fence_causes, fence):
+            fenced = fence_causes.describe(cause)
+        reasons = (fenced.why, RESET_ASSUMED().what if fence.assumed else "")
+        incidents.append((completed(fence), fenced.because("; ".join(filter(None, reasons)))))
     found = [problem for _, problem in sorted(incidents, key=lambda each: -each[0])]
     return tuple(FindingStatus(p.severity, p.sentence, p.fix, p.code) for p in found)
 
@@ -278,8 +283,8 @@ def absence(state: NodeState, member: Member) -> Problem:
     elif fallback.is_only_assumed(state, member):
         message = FENCE_ASSUMED
     elif state.cluster is not None and fences.is_paused(state, member):
-        count = restart_pause.fences_in_a_row(state.cluster, member.name)
-        seconds = f"{restart_pause.seconds(state.cluster, member.name):.0f}"
+        count = restart_pause.fences_in_a_row(state.cluster, member.name, state.fence_causes)
+        seconds = f"{restart_pause.seconds(state.cluster, member.name, state.fence_causes):.0f}"
         return RESTART_PAUSED(member=member.name, instance=instance, count=count, seconds=seconds)
     elif fence is not None and not fence.started:
         heard = state.hellos.get(instance)  # only the DC asks EC2 during the first minute
@@ -321,13 +326,14 @@ def _resources(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
     known = {resource.id for resource in cluster.resources}
     if device not in known:
         yield phases.FENCING_DEVICE_MISSING(device=device)
-    for missing in (each for each in others if each not in known):
-        yield phases.RESOURCE_MISSING(resource=missing)
-    down = bootstrap.not_running(cluster, relations.needs(state.settings.spec))
+    yield from recovery.find_missing(cluster, [each for each in others if each not in known])
+    needs = relations.needs(state.settings.spec)
+    down = bootstrap.not_running(cluster, needs)
     for name, states in down.items():
         shown = ", ".join(dict.fromkeys(states))
         stopped = phases.RESOURCE_NOT_RUNNING(resource=name, state=shown)
-        yield failed_actions.with_retry(stopped, cluster)
+        waiting = recovery.explain_wait(stopped, cluster, needs)
+        yield waiting or failed_actions.with_retry(stopped, cluster)
     yield from service.findings(state, cluster)
     yield from units.findings(cluster)
     yield from successors.findings(cluster)

@@ -6,8 +6,10 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from kinds.databases import POSTGRESQL
+from muster_bench.commits import longest_pause
 from observe import said
 from postgresql import DIRECTORY, RESOURCE, journal, sh
+from repairs import history
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(POSTGRESQL)]
 
@@ -71,12 +73,17 @@ def test_clients_commit_during_the_checkpoint_of_a_switchover(cluster, db, commi
         waits = "query = 'CHECKPOINT' and wait_event = 'CheckpointStart'"
         db.until(lambda: sh(db, former, "pgrep -f 'awsaddress sto[p]'", check=False), "it begins")
         db.until(lambda: pid_of(db, former, waits), "a checkpoint is requested")
-        commits.wait_for_commits(timeout=30)
+        commits.wait_for_commits(200, timeout=60)
         assert db.psql(former, "select pg_is_in_recovery()") == "f"
         sh(db, former, f"kill -CONT {checkpointer}")
         moving.result()
+    done = time.time()
     assert db.primary() == target
     db.assert_recovers(commits)
+    stopped, resumed = longest_pause(commits.acknowledged(), began)
+    [address] = history(db.lab, target, "moved", began)[-1]["started"]
+    print(f"pause {resumed - stopped:.1f}, history {address['outage']}, done {done - resumed:+.1f}")
+    assert address["outage"] == pytest.approx(resumed - stopped, abs=3.0)
     assert not sh(db, former, "pgrep -fx 'sleep 4321'", check=False)
     assert "killing the server" not in journal(db, former, began)
     assert "rewinding" not in journal(db, former, began)

@@ -34,3 +34,17 @@ NODE_NOT_EMPTY = Message(
     "Pacemaker does not move resources that are unmanaged, blocked or in maintenance mode",
     "run `muster status`; musterd tries again once they can move",
 )
+LEFT_RUNNING = Message(
+    "resources-left-running",
+    "Pacemaker was stopped on {node}, and has left {resources} running there",
+    "it does not stop unmanaged resources, and fences {node} if they become managed before it is"
+    " back",
+    "run `sudo pcs cluster start` on {node} before you end the maintenance",
+)
+WORK_WOULD_FENCE = Message(
+    "work-would-fence",
+    "ending the maintenance now would get {node} fenced",
+    "Pacemaker was stopped there, and has left resources running",
+    "run `sudo pcs cluster start` on {node} first; if that node cannot return, run"
+    " `sudo pcs stonith fence {node}`",
+)

@@ -4,8 +4,9 @@ Every constraint gets an id, by which a plan finds it again.
 """
 
 from collections import Counter
-from collections.abc import Collection, Iterator
-from dataclasses import replace
+from collections.abc import Collection, Iterator, Mapping, Set
+from dataclasses import dataclass, replace
+from itertools import pairwise
 
 from muster_common.postgresql_options import AGENT as POSTGRESQL
 from muster_spec.spec.addresses import AnyAddress
@@ -14,7 +15,7 @@ from muster_spec.spec.schema import Spec
 from muster_spec.spec.values import PATTERN
 from muster_spec.tables.addresses import base
 from muster_spec.tables.data import constraints as data_constraints
-from muster_spec.tables.resource_ids import members_of
+from muster_spec.tables.resource_ids import address_resources, members_of
 from muster_spec.tables.resources import services
 
 
@@ -114,6 +115,59 @@ def needs(spec: Spec) -> dict[str, frozenset[str]]:
         checked = check.removesuffix(services.CHECK_SUFFIX)
         found[check] = found.get(checked, frozenset()) | {checked}
     return found
+
+
+@dataclass(frozen=True)
+class Ties:
+    """Which primitives must run on the same node.
+
+    Attributes:
+        follows: id -> those before it in its group, and those that it is colocated with.
+        promoted: those that a colocation names in the promoted role.
+        addresses: those of the addresses.
+        fronted: the members of the addresses' groups.
+    """
+
+    follows: Mapping[str, frozenset[str]]
+    promoted: frozenset[str]
+    addresses: frozenset[str]
+    fronted: frozenset[str]
+
+    def around(self, ids: Set[str]) -> set[str]:
+        """Return these ids with all that they follow, and all that follow them.
+
+        A follower in the group of another address serves other clients.
+        """
+        leaders, followers = set(ids), set(ids)
+        while more := {other for name in leaders for other in self.follows.get(name, ())} - leaders:
+            leaders |= more
+        free = {name: others for name, others in self.follows.items() if name not in self.fronted}
+        while more := {name for name, others in free.items() if others & followers} - followers:
+            followers |= more
+        return leaders | followers
+
+
+def find_ties(spec: Spec) -> Ties:
+    """Return the ties of the groups, the mandatory colocations and the health checks."""
+    members = members_of(spec)
+    pairs: list[tuple[str | None, str | None]] = []
+    promoted: set[str] = set()
+    for _, each in all_constraints(spec):
+        if isinstance(each, Colocation) and each.score in data_constraints.MANDATORY:
+            roles = roles_of(each)
+            links = [*pairwise(name for name, _ in roles)]
+            pairs += [*links, *((other, name) for name, other in links if each.sets)]
+            named = (name for name, role in roles if role == "Promoted")
+            promoted.update(member for name in named for member in members.get(name, [name]))
+    follows = _behind(spec, pairs)
+    for _, check in services.check_ids(spec):
+        follows[check] = frozenset({check.removesuffix(services.CHECK_SUFFIX)})
+    return Ties(
+        follows,
+        frozenset(promoted),
+        frozenset(name for address in spec.address for name in address_resources(address)),
+        frozenset(name for address in spec.address for name in members[address.group]),
+    )
 
 
 def started_before(spec: Spec) -> dict[str, frozenset[str]]:

@@ -7,7 +7,7 @@ from muster_spec.spec.schema import Spec
 from muster_spec.tables import resource_ids
 from muster_spec.tables.data import stores
 
-_MANDATORY = {"INFINITY", 1_000_000}
+MANDATORY = {"INFINITY", 1_000_000}
 
 
 def derived(spec: Spec, written: Iterable[Constraint]) -> Iterator[Constraint]:
@@ -35,7 +35,7 @@ def _colocations(
     groups = [store.group for store in found]
     follows: dict[str, list[Colocation]] = {}
     for each in written:
-        if isinstance(each, Colocation) and each.resource and each.score in _MANDATORY:
+        if isinstance(each, Colocation) and each.resource and each.score in MANDATORY:
             follows.setdefault(tops.get(each.resource, each.resource), []).append(each)
     first: dict[str, str] = {}  # a resource or group -> the first store that it needs
     for store in found:
