@@ -63,7 +63,7 @@ WORKERS := $(BIN)/pytest --dist loadfile --no-loadscope-reorder --durations 10 -
 # processors busy. The lab's nodes often wait, but their bursts can starve a test that uses real
 # time; only the simulation, in virtual time, runs beside them.
 .PHONY: test
-test: venv test-deps
+test: venv test-deps postgresql-deps
 	+@$(IN_PARALLEL) --output-sync=target test-debs check $(FAKE_EC2_TESTS)
 	+@$(IN_PARALLEL) test-quick lab-images
 	+@$(IN_PARALLEL) --jobs=3 test-life-only test-lab test-sim
@@ -78,6 +78,11 @@ test-life: venv test-deps deb
 test-unit: lint
 	$(WORKERS) 2 --quiet tests/unit/muster_common \
 	    $(addprefix tests/unit/musterd/,election events lifecycle operations preflight state status)
+
+# The checks and all quick tests that need neither root nor apt.
+.PHONY: test-rootless
+test-rootless: check $(FAKE_EC2_TESTS)
+	$(WORKERS) auto -m 'not lab and not long and not system'
 
 .PHONY: test-debs test-quick test-life-only test-lab test-sim lab-images
 test-debs: lab-venv lab-deps
@@ -147,7 +152,7 @@ soak: venv
 
 .PHONY: release-check-needs soak-needs
 soak-needs: release-check-needs softdog-deps
-release-check-needs: tofu test-deps packaging-deps cockpit-deps cockpit $(RELEASED)
+release-check-needs: tofu test-deps postgresql-deps packaging-deps cockpit-deps cockpit $(RELEASED)
 	@for suite in bookworm trixie; do \
 	    $(PACKAGES) deb $$suite && MUSTER_SUITE=$$suite tests/lab/lab image > /dev/null || exit; \
 	done
@@ -164,7 +169,7 @@ build/released/%.deb: | $(BIN)/pip
 COVER ?= tests/unit tests/sim
 # Branch coverage of the unit tests and the simulation. COVER= selects other tests.
 .PHONY: coverage
-coverage: venv
+coverage: venv $(if $(filter 0,$(shell id -u)),postgresql-deps)
 	@mkdir -p build
 	$(WORKERS) 2 --quiet -m 'not lab and not long' --cov --cov-report term --cov-report html $(COVER)
 
@@ -474,6 +479,20 @@ lab-deps packaging-deps test-deps cockpit-deps softdog-deps:
 	install='apt-get install --yes --quiet --no-install-recommends'; \
 	export DEBIAN_FRONTEND=noninteractive; \
 	$$install $$missing || { apt-get update && $$install $$missing; }
+
+# The agent's tests start servers of their own. Debian's package would create and start one too,
+# unless this file exists during its installation.
+NO_DEFAULT_SERVER := /etc/postgresql-common/createcluster.d/muster-tests.conf
+# A recipe that names $(MAKE) itself would also run with --dry-run.
+INSTALL_POSTGRESQL = $(MAKE) --no-print-directory lab-deps WANTED=postgresql
+
+.PHONY: postgresql-deps
+postgresql-deps:
+	@ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 && exit 0; \
+	set -e; trap 'rm -f $(NO_DEFAULT_SERVER)' EXIT; trap 'exit 1' HUP INT TERM; \
+	mkdir -p $(dir $(NO_DEFAULT_SERVER)); \
+	echo 'create_main_cluster = false' > $(NO_DEFAULT_SERVER); \
+	$(INSTALL_POSTGRESQL)
 
 # Deletes build/, dist/ and the virtualenv.
 .PHONY: clean

@@ -25,6 +25,11 @@ os.environ.pop("AWS_REGION", None)
 gc.set_threshold(50_000, 20, 20)
 
 
+def pytest_configure(config: pytest.Config) -> None:
+    """Declare the marker that `make test-rootless` leaves out."""
+    config.addinivalue_line("markers", "system: needs root, or a Debian package of `make test`")
+
+
 def pytest_collection_finish() -> None:
     """Exclude the test modules and their libraries from garbage collection."""
     gc.freeze()

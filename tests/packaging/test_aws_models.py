@@ -67,6 +67,7 @@ def packed(unpacked: Unpacked, service: Service, name: str) -> Any:
 
 
 @pytest.mark.parametrize("service", SERVICES, ids=lambda service: service.name)
+@pytest.mark.system
 def test_trimmed_models_match_botocores(unpacked: Unpacked, service: Service) -> None:
     trimmed, whole = packed(unpacked, service, "service-2"), full(service.name)
     assert trimmed["metadata"] == whole["metadata"]
@@ -79,6 +80,7 @@ def test_trimmed_models_match_botocores(unpacked: Unpacked, service: Service) ->
 
 
 @pytest.mark.parametrize("service", SERVICES, ids=lambda service: service.name)
+@pytest.mark.system
 def test_no_other_service_is_left(unpacked: Unpacked, service: Service) -> None:
     data = unpacked.libraries / "botocore" / "data"
     assert {path.name for path in data.iterdir() if path.is_dir()} == {
@@ -148,6 +150,7 @@ def endpoint() -> Iterator[str]:
     server.stop()
 
 
+@pytest.mark.system
 def test_clients_work_from_the_packaged_models(unpacked: Unpacked, endpoint: str) -> None:
     whole = boto3.client(
         "ec2",

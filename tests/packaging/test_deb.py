@@ -23,6 +23,8 @@ from muster_packages.distribution import debian
 from muster_packages.lock import NOT_BUNDLED
 from muster_packages.unpacked import Unpacked
 
+pytestmark = pytest.mark.system
+
 UNITS = debian().distribution.units
 DISPATCHER = "usr/lib/NetworkManager/dispatcher.d/90-muster"
 FOR_SH = {

@@ -3,8 +3,12 @@
 import json
 import re
 
+import pytest
+
 from muster_packages import notices
 from muster_packages.unpacked import Unpacked
+
+pytestmark = pytest.mark.system
 
 # Words of SPDX expressions and of older metadata that name terms.
 KNOWN = re.compile(r"MIT|Apache|BSD|PSF|Unicode|Zlib|Unlicense")

@@ -14,7 +14,8 @@ from muster_packages import libraries, rpm, tree
 from muster_packages.checkout import Checkout
 from muster_packages.distribution import RHEL_8, Target, debian
 
-pytestmark = pytest.mark.timeout(400)  # two builds, of five seconds each on a quiet machine
+# Two builds, of five seconds each on a quiet machine.
+pytestmark = [pytest.mark.system, pytest.mark.timeout(400)]
 
 IMPORT_ALL = """
 import importlib, pkgutil, sys

@@ -39,6 +39,7 @@ def requirements(sources, target, option="--requires"):
 
 
 @pytest.mark.parametrize("target", TARGETS, ids=lambda each: each.name)
+@pytest.mark.system
 def test_the_release_provides_every_requirement(sources, target):
     required = requirements(sources, target)
     assert "pcs >= 0.10.16" in required
@@ -54,6 +55,7 @@ def test_the_release_provides_every_requirement(sources, target):
 
 
 @pytest.mark.parametrize("target", TARGETS, ids=lambda each: each.name)
+@pytest.mark.system
 def test_the_package_brings_what_the_rehearsal_needs_and_the_images_lack(sources, target):
     needed = {"nftables" for each in SPEC["address"] if each["kind"] == "balancer"}
     lacking = needed & set(RECORDED["images"]["lack"])

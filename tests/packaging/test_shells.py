@@ -56,6 +56,7 @@ def test_bash_completes_the_next_word(tmp_path: Path, words: list[str], offered:
     assert completed(tmp_path, *words) == offered
 
 
+@pytest.mark.system
 def test_zsh_understands_its_completion() -> None:
     file = PACKAGING / "completions" / "_muster"
     done = subprocess.run(["zsh", "-n", file], capture_output=True, check=False, timeout=30)
@@ -65,6 +66,7 @@ def test_zsh_understands_its_completion() -> None:
 
 
 @pytest.mark.parametrize("page", MANUAL, ids=lambda page: page.name)
+@pytest.mark.system
 def test_a_manual_page_is_without_fault(page: Path) -> None:
     done = subprocess.run(
         ["mandoc", "-T", "lint", "-W", "warning", page], capture_output=True, text=True, timeout=30
@@ -73,6 +75,7 @@ def test_a_manual_page_is_without_fault(page: Path) -> None:
     assert done.returncode == 0
 
 
+@pytest.mark.system
 def test_the_manual_shows_examples_as_they_are_typed() -> None:
     done = subprocess.run(
         ["mandoc", "-T", "ascii", PACKAGING / "man" / "muster.1"],

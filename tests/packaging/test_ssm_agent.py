@@ -46,12 +46,14 @@ def fetch(folder, variables, target=("rpm", "x86_64")):
     return subprocess.run(command, env={"PATH": os.defpath, **variables}, check=False).returncode
 
 
+@pytest.mark.system
 def test_signed_agent_is_kept(mirror, tmp_path):
     assert fetch(tmp_path / "out", mirror) == 0
     assert (tmp_path / "out" / NAME).read_text() == "agent"
 
 
 @pytest.mark.parametrize("fault", ["altered", "unsigned", "empty signature", "other key", "no key"])
+@pytest.mark.system
 def test_unverified_agent_is_discarded(fault, mirror, tmp_path):
     served = tmp_path / "linux_amd64"
     match fault:
@@ -87,6 +89,7 @@ def test_default_url_is_the_one_in_awss_guide(region, target, folder, tmp_path):
 
 
 @pytest.mark.parametrize(("older", "kept"), [("agent", ["agent"]), ("altered", [])])
+@pytest.mark.system
 def test_older_agent_is_taken_after_aws_has_changed_its_key(older, kept, mirror, tmp_path):
     (tmp_path / "linux_amd64" / NAME).write_text(older)
     (tmp_path / "latest").mkdir()
@@ -104,6 +107,7 @@ cp "{tmp_path}/$folder/${{3##*/}}" "$2"
     assert [each.read_text() for each in (tmp_path / "out").iterdir()] == kept
 
 
+@pytest.mark.system
 def test_shipped_key_has_awss_fingerprint(tmp_path):
     command = ["gpg", f"--homedir={tmp_path}", "--with-colons", "--show-keys"]
     key = (IMAGE / "ssm-agent-key.asc").read_text()

@@ -41,11 +41,13 @@ def test_each_service_has_a_threshold() -> None:
 
 
 @pytest.mark.parametrize(("name", "threshold"), THRESHOLDS.items())
+@pytest.mark.system
 def test_service_stays_within_its_exposure_limit(name: str, threshold: int) -> None:
     told = analyze("security", "--offline=yes", f"--threshold={threshold}", str(UNITS / name))
     assert told.returncode == 0, told.stdout[-200:] + told.stderr
 
 
+@pytest.mark.system
 def test_a_service_without_its_sandbox_is_over_the_threshold(tmp_path: Path) -> None:
     bare = tmp_path / "musterd.service"
     bare.write_text("[Service]\nExecStart=/usr/sbin/musterd\nUser=musterd\n", encoding="utf-8")
@@ -53,6 +55,7 @@ def test_a_service_without_its_sandbox_is_over_the_threshold(tmp_path: Path) -> 
     assert told.returncode != 0
 
 
+@pytest.mark.system
 def test_systemd_accepts_every_unit(unpacked: Unpacked, tmp_path: Path) -> None:
     """Verified in a root of its own, where the programs they start exist."""
     root = tmp_path / "root"
@@ -87,6 +90,7 @@ def test_a_remote_node_is_watched_as_a_member_is() -> None:
     assert own[0].strip() == remote[0].strip()
 
 
+@pytest.mark.system
 def test_systemd_refuses_a_misspelt_directive(tmp_path: Path) -> None:
     """So that the test above can fail: `verify` only warns, on standard error."""
     (tmp_path / "x.service").write_text(

@@ -138,6 +138,7 @@ def test_the_search_finds_a_remote_node_that_counts_as_blank(remote, monkeypatch
         search_remote(remote, [verb], 200)
 
 
+@pytest.mark.system
 def test_the_search_finds_a_withdrawal_that_opens_the_node(remote, monkeypatch):
     monkeypatch.setattr("muster_helper.checks.node_state.REMOTE_WITHDRAWN", "forgotten")
     with pytest.raises(AssertionError, match="another token"):

@@ -203,6 +203,7 @@ async def test_remote_node_cannot_begin_a_rotation(cluster):
     assert cluster.stored == BEFORE
 
 
+@pytest.mark.system
 async def test_token_in_another_users_folder_is_not_replaced(cluster):
     os.chown(cluster.folder, 999, 999)
     assert (await cluster.rotate())[:2] == (1, [])

@@ -73,6 +73,7 @@ async def test_a_source_that_fails_is_not_replaced_by_another(
     assert aws.client.asked == (1 if broken is SecretSource.SECRETS_MANAGER else 0)
 
 
+@pytest.mark.system
 async def test_each_source_works_alone(good_file: Path) -> None:
     aws = DeniedAws()
     for secret in (
@@ -84,6 +85,7 @@ async def test_each_source_works_alone(good_file: Path) -> None:
     assert aws.client.asked == 0
 
 
+@pytest.mark.system
 async def test_a_source_is_read_again_each_time(good_file: Path) -> None:
     aws = DeniedAws()
     reading = source(Secret(SecretSource.FILE, path=str(good_file)), aws)

@@ -75,10 +75,12 @@ def unexplained(path: Path) -> set[str]:
 
 
 @pytest.mark.parametrize("unit", SERVICES)
+@pytest.mark.system
 def test_every_omitted_directive_has_a_reason(unit: str) -> None:
     assert unexplained(UNITS / unit) == set()
 
 
+@pytest.mark.system
 def test_an_unexplained_omission_would_be_found(tmp_path: Path) -> None:
     text = (UNITS / "musterd.service").read_text(encoding="utf-8")
     bare = tmp_path / "musterd.service"
@@ -164,6 +166,7 @@ def test_the_guard_covers_both_address_families_and_forwarded_packets() -> None:
         assert f"{address} reject" in rules
 
 
+@pytest.mark.system
 def test_kernel_accepts_the_guards_rules(tmp_path: Path) -> None:
     """Twice, in a network namespace of its own; with a user that every machine has."""
     rules = "\n".join(values("muster-imds-guard.service", "StandardInputText"))

@@ -113,6 +113,7 @@ def without_file(member, monkeypatch):
     return member
 
 
+@pytest.mark.system
 def test_the_first_edit_creates_the_file_on_every_member(without_file, context):
     assert cli.main(["spec", "edit"], context) == 0
     assert held(without_file) == (NEW, spec_offer.digest(NEW))
@@ -125,6 +126,7 @@ def test_a_first_file_is_pushed_to_members_without_one(without_file, context):
     assert held(without_file) == (NEW, spec_offer.digest(NEW))
 
 
+@pytest.mark.system
 def test_a_rejected_first_edit_leaves_no_file(without_file, context):
     (without_file / "two").write_text(spec_offer.digest(b"other"))
     assert cli.main(["spec", "edit"], context) == 1

@@ -69,6 +69,7 @@ def no_other_proxy(monkeypatch):
 
 
 @pytest.mark.parametrize("scheme", ["http", "https"])
+@pytest.mark.system
 async def test_both_agents_work_through_a_proxy(pair, nodes, proxy, scheme, tmp_path, monkeypatch):
     bundle = tmp_path / "bundle"
     bundle.write_text(pair.region.ca_certificate.read_text() + proxy.certificate)
@@ -91,6 +92,7 @@ async def test_both_agents_work_through_a_proxy(pair, nodes, proxy, scheme, tmp_
         ("http", quote("Tulip7/#?@:Harbor", safe=""), aws.PROXY_FAILED),
     ],
 )
+@pytest.mark.system
 async def test_a_proxy_that_fails_is_named(
     pair, proxy, monkeypatch, capsys, scheme, password, message
 ):

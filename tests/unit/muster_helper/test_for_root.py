@@ -101,6 +101,7 @@ def test_export_redacts_secrets_and_lists_their_keys(tmp_path, line):
 
 
 @pytest.mark.usefixtures("node")
+@pytest.mark.system
 def test_adopt_writes_the_real_values(tmp_path):
     Adoption().write(tmp_path / "muster.toml")
     written = tomllib.loads((tmp_path / "muster.toml").read_text())

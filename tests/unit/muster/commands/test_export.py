@@ -73,6 +73,7 @@ def test_no_text_of_the_cluster_escapes_from_a_comment() -> None:
     assert lines[-1] == "#   pcs tag create t web"
 
 
+@pytest.mark.system
 def test_a_cluster_is_adopted_with_the_spec_that_it_has(
     musterd: Musterd, context: Context, cluster
 ) -> None:

@@ -35,6 +35,7 @@ def raw(tmp_path: Path) -> Path:
         ("vhdx", [], True),
     ],
 )
+@pytest.mark.system
 def test_qemus_own_files_are_recognised(
     kind: str, options: list[str], ready: bool, raw: Path, tmp_path: Path
 ) -> None:
@@ -95,6 +96,7 @@ def test_a_disk_that_no_volume_can_hold(head: bytes, tmp_path: Path) -> None:
     assert "qemu-img resize --shrink" in caught.value.fix
 
 
+@pytest.mark.system
 def test_qcow2_becomes_a_compressed_vmdk_of_the_same_content(
     raw: Path, tmp_path: Path, context: Context
 ) -> None:
@@ -111,6 +113,7 @@ def test_qcow2_becomes_a_compressed_vmdk_of_the_same_content(
     assert [each.name for each in work.iterdir()] == [made.path.name]
 
 
+@pytest.mark.system
 def test_a_finished_conversion_is_used_again_and_a_torn_one_is_not(
     raw: Path, tmp_path: Path, context: Context
 ) -> None:
@@ -125,6 +128,7 @@ def test_a_finished_conversion_is_used_again_and_a_torn_one_is_not(
     assert (again.path, again.path.stat().st_mtime_ns) == (first.path, before)
 
 
+@pytest.mark.system
 def test_a_name_inside_an_image_is_not_followed(
     raw: Path, tmp_path: Path, context: Context
 ) -> None:
@@ -136,6 +140,7 @@ def test_a_name_inside_an_image_is_not_followed(
     assert str(raw) in caught.value.why
 
 
+@pytest.mark.system
 def test_damaged_image_is_reported(tmp_path: Path, context: Context) -> None:
     source = tmp_path / "node.qcow2"
     source.write_bytes(b"QFI\xfb" + bytes(2000))

@@ -101,6 +101,7 @@ def pair(tmp_path: Path) -> Pair:
     return Pair(dc, FakeNode(tmp_path / "new"), certified(key, dc.paths.pcsd_key))
 
 
+@pytest.mark.system
 def test_a_newcomer_gets_the_file_and_keeps_its_own_beside_it(pair: Pair) -> None:
     before = pair.dc.snapshot()
     assert pair.inherits()
@@ -112,11 +113,13 @@ def test_a_newcomer_gets_the_file_and_keeps_its_own_beside_it(pair: Pair) -> Non
     assert pair.inherits() == ()
 
 
+@pytest.mark.system
 def test_pcsds_default_key_is_rsa(pair: Pair) -> None:
     pair.certificate = certified(rsa.generate_private_key(65537, 2048), pair.dc.paths.pcsd_key)
     assert pair.inherits()
 
 
+@pytest.mark.system
 def test_members_tags_and_user_data_permanently_replace_the_nodes_own(pair: Pair) -> None:
     pair.dc.paths.spec.write_text("[corosync]\ntoken_ms = 5000\n")
     pair.dc_tags = Tags("web", 5)
@@ -128,6 +131,7 @@ def test_members_tags_and_user_data_permanently_replace_the_nodes_own(pair: Pair
     assert pair.taker().settings(TAGS).spec.address == ()
 
 
+@pytest.mark.system
 def test_node_stops_waiting_for_a_file_that_the_members_lack(pair: Pair) -> None:
     pair.dc.paths.spec.unlink()
     user_data(pair.new, "[awaited]\n")
@@ -136,6 +140,7 @@ def test_node_stops_waiting_for_a_file_that_the_members_lack(pair: Pair) -> None
     assert pair.agree()
 
 
+@pytest.mark.system
 def test_member_passes_on_its_inherited_sources(pair: Pair) -> None:
     user_data(pair.dc, '[replace]\nmode = "manual"\n')
     pair.inherits()
@@ -146,6 +151,7 @@ def test_member_passes_on_its_inherited_sources(pair: Pair) -> None:
     assert pair.taker().settings(TAGS).spec.replace.mode == "manual"
 
 
+@pytest.mark.system
 def test_node_given_another_cluster_discards_its_inherited_sources(pair: Pair) -> None:
     user_data(pair.dc, '[replace]\nmode = "manual"\n')
     pair.inherits()
@@ -196,6 +202,7 @@ def test_no_daemon_can_choose_the_content(pair: Pair, forged) -> None:
 
 
 @pytest.mark.parametrize("was_installed", [True, False])
+@pytest.mark.system
 def test_older_spec_of_the_same_boot_is_refused(pair: Pair, was_installed) -> None:
     older = pair.shared()
     if was_installed:
@@ -221,6 +228,7 @@ def _without_time(pair: Pair) -> SharedSpec:
     return SharedSpec(packed, b64encode(pcsd_key.sign(pair.dc.paths.pcsd_key, message)).decode())
 
 
+@pytest.mark.system
 def test_replaced_spec_of_an_older_release_is_refused(pair: Pair) -> None:
     older = _without_time(pair)
     assert pair.inherits(older)
@@ -230,6 +238,7 @@ def test_replaced_spec_of_an_older_release_is_refused(pair: Pair) -> None:
         pair.inherits(older)
 
 
+@pytest.mark.system
 def test_reboot_forgets_a_signature_from_the_future(pair: Pair, monkeypatch) -> None:
     with monkeypatch.context() as wrong_clock:
         wrong_clock.setattr("time.time_ns", lambda: 2**62)
@@ -298,6 +307,7 @@ def test_the_certificate_is_the_one_that_the_server_shows(pair: Pair, tmp_path: 
     ("written", "ended", "restored"),
     [(1010, 1020, True), (1010, None, True), (990, 1020, False), (1030, 1020, False)],
 )
+@pytest.mark.system
 def test_only_cloud_inits_rewrite_is_undone(pair: Pair, written, ended, restored) -> None:
     pair.inherits()
     host, folder = pair.taker(), pair.new.root / "run/cloud-init"

@@ -164,6 +164,7 @@ def test_writable_or_missing_program_is_not_run(member: FakeMember, mode: int) -
 
 
 @pytest.mark.parametrize("folder", ["root's", "a user's", "mode 1777", "a loop"])
+@pytest.mark.system
 def test_every_step_of_the_programs_path_must_be_roots(member: FakeMember, folder: str) -> None:
     """The link in the middle is in neither the path as written nor the resolved one."""
     mark(member, OWN, Stage.DRAINED)

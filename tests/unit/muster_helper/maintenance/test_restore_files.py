@@ -125,6 +125,7 @@ def test_a_broken_edit_is_not_overwritten(pair, old, new):
     assert pair.own.snapshot() == before
 
 
+@pytest.mark.system
 def test_a_valid_edit_and_a_new_key_are_no_damage(pair):
     rewrite(pair.own.paths.corosync_conf, "token: 3000", "token: 9000")
     pair.own.paths.corosync_key.write_bytes(os.urandom(128))
@@ -207,6 +208,7 @@ def test_a_destroyed_cluster_stays_destroyed(pair):
 
 
 @pytest.mark.parametrize("how", DAMAGE)
+@pytest.mark.system
 def test_all_files_are_restored_and_the_cluster_starts(pair, how):
     files = (CONF, KEY, ClusterFile.PACEMAKER_KEY, ClusterFile.KNOWN_HOSTS, SPEC)
     before = {file: pair.damage(file, how) for file in files}
@@ -228,6 +230,7 @@ def test_a_stopped_or_working_cluster_is_left_as_it_is(pair, state, quorate):
     assert not pair.own.ran("systemctl", "start") + pair.own.ran("systemctl", "stop")
 
 
+@pytest.mark.system
 def test_the_spec_is_restored_without_a_peer_unless_it_is_deleted_on_purpose(pair):
     before = pair.damage(SPEC, "missing")
     assert pair.restore_alone()

@@ -71,6 +71,7 @@ def offer(node: FakeMember, content: bytes = NEW, seen: str = "") -> str:
     return seen
 
 
+@pytest.mark.system
 def test_a_node_takes_the_file_once_every_member_can(node: Telling) -> None:
     before = node.paths.spec.read_bytes()
     node.held[OTHER] = seen = offer(node)
@@ -117,6 +118,7 @@ def test_a_file_that_cannot_be_read_is_refused(node: Telling) -> None:
         take(node.host(), ASKED)
 
 
+@pytest.mark.system
 def test_a_member_that_is_off_is_not_waited_for(node: Telling) -> None:
     offer(node)
     node.nodes[OTHER] = {"online": "false", "unclean": "false"}
@@ -124,6 +126,7 @@ def test_a_member_that_is_off_is_not_waited_for(node: Telling) -> None:
     assert node.paths.spec.read_bytes() == NEW
 
 
+@pytest.mark.system
 def test_returning_member_takes_its_pending_offer_once(node: Telling) -> None:
     before = node.paths.spec.read_bytes()
     node._attribute(OWN, MISSED, SpecOffer(ANY, digest(NEW), NEW).value)
@@ -159,6 +162,7 @@ def remote(node: Telling) -> Telling:
     return node
 
 
+@pytest.mark.system
 def test_a_remote_node_takes_the_file_once_every_member_can(remote: Telling) -> None:
     seen = offer(remote)
     with failed(SPEC_MEMBERS_AWAITED, members=OTHER):
@@ -168,6 +172,7 @@ def test_a_remote_node_takes_the_file_once_every_member_can(remote: Telling) -> 
     assert (remote.paths.spec.read_bytes(), remote.held[OWN]) == (NEW, digest(NEW))
 
 
+@pytest.mark.system
 def test_a_remote_node_that_missed_a_push_follows_and_keeps_a_copy(remote: Telling) -> None:
     before = remote.paths.spec.read_bytes()
     remote.held[OTHER] = offer(remote, seen=digest(NEW))

@@ -255,6 +255,7 @@ def test_the_joining_token_ends_and_the_members_know_the_next(
 
 
 @pytest.mark.parametrize("old", ["joining token of 0.1.0", "another key", "none"])
+@pytest.mark.system
 def test_a_member_replaces_an_outdated_token_of_a_remote_node(
     conductor: FakeMember, old: str
 ) -> None:

@@ -126,10 +126,12 @@ def test_resources_nodes_and_links_have_their_samples(sample):
     assert sample in everything().splitlines()
 
 
+@pytest.mark.system
 def test_promtool_accepts_the_metrics():
     assert promtool("check", "metrics", stdin=everything()) == (0, "")
 
 
+@pytest.mark.system
 def test_promtool_tests_every_alert_rule():
     code, said = promtool("test", "rules", MONITORING / "alerts_test.yml")
     assert code == 0, said
@@ -138,6 +140,7 @@ def test_promtool_tests_every_alert_rule():
     assert set(rules) == set(tested)
 
 
+@pytest.mark.system
 def test_promtool_parses_every_panel(tmp_path):
     panels = json.loads((MONITORING / "grafana-dashboard.json").read_text())["panels"]
     rules = [{"record": f"panel{one['id']}", "expr": one["targets"][0]["expr"]} for one in panels]

@@ -260,6 +260,7 @@ async def test_the_token_in_the_spec_needs_no_aws() -> None:
     assert await source.token() == TOKEN.text()
 
 
+@pytest.mark.system
 async def test_a_root_only_file_is_read(tmp_path: Path) -> None:
     path = tmp_path / "token"
     path.write_text(TOKEN.text() + "\n")
@@ -327,6 +328,7 @@ def make_binary(path: Path) -> None:
         (make_binary, messages.TOKEN_FILE_NOT_ASCII, {}),
     ],
 )
+@pytest.mark.system
 def test_a_file_that_others_can_touch_is_refused(
     tmp_path: Path, spoil: Callable[[Path], None], message: Message, params: dict[str, str]
 ) -> None:
@@ -354,6 +356,7 @@ def test_refusing_a_folder_or_a_pipe_leaves_no_descriptor_open(
 
 
 @pytest.mark.parametrize("mode", [0o600, 0o640])
+@pytest.mark.system
 def test_root_only_file_is_reported_with_a_fix(mode: int) -> None:
     """The daemon is not root, and has no capability that would make up for it."""
     with TemporaryDirectory() as folder:
@@ -375,6 +378,7 @@ def test_root_only_file_is_reported_with_a_fix(mode: int) -> None:
             os.setgroups(groups)
 
 
+@pytest.mark.system
 def test_a_file_may_be_read_by_the_daemons_group(tmp_path: Path) -> None:
     path = tmp_path / "token"
     path.write_text(TOKEN.text())

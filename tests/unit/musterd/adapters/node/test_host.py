@@ -125,6 +125,7 @@ STATUS = Status(
 )
 
 
+@pytest.mark.system
 def test_status_file_is_complete_and_has_its_folders_group(tmp_path: Path) -> None:
     folder = tmp_path / "musterd"
     folder.mkdir()

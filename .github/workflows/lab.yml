@@ -1,0 +1,73 @@
+# .ci/run with real nodes: `make test`, or on request the release gate or the soak.
+name: lab
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_dispatch:
+    inputs:
+      arguments:
+        description: Arguments of .ci/run, such as "release-check" or "soak PART"
+        type: string
+  workflow_call:
+    inputs:
+      arguments:
+        type: string
+
+permissions:
+  contents: read
+
+concurrency:
+  group: lab-${{ github.ref }}-${{ inputs.arguments }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  lab:
+    runs-on: ubuntu-24.04
+    # The lab builds its image from the host's apt sources, which must be Debian's. It needs
+    # namespaces, cgroups and loop devices, and its overlays cannot lie on the container's own.
+    container:
+      image: debian:12
+      options: --init --privileged --cgroupns=host
+      volumes:
+        - /dev:/dev
+        - /sys/fs/cgroup:/sys/fs/cgroup
+        - /var/cache/muster-lab
+        - /var/lib/muster-lab
+        - /tmp
+    steps:
+      # Without git, the checkout would be an archive.
+      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git make procps python3-venv
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the upgrade tests build the last release
+          persist-credentials: false
+      - run: git config --system --add safe.directory '*'
+      - if: inputs.arguments
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - if: inputs.arguments
+        name: Install OpenTofu and the other tools of the long tests
+        shell: bash
+        run: micromamba create -y -p "$PWD/build/tofu" -c conda-forge opentofu terraform-provider-{aws,external} packer actionlint jq
+      - name: Run the tests
+        timeout-minutes: 340 # a job ends after six hours, and the logs must be saved before that
+        shell: bash
+        env:
+          ARGUMENTS: ${{ inputs.arguments }}
+        run: |
+          read -ra words <<< "$ARGUMENTS"
+          .ci/run "${words[@]}"
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs
+          if-no-files-found: ignore
+          path: |
+            build/*.log
+            build/lab-logs
+            build/release-check
+            build/soak
