@@ -64,6 +64,11 @@ ADD_DIRECTORY = (
     " files from {node}"
 )
 ADD_STORE = "add a [[shared_disk]] or an [[efs]] (docs/workloads.md). Then " + ADD_DIRECTORY
+CHOOSE_NODE = (
+    "{others} also has files there, and muster copies only those of the node that runs {resource}."
+    " To keep those of {node}, first run `sudo muster move {resource} {node} --accept-data-loss`."
+    " Then "
+)
 APPLY_SPEC = "the spec has that directory already; run `sudo muster apply`"
 RECONFIGURE = (
     "`data` cannot take that path. Configure it to keep these files in a directory of its `data`,"

@@ -7,6 +7,7 @@ from pathlib import PurePosixPath
 
 from muster_common.messages import local_data as messages
 from muster_common.messages.message import Problem
+from muster_common.model.cluster import ClusterState
 from muster_common.model.local_data import OF_MOUNTS, Cause, LocalData
 from muster_common.toml_writer import format_value
 from muster_spec.spec.resources import Data, Resource, is_plain_path
@@ -18,11 +19,19 @@ from musterd.state.node_state import NodeState
 def findings(state: NodeState) -> Iterator[Problem]:
     """Yield one finding for each report."""
     spec = state.settings.spec if state.settings is not None else None
-    for mark in state.cluster.local_data if state.cluster is not None else ():
-        yield _describe(mark, spec)
+    if (cluster := state.cluster) is not None:
+        for mark in cluster.local_data:
+            yield _describe(mark, spec, _find_rivals(mark, cluster))
 
 
-def _describe(mark: LocalData, spec: Spec | None) -> Problem:
+def _find_rivals(mark: LocalData, cluster: ClusterState) -> list[str]:
+    """Return the other nodes with that directory, unless the service runs on the report's."""
+    if any((each.id, each.node) == (mark.resource, mark.node) for each in cluster.resources):
+        return []
+    return [each.node for each in cluster.local_data if each.name == mark.name and each != mark]
+
+
+def _describe(mark: LocalData, spec: Spec | None, rivals: list[str]) -> Problem:
     node, resource = mark.node, messages.printable(mark.resource)
     directory, example = map(messages.printable, (mark.directory, mark.example))
     if mark.cause is Cause.UNKNOWN:
@@ -44,14 +53,16 @@ def _describe(mark: LocalData, spec: Spec | None) -> Problem:
         )
     entries = (each for each in (spec.resource if spec else ()) if each.id == mark.resource)
     entry = next(entries, None) or Resource(mark.resource, "")
+    advice = (messages.CHOOSE_NODE if rivals else "") + _advise(mark, entry, spec)
+    line, others = _format_line(mark, entry, spec), ", ".join(rivals)
     message = messages.NOT_ON_STORE if mark.is_error else messages.STAYS_BEHIND
     return message(
         node=node,
         resource=resource,
         directory=directory,
         evidence=evidence,
-        advice=_advise(mark, entry, spec).format(
-            node=node, directory=directory, line=_format_line(mark, entry, spec)
+        advice=advice.format(
+            node=node, resource=resource, directory=directory, line=line, others=others
         ),
         local=f"local_directories = {format_value([*entry.local_directories, mark.directory])}",
     )

@@ -176,3 +176,13 @@ def test_remote_node_takes_the_members_addresses_from_ec2(node):
     assert (
         addresses(node, instances=lambda *_: known) == {first.name: ("10.0.0.77", False)} | unknown
     )
+
+
+def test_supervisor_learns_which_directories_may_stay_on_a_node(tmp_path):
+    node = form(tmp_path / "node")
+    entries = {"cache": "data = false", "app": 'local_directories = ["/srv/app/"]'}
+    with node.paths.spec.open("a") as spec:
+        for name, line in entries.items():
+            spec.write(f'\n[[resource]]\nid = "{name}"\nagent = "systemd:{name}"\n{line}\n')
+    declared = for_root.answer(node.host(), ["local-directories"])["resources"]
+    assert (declared["cache"], declared["app"]) == (["/"], ["/srv/app"])

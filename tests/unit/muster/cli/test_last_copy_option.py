@@ -10,6 +10,8 @@ import played_pacemaker
 from muster.cli import main as cli
 from muster.client import Client
 from muster.errors import ClientError
+from muster_common.messages.local_data import ONLY_COPY
+from muster_common.model.local_data import Cause, LocalData
 from muster_common.pacemaker.attributes import ACCEPTS_LOSS
 
 DONE = {"id": "a1", "verb": "x", "state": "done", "detail": "done"}
@@ -79,3 +81,16 @@ def test_request_without_the_option_withdraws_an_earlier_override(context, ran, 
     ran.with_name("cibadmin.out").write_text(marked)
     assert cli.main(["leave", "db2"], context) == 0
     assert ran.read_text().startswith(f"crm_attribute --node db2 --name {ACCEPTS_LOSS} --delete")
+
+
+def test_move_away_from_a_services_only_files_is_refused_unless_overridden(context, ran):
+    mark = LocalData("db1", "vip", Cause.DATABASE, "/var/lib/db", "/var/lib/db/tables", 1)
+    pair = f'<nvpair name="{mark.name}" value="{mark.value}"/>'
+    node = f'"db1"><instance_attributes>{pair}</instance_attributes></node>'
+    ran.with_name("cibadmin.out").write_text(played_pacemaker.CIB.replace('"db1"/>', node))
+    running = '<resources><resource id="vip" role="Started"><node name="db1"/></resource>'
+    ran.with_name("crm_mon.out").write_text(played_pacemaker.SHOWN.replace("<resources>", running))
+    assert cli.main(["move", "web", "db2"], context) == 1
+    assert (ONLY_COPY.code in printed(context.err), ran.exists()) == (True, False)
+    assert cli.main(["move", "web", "db2", "--accept-data-loss"], context) == 0
+    assert ran.read_text().startswith("crm_resource --move")

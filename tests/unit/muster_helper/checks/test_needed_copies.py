@@ -10,6 +10,8 @@ from formed import OTHER, departure, form
 from muster.cluster import last_copy as client
 from muster_common.host.runner import RunResult
 from muster_common.messages.cluster import last_copy as messages
+from muster_common.messages.local_data import ONLY_COPY
+from muster_common.model.local_data import Cause, LocalData
 from muster_common.model.reboot_mark import RebootMark, Stage
 from muster_common.pacemaker.attributes import ACCEPTS_LOSS, REBOOTS
 from muster_common.safety.last_copy import Request
@@ -138,6 +140,51 @@ def test_node_without_a_cluster_objects_only_if_its_stored_cib_has_replicas(pair
     pair.node.paths.cib.write_text(pair.node.live)
     with failed(messages.COPIES_UNKNOWN, resource="db"):
         pair.ask("leave", OWN.name)
+
+
+def keep_files(pair, cause=Cause.DATABASE, *, is_running=True):
+    """Replace the replicas by a service whose files are on the other member's own disk."""
+    pair.node.live = pair.node.live.replace('"promotable"', '"other"')
+    mark = LocalData(OTHER.name, "db", cause, "/var/lib/db", "/var/lib/db/tables", 1)
+    pair.set(mark.name, mark.value)
+
+    def status(_words):
+        shown = crm_mon_xml(STATEFUL, {OWN.name: ("Stopped", 0)}, nodes=pair.node.nodes)
+        is_drained = pair.node.nodes[OTHER.name].get("standby") == "true"
+        holder = OTHER if is_running and not is_drained else OWN
+        running = f'<resource id="db" role="Started"><node name="{holder.name}"/></resource>'
+        shown.find("resources")[:] = [ElementTree.fromstring(running)]
+        return RunResult(0, ElementTree.tostring(shown, encoding="unicode"), "")
+
+    pair.node.answers["crm_mon"] = status
+
+
+@pytest.mark.parametrize("name", STEPS)
+def test_node_with_a_services_only_files_holds_the_last_copy(pair, name):
+    keep_files(pair)
+    for attempt in (lambda: STEPS[name](pair), lambda: pair.ask(name, OTHER.name)):
+        with failed(ONLY_COPY, node=OTHER.name, directory="/var/lib/db"):
+            attempt()
+    assert (pair.changes(), pair.ask(name, OWN.name)) == ([], {})
+    pair.set(ACCEPTS_LOSS, name)
+    STEPS[name](pair)
+    assert pair.changes()
+
+
+@pytest.mark.parametrize(("cause", "is_running"), [("database", False), ("left-behind", True)])
+def test_files_that_are_not_in_use_hold_only_the_removal(pair, cause, is_running):
+    keep_files(pair, Cause(cause), is_running=is_running)
+    assert pair.ask("reboot", OTHER.name) == pair.ask("standby", OTHER.name) == {}
+    pair.crash("stopped")
+    with failed(ONLY_COPY):
+        pair.ask("leave", OTHER.name)
+    pair.state = "terminated"
+    assert pair.ask("leave", OTHER.name) == {}
+
+
+def test_warning_about_files_holds_nothing(pair):
+    keep_files(pair, Cause.BESIDE)
+    assert pair.ask("leave", OTHER.name) == {}
 
 
 def test_client_and_helper_use_the_same_names():

@@ -211,3 +211,12 @@ def test_a_slash_at_the_end_changes_nothing():
 
 def test_the_client_token_of_a_volume_is_that_of_earlier_releases():
     assert repr(NewVolume(4, 100)) == "NewVolume(size=4, iops=100, kind='io2')"
+
+
+@pytest.mark.parametrize(
+    ("local", "is_valid"), [("/var/lib/db/tmp", False), ("/var/lib/db/", False), ("/var/lib", True)]
+)
+def test_local_directory_cannot_be_inside_data(local, is_valid):
+    wanted = spec(DISK, service("db", entry("/var/lib/db"), f'local_directories = ["{local}"]'))
+    expected = [] if is_valid else [messages.LOCAL_DIRECTORY_FOLLOWS.code]
+    assert [each.code for each in problems(wanted)] == expected

@@ -5,6 +5,8 @@ from dataclasses import replace
 from tests.unit.musterd.operations.members import formed
 
 from muster_common.messages.cluster.last_copy import LAST_COPY, ONE_COPY_LEFT
+from muster_common.messages.local_data import ONLY_COPY
+from muster_common.model.local_data import Cause, LocalData
 from muster_common.model.reboot_mark import RebootMark, Stage
 from muster_common.pacemaker.placement import read_placement
 from musterd.lifecycle import membership_inputs
@@ -70,3 +72,11 @@ def test_marked_member_leaves_only_once_its_copy_is_not_needed():
     waiting = membership_inputs.member_next(with_scores(5, -1, leaving=(SECOND,)))
     assert (waiting.step, codes(waiting.waiting_for)) == (None, (ONE_COPY_LEFT.code,))
     assert membership_inputs.member_next(with_scores(5, 5, leaving=(SECOND,))).step.target == IDS[1]
+
+
+def test_node_with_a_services_only_files_is_neither_drained_nor_removed():
+    marks = (LocalData(SECOND, "db", Cause.DATABASE, "/var/lib/db", "/var/lib/db/tables", 1),)
+    rebooting = with_scores(5, 5, reboots={SECOND: ASKED}, local_data=marks)
+    assert codes(needed_copies.held_drains(rebooting)) == (ONLY_COPY.code,)
+    leaving = membership_inputs.member_next(with_scores(5, 5, leaving=(SECOND,), local_data=marks))
+    assert (leaving.step, codes(leaving.waiting_for)) == (None, (ONLY_COPY.code,))
