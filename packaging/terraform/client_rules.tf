@@ -57,11 +57,20 @@ locals {
     })
   }
 
+  # By the beginning of their rules' keys. That of one TCP port is its number, as in earlier states.
+  client_ports = {
+    node = {
+      for each in local.service_ranges :
+      (each.protocol == "tcp" && each.from == each.to ? tostring(each.from) : "${each.protocol}/${each.from}-${each.to}") => each
+    }
+    load_balancer = { for port in local.listener_ports : port => { protocol = "tcp", from = tonumber(port), to = tonumber(port) } }
+  }
+
   client_rules = {
-    for name, ports in { node = var.service_ports, load_balancer = local.listener_ports } : name => merge([
-      for port in ports : {
-        for slot in local.client_slots[name] : "${port}/${slot}" => {
-          port        = tonumber(port)
+    for name, ranges in local.client_ports : name => merge([
+      for key, ports in ranges : {
+        for slot in local.client_slots[name] : "${key}/${slot}" => {
+          ports       = ports
           block       = local.filled_slots[name][slot]
           description = local.filled_slots[name][slot] == lookup(local.first_slots[name], slot, "") ? "Clients" : "Clients, slot ${slot}"
         }
@@ -76,9 +85,9 @@ resource "aws_vpc_security_group_ingress_rule" "client" {
   security_group_id = aws_security_group.node.id
   description       = each.value.description
   cidr_ipv4         = each.value.block
-  ip_protocol       = "tcp"
-  from_port         = each.value.port
-  to_port           = each.value.port
+  ip_protocol       = each.value.ports.protocol
+  from_port         = each.value.ports.from
+  to_port           = each.value.ports.to
   tags              = local.tags
 }
 
@@ -88,8 +97,8 @@ resource "aws_vpc_security_group_ingress_rule" "load_balancer" {
   security_group_id = aws_security_group.load_balancer[0].id
   description       = each.value.description
   cidr_ipv4         = each.value.block
-  ip_protocol       = "tcp"
-  from_port         = each.value.port
-  to_port           = each.value.port
+  ip_protocol       = each.value.ports.protocol
+  from_port         = each.value.ports.from
+  to_port           = each.value.ports.to
   tags              = local.tags
 }

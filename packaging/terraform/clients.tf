@@ -86,6 +86,13 @@ check "load_balancer_routes" {
   }
 }
 
+check "load_balancer_ranges" {
+  assert {
+    condition     = !local.balanced || length(var.service_port_ranges) == 0
+    error_message = "The load balancer forwards only single TCP ports, so clients reach service_port_ranges only at a floating address or a node. List each TCP port in service_ports, or as a balancer address of the spec."
+  }
+}
+
 check "load_balancer_subnets" {
   assert {
     condition     = !local.internet_facing || length(setsubtract(local.balancer_tables[*].route_table_id, local.public_tables)) == 0

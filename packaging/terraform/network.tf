@@ -1,7 +1,12 @@
 locals {
+  service_ranges = distinct(concat(
+    [for port in var.service_ports : { protocol = "tcp", from = port, to = port }],
+    [for each in var.service_port_ranges : { protocol = each.protocol, from = each.from, to = coalesce(each.to, each.from) }],
+  ))
+
   peer_ports = concat(
     [for each in local.outline.ports : { protocol = each.protocol, from = each.first, to = each.last, description = each.description }],
-    [for port in var.service_ports : { protocol = "tcp", from = port, to = port, description = "Service" }],
+    [for each in local.service_ranges : merge(each, { description = "Service" })],
     [for each in var.peer_ports : merge(each, { to = coalesce(each.to, each.from), description = "Between nodes" })],
   )
 }

@@ -248,8 +248,24 @@ variable "service_ports" {
   }
 }
 
+variable "service_port_ranges" {
+  description = "UDP ports and port ranges of the cluster's services, opened like `service_ports`. The load balancer does not forward them."
+  type        = list(object({ from = number, to = optional(number), protocol = optional(string, "tcp") }))
+  default     = []
+  nullable    = false
+
+  validation {
+    condition = alltrue([
+      for each in var.service_port_ranges :
+      contains(["tcp", "udp"], each.protocol) && 1 <= each.from && each.from <= coalesce(each.to, each.from) && coalesce(each.to, each.from) <= 65535
+      && floor(each.from) == each.from && floor(coalesce(each.to, 0)) == coalesce(each.to, 0)
+    ])
+    error_message = "Expected tcp or udp, and whole numbers with 1 <= from <= to <= 65535."
+  }
+}
+
 variable "client_cidrs" {
-  description = "IPv4 blocks that may reach `service_ports`, directly or through the load balancer."
+  description = "IPv4 blocks that may reach the services' ports, directly or through the load balancer."
   type        = list(string)
   default     = []
   nullable    = false

@@ -20,6 +20,7 @@ CASES = {
     "rhel": (f"postgresql {NETWORK} --image=ami-1", ARM_RPM),
     "postgresql-zones": ("postgresql --survive-zone-loss", DEB),
     "disk": (f"mariadb {UNIT} --data=/var/lib/mysql", DEB),
+    "ports": ("shop --port=80,443,53 --port=7000-7009 --data=/srv/a --data=/srv/b", ""),
     "efs": (f"shop@eu.service {UNIT} --data=/srv/shop --survive-zone-loss", ARM_RPM),
 }
 

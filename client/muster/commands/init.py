@@ -12,7 +12,7 @@ from muster.aws import Aws
 from muster.cli import checking
 from muster.cli.context import Context
 from muster.errors import ClientError, UsageError
-from muster.init import contents, folder, network, package, quota, service_options, services
+from muster.init import contents, folder, network, package, ports, quota, service_options, services
 from muster.init.network import Network
 from muster.workstation import instances
 from muster_api.constants import Exit
@@ -103,7 +103,8 @@ def run(options: argparse.Namespace, context: Context) -> int:
     folder.write(target, contents.files(project), private)
     chdir = shlex.quote(f"-chdir={target}")
     script = f"{contents.SCRIPT}, " * bool(project.setup.script)
-    where = f"{address}:{service.port}" if address else f"port {service.port} of a load balancer"
+    opened = ",".join(map(str, service.ports))
+    where = f"{address}:{opened}" if address else f"port {opened} of a load balancer"
     notes = (*_notes(options, place, zones), _zone_note(project), shortage)
     directories = ", ".join(service_options.directories(options) or ())
     context.complain(*(f"warning: {each}" for each in service_options.warnings(options)))
@@ -217,6 +218,8 @@ def _notes(options: argparse.Namespace, place: Network, zones: int) -> Iterator[
         yield "the zones share a NAT gateway; without one each, all can lose AWS's APIs at once"
     if not options.package and (options.packages or options.script):
         yield "only Packer installs --packages and --script; with --package, each new node does"
+    if any(each.protocol == ports.UDP for each in options.port):
+        yield "over UDP, the service must answer from the floating address (docs/clients.md#udp)"
     if not options.data and options.service not in {services.NGINX, services.POSTGRESQL}:
         yield f"{options.service} leaves its files behind when it moves, unless --data names them"
 

@@ -4,7 +4,7 @@ import json
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from muster.init import bundle
+from muster.init import bundle, ports
 from muster.init.network import Network
 from muster.init.package import Package
 from muster.init.services import STORAGE, Service, Setup
@@ -34,7 +34,9 @@ _ACROSS_ZONES = """
 # If it has not, two nodes can serve at once: read the risks in muster's docs/zone-loss.md.
 [fencing]
 fallback = "watchdog"
+"""
 
+_BALANCER = """
 [[address]]
 kind = "balancer" # the module creates the load balancer
 port = {port}
@@ -79,18 +81,23 @@ module "cluster" {{
   instance_type = "{instance_type}"
   spec_file     = "${{path.module}}/muster.toml"
 {image}{inputs}
-  service_ports = [{port}]
+  service_ports = {ports}
   client_cidrs  = data.aws_vpc.this.cidr_block_associations[*].cidr_block
   alarm_emails  = []
-
+{ranges}
   # For `muster drill --cluster` and the like. `apply` ends when the cluster is healthy.
   remote_operations = true
   apply_spec        = {{ timeout = "30m" }}
 }}
 
 output "address" {{
-  description = "The service's address, inside the VPC."
-  value       = one(module.cluster.addresses)
+  description = "The service's first address, inside the VPC."
+  value       = try(module.cluster.addresses[0], null)
+}}
+
+output "addresses" {{
+  description = "All of its addresses."
+  value       = module.cluster.addresses
 }}
 """
 
@@ -167,13 +174,33 @@ def files(project: Project) -> dict[str, bytes]:
 def spec(project: Project) -> str:
     """Return the text of muster.toml."""
     service, tables = project.service, json.dumps(project.network.route_tables)
-    storage, address = _EFS, _ACROSS_ZONES.format(port=service.port)
     if project.address:
         storage = _SHARED_DISK
-        address = _OVERLAY.format(address=project.address, route_tables=tables)
+        address = _OVERLAY.format(address=project.address, route_tables=tables) + service.placement
+    else:
+        storage, address = _EFS, _ACROSS_ZONES + _balancers(service)
     return _SPEC.format(
         name=project.name, storage=storage * service.has_data, address=address, service=service.spec
     )
+
+
+def _balancers(service: Service) -> str:
+    targets, text = ports.choose_target_ports(service.ports), ""
+    for port in (each.first for each in service.ports):
+        text += _BALANCER.format(port=port)
+        if port in targets:
+            text += f"target_port = {targets[port]} # the default is in use\n"
+        text += service.placement
+    return text
+
+
+def _port_ranges(opened: tuple[ports.Ports, ...]) -> str:
+    entries = "".join(
+        f'    {{ from = {each.first}, to = {each.last}, protocol = "{each.protocol}" }},\n'
+        for each in opened
+        if not each.is_one_tcp_port
+    )
+    return f"\n  service_port_ranges = [\n{entries}  ]\n" if entries else ""
 
 
 def _main(project: Project) -> str:
@@ -181,6 +208,7 @@ def _main(project: Project) -> str:
     if project.package:
         values = _assignments(_provisioning(project, "${path.module}/"), indent=4)
         image += _INSTALL.format(values=values)
+    opened = project.service.ports if project.address else ()  # the balancer has its own rules
     return _MAIN.format(
         name=project.name,
         provider=f'\nprovider "aws" {{\n  region = "{project.region}"\n}}\n' * bool(project.region),
@@ -189,7 +217,8 @@ def _main(project: Project) -> str:
         instance_type="t4g.small" if project.architecture == "arm64" else "t3.small",
         image=image,
         inputs=project.service.inputs,
-        port=project.service.port if project.address else "",  # the balancer has its own rules
+        ports=[each.first for each in opened if each.is_one_tcp_port],
+        ranges=_port_ranges(opened),
     )
 
 

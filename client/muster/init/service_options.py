@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from muster.errors import ClientError, UsageError
-from muster.init import contents, services
+from muster.init import contents, ports, services
 from muster.init.package import Package
 from muster.init.services import NGINX, NO_DATA, POSTGRESQL, Service
 from muster_common.messages.check import SERVING_LOCAL_DATA
@@ -29,15 +29,16 @@ _NODE_UNITS = re.compile(
     r"pacemaker|corosync|pcsd|musterd|muster-.+|amazon-ssm-agent|chronyd?|dbus|NetworkManager"
     r"|cloud-(init|config|final).*|systemd-(journal|network|resolve|udev|login)d"
 )
+_HTTP = ports.Ports(80, 80, ports.TCP)
 _DIRECTORY_KEY = r"(key )?resource\.0\.data(\.[0-9]+)?\.directory"
-_NODE_PORTS = {2224: "pcsd", 7224: "musterd"}
 
 
 def declare(parser: argparse.ArgumentParser) -> None:
     """Declare the options."""
     add = parser.add_argument
-    add("--port", type=_port, metavar="N", help="TCP port on which the unit listens")
-    add("--health", metavar="CHECK", help="URL or command (default: the port accepts)")
+    text = "of the unit, such as 80,443 or 7000-7009/udp"
+    add("--port", type=ports.parse, action="extend", default=[], metavar="N", help=text)
+    add("--health", metavar="CHECK", help="URL or command (default: the first port accepts)")
     text = "follows the unit; repeatable, or `none`"
     add("--data", type=_directories, action="extend", default=[], metavar="DIR", help=text)
     text = "of the distribution, to install"
@@ -93,7 +94,8 @@ def directories(options: argparse.Namespace) -> tuple[str, ...] | None:
 
 
 def warnings(options: argparse.Namespace) -> Iterator[str]:
-    """Yield a warning for each value that another one overrules."""
+    """Yield what the options do not achieve."""
+    yield from ports.warnings(options.port, is_balanced=options.survive_zone_loss)
     if NO_DATA in options.data and set(options.data) != {NO_DATA}:
         used = ", ".join(directories(options) or (NO_DATA,))
         yield f"--data names directories and `{NO_DATA}`; only {used} is used"
@@ -127,9 +129,10 @@ def require_valid(project: contents.Project) -> None:
 
 def _postgresql(options: argparse.Namespace, cluster: str, package: Package | None) -> Service:
     built = services.postgresql(cluster)
-    if options.port not in {None, built.port} or options.health is not None or options.data:
+    opened = _ports(options) or built.ports
+    if built.ports[0] not in opened or options.health is not None or options.data:
         raise UsageError(
-            "postgresql takes no --port, --health or --data",
+            "postgresql takes no --health or --data, and no --port in place of 5432",
             why="muster's own agent checks it, and replicates it to a volume on each node",
             fix="leave them out; the resource's options in muster.toml can change the port",
         )
@@ -139,16 +142,16 @@ def _postgresql(options: argparse.Namespace, cluster: str, package: Package | No
             why=f"its own {contents.SCRIPT} installs it",
             fix=f"leave it out, and add your lines to {contents.SCRIPT} afterwards",
         )
-    return built
+    return replace(built, ports=opened)
 
 
 def _unit(options: argparse.Namespace, *, is_stock: bool) -> Service:
     name = options.service
-    if name != NGINX and options.port is None:
+    if name != NGINX and not options.port:
         raise UsageError(
             f"the unit {name} needs --port",
             why=f"muster init has defaults only for {NGINX} and {POSTGRESQL}",
-            fix="add --port with the TCP port on which it listens",
+            fix="add --port with the ports on which it listens",
         )
     if name != NGINX and is_stock and not (options.packages or options.script):
         raise UsageError(
@@ -156,7 +159,11 @@ def _unit(options: argparse.Namespace, *, is_stock: bool) -> Service:
             why="the nodes start from the distribution's own image",
             fix="add --packages or --script, or an --image that has it",
         )
-    return services.unit(name, options.port or 80, options.health, directories(options))
+    return services.unit(name, _ports(options) or (_HTTP,), options.health, directories(options))
+
+
+def _ports(options: argparse.Namespace) -> tuple[ports.Ports, ...]:
+    return ports.resolve(options.port, is_balanced=options.survive_zone_loss)
 
 
 def _script(path: Path) -> bytes:
@@ -177,14 +184,6 @@ def _script(path: Path) -> bytes:
     else:
         return content
     raise ClientError(f"{path} is not a script", why=why, fix="save a shell script as plain UTF-8")
-
-
-def _port(text: str) -> int:
-    if not (re.fullmatch(r"[0-9]{1,5}", text) and 0 < int(text) < 2**16):
-        raise argparse.ArgumentTypeError(f"invalid value {text!r}; write one port, from 1 to 65535")
-    if owner := _NODE_PORTS.get(int(text)):
-        raise argparse.ArgumentTypeError(f"{owner} listens on {text} on every node")
-    return int(text)
 
 
 def _directories(text: str) -> list[str]:

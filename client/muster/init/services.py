@@ -3,6 +3,7 @@
 import re
 from dataclasses import dataclass, replace
 
+from muster.init.ports import TCP, UDP, Ports, choose_checked
 from muster_common import health_checks
 from muster_common.toml_writer import format_value
 
@@ -30,15 +31,17 @@ class Service:
     """A service.
 
     Attributes:
-        spec: the rest of `[[address]]`, and the resources.
+        spec: the resources.
+        placement: further lines of each `[[address]]`.
         inputs: further lines of the module's call.
         has_data: whether `spec` refers to `STORAGE`.
     """
 
-    port: int
+    ports: tuple[Ports, ...]
     spec: str
     debian: Setup
     rhel: Setup
+    placement: str = ""
     inputs: str = ""
     has_data: bool = False
 
@@ -51,10 +54,9 @@ group = "networking-group" # the address's group
 health = {health}
 """
 
-_POSTGRESQL = """\
-with = "db"
-with-role = "Promoted"
+_WITH_PRIMARY = 'with = "db"\nwith-role = "Promoted"\n'
 
+_POSTGRESQL = """
 # The cluster creates the database, and stores the login in the secret muster/CLUSTER/db.
 [[resource]]
 id = "db"
@@ -99,19 +101,21 @@ rm -r "${rules%/*}"
 def postgresql(cluster: str) -> Service:
     """Return replicated PostgreSQL for the cluster with this name."""
     return Service(
-        5432,
+        (Ports(5432, 5432, TCP),),
         _POSTGRESQL.replace("CLUSTER", cluster),
         debian=Setup(packages=("postgresql", "pgbackrest")),
         rhel=Setup(script=_POSTGRESQL_ON_RHEL),
+        placement=_WITH_PRIMARY,
         inputs=_DATA_VOLUME,
     )
 
 
-def unit(name: str, port: int, health: str | None, directories: tuple[str, ...] | None) -> Service:
+def unit(
+    name: str, ports: tuple[Ports, ...], health: str | None, directories: tuple[str, ...] | None
+) -> Service:
     """Return a systemd unit with the directories that follow it; None if they are unknown."""
     if health is None:
-        url = "http://localhost/" if port == 80 else f"http://localhost:{port}/"
-        health = url if name == NGINX else f"tcp://localhost:{port}"
+        health = _default_health(name, choose_checked(ports))
     word = re.sub(r"[^\w-]", "-", name)
     spec = _UNIT.format(
         id=format_value(f"unit-{word}" if word[0].isdigit() else word),
@@ -121,7 +125,17 @@ def unit(name: str, port: int, health: str | None, directories: tuple[str, ...] 
     if directories is not None:
         spec += f"data = {_format_data(directories)}\n"
     setup = Setup(packages=(NGINX,) * (name == NGINX), services=(name,))
-    return Service(port, spec, debian=setup, rhel=setup, has_data=bool(directories))
+    return Service(ports, spec, debian=setup, rhel=setup, has_data=bool(directories))
+
+
+def _default_health(name: str, checked: Ports) -> str:
+    port = checked.first
+    if checked.protocol == UDP:  # it has no handshake, so only the socket can be seen
+        return f"ss -Hlun 'sport = :{port}' | grep -q ."
+    if name != NGINX:
+        return f"tcp://localhost:{port}"
+    scheme = "https" if port in {443, 8443} else "http"
+    return f"{scheme}://localhost/" if port in {80, 443} else f"{scheme}://localhost:{port}/"
 
 
 def _format_data(directories: tuple[str, ...]) -> str:

@@ -101,6 +101,40 @@ run "defaults" {
   }
 }
 
+run "ranges_and_udp_are_opened" {
+  command = plan
+
+  variables {
+    service_ports       = [53]
+    service_port_ranges = [{ from = 53, protocol = "udp" }, { from = 7000, to = 7009 }, { from = 53 }]
+    client_cidrs        = ["10.0.0.0/8"]
+  }
+
+  assert {
+    condition = { for key, each in aws_vpc_security_group_ingress_rule.client : key => "${each.ip_protocol} ${each.from_port} ${each.to_port}" } == {
+      "53/0" = "tcp 53 53", "udp/53-53/0" = "udp 53 53", "tcp/7000-7009/0" = "tcp 7000 7009"
+    }
+    error_message = "Each range needs one rule, and a TCP port the key of earlier releases."
+  }
+
+  assert {
+    condition     = length(setsubtract(["udp/53-53", "tcp/7000-7009"], keys(aws_vpc_security_group_ingress_rule.peer))) == 0
+    error_message = "The nodes must reach the service too."
+  }
+}
+
+run "load_balancer_does_not_forward_ranges" {
+  command = plan
+
+  variables {
+    spec                = { address = [{ kind = "balancer", port = 53 }] }
+    service_port_ranges = [{ from = 53, protocol = "udp" }]
+    client_cidrs        = ["10.0.0.0/8"]
+  }
+
+  expect_failures = [check.load_balancer_ranges]
+}
+
 run "balancer_address_gets_a_load_balancer" {
   command = plan
 
@@ -223,9 +257,11 @@ run "invalid_variables" {
     client_cidrs  = ["10.0.0.1"]
     service_ports = [0]
     tags          = { "muster:cluster" = "other" }
+
+    service_port_ranges = [{ from = 9, to = 8 }]
   }
 
-  expect_failures = [var.node_count, var.client_cidrs, var.service_ports, var.tags]
+  expect_failures = [var.node_count, var.client_cidrs, var.service_ports, var.service_port_ranges, var.tags]
 }
 
 run "secondary_address_across_subnets" {

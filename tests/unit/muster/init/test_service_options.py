@@ -167,7 +167,7 @@ def test_unusable_script_is_refused(content):
                 *("ocf:heartbeat:apache", "pacemaker", "networking-group", "", "mariadb"),
             )
         ),
-        *(("shop", f"--port={port}") for port in ("0", "65536", "80,443", "٨٠", "7224")),
+        *(("shop", f"--port={port}") for port in ("0", "65536", "٨٠", "7224")),
         *(
             (*SHOP, f"--data={directory}")
             for directory in ("/", "/etc/", "/var/lib", "/srv/../etc", "shop", "", "/a\nb", "/proc")
