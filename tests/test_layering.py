@@ -46,7 +46,7 @@ LAYERS = {
         ports
         tables
         plan storage
-        zone_loss
+        known_services zone_loss
     """,
     "musterd": """
         election preflight security

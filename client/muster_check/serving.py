@@ -7,7 +7,8 @@ from dataclasses import replace
 from muster_common import postgresql_options
 from muster_common.messages import check as messages
 from muster_common.messages.message import Problem, Problems
-from muster_spec import storage, workloads
+from muster_common.messages.storage import ROOT_OF_NEW_STORE
+from muster_spec import known_services, storage, workloads
 from muster_spec.spec.constraints import Order
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
@@ -28,6 +29,9 @@ _AUXILIARY = re.compile(
     rf"{storage.AGENTS.pattern}|Dummy|Stateful|Delay|ping|Health\w+|SysInfo|ClusterMon|MailTo|attribute"
     r"|ethmonitor|remote|.+\.(timer|path)"
 )
+_URL_HOST = re.compile(r"(?i)\b(?:https?|tcp)://(?:[^/\s]*@)?(\[[^]]*]|[\w.-]+)")
+_OWN_HOST = re.compile(r"(?i)(.+\.)?localhost(\.localdomain)?\.?|127\.[0-9.]+|0\.0\.0\.0|\[::1?]")
+_REDIRECTED = re.compile(r"--(resolve|connect-to|(abstract-)?unix-socket)\b")  # options of curl
 _ANY_ROLE = {None, "Started"}
 
 Found = Iterator[tuple[str, Problem]]  # dotted key and warning
@@ -36,10 +40,15 @@ Found = Iterator[tuple[str, Problem]]  # dotted key and warning
 def warnings(spec: Spec) -> Problems:
     """Return all warnings."""
     layout = Layout(spec)
-    rules = (_without_address, _without_role, _address_stops_early)
+    rules = (_without_address, _without_role, _address_stops_early, _checks_balancer, _empty_root)
     found = (each for rule in rules for each in rule(spec, layout))
     located = (replace(each, params={**each.params, "key": key}) for key, each in found)
-    return (*located, *storage.warnings(spec))
+    return (*located, *storage.warnings(spec), *known_services.warnings(spec))
+
+
+def may_use_sqlite(unit: str) -> bool:
+    """Return True if a unit needs a database server before its directory can be on EFS."""
+    return unit.partition("@")[0] in known_services.SQLITE
 
 
 def _is(kind: re.Pattern[str], resource: Resource) -> bool:
@@ -115,3 +124,26 @@ def _address_stops_early(spec: Spec, layout: Layout) -> Found:
             continue
         if each.symmetrical and (each.first_action, each.then_action) == ("promote", "start"):
             yield f"constraint.{index}", messages.SERVING_ADDRESS_STOPS_EARLY(clone=each.first)
+
+
+def _checks_balancer(spec: Spec, layout: Layout) -> Found:
+    """Yield the checks of a service behind a balancer that name only other hosts."""
+    balanced = {layout.place(each.group) for each in spec.balancers}
+    floating = {str(each.private_ip) for each in spec.floating_ips}
+    floating |= {each.name for each in spec.dns_names}
+    for index, each in enumerate(spec.resource):
+        check = each.health_check.check if each.health_check else ""
+        hosts = [] if _REDIRECTED.search(check) else _URL_HOST.findall(check)
+        asks_own_node = any(_OWN_HOST.fullmatch(host) or host in floating for host in hosts)
+        if hosts and not asks_own_node and layout.place(each.id) in balanced:
+            problem = messages.SERVING_CHECK_THROUGH_BALANCER(resource=each.id, host=hosts[0])
+            yield f"resource.{index}.health", problem
+
+
+def _empty_root(spec: Spec, _layout: Layout) -> Found:
+    created = {each.name for each in spec.shared_disk if each.create}
+    created |= {each.name for each in spec.efs if each.file_system is None}
+    for index, each in enumerate(spec.resource):
+        for data in each.directories:
+            if data.path == "/" and data.on in created:
+                yield f"resource.{index}.data", ROOT_OF_NEW_STORE(resource=each.id, store=data.on)

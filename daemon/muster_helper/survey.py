@@ -26,6 +26,7 @@ from muster_helper.checks import (
     imds_guard,
     operating_system,
     requirements,
+    selinux,
     services,
     workloads,
 )
@@ -103,7 +104,7 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
         is_remote=identity is not None and serves(found, identity),
         edition=edition,
         health_checks=health_checks.stored(host),
-        workloads=(*workloads.problems(host, spec), *services.warnings(host, spec)) if spec else (),
+        workloads=_workload_problems(host, spec) if spec else (),
         drbd_ports=workloads.drbd_ports(host, spec) if spec else (),
         blocked=_blocked(found),
         host=system,
@@ -288,3 +289,8 @@ def _pcs_version(host: Host) -> str:
         for found in host.paths.root.glob(f"{folder}/python3*/*-packages/pcs-*-info"):
             return found.name.removeprefix("pcs-").rpartition(".")[0].split("-py")[0]
     return ""
+
+
+def _workload_problems(host: Host, spec: Spec) -> tuple[Problem, ...]:
+    checks = (workloads.problems, services.warnings, selinux.warnings)
+    return tuple(problem for check in checks for problem in check(host, spec))

@@ -14,7 +14,7 @@ from muster_common.nvme import LINK_PREFIX
 from muster_spec.spec.constraints import Location
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.stores import usual_directories
+from muster_spec.spec.stores import holds_data, usual_directories
 from muster_spec.tables.checks import at
 from muster_spec.tables.constraints import relations
 from muster_spec.tables.constraints.layout import Layout
@@ -62,6 +62,48 @@ def units_without_mount(spec: Spec) -> list[Resource]:
     ]
 
 
+def moving_with_files(spec: Spec) -> Iterator[tuple[Resource, tuple[str, ...]]]:
+    """Yield each service that moves with some directories, and all that are mounted beside it."""
+    layout = Layout(spec)
+    mounted = [(each.id, data.directory) for each in spec.resource for data in each.directories]
+    mounted += [(each.id, point) for each in _mounts(spec) if (point := _directory(each))]
+    for service in filter(_is_service, spec.resource):
+        beside = tuple(
+            directory
+            for name, directory in mounted
+            if layout.place(name) == layout.place(service.id) or name in layout.cloned
+        )
+        if beside and service.data is not False and service.id not in layout.cloned:
+            yield service, beside
+
+
+def scheduled_apart(spec: Spec) -> Problems:
+    """Return a warning for each timer or path unit that no constraint keeps with any files."""
+    layout = Layout(spec)
+    users = [each for each in spec.resource if each.directories]
+    holders = users + [each for each in _mounts(spec) if each.id not in layout.cloned]
+    return tuple(
+        located
+        for index, each in enumerate(spec.resource)
+        if holders and _kind(each).endswith((".timer", ".path")) and each.data is None
+        if each.id not in layout.cloned and layout.place(each.id) not in layout.places(holders)
+        for located in at(
+            f"resource.{index}.agent", messages.TIMER_APART(resource=each.id, holder=holders[0].id)
+        )
+    )
+
+
+def _usual_directories_left(spec: Spec) -> Iterator[tuple[Resource, str, Problem]]:
+    for service, beside in moving_with_files(spec):
+        usual = usual_directories(service) if service.directories else None
+        declared = (*beside, *service.local_directories)
+        if usual and not any(holds_data(*pair) for pair in product(declared, usual)):
+            problem = messages.USUAL_DIRECTORY_STAYS(
+                resource=service.id, usual=" or ".join(usual), directory=usual[0]
+            )
+            yield service, ".data", problem
+
+
 def _problems(spec: Spec) -> Iterator[tuple[Resource, str, Problem]]:
     layout = Layout(spec)
     moving = [each for each in spec.resource if each.id not in layout.cloned]
@@ -77,6 +119,7 @@ def _problems(spec: Spec) -> Iterator[tuple[Resource, str, Problem]]:
         if (usual := usual_directories(each)) is not None:
             directory = usual[0] if len(usual) == 1 else "DIRECTORY"
             yield each, ".agent", SERVING_LOCAL_DATA(resource=each.id, directory=directory)
+    yield from _usual_directories_left(spec)
     if any(not isinstance(each, Location) and each.sets for each in spec.constraint):
         return  # `relations` does not follow sets
     before = cache(partial(_reachable, relations.started_before(spec)))

@@ -33,6 +33,10 @@ ExecStart=/usr/bin/shop
 WantedBy=multi-user.target
 END
 
+printf '[Timer]\nOnActiveSec=1\nAccuracySec=1\n' >shop/lib/systemd/system/report.timer
+printf '[Service]\nType=oneshot\nExecStart=sh -c "echo %%H >>/var/lib/shop/reports"\n' \
+    >shop/lib/systemd/system/report.service
+
 cat >shop/usr/bin/shop <<'END'
 #!/usr/bin/python3
 """Appends each request to its port's file, and answers with the host's name and that file."""

@@ -8,6 +8,7 @@ import pytest
 
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
+from observe import wait_until
 from scaled import aws, members, settled
 from typed import type_in, workstation
 
@@ -15,6 +16,12 @@ pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
 
 GUIDE = Path(__file__).with_name("install_guide.sh")
 ORDERS, STOCK, UDP = "8080", "8081", "7001/udp"
+TIMER = """
+[[resource]]
+id = "report"
+agent = "systemd:report.timer"
+data = { directory = "/var/lib/shop", on = "data" }
+"""
 CLIENT = """
 import socket, sys
 host, port, request = sys.argv[1:]
@@ -40,6 +47,9 @@ def test_script_installs_all_ports_answer_and_both_directories_follow_a_move(des
         f" --port {ORDERS} --port {STOCK},7000-7002/udp --script {GUIDE}"
         " --data /srv/shop --data /var/lib/shop",
     )
+    file = shell.folder / "shop/muster.toml"
+    file.write_text(file.read_text() + TIMER)
+    type_in(shell, f"muster check --strict {file}")
     type_in(shell, "tofu -chdir=shop init")
     type_in(shell, "tofu -chdir=shop apply")
     state = json.loads((shell.folder / "shop/terraform.tfstate").read_text())
@@ -67,7 +77,15 @@ def test_script_installs_all_ports_answer_and_both_directories_follow_a_move(des
     assert (second != first, orders) == (True, [*"abe"])
     assert (send(UDP, "f"), send(STOCK, "g")) == ([second, *"abef"], [second, *"cg"])
 
-    file = shell.folder / "shop/muster.toml"
+    def reports(node):
+        return lab.run(
+            node.instance_id, "sh", "-c", "cat /var/lib/shop/reports || :"
+        ).stdout.split()
+
+    [holder] = (node for node in members(lab) if node.hostname == second)
+    wait_until(lab, lambda: reports(holder) == [first, second], "the timer has run on both", 60)
+    assert [node.hostname for node in members(lab) if reports(node)] == [second]
+
     [route_tables] = (x for x in file.read_text().splitlines() if x.startswith("route_tables"))
     with file.open("a") as spec:
         spec.write(f'[[address]]\nkind = "overlay"\nprivate_ip = "192.168.100.99"\n{route_tables}')

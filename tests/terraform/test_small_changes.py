@@ -60,7 +60,7 @@ HARMLESS = {
     "spec.monitoring": {"cloudwatch": True},
     "spec.resource": [
         {"id": "db", "agent": "ocf:heartbeat:pgsql"},
-        {"id": "ci", "agent": "systemd:jenkins", "data": {"directory": "/srv/ci", "on": "files"}},
+        {"id": "ci", "agent": "systemd:ci", "data": {"directory": "/srv/ci", "on": "files"}},
     ],
     "spec.stonith": [{"id": "kdump", "agent": "fence_kdump"}],
 }

@@ -105,9 +105,9 @@ def run(options: argparse.Namespace, context: Context) -> int:
     script = f"{contents.SCRIPT}, " * bool(project.setup.script)
     opened = ",".join(map(str, service.ports))
     where = f"{address}:{opened}" if address else f"port {opened} of a load balancer"
-    notes = (*_notes(options, place, zones), _zone_note(project), shortage)
+    notes = (*_notes(options, place, zones), *_zone_notes(options, project), shortage)
     directories = ", ".join(service_options.directories(options) or ())
-    context.complain(*(f"warning: {each}" for each in service_options.warnings(options)))
+    _warn(options, project, context)
     context.say(
         f"wrote {target}: muster.toml, main.tf, image.pkrvars.hcl, {script}"
         "and the module in muster/",
@@ -222,6 +222,22 @@ def _notes(options: argparse.Namespace, place: Network, zones: int) -> Iterator[
         yield "over UDP, the service must answer from the floating address (docs/clients.md#udp)"
     if not options.data and options.service not in {services.NGINX, services.POSTGRESQL}:
         yield f"{options.service} leaves its files behind when it moves, unless --data names them"
+
+
+def _warn(options: argparse.Namespace, project: contents.Project, context: Context) -> None:
+    context.complain(*(f"warning: {each}" for each in service_options.warnings(options)))
+    for each in service_options.advice(project):
+        context.complain(f"warning: {each.what}", f"  why: {each.why}", f"  next: {each.fix}")
+
+
+def _zone_notes(options: argparse.Namespace, project: contents.Project) -> Iterator[str]:
+    from muster_check import serving  # lazy import: it needs pydantic
+
+    yield _zone_note(project)
+    if project.service.has_data and serving.may_use_sqlite(options.service):
+        yield f"with --survive-zone-loss, {options.service} needs a database server, not SQLite"
+    if project.needs_label and not project.service.label:
+        yield f"if SELinux confines {options.service}, set context in [[efs]] to its files' label"
 
 
 def _zone_note(project: contents.Project) -> str:

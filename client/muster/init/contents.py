@@ -146,6 +146,11 @@ class Project:
         return self.package.architecture if self.package else "x86_64"
 
     @property
+    def needs_label(self) -> bool:
+        """Whether SELinux will find the service's files on EFS, which stores no labels."""
+        return self.base.startswith("rhel") and self.service.has_data and not self.address
+
+    @property
     def setup(self) -> Setup:
         """What the image needs for the service."""
         is_rhel = self.base.startswith("rhel")
@@ -179,6 +184,8 @@ def spec(project: Project) -> str:
         address = _OVERLAY.format(address=project.address, route_tables=tables) + service.placement
     else:
         storage, address = _EFS, _ACROSS_ZONES + _balancers(service)
+    if project.needs_label and service.label:
+        storage += f'context = "{service.label}" # for SELinux; EFS stores no labels\n'
     return _SPEC.format(
         name=project.name, storage=storage * service.has_data, address=address, service=service.spec
     )

@@ -13,8 +13,10 @@ from muster.errors import ClientError, UsageError
 from muster.init import contents, ports, services
 from muster.init.package import Package
 from muster.init.services import NGINX, NO_DATA, POSTGRESQL, Service
-from muster_common.messages.check import SERVING_LOCAL_DATA
+from muster_common.messages import storage
+from muster_common.messages.check import SERVING_CHECK_THROUGH_BALANCER, SERVING_LOCAL_DATA
 from muster_common.messages.fallback import FALLBACK_UNSAFE
+from muster_common.messages.zone_loss import FALLBACK_DEFEATED
 
 if TYPE_CHECKING:
     from muster_check.checker import Located
@@ -29,6 +31,16 @@ _NODE_UNITS = re.compile(
     r"pacemaker|corosync|pcsd|musterd|muster-.+|amazon-ssm-agent|chronyd?|dbus|NetworkManager"
     r"|cloud-(init|config|final).*|systemd-(journal|network|resolve|udev|login)d"
 )
+_ADVICE = {
+    each.code
+    for each in (
+        SERVING_CHECK_THROUGH_BALANCER,
+        storage.NAMED_AFTER_HOST,
+        storage.SQLITE_ON_EFS,
+        storage.STATE_STAYS,
+        storage.USUAL_DIRECTORY_STAYS,
+    )
+}
 _HTTP = ports.Ports(80, 80, ports.TCP)
 _DIRECTORY_KEY = r"(key )?resource\.0\.data(\.[0-9]+)?\.directory"
 
@@ -74,6 +86,8 @@ def service(options: argparse.Namespace, cluster: str, package: Package | None) 
         base = _postgresql(options, cluster, package)
     else:
         base = _unit(options, is_stock=package is not None and not options.image)
+    if base.has_data and services.fixes_node_name(options.service, script):
+        base = replace(base, spec=base.spec + services.WITHOUT_HOST_NAME)
     debian, rhel = (
         each.extended((*options.packages,), script) for each in (base.debian, base.rhel)
     )
@@ -106,17 +120,27 @@ def has_private_script(options: argparse.Namespace) -> bool:
     return options.script is not None and not options.script.stat().st_mode & stat.S_IROTH
 
 
-def problem(project: contents.Project) -> "Located | None":
-    """Return the first error or warning of `muster check` for the project's spec."""
+def _check(project: contents.Project) -> "tuple[Located, ...]":
     from muster_check import checker
 
     text = contents.spec(project).encode()
-    found = checker.check(text, "muster.toml", checker.Given(), build=False).problems
+    problems = checker.check(text, "muster.toml", checker.Given(), build=False).problems
+    return tuple(each for each in problems if each.code != FALLBACK_DEFEATED.code)  # repeats one
+
+
+def advice(project: contents.Project) -> "list[Located]":
+    """Return the warnings of `muster check` that the service's configuration may make moot."""
+    return [each for each in _check(project) if each.code in _ADVICE]
+
+
+def problem(project: contents.Project) -> "Located | None":
+    """Return the first error or other warning of `muster check` for the project's spec."""
+    found = (each for each in _check(project) if each.code not in _ADVICE)
     return min(found, key=lambda each: each.severity != "error", default=None)
 
 
 def require_valid(project: contents.Project) -> None:
-    """Raise UsageError unless the spec passes `muster check --strict`."""
+    """Raise UsageError unless the spec passes `muster check --strict`, apart from its `advice`."""
     if (found := problem(project)) is None:
         return
     what, fix = (re.sub(_DIRECTORY_KEY, "--data", each) for each in (found.what, found.fix))

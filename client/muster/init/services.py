@@ -10,6 +10,8 @@ from muster_common.toml_writer import format_value
 NGINX, POSTGRESQL = "nginx", "postgresql"
 NO_DATA = "none"  # in place of a directory
 STORAGE = "data"  # the name of the shared disk or the EFS file system
+WITHOUT_HOST_NAME = 'local_directories = ["/etc/hostname"] # the script sets NODENAME\n'
+_WEB_CONTENT = "system_u:object_r:httpd_sys_rw_content_t:s0"
 
 
 @dataclass(frozen=True)
@@ -35,6 +37,7 @@ class Service:
         placement: further lines of each `[[address]]`.
         inputs: further lines of the module's call.
         has_data: whether `spec` refers to `STORAGE`.
+        label: the SELinux label that its files need, if that is known.
     """
 
     ports: tuple[Ports, ...]
@@ -44,6 +47,7 @@ class Service:
     placement: str = ""
     inputs: str = ""
     has_data: bool = False
+    label: str = ""
 
 
 _UNIT = """
@@ -125,7 +129,8 @@ def unit(
     if directories is not None:
         spec += f"data = {_format_data(directories)}\n"
     setup = Setup(packages=(NGINX,) * (name == NGINX), services=(name,))
-    return Service(ports, spec, debian=setup, rhel=setup, has_data=bool(directories))
+    label = _WEB_CONTENT if name in {NGINX, "httpd", "php-fpm"} else ""  # all run as httpd_t
+    return Service(ports, spec, debian=setup, rhel=setup, has_data=bool(directories), label=label)
 
 
 def _default_health(name: str, checked: Ports) -> str:
@@ -143,6 +148,12 @@ def _format_data(directories: tuple[str, ...]) -> str:
     if len(entries) > 1:
         return "[\n" + "".join(f"    {each},\n" for each in entries) + "]"
     return entries[0] if entries else "false"
+
+
+def fixes_node_name(name: str, script: bytes) -> bool:
+    """Return True if an install script gives RabbitMQ the same name on every node."""
+    setting = rb"""(?m)^[^#\n]*NODENAME=["']?[\w-]+@localhost\b"""
+    return name == "rabbitmq-server" and re.search(setting, script) is not None
 
 
 def cluster_name(service: str) -> str:

@@ -163,6 +163,14 @@ SERVING_LOCAL_DATA = Message(
     " [[efs]] of that name; or data = false if it is only a cache (docs/workloads.md)",
     Severity.WARNING,
 )
+SERVING_CHECK_THROUGH_BALANCER = Message(
+    "serving-check-through-balancer",
+    "the health check of {resource} asks {host}, not its own node",
+    "the balancer reaches a node only after the check has passed there, so through the balancer"
+    " the service never starts",
+    "write localhost in place of {host}. For a virtual host, use curl -f with --resolve",
+    Severity.WARNING,
+)
 
 # --- on a founder -----------------------------------------------------------------------------
 

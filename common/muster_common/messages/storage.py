@@ -25,3 +25,51 @@ DISK_UNFORMATTED = Message(
     'add `format` to its create, with "xfs" or "ext4"',
     Severity.WARNING,
 )
+USUAL_DIRECTORY_STAYS = Message(
+    "storage-usual-directory-stays",
+    "{resource} usually keeps its data in {usual}, which does not follow it",
+    "after a failover it would start with the other node's files, which are empty or old",
+    "name that directory in its data. If you have configured it to use another, add"
+    ' local_directories = ["{directory}"] to its [[resource]]',
+    Severity.WARNING,
+)
+STATE_STAYS = Message(
+    "storage-state-stays",
+    "{resource} keeps {content} in {directory}, which does not follow it",
+    "the next node has other files there, or none",
+    "add that directory to its data. If your script gives every node the same files, add"
+    ' local_directories = ["{directory}"] to its [[resource]]',
+    Severity.WARNING,
+)
+NAMED_AFTER_HOST = Message(
+    "storage-named-after-host",
+    "{resource} names its database after the host, unless NODENAME is set",
+    "each node has another host name, so after a failover it begins an empty database",
+    "let your script write NODENAME=rabbit@localhost to /etc/rabbitmq/rabbitmq-env.conf, and add"
+    ' local_directories = ["/etc/hostname"] to its [[resource]]. A broker that has data loses'
+    " sight of it with a new name: export its definitions and drain its queues first",
+    Severity.WARNING,
+)
+SQLITE_ON_EFS = Message(
+    "storage-sqlite-on-efs",
+    "{resource} needs a database server, or it keeps an SQLite database on EFS",
+    "the locks of a crashed node outlast it, and a second writer would corrupt the database",
+    "use a [[shared_disk]]. Or name a database server in {settings}, and add"
+    ' local_directories = ["{settings}"] to its [[resource]]',
+    Severity.WARNING,
+)
+TIMER_APART = Message(
+    "storage-timer-apart",
+    "nothing keeps {resource} on the node that has the files of {holder}",
+    "on another node its job sees the image's files, which are empty or old",
+    "give it the same data as the service whose files it uses, or put it after their mount in one"
+    " group; or add data = false if it uses none",
+    Severity.WARNING,
+)
+ROOT_OF_NEW_STORE = Message(
+    "storage-root-of-new-store",
+    '{resource} has path = "/" on {store}, which is created empty',
+    "muster copies no files to the root of a store, so the service would not start",
+    "remove path. To use the files of an existing store, name it with volume or file_system",
+    Severity.WARNING,
+)

@@ -119,6 +119,12 @@ def reason(errors: Sequence[ErrorDetails], path: Path = ()) -> str:
     why += f" (got {redaction.redact_value('', text[: 10 * _SHOWN])[:_SHOWN]!r})"
     if odd := saved_text.typographic(text):
         return f"{why}; it contains {odd}"
+    if path[:1] + path[2:] == ("shared_disk", "create", "size"):
+        return f"{why}; the unit is GiB"
+    if re.fullmatch(r"resource\.[0-9]+\.data(\.[0-9]+)?", dotted(path)):
+        directory = text if re.fullmatch(r"/[\w./@+-]{1,200}", text) else "/srv/app"
+        entry = f'{{ directory = "{directory}", on = "NAME" }}'
+        return f"{why}; write {entry}, with the name of a [[shared_disk]] or [[efs]]"
     for pattern, advice in _NOT_IPV4 if _EXPECTED["ip_v4_address"] in expected else ():
         if found := re.fullmatch(pattern, text[:_SHOWN]):
             return f"{why}; {advice.format(*found.groups())}"

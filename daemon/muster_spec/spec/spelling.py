@@ -46,6 +46,7 @@ _COROSYNC_UNITS: dict[Path, int] = {
     **{("corosync", "totem", name): 1 for name in _TOTEM_TIMES},
     ("corosync", "transport", "knet_pmtud_interval"): 1_000,
 }
+_DISK_SIZE = ("shared_disk", "create", "size")
 _DISCRIMINATORS = ("type", "kind")
 
 
@@ -100,6 +101,8 @@ class Respelling:
                 return [self._value(one, inner, (*path, n)) for n, one in enumerate(value)]
         if isinstance(value, str) and path in _COROSYNC_UNITS:
             return _in_unit(value, _COROSYNC_UNITS[path])
+        if isinstance(value, str) and path[:1] + path[2:] == _DISK_SIZE:
+            value = _in_gib(value)
         is_option = {str, int, bool} <= {*by_origin}
         if isinstance(value, WrittenFloat) and value.is_integer() and is_option:
             self.rounded.append((path, value.text))
@@ -218,6 +221,12 @@ def _in_unit(text: str, unit: int) -> int | str:
     """Return a duration such as `30m` as a whole number of this many milliseconds, if it is one."""
     length = durations.milliseconds(text) if re.search("[A-Za-z]", text) else None
     return length // unit if length and length % unit == 0 else text
+
+
+def _in_gib(text: str) -> int | str:
+    """Return a size such as `100GB` or `2 TiB` in GiB. Like AWS's prices, it takes GB for GiB."""
+    size = re.fullmatch(r"(?i)([0-9]{1,9}) ?([GT])i?B?", saved_text.plain(text).strip())
+    return int(size[1]) * (1024 if size[2] in "Tt" else 1) if size else text
 
 
 def _is_whole(value: object) -> bool:

@@ -1,6 +1,7 @@
 """Well-known software that keeps its state in a directory."""
 
 import re
+from pathlib import PurePosixPath
 
 from muster_spec.spec.resources import Resource
 
@@ -28,10 +29,28 @@ _STORES = {
     "valkey(-server)?": ("/var/lib/valkey",),
 }
 
+# Subdirectories of those that hold all of the data.
+_COMPLETE = re.compile(
+    r"/var/lib/((postgresql|pgsql)/.+|etcd/default(\.etcd)?|prometheus/(data|metrics2)|rabbitmq/mnesia)"
+    r"|/var/opt/mssql/data"
+)
+
+
+def software_of(resource: Resource) -> str:
+    """Return the name of a resource's unit without its instance, or the type of its agent."""
+    return resource.agent.rpartition(":")[2].removesuffix(".service").partition("@")[0]
+
+
+def holds_data(directory: str, usual: str) -> bool:
+    """Return True if a directory has all the data that a store keeps in a usual one."""
+    path = PurePosixPath(directory)
+    is_complete = path.is_relative_to(usual) and _COMPLETE.fullmatch(str(path)) is not None
+    return is_complete or PurePosixPath(usual).is_relative_to(path)
+
 
 def usual_directories(resource: Resource) -> tuple[str, ...] | None:
     """Return where a known store keeps its data; None for any other resource."""
-    name = resource.agent.rpartition(":")[2].removesuffix(".service").partition("@")[0]
+    name = software_of(resource)
     usual = next((found for names, found in _STORES.items() if re.fullmatch(names, name)), None)
     named = resource.options.get("datadir") or resource.options.get("pgdata")
     return (str(named),) if usual is not None and named else usual

@@ -1,6 +1,7 @@
 """Data that would stay behind in a failover: the warnings, and the verdict on a zone."""
 
 import json
+import re
 import tomllib
 
 import pytest
@@ -135,6 +136,47 @@ def test_a_network_file_system_is_recognised_without_its_type():
 
 
 DATA = 'group = "g"\ndata = { directory = "/var/lib/mysql", on = "data" }'
+
+
+def stored(agent, *directories, more=""):
+    entries = ", ".join(f'{{ directory = "{each}", on = "data" }}' for each in directories)
+    return resource("db", f"systemd:{agent}", f'group = "g"\ndata = [{entries}]\n{more}')
+
+
+ON_EFS = '[[efs]]\nname = "data"\n'
+
+
+@pytest.mark.parametrize(
+    ("agent", "directory"),
+    [
+        ("jenkins", "/var/jenkins_home"),
+        ("jenkins.service", "/var/lib/jenkins/jobs"),
+        ("mariadb", "/var/lib/mariadb"),
+        ("mariadb", "/var/lib/mysql-files"),
+        ("mongod", "/data/db"),
+    ],
+)
+def test_usual_directory_that_stays_does_not_survive_unless_it_is_declared(agent, directory):
+    [warning] = storage.warnings(spec(SHARED, stored(agent, directory)))
+    assert verdict(ON_EFS, stored(agent, directory)) == ("no", [warning.code])
+    assert warning.code == messages.USUAL_DIRECTORY_STAYS.code
+    [advised] = re.findall(r"local_directories = \[.*?]", warning.fix)
+    assert codes(SHARED, stored(agent, directory, more=advised)) == []
+
+
+@pytest.mark.parametrize(
+    "parts",
+    [
+        (stored("mariadb", "/var/log/mysql", "/var/lib/mysql/"),),
+        (stored("mongod", "/var/lib/mongo"),),
+        (stored("postgresql@15-main", "/var/lib/postgresql/15/main"),),
+        (stored("mssql-server", "/var/opt"),),
+        (mount(EFS, name="files"), stored("mariadb", "/var/log/mysql")),
+        (stored("shop", "/srv/shop"),),
+    ],
+)
+def test_usual_directory_that_follows_has_no_warning(parts):
+    assert codes(SHARED, *parts) == []
 
 
 def test_data_covers_its_own_service_and_no_other():

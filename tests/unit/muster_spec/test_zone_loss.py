@@ -150,4 +150,4 @@ def test_only_a_defeated_fallback_is_a_warning(text, zones, warns):
 )
 def test_only_the_modules_own_efs_is_known_to_span_zones(source, verdict):
     data = f'data = {{ directory = "/srv/x", on = "files" }}\n[[efs]]\nname = "files"\n{source}'
-    assert told(FALLBACK + RESOURCE.format("systemd:jenkins") + data)["a"] == verdict
+    assert told(FALLBACK + RESOURCE.format("systemd:shop") + data)["a"] == verdict

@@ -28,6 +28,14 @@ DATABASE_ON_EFS = Message(
     "use a [[shared_disk]], or the database's own replication",
     Severity.WARNING,
 )
+EFS_WITHOUT_CONTEXT = Message(
+    "efs-without-context",
+    "SELinux is enforcing, and [[efs]] {name} has no context",
+    "its files have the label nfs_t, which a confined service such as nginx may not use",
+    "set context in [[efs]] to the label that `ls -Zd {directory}` shows on a node without the"
+    " service. For an unconfined service, system_u:object_r:nfs_t:s0 changes nothing",
+    Severity.WARNING,
+)
 EFS_NAME_UNRESOLVED = Message(
     "efs-name-unresolved",
     "{node} cannot resolve {host}",

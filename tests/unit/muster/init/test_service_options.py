@@ -21,6 +21,8 @@ from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.init.service_options import LONGEST
 from muster_check import checker
+from muster_common.messages import storage
+from muster_common.messages.check import SERVING_CHECK_THROUGH_BALANCER
 from named_packages import ARM_RPM, DEB, package_in
 
 SHOP, DATA, SURVIVE = ("shop", "--port=8080"), "--data=/srv/shop", "--survive-zone-loss"
@@ -77,6 +79,69 @@ def test_last_of_none_and_a_directory_counts_with_a_warning(words, has_data):
     assert cli.main(["init", *SHOP, *words], Context(out=io.StringIO(), err=err)) == 0
     assert bool(spec("shop")["resource"][0]["data"]) == has_data
     assert "--data" in err.getvalue()
+
+
+def checked(folder):
+    report = checker.check_file(f"{folder}/muster.toml", checker.Given(), build=False)
+    return [each.code for each in report.problems]
+
+
+@pytest.mark.parametrize(
+    ("line", "message"),
+    [
+        ("mariadb --data=/var/lib/mariadb", storage.USUAL_DIRECTORY_STAYS),
+        (f"jenkins --data=/var/jenkins_home {SURVIVE}", storage.USUAL_DIRECTORY_STAYS),
+        ("gitea --data=/var/lib/gitea", storage.STATE_STAYS),
+        ("rabbitmq-server --data=/var/lib/rabbitmq", storage.NAMED_AFTER_HOST),
+        (f"grafana-server --data=/var/lib/grafana {SURVIVE}", storage.SQLITE_ON_EFS),
+        (f"app --health=https://app.example.com/health {SURVIVE}", SERVING_CHECK_THROUGH_BALANCER),
+    ],
+)
+def test_what_depends_on_the_configuration_is_a_warning_and_the_folder_is_written(line, message):
+    err, (unit, *words) = io.StringIO(), line.split()
+    context = Context(out=io.StringIO(), err=err)
+    assert cli.main(["init", unit, "made", "--port=443", *words], context) == 0
+    assert err.getvalue().count("warning: ") == 1
+    assert message.code in checked("made")
+
+
+@pytest.mark.parametrize("more", [(), (SURVIVE,)])
+def test_zones_are_advised_for_sqlite_only_with_a_database_server(more):
+    said = notes("gitea", "--port=3000", "--data=/var/lib/gitea,/etc/gitea", *more)
+    assert sum("SQLite" in each for each in said) == 1
+
+
+@pytest.mark.parametrize(
+    ("script", "is_fixed"),
+    [
+        ("echo NODENAME=rabbit@localhost >> /etc/rabbitmq/rabbitmq-env.conf", True),
+        ('cat > env <<END\nRABBITMQ_NODENAME="mq@localhost"\nEND', True),
+        ("true\n# NODENAME=rabbit@localhost", False),
+        ("echo NODENAME=rabbit@$(hostname) > env", False),
+    ],
+)
+def test_script_that_fixes_rabbitmqs_name_ends_the_warning(script, is_fixed):
+    Path("script").write_text(script)
+    words = ("--port=5672", "--data=/var/lib/rabbitmq", "--script=script")
+    assert muster("init", "rabbitmq-server", "made", *words) == 0
+    assert checked("made") == ([] if is_fixed else [storage.NAMED_AFTER_HOST.code])
+
+
+@pytest.mark.parametrize(
+    ("unit", "package", "has_context", "has_note"),
+    [("nginx", ARM_RPM, True, False), ("shop", ARM_RPM, False, True), ("nginx", DEB, False, False)],
+)
+def test_efs_on_rhel_gets_a_label_or_a_note(unit, package, has_context, has_note, tmp_path):
+    words = (
+        "--port=80",
+        DATA,
+        SURVIVE,
+        "--packages=a",
+        f"--package={package_in(tmp_path, package)}",
+    )
+    said = notes(unit, "made", *words)
+    assert ("context" in spec("made")["efs"][0], checked("made")) == (has_context, [])
+    assert any("SELinux" in each for each in said) == has_note
 
 
 def test_option_is_not_advised_where_it_would_be_refused():
