@@ -55,3 +55,10 @@ async def test_since_is_kept_during_a_wait_and_reset_afterwards(simulate: Simula
     other.boot()
     assert await region.until(lambda: region.phases() == ["formed", "formed"], 120.0)
     assert since(node, "formed") > waited
+
+
+async def test_a_formed_node_can_place_pacemakers_times_on_its_own_clock(boot: Simulate) -> None:
+    region = boot(0, 2)
+    assert await region.until(lambda: region.phases() == ["formed", "formed"], 120.0)
+    node = region.nodes[0]
+    assert abs(node.monotonic() + node.engine._state.clock_offset - node.wall()) < 0.1

@@ -189,7 +189,8 @@ class _Collector:
             loss = self._lose(source, event.at - (outage or 0.0), FAILOVER)
         if all(one.name != address for one in loss.started):
             loss.started.append(Started(address, text(fields, "to"), event.at - loss.at))
-        loss.kind = FAILOVER
+        if text(fields, "to") != source:
+            loss.kind = FAILOVER
         loss.started = [
             replace(one, outage=outage) if one.name == address else one for one in loss.started
         ]

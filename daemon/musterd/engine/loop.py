@@ -215,7 +215,7 @@ class Loop:
         cluster = self._ports.cluster
         seen, settings = cluster.state(), self._state.settings
         here = self._tools.addresses_here(settings.spec if settings is not None else None)
-        offset = self._wall() - self._now() if seen is not None and seen.marks else 0.0
+        offset = self._wall() - self._now()
         await self._inbox.put(ClusterSeen(seen, here, cluster.supervision(), offset))
 
     # --- a turn -----------------------------------------------------------------------------

@@ -83,7 +83,7 @@ def _is_down(state: NodeState, address: str, service: Service) -> bool:
     cluster, own = state.cluster, _resource_id(state, address)
     if cluster is None or cluster.maintained or cluster.node(service.node).maintenance:
         return False
-    if service.node in cluster.left_running:
+    if service.node in cluster.left_running or not cluster.dc:  # no DC: it may just have started
         return False
     if cluster.node(service.node).state is NodeCondition.OFFLINE:
         return True

@@ -393,7 +393,7 @@ class NodeState:
     # The spec last applied to the cluster: dotted key -> short hash.
     applied: Mapping[str, str] = field(default_factory=dict)
     cluster: ClusterState | None = None
-    clock_offset: float = 0.0  # wall minus monotonic seconds, for the expiry of its marks
+    clock_offset: float = 0.0  # wall minus monotonic seconds, for the times in that view
     supervision: Supervision | None = None  # None: not read yet
     # resource -> its node, and the beginning of the start (seconds since 1970)
     unrecorded_starts: Mapping[str, tuple[str, float]] = field(default_factory=dict)

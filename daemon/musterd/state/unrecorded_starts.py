@@ -50,4 +50,4 @@ def _goes_on(cluster: ClusterState, resource: ClusterResource, node: str, began:
     if resource.clone or node not in cluster.usable or (action is not None and action.at >= began):
         return False
     is_restored = (resource.role, resource.node) == ("Starting", node)
-    return resource.state is ResourceState.STOPPED or is_restored
+    return not resource.disabled and (resource.state is ResourceState.STOPPED or is_restored)

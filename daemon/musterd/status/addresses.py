@@ -66,8 +66,8 @@ def _kernel_view(state: NodeState, address: str, *, here: bool) -> str:
         if address not in received.hello.holds:
             continue
         name, gone = received.hello.name, peer in state.candidates.gone
-        said_at = received.at + state.clock_offset
-        if any(fence.node == name and completed(fence) > said_at for fence in fences):
+        ends = (completed(fence) - state.clock_offset for fence in fences if fence.node == name)
+        if any(received.at < end <= state.now for end in ends):  # a wrong clock gives later ones
             continue
         late = state.moment.passed(received.at, GREET_FORMED + RECENT)
         # The next instance may have its private address, and with it the name.

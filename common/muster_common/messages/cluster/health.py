@@ -239,7 +239,7 @@ UNMANAGED_DOWN = Message(
 )
 OUTAGE_ENDED = Message(
     "outage-ended",
-    "{address} and its group run on {node}, {seconds} s after the last contact with {source}",
+    "{address} and its service run on {node}, {seconds} s after the last answer from {source}",
     severity=Severity.OK,
 )
 

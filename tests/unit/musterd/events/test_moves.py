@@ -155,3 +155,9 @@ class TestAddressThatCannotFollow:
 
     def test_idle_pacemaker_ends_the_wait(self):
         assert self.arrived().progress(IDLE) == ("done", [recovery.MOVE_LEFT_STOPPED.code])
+
+
+def test_move_while_this_nodes_pacemaker_was_off_has_no_invented_outage():
+    starting = view(900, vip(""), dc="", quorate=False)
+    views = view(0, vip(A)), (starting[0] - 800, None), starting, view(904, vip(B))
+    assert outages(Member(ADDRESS).see(*views)) == [("moved", None)]

@@ -70,11 +70,11 @@ def test_resource_that_waits_for_nothing_keeps_its_advice():
     assert advice == [True, True, False]
 
 
-@pytest.mark.parametrize(("said", "kernel"), [(-5, ""), (5, B)])
-def test_kernel_view_from_before_a_fence_does_not_count(said, kernel):
+@pytest.mark.parametrize(("said", "now", "kernel"), [(-5, 20, ""), (5, 20, B), (-605, -600, B)])
+def test_kernel_view_from_before_a_fence_does_not_count(said, now, kernel):
     fenced_at = 1_798_001_000
     fences = (PastFence(B, "2026-12-23 04:43:20Z"),)
-    state = Member().see(view(20, runs(VIP, C), fences=fences)).state
+    state = Member().see(view(now, runs(VIP, C), fences=fences)).state
     [address] = addresses(heard(state, 2, fenced_at - OFFSET + said, holds=("10.0.0.100",)))
     assert address.views["kernel"] == kernel
 
