@@ -13,17 +13,41 @@ TIMEOUT = 900.0  # seconds; mkfs takes a minute on the largest volumes
 YOUNG = 3600.0
 _ATTACHED_WITHIN = 600.0  # seconds after its creation; a launch takes a few
 _NO_SIGNATURE = 2  # blkid's exit status
+# This partition table has no magic number, so blkid finds it in some random blocks.
+_BY_CHANCE = "atari"
 
 
 def signature(run: Runner, disk: Path) -> str | None:
     """Return the disk's file system or other content, None if blkid finds none. Raises OSError."""
+    tags = _probe(run, disk)
+    if tags is None or _is_by_chance(tags, disk):
+        return None
+    return tags.get("TYPE") or f"a partition table ({tags.get('PTTYPE')})"
+
+
+def erase_chance_signature(run: Runner, disk: Path) -> None:
+    """Erase what `signature` ignores, because mkfs.xfs would refuse it. Raises OSError.
+
+    Only for a disk that is about to be formatted. It changes four bytes, and stays random.
+    """
+    if _is_by_chance(_probe(run, disk) or {}, disk):
+        ran = run(["wipefs", "--all", f"--types={_BY_CHANCE}", str(disk)], timeout=TIMEOUT)
+        if ran.code != 0:
+            raise OSError(ran.words())
+
+
+def _is_by_chance(tags: dict[str, str], disk: Path) -> bool:
+    is_only_table = "TYPE" not in tags and tags.get("PTTYPE") == _BY_CHANCE
+    return is_only_table and contents.begins_randomly(disk)
+
+
+def _probe(run: Runner, disk: Path) -> dict[str, str] | None:
     ran = run(["blkid", "--probe", "--output", "export", str(disk)], timeout=TIMEOUT)
     if ran.code == _NO_SIGNATURE and not ran.err:
         return None
     if ran.code != 0:
         raise OSError(ran.words())
-    found = dict(line.partition("=")[::2] for line in ran.out.splitlines())
-    return found.get("TYPE") or f"a partition table ({found.get('PTTYPE')})"
+    return dict(line.partition("=")[::2] for line in ran.out.splitlines())
 
 
 def is_new(volume: AttachedVolume) -> bool:

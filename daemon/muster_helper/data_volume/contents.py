@@ -47,6 +47,12 @@ def classify(disk: Path, size: int) -> Contents:
         os.close(descriptor)
 
 
+def begins_randomly(disk: Path) -> bool:
+    """Return True if the first block is random. Raises OSError."""
+    with disk.open("rb") as device:
+        return _kind(device.read(_BLOCK)) is Contents.RANDOM
+
+
 def _blocks(descriptor: int, size: int) -> Iterator[bytes]:
     step = size // _SAMPLES // _WINDOW * _WINDOW
     ends = (*range(0, _END, _WINDOW), *range(size - _END, size, _WINDOW))

@@ -6,7 +6,7 @@ all of these hold:
 
 - this node has not mounted it before;
 - EC2 created it without a snapshot, shortly before attaching it here;
-- blkid finds no signature;
+- blkid finds no signature, other than one that random bytes can form;
 - it is not in use, has the volume's size, and reads without error as unwritten.
 
 Mounting could hide files on the root volume, so the directory must hold none.

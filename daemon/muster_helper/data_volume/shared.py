@@ -74,6 +74,7 @@ def format_new(
     name = nvme.disks(host.paths.below(nvme.SYSFS)).get(serial)
     if name is None or host.paths.below(f"/dev/{name}").resolve() != disk:  # udev's link is stale
         raise refusal(messages.DISK_MISSING)
+    blank.erase_chance_signature(host.run, disk)
     failed = DATA_VOLUME_COMMAND_FAILED(program=_MKFS[kind][0], volume=volume.id, why="")
     require_success(host.run([*_MKFS[kind], str(disk)], timeout=blank.TIMEOUT), failed)
     tools.run(live.set_attribute(tools.node_name(), mark, kind))

@@ -1,6 +1,7 @@
 """`muster-data-volume` and `muster-format-disk` on loop devices: first what they must not do."""
 
 import os
+import struct
 import subprocess
 from dataclasses import replace
 from types import SimpleNamespace
@@ -30,6 +31,10 @@ GIB, MIB, PATH = 2**30, 2**20, "/var/lib/muster-data"
 ROOT_ENTRY = "UUID=1234 / ext4 defaults 0 1"
 NEW = AttachedVolume("vol-0a", size=1, age=30, age_when_attached=1, encrypted=True)
 PARTITION_TABLE = bytes(450) + b"\x83\0\0\0\0\x08\0\0\0\x08\0\0" + bytes(48) + b"\x55\xaa"
+# At byte 450: the disk's sectors, and one active partition. At byte 502: no bad sectors.
+ATARI = {450: struct.pack(">IB3sII", 4096, 1, b"x7Q", 8, 64), 502: bytes(8)}
+# With multipath, the controller has a hidden path. The first number is that of the subsystem.
+NVME_LAYOUTS = [("nvme2c2n1", "nvme2n1"), ("nvme5c2n1", "nvme5n1"), ("nvme5n1", "nvme5n1")]
 
 
 def shell(*words):
@@ -47,15 +52,17 @@ class Node:
             (root / folder).mkdir()
         self.fstab.write_text(ROOT_ENTRY)
 
-    def attach(self, volume_id=NEW.id, size=GIB):
+    def attach(self, volume_id=NEW.id, size=GIB, names=None):
+        """`names` are the disk's name below its controller, and that of its device node."""
         file, name = self.root / volume_id, f"nvme{len(self.loops) + 1}"
+        in_sysfs, in_dev = names or (f"{name}n1", f"{name}n1")
         file.touch()
         os.truncate(file, size)
         self.loops.append(shell("losetup", "--find", "--show", file))
         controller = self.root / "sys/class/nvme" / name
-        (controller / f"{name}n1").mkdir(parents=True)
+        (controller / in_sysfs).mkdir(parents=True)
         (controller / "serial").write_text(f"{nvme.serial(volume_id)}   \n")
-        (self.root / f"dev/{name}n1").symlink_to(self.loops[-1])
+        (self.root / "dev" / in_dev).symlink_to(self.loops[-1])
         return self.loops[-1]
 
     def run(self, words, **options):
@@ -104,6 +111,22 @@ def write(disk, offset, content):
         device.write(content)
 
 
+def write_noise(disk):
+    """Fill what is sampled, as on an unwritten encrypted volume."""
+    noise = os.urandom(16 * MIB)
+    with open(disk, "r+b") as device:
+        for offset in range(0, GIB, MIB):
+            os.pwrite(device.fileno(), noise[: 2**16], offset)
+        for offset in (0, GIB - len(noise)):
+            os.pwrite(device.fileno(), noise, offset)
+
+
+def write_atari_table(disk):
+    for offset, content in ATARI.items():
+        write(disk, offset, content)
+    assert shell("blkid", "-p", "-o", "value", "-s", "PTTYPE", disk) == "atari"
+
+
 @pytest.mark.parametrize("change", [{"snapshot": "snap-1"}, {"age_when_attached": 86400}])
 @pytest.mark.usefixtures("disk")
 def test_blank_volume_that_is_not_new_is_not_formatted(node, change):
@@ -125,6 +148,23 @@ def test_swap_is_not_formatted(node, disk):
 def test_partition_table_is_not_formatted(node, disk):
     write(disk, 0, PARTITION_TABLE)
     node.assert_untouched(messages.DATA_VOLUME_FOREIGN)
+
+
+def test_real_atari_table_is_not_formatted(node, disk):
+    write_atari_table(disk)
+    node.assert_untouched(messages.DATA_VOLUME_FOREIGN)
+
+
+@pytest.mark.parametrize("table", ["atari", "dos"])
+def test_table_in_a_random_first_block_stays_if_the_rest_is_not_random(node, disk, table):
+    write(disk, 0, os.urandom(4096))
+    if table == "atari":
+        write_atari_table(disk)
+        node.assert_untouched(messages.DATA_VOLUME_NOT_EMPTY)
+    else:
+        write(disk, 446, PARTITION_TABLE[446:])
+        node.assert_untouched(messages.DATA_VOLUME_FOREIGN)
+    assert shell("blkid", "-p", "-o", "value", "-s", "PTTYPE", disk) == table
 
 
 @pytest.mark.parametrize(
@@ -214,12 +254,13 @@ def test_administrators_entry_is_kept(node):
 
 
 @pytest.mark.long
-def test_random_contents_are_unwritten_only_on_a_fresh_encrypted_volume(node, disk):
-    noise = os.urandom(16 * MIB)
-    for offset in range(0, GIB, MIB):  # what is sampled
-        write(disk, offset, noise[: 2**16])
-    for offset in (0, GIB - len(noise)):
-        write(disk, offset, noise)
+@pytest.mark.parametrize("looks_like_atari", [False, True])
+def test_random_contents_are_unwritten_only_on_a_fresh_encrypted_volume(
+    node, disk, looks_like_atari
+):
+    write_noise(disk)
+    if looks_like_atari:
+        write_atari_table(disk)
     for change in ({"encrypted": False}, {"age": 7200}):
         node.volume = replace(NEW, **change)
         node.assert_untouched(messages.DATA_VOLUME_NOT_EMPTY)
@@ -245,6 +286,14 @@ def test_new_volume_is_found_by_its_id_formatted_once_and_mounted_without_ec2(no
     node.prepare()
     assert (node.directory / "rows").read_text() == "1"
     assert (node.ran.count("mkfs.ext4"), node.ran.count("mount")) == (1, 2)
+
+
+@pytest.mark.parametrize("names", NVME_LAYOUTS)
+def test_disk_is_found_whatever_the_kernel_calls_it(node, names):
+    node.attach("vol-0b")
+    disk = node.attach(names=names)
+    node.prepare()
+    assert shell("findmnt", "--noheadings", "--output=SOURCE", node.directory) == disk
 
 
 def test_volume_from_a_snapshot_keeps_its_files(node, disk, tmp_path):
@@ -369,6 +418,21 @@ def test_shared_disk_is_formatted_once_whatever_happens_to_it(member, disk, kind
     mark = '<nvpair name="muster-formatted-vol0a"/>'
     member.answers["cibadmin"] = RunResult(0, CIB.format(mark), "")
     assert_not_formatted(member, disk, of_shared.DISK_NOT_NEW)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("kind", ["ext4", "xfs"])
+def test_shared_disk_whose_noise_looks_like_an_atari_table_is_formatted(member, disk, kind):
+    write_noise(disk)
+    write_atari_table(disk)
+    format_shared(member, disk, kind)
+    assert shell("blkid", "-p", "-o", "value", "-s", "TYPE", "-s", "PTTYPE", disk) == kind
+
+
+def test_shared_disk_with_multipath_is_formatted(member):
+    disk = member.attach(names=("nvme1c1n1", "nvme1n1"))
+    format_shared(member, disk)
+    assert shell("blkid", "-p", "-o", "value", "-s", "TYPE", disk) == "xfs"
 
 
 @pytest.mark.usefixtures("disk")
