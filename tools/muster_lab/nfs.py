@@ -2,7 +2,8 @@
 
 It applies to machines whose image has nfs-common. Their `mount.nfs4` resolves the server's name,
 asks port 2049 there, and then binds a directory that all machines share. Later reads and writes
-use no network, so a node that is cut off can still write.
+use no network, so a node that is cut off can still write. The mount and its bind mounts have the
+option `_netdev`, so that systemd treats them like NFS at a shutdown.
 """
 
 import asyncio
@@ -19,7 +20,6 @@ if TYPE_CHECKING:  # the `lab` command imports this module, and needs no region
     from fake_ec2.estate import Estate
 
 PORT = 2049
-HELPER = "/usr/sbin/mount.nfs4"
 SHARED = "/var/lib/lab-efs"  # on a machine; it has a directory for each file system
 MASKED = ("nfs-client.target", "rpcbind.service", "rpcbind.socket")
 
@@ -30,15 +30,27 @@ mount --bind /run/lab-filesystems /proc/filesystems
 """
 
 # mount(8) calls it with the source, the directory and the options.
-SCRIPT = f"""\
+_MOUNT_NFS = f"""\
 #!/bin/sh
 host=${{1%%:*}}
 id=${{host%%.*}}
 fail() {{ echo "mount.nfs4: $1" >&2; exit 32; }}
 getent hosts "$host" > /dev/null || fail "Failed to resolve server $host"
 [ "$(echo "$id" | nc -N "$host" {PORT})" = yes ] || fail "Connection timed out"
-mount --bind "{SHARED}/$id${{1#*:}}" "$2" || fail "No such file or directory"
+/usr/local/sbin/mount --bind "{SHARED}/$id${{1#*:}}" "$2" || fail "No such file or directory"
 """
+
+# The agents find it before the real one. The directory is their last argument.
+_MOUNT = """\
+#!/bin/sh
+/usr/bin/mount "$@" || exit
+for directory; do :; done
+case $* in *bind*) ;; *) exit 0 ;; esac
+case $(findmnt --noheadings --output SOURCE --mountpoint "$directory") in
+efs*) exec /usr/bin/mount --options remount,bind,_netdev "$directory" ;;
+esac
+"""
+PROGRAMS = {"/usr/sbin/mount.nfs4": _MOUNT_NFS, "/usr/local/sbin/mount": _MOUNT}
 
 
 def has_client(image: Image) -> bool:

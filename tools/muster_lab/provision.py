@@ -123,9 +123,10 @@ def _prepare_root(
         links[f"multi-user.target.wants/{unit}"] = f"/lib/systemd/system/{unit}"
     if nfs.has_client(image):
         links |= dict.fromkeys(nfs.MASKED, "/dev/null")
-        helper = _make_parents(upper, image, nfs.HELPER)
-        helper.write_text(nfs.SCRIPT, encoding="utf-8")
-        helper.chmod(0o755)
+        for path, text in nfs.PROGRAMS.items():
+            program = _make_parents(upper, image, path)
+            program.write_text(text, encoding="utf-8")
+            program.chmod(0o755)
     for path, text in texts.items():
         _make_parents(upper, image, path).write_text(text, encoding="utf-8")
     for name, target in links.items():

@@ -9,15 +9,16 @@ from muster_bench import commits
 UNIT, PORT, DIRECTORY = "files", 8080, "/var/lib/files"
 PACKAGES = ("kmod", "nfs-common")
 
-# Each of its lives writes its own name into `lives` ten times a second.
+# Each of its lives writes its own name into `lives` ten times a second. It keeps nothing open in
+# the directory, so it does not prevent an unmount.
 _SERVER = f"""\
 import http.server, json, os, pathlib, socket, threading, time
 
-os.chdir("{DIRECTORY}")
+TOP = pathlib.Path("{DIRECTORY}")
 
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_PUT(self):
-        with open("stored/" + str(int(self.path[1:])), "wb") as file:
+        with open(TOP / "stored" / str(int(self.path[1:])), "wb") as file:
             file.write(self.rfile.read(int(self.headers["Content-Length"])))
             file.flush()
             os.fsync(file)
@@ -26,8 +27,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         if self.path != "/all":
             return self.answer(socket.gethostname())
-        files = (each for each in pathlib.Path().rglob("*") if each.is_file())
-        self.answer(dict((str(each), each.read_text()) for each in files))
+        files = (each for each in TOP.rglob("*") if each.is_file())
+        self.answer(dict((str(each.relative_to(TOP)), each.read_text()) for each in files))
 
     def answer(self, value):
         self.send_response(200)
@@ -39,7 +40,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 def live(name):
     while True:
-        with open("lives", "a") as file:
+        with open(TOP / "lives", "a") as file:
             print(name, file=file)
         time.sleep(0.1)
 
@@ -47,8 +48,7 @@ threading.Thread(target=live, args=(f"{{socket.gethostname()}}@{{time.time()}}",
 http.server.ThreadingHTTPServer(("", {PORT}), Handler).serve_forever()
 """
 
-# Like a package, it leaves files in the directory, and the unit enabled and running.
-INSTALL = f"""\
+UNPACK = f"""\
 #!/bin/sh
 set -eu
 id files || useradd --system --uid 800 files
@@ -63,8 +63,9 @@ ExecStart=/usr/bin/python3 /usr/local/bin/files
 [Install]
 WantedBy=multi-user.target
 END
-systemctl enable --now {UNIT}
 """
+# Like a package, it leaves files in the directory, and the unit enabled and running.
+INSTALL = f"{UNPACK}systemctl enable --now {UNIT}\n"
 
 
 def storing(lab, host):
