@@ -79,7 +79,7 @@ LAYERS = {
         cluster ec2
         fence postgresql
         handover
-        address balancer data service watchdog
+        address balancer data service unmount watchdog
     """,
     "muster_supervisor": """
         data

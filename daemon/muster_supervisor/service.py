@@ -8,7 +8,7 @@ import os
 import subprocess
 import sys
 
-from muster_common.host import cluster_mark, time_scale
+from muster_common.host import cluster_mark, time_scale, unmount_helper
 from muster_common.host.paths import Paths
 from muster_common.host.runner import HardenedRunner
 from muster_common.pacemaker import live
@@ -24,6 +24,7 @@ def main() -> None:
 
         sys.exit(drill_token.main(live.Tools(HardenedRunner(), ANSWER), sys.argv[-1]))
     if sys.argv[1:] == ["--migrate"]:
+        unmount_helper.register_existing()
         cluster_mark.migrate(Paths(), os.uname().nodename)
         return
     time_scale.apply()

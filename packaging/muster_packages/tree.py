@@ -80,6 +80,7 @@ LAUNCHERS = {
     f"{STARTED}/muster-operate": ("muster.jobs.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-rejoin": ("muster_supervisor.rejoin_delay", [APPLICATION]),
     f"{STARTED}/muster-supervisor": ("muster_supervisor.service", [APPLICATION]),
+    f"{STARTED}/muster-unmount": ("muster_agent.unmount.__main__", [APPLICATION]),
     f"{STARTED}/muster-watchdog": ("muster_agent.watchdog.__main__", [APPLICATION]),
     USER_DATA: ("muster_user_data.__main__", [APPLICATION]),
     **{
@@ -102,6 +103,7 @@ SCRIPTS = {
     f"{STARTED}/muster-patch": "muster-patch",
     "/usr/lib/ocf/resource.d/muster/postgresql": "ocf/postgresql",
     "/usr/lib/ocf/resource.d/muster/service": "ocf/service",
+    "/usr/sbin/umount.muster": "umount.muster",
 }
 
 METADATA = """\

@@ -31,6 +31,7 @@ FOR_SH = {
     DISPATCHER,
     "usr/lib/ocf/resource.d/muster/postgresql",
     "usr/lib/ocf/resource.d/muster/service",
+    "usr/sbin/umount.muster",
 }
 PLACES = (
     "usr/share/lintian/overrides/muster",
@@ -46,6 +47,7 @@ PLACES = (
     "usr/sbin/fence_muster",
     "usr/sbin/fence_muster_watchdog",
     "usr/sbin/musterd",
+    "usr/sbin/umount.muster",
     DISPATCHER,
     "usr/share/bash-completion/completions/muster",
     "usr/share/doc/muster/",
@@ -74,6 +76,7 @@ PROGRAMS = {
     "usr/libexec/muster/muster-postgresql",
     "usr/libexec/muster/muster-service",
     "usr/libexec/muster/muster-supervisor",
+    "usr/libexec/muster/muster-unmount",
     "usr/libexec/muster/muster-watchdog",
     "usr/libexec/muster/muster-user-data",
     "usr/sbin/fence_muster",

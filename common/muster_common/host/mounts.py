@@ -5,6 +5,8 @@ from collections.abc import Sequence
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
+from muster_common.data_directories import MOUNTS
+
 TABLE = Path("/proc/self/mountinfo")
 LOCAL_TYPES = frozenset({"btrfs", "ext2", "ext3", "ext4", "f2fs", "overlay", "xfs", "zfs"})
 SHARED_TYPES = frozenset(
@@ -66,6 +68,13 @@ def holding(mounts: Sequence[Mount], path: Path) -> Mount | None:
     """Return the mount that holds a resolved path; a later mount hides an earlier one."""
     above = (each for each in reversed(mounts) if path.is_relative_to(each.point))
     return max(above, key=lambda each: len(each.point.parts), default=None)
+
+
+def of_stores(mounts: Sequence[Mount]) -> list[Mount]:
+    """Return the mounts of the stores of `data`, and their bind mounts."""
+    folder = Path(MOUNTS).resolve()
+    devices = {each.device for each in mounts if each.point.parent == folder}
+    return [each for each in mounts if each.device in devices]
 
 
 def name(mounts: Sequence[Mount], mount: Mount) -> str:

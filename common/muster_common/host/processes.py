@@ -106,3 +106,8 @@ def send(targets: Iterable[Process], number: int) -> None:
         with suppress(OSError):
             if Process(each.pid).key == each.key:
                 os.kill(each.pid, number)
+
+
+def describe(process: Process) -> str:
+    """Return its pid, name and unit, for a message."""
+    return f"process {process.pid} ({process.name!a}) in {process.unit or 'no unit'}"

@@ -47,6 +47,7 @@ def _change(action: str, started: Path) -> int:
             disk.prepare(Path(device))
         else:
             _prepare_directory()
+            _register_unmount_helper()
         started.parent.mkdir(exist_ok=True)
         started.touch()
     except AgentError as failed:
@@ -57,6 +58,14 @@ def _change(action: str, started: Path) -> int:
         ocf.report(problem.sentence, problem.code, problem.fix)
         return ocf.ERR_GENERIC
     return ocf.SUCCESS
+
+
+def _register_unmount_helper() -> None:
+    from muster_common.host import unmount_helper
+
+    store, directory = ocf.parameter("store"), ocf.parameter("directory")
+    unmount_helper.register(store)
+    unmount_helper.register_bind(store + (ocf.parameter("path") or directory), directory)
 
 
 def _prepare_directory() -> None:

@@ -146,7 +146,7 @@ class _Stop:
         if now >= self._gone_by:  # a process that hangs in the kernel must not delay the fence
             self._gone_by = math.inf
             if survivors := [each for each in self._work.own() if each.key in self._killed]:
-                raise self._unproven(f"{_describe(survivors[0])} has survived SIGKILL")
+                raise self._unproven(f"{processes.describe(survivors[0])} has survived SIGKILL")
         if now >= self._kill_at:
             own, is_late = self._work.own(), now >= (self._kill_at + self._unit.deadline) / 2
             self._kill(own if is_late else self._without_launchers(own), Kill.OPERATION_TIMEOUT)
@@ -226,7 +226,7 @@ class _Stop:
             if time.monotonic() >= kill_at:
                 self._kill(left, Kill.OWN_STOP)
             if not polling.pause(0.2, min(self._unit.deadline, kill_at + _SURVIVAL)):
-                raise self._unproven(f"{_describe(left[0])} has survived SIGKILL")
+                raise self._unproven(f"{processes.describe(left[0])} has survived SIGKILL")
             left = self._work.own()
 
     def _suspects(self, *, is_cut_short: bool) -> list[Process]:
@@ -246,7 +246,7 @@ class _Stop:
         deadline, why = min(self._unit.deadline, time.monotonic() + _SURVIVAL), ""
         for _ in polling.attempts(deadline, 0.5):
             if suspects := self._suspects(is_cut_short=is_cut_short):
-                why = f"{_describe(suspects[0])} may be its work"
+                why = f"{processes.describe(suspects[0])} may be its work"
             elif (
                 is_cut_short
                 and not self._work.listens
@@ -273,7 +273,3 @@ def _was_interrupted(state: State) -> bool:
 def _has_finished(state: State) -> bool:
     """Return True if every ExecStop has exited by itself."""
     return all("code=exited" in line for line in state["ExecStop"].splitlines())
-
-
-def _describe(process: Process) -> str:
-    return f"process {process.pid} ({process.name!a}) in {process.unit or 'no unit'}"

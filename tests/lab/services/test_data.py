@@ -24,6 +24,15 @@ RENUMBER = """
 sed -i 's/^\\(mysql:x:\\)[0-9]*/\\1321/' /etc/passwd
 chown -R mysql /var/lib/mysql /run/mysqld
 """
+# An interactive shell ignores SIGTERM.
+SHELL = "systemd-run -q --unit={unit} sh -c 'sleep infinity | (cd {directory}; exec bash -i)'"
+# The Filesystem agent needs many seconds for each scan of this process.
+THREADS = """
+import threading, time
+files = [open("/dev/null") for _ in range(900)]
+for _ in range(500):
+    threading.Thread(target=time.sleep, args=[3600]).start()
+"""
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(DATA)]
 
@@ -84,15 +93,31 @@ def test_standby_does_not_start_it_by_hand_by_a_package_or_at_boot(cluster):
 
 
 @pytest.mark.usefixtures("commits")
-def test_move_ends_a_process_in_the_directory_and_a_power_cut_loses_no_row(cluster):
-    first, mark = holder(cluster), cluster.mark()
-    cluster.run(first, f"systemd-run -q -p WorkingDirectory={mariadb.DIRECTORY} sleep infinity")
-    cluster.run(first, "muster move db")
-    second = holder(cluster)
-    assert second != first
+def test_shells_on_a_busy_holder_survive_a_restart_and_do_not_hold_up_a_move(cluster):
+    node, mark = holder(cluster), cluster.mark()
+    cluster.defer(attempt, cluster, node, "systemctl stop 'user-work-*'")
+    cluster.run(node, f"systemd-run -q --unit=user-work-0 python3 -c '{THREADS}'")
+    for number, directory in enumerate((mariadb.DIRECTORY, "/mnt/muster/data"), 1):
+        cluster.run(node, SHELL.format(unit=f"user-work-{number}", directory=directory))
+    shells = "pgrep --count --full --exact 'bash -i' || true"
+    cluster.run(node, "pcs resource restart db")
+    assert cluster.run(node, shells) == "2"
+    cluster.run(node, "muster move db")
+    assert holder(cluster) != node
     assert cluster.mark().boots == mark.boots
-    cluster.lab.kill(second.instance_id)
-    await_move(cluster, second)
+    assert cluster.run(node, shells) == "0"
+    assert cluster.run(node, "systemctl is-active user-work-0") == "active"
+    log = f"journalctl -qo short-precise -S @{mark.at:.0f} -t muster-unmount -t pacemaker-controld"
+    lines = cluster.run(node, f"{log} | grep 'SIG\\|stop operation'")
+    assert lines.count("SIGKILL") == 2
+    print(lines)
+
+
+@pytest.mark.usefixtures("commits")
+def test_power_cut_loses_no_row(cluster):
+    node = holder(cluster)
+    cluster.lab.kill(node.instance_id)
+    await_move(cluster, node)
 
 
 @pytest.mark.usefixtures("commits")

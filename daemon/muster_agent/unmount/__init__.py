@@ -1,0 +1,1 @@
+"""`muster-unmount`: ends the processes that keep a mount of `data` busy (ADR 76)."""
