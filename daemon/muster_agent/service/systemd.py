@@ -79,8 +79,15 @@ class Unit:
 
         At a shutdown systemd then lets Pacemaker stop it, and only Pacemaker restarts it.
         """
+        from muster_common.host import mounts  # lazy import: a monitor does not need it
+
         (self._folder / _STOP_ONLY).unlink(missing_ok=True)
-        self._write_drop_in(_ORDER, "[Unit]\nBefore=pacemaker.service pacemaker_remote.service\n")
+        order = "[Unit]\nBefore=pacemaker.service pacemaker_remote.service\n"
+        # Pacemaker can exit and leave the unit running; EFS must stay until systemd has stopped it.
+        # Not on every node: a unit that network mounts depend on would be in a cycle.
+        if mounts.of_stores(mounts.parse(mounts.read())):
+            order += "After=remote-fs.target\n"
+        self._write_drop_in(_ORDER, order)
         if self.name.endswith(".service"):
             self._write_drop_in(_NO_RESTART, "[Service]\nRestart=no\nRestartForceExitStatus=\n")
 

@@ -9,7 +9,7 @@ import pytest
 from muster_agent import cluster, ocf
 from muster_agent.service import systemd
 from muster_common import health_checks
-from muster_common.host import unit_state
+from muster_common.host import mounts, unit_state
 from muster_common.messages import services as messages
 from played_unit import HANGS, REFUSES, Node
 
@@ -33,6 +33,14 @@ def test_drop_in_exists_while_the_unit_runs(started):
     assert drop_in.name > "zzz-local.conf" > "override.conf"
     assert (started.run("stop"), started.run("probe")) == (ocf.SUCCESS, ocf.NOT_RUNNING)
     assert not drop_in.exists()
+
+
+@pytest.mark.parametrize(("point", "follows"), [("/mnt/muster/files", True), ("/mnt/own", False)])
+def test_unit_beside_a_store_stops_before_network_mounts(node, monkeypatch, point, follows):
+    monkeypatch.setattr(mounts, "read", lambda: f"40 1 0:50 / {point} rw - nfs4 server:/ rw\n")
+    assert node.run("start") == ocf.SUCCESS
+    order = (unit_state.RUNTIME / "web.service.d/50-muster.conf").read_text().splitlines()
+    assert ("After=remote-fs.target" in order) is follows
 
 
 def test_only_consecutive_failures_fail_the_monitor(started, capsys):
