@@ -5,12 +5,14 @@ locals {
   efs_names = toset(local.outline.efs.created)
   uses_efs  = length(local.efs_names) + length(local.outline.efs.given) > 0
 
-  # Id -> name in the spec, for every file system with this cluster's tags.
+  # Id -> name in the spec, for every file system with this cluster's tags. The tagging API can be hours
+  # late, so its ids are never used.
   tagged_efs = {
     for each in flatten(data.aws_resourcegroupstaggingapi_resources.efs[*].resource_tag_mapping_list) :
     basename(each.resource_arn) => each.tags["muster:efs"]
   }
-  kept_efs = { for name in local.efs_names : name => [for id, tagged in local.tagged_efs : id if tagged == name] }
+  listed_efs = { for name in local.efs_names : name => [for id, tagged in local.tagged_efs : id if tagged == name] }
+  efs_tags   = { for name in local.efs_names : name => { "muster:cluster" = var.name, "muster:efs" = name } }
 
   efs_ids = { for name, stack in aws_cloudformation_stack.efs : name => stack.outputs.FileSystem }
 
@@ -35,6 +37,13 @@ data "aws_resourcegroupstaggingapi_resources" "efs" {
   }
 }
 
+# EFS itself is up to date, but this fails unless exactly one matches. The error quotes the first line.
+data "aws_efs_file_system" "kept" { # AWS still lists tags that were just changed or deleted. Try again later.
+  for_each = { for name, tags in local.efs_tags : name => tags if length(local.listed_efs[name]) == 1 }
+
+  tags = each.value
+}
+
 # `destroy` would delete an aws_efs_file_system with its data, and prevent_destroy would block every
 # `destroy`. A stack can be deleted without its file system.
 resource "aws_cloudformation_stack" "efs" {
@@ -42,7 +51,7 @@ resource "aws_cloudformation_stack" "efs" {
 
   # The digest separates names that differ only in characters that a stack's name cannot have.
   name       = "${substr(replace("muster-${var.name}-efs-${each.key}", "/[^A-Za-z0-9]/", "-"), 0, 100)}-${substr(sha256("${var.name}/${each.key}"), 0, 8)}"
-  parameters = { Kept = concat(local.kept_efs[each.key], ["none"])[0] }
+  parameters = { Kept = lookup({ for name, kept in data.aws_efs_file_system.kept : name => kept.id }, each.key, "none") }
   tags       = local.tags
 
   template_body = jsonencode({
@@ -78,8 +87,8 @@ resource "aws_cloudformation_stack" "efs" {
     ignore_changes = all
 
     precondition {
-      condition     = length(local.kept_efs[each.key]) < 2
-      error_message = "Several file systems are tagged as ${each.key} of this cluster: ${join(", ", local.kept_efs[each.key])}. Remove the tag from all but one: aws efs untag-resource --tag-keys muster:efs --resource-id ID"
+      condition     = length(local.listed_efs[each.key]) < 2
+      error_message = "Several file systems are tagged as ${each.key} of this cluster: ${join(", ", local.listed_efs[each.key])}. AWS can take a while to list a change. Remove the tag from all but one: aws efs untag-resource --tag-keys muster:efs --resource-id ID"
     }
   }
 }
@@ -125,6 +134,28 @@ resource "aws_efs_mount_target" "this" {
   }
 }
 
+# Through a mount target, so that `destroy` does not ask for a file system that was deleted.
+data "aws_efs_file_system" "used" {
+  for_each = local.efs_names
+
+  file_system_id = aws_efs_mount_target.this["${each.key}/0"].file_system_id
+}
+
+locals {
+  untagged_efs = {
+    for name, used in data.aws_efs_file_system.used : name => used.id
+    if anytrue([for key, value in local.efs_tags[name] : lookup(used.tags, key, "") != value])
+  }
+}
+
+# If the tagging API has missed a file system, the stack has made an empty one. No node may start on that.
+data "aws_efs_file_system" "only" { # Two file systems have this cluster's tags. Remove them from the new, empty one; then destroy and apply.
+  for_each = { for name, tags in local.efs_tags : name => tags if length(local.listed_efs[name]) == 0 }
+
+  file_system_id = lookup(local.untagged_efs, each.key, null)
+  tags           = contains(keys(local.untagged_efs), each.key) ? null : each.value
+}
+
 locals {
   subnet_zones = zipmap(var.subnet_ids, data.aws_subnet.node[*].availability_zone)
 
@@ -142,9 +173,14 @@ locals {
 resource "terraform_data" "efs_ready" {
   count = local.uses_efs ? 1 : 0
 
-  depends_on = [aws_efs_mount_target.this, aws_vpc_security_group_ingress_rule.efs]
+  depends_on = [aws_efs_mount_target.this, aws_vpc_security_group_ingress_rule.efs, data.aws_efs_file_system.only]
 
   lifecycle {
+    precondition {
+      condition     = length(local.untagged_efs) == 0
+      error_message = "The cluster uses a file system without its tags, which the next cluster would not find. To change to the one that has the tags, destroy and apply; that deletes no file system. To keep this one, move the tags back: ${join("; ", [for name, id in local.untagged_efs : "aws efs tag-resource --resource-id ${id} --tags Key=muster:cluster,Value=${var.name} Key=muster:efs,Value=${name}"])}"
+    }
+
     precondition {
       condition     = length(local.zones_without_target) == 0
       error_message = "EFS would have no mount target in ${join(", ", local.zones_without_target)}: mount targets stay in their zones, and belong to positions in subnet_ids. Restore the list. You can add subnets at its end, and remove them there."

@@ -24,6 +24,7 @@ KEY = f"arn:aws:kms:eu-west-1:{ACCOUNT}:key/1234abcd-12ab-34cd-56ef-1234567890ab
 PACKAGE = "muster_1+deb12_amd64.deb"
 JENKINS = {"id": "ci", "agent": "systemd:jenkins", "health": False}
 NEW_DISK = {"size": 10, "iops": 100, "format": "xfs"}
+TAGS = {"muster:cluster": "ci", "muster:efs": "files"}
 STACK = 'aws_cloudformation_stack.efs["files"]'
 
 
@@ -133,6 +134,78 @@ async def test_file_system_outlives_its_cluster_and_serves_the_next(region, tmp_
         assert [*region.estate.file_systems.values()] == [kept]
         assert_ready_before_nodes(region, kept)
         assert cluster.user_data()["muster"]["efs-ids"] == ids
+
+    await asyncio.to_thread(check)
+
+
+def file_system(region, name, tags):
+    created = region.efs.create({"CreationToken": name})
+    created.tags.update(tags)
+    return created
+
+
+async def test_tags_that_were_moved_count_before_the_tagging_api_shows_them(region, tmp_path):
+    old, restored = file_system(region, "old", TAGS), file_system(region, "restored", {})
+    region.efs.delay_index()
+    old.tags, restored.tags = {}, dict(TAGS)
+
+    def check():
+        cluster = Cluster(region, tmp_path, spec=on("files", "efs"))
+        cluster.changed().apply()
+        assert cluster.user_data()["muster"]["efs-ids"] == {"files": restored.file_system_id}
+        region.efs.delete(old.file_system_id)
+        assert cluster.tofu.changes() == {}
+
+        region.efs.update_index()
+        restored.tags.clear()
+        assert f"--resource-id {restored.file_system_id}" in cluster.refusal()
+        file_system(region, "third", TAGS)
+        assert f"--resource-id {restored.file_system_id}" in cluster.refusal()
+        cluster.changed().apply("-destroy")
+        assert restored.mount_targets == {}
+
+    await asyncio.to_thread(check)
+
+
+@pytest.mark.soak
+async def test_deleted_file_system_that_is_still_listed_binds_no_cluster(region, tmp_path):
+    deleted = file_system(region, "deleted", TAGS)
+    region.efs.delay_index()
+    region.efs.delete(deleted.file_system_id)
+
+    def check():
+        cluster = Cluster(region, tmp_path, spec=on("files", "efs"))
+        refused = cluster.changed().run("apply", "-auto-approve", codes=(1,))
+        assert "Try again later" in refused.stderr
+        region.efs.update_index()
+        region.efs.delay_index()  # nor is the new one listed
+        cluster.tofu.apply()
+        [new] = region.estate.file_systems.values()
+        assert cluster.user_data()["muster"]["efs-ids"] == {"files": new.file_system_id}
+        assert cluster.tofu.changes() == {}
+
+        for target in new.mount_targets.values():  # as the console deletes it
+            del region.estate.unattached[target.interface_id]
+        region.estate.file_systems.clear()
+        cluster.tofu.apply("-destroy")
+
+    await asyncio.to_thread(check)
+
+
+@pytest.mark.soak
+async def test_no_node_starts_beside_a_file_system_that_is_not_listed_yet(region, tmp_path):
+    region.efs.delay_index()
+    restored = file_system(region, "restored", TAGS)
+
+    def check():
+        cluster = Cluster(region, tmp_path, spec=on("files", "efs"))
+        refused = cluster.changed().run("apply", "-auto-approve", codes=(1,))
+        assert ("destroy and apply" in refused.stderr, region.estate.instances) == (True, {})
+        [*region.estate.file_systems.values()][-1].tags.clear()
+        cluster.tofu.apply("-destroy")
+        region.efs.update_index()
+        cluster.tofu.apply()
+        assert cluster.user_data()["muster"]["efs-ids"] == {"files": restored.file_system_id}
 
     await asyncio.to_thread(check)
 

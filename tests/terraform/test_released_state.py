@@ -107,4 +107,8 @@ async def test_depends_on_with_a_newer_spec_gives_one_error_with_the_advice(regi
 async def test_state_of_0_4_0_keeps_its_resources(region, tmp_path):
     tofu = root("0.4.0", region, tmp_path)
     shutil.copyfile(RELEASED / "0.4.0" / "main.tfstate.json", tofu.folder / "terraform.tfstate")
+    used = region.efs.create({"CreationToken": "stack"})
+    used.file_system_id = "fs-f8dceb460b1490690"
+    used.tags = {"muster:cluster": "ci", "muster:efs": "files"}
+    region.estate.file_systems = {used.file_system_id: used}
     assert await changes(tofu, "-refresh=false") == {}

@@ -55,6 +55,7 @@ class Efs:
 
     def __init__(self, estate: Estate) -> None:
         self._estate = estate
+        self._late_index: list[Json] | None = None
         self._actions: dict[str, Callable[[Json], Json | None]] = {
             "CreateFileSystem": lambda params: self._shape(self.create(params)),
             "CreateMountTarget": self._create_target,
@@ -119,6 +120,18 @@ class Efs:
                 return Answer((self._estate.layout.api,), _TTL) if each.mount_targets else None
         return None
 
+    def delay_index(self) -> None:
+        """Have the tagging API answer as it would now, until `update_index`."""
+        self._late_index = self._index()
+
+    def update_index(self) -> None:
+        """Have the tagging API show every change at once again."""
+        self._late_index = None
+
+    def _index(self) -> list[Json]:
+        shapes = (self._shape(each) for each in self._estate.file_systems.values() if each.tags)
+        return [{"ResourceARN": each["FileSystemArn"], "Tags": each["Tags"]} for each in shapes]
+
     def tagged(self, body: bytes) -> web.Response:
         """GetResources of the tagging API: a filter without values matches any value."""
         params = json.loads(body)
@@ -126,15 +139,14 @@ class Efs:
         if not kinds or not set(kinds) <= {SERVICE, f"{SERVICE}:file-system"}:
             raise AwsError("InvalidParameterException", "The lab lists only file systems")
 
-        def matches(tags: Mapping[str, str], wanted: Json) -> bool:
-            value = tags.get(wanted["Key"])
+        def matches(tags: list[Json], wanted: Json) -> bool:
+            value = next((each["Value"] for each in tags if each["Key"] == wanted["Key"]), None)
             return value is not None and value in (wanted.get("Values") or [value])
 
         found = [
-            {"ResourceARN": shape["FileSystemArn"], "Tags": shape["Tags"]}
-            for each in self._estate.file_systems.values()
-            if each.tags and all(matches(each.tags, one) for one in params.get("TagFilters", []))
-            for shape in [self._shape(each)]
+            each
+            for each in (self._index() if self._late_index is None else self._late_index)
+            if all(matches(each["Tags"], one) for one in params.get("TagFilters", []))
         ]
         answer = {"PaginationToken": "", "ResourceTagMappingList": found}
         return web.json_response(answer, content_type="application/x-amz-json-1.1")
