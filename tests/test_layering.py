@@ -83,6 +83,7 @@ LAYERS = {
     """,
     "muster_supervisor": """
         data
+        drill_files
         observation liveness own_fence successor rejoin_delay report announcer view_lag drill_token
         disks.selection disks.notes disks.channel
         disks.health
@@ -171,7 +172,8 @@ PURE = (
     "musterd.security.certificates", "musterd.state", "musterd.lifecycle", "musterd.operations",
     "musterd.events", "musterd.status", "musterd.engine.scheduler",
     "muster.drill.services", "muster.drill.health", "muster.drill.plan", "muster.drill.outages",
-    "muster.drill.sequence", "muster.drill.document",
+    "muster.drill.sequence", "muster.drill.document", "muster.drill.continuity",
+    "muster.drill.elsewhere",
 )  # fmt: skip
 IMPURE_IMPORTS = {
     "asyncio", "time", "random", "subprocess", "socket", "aiohttp", "boto3", "botocore",

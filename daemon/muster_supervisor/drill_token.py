@@ -17,10 +17,13 @@ from xml.etree.ElementTree import Element
 
 from muster_common import postgresql_options, process
 from muster_common.host import mounts
-from muster_common.host.runner import ENVIRONMENT
+from muster_common.host.paths import Paths
+from muster_common.host.runner import ENVIRONMENT, HardenedRunner
 from muster_common.pacemaker import data_request, live
 from muster_common.pacemaker.attributes import DRILL_REPLY
 from muster_common.pacemaker.data_request import FILE, NO_DRILL, Answer, Reply, Request, Store, Verb
+from muster_supervisor import drill_files
+from muster_supervisor.data.inspection import Inspector
 
 _PREFIX = "muster drill "
 _OWN = re.compile(f"({_PREFIX}{data_request.TOKEN})?")  # a power cut may leave the file empty
@@ -116,7 +119,11 @@ def main(tools: live.Tools, value: str) -> int:
     request = Request.parse(value, time.time())
     if request is None:
         return 1
-    reply = perform(request, tools.cib(local=True), tools.status())
+    cib = tools.cib(local=True)
+    if request.verb is Verb.LOOK:
+        reply = drill_files.look(request, cib, Inspector(Paths(), HardenedRunner(), request.node))
+    else:
+        reply = perform(request, cib, tools.status())
     if reply.answer is not Answer.DONE:
         print(f"{request.verb}: {reply.answer}: {reply.detail}")
     if request.token == NO_DRILL:

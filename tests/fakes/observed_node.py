@@ -16,6 +16,9 @@ from xml.etree.ElementTree import fromstring
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
 from muster_common.model.local_data import parse_attributes
+from muster_common.pacemaker.data_request import Request, Verb
+from muster_supervisor import drill_files
+from muster_supervisor.data.inspection import Inspector
 from muster_supervisor.duties.data import DataWatch
 from muster_supervisor.observation import Observation, Ring
 from supervisor_host import ScriptedHost
@@ -114,6 +117,13 @@ class ObservedNode:
             self.duty.seen = Observation(0, 0, ring=ring, names={1: "a"}, status=status)
             self.duty.work(self.duty.seen)
         return {mark.directory: mark.cause for mark in parse_attributes({"a": self.attributes})}
+
+    def look_for_drill(self, paths=()):
+        """Return the answer and the detail of the reply to a drill's `look`."""
+        resources = ("app", *(f"bind{index}" for index in range(len(self.directories))))
+        request = Request(Verb.LOOK, "0" * 16, "a", resources, tuple(paths))
+        inspector = Inspector(Paths(), self._run, "a")
+        return drill_files.look(request, fromstring(self._cib()), inspector)
 
     def count(self, program):
         return sum(program in command[0] for command in self.commands)

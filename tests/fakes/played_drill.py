@@ -13,6 +13,7 @@ from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import ClusterNode, ClusterResource, NodeCondition, ResourceState
 from muster_common.pacemaker import kill_request
 from muster_common.pacemaker.data_request import Answer, Reply, Verb
+from muster_common.pacemaker.file_usage import FileUsage, FileUse
 
 MONITOR = '<operations><op name="monitor" interval="2s" timeout="10s"/></operations>'
 
@@ -55,6 +56,9 @@ class Played:
         asked: the verb and the node of each request for it.
         answers: verb -> a reply to give instead, or None for no reply.
         old: the nodes whose release ignores such requests.
+        blind: those whose release takes them, but not `Verb.LOOK`.
+        files: node -> the files that the service has open there.
+        findings: node -> what a look there finds outside the store.
     """
 
     def __init__(self, resources=WEB, constraints="", nodes="abc", own="c"):
@@ -70,6 +74,7 @@ class Played:
         self.reply, self.unreachable, self.held = kill_request.KILLED, False, set()
         self.disks, self.tokens = dict.fromkeys(nodes, "shared"), {}
         self.asked, self.answers, self.old = [], {}, ""
+        self.blind, self.files, self.findings = "", {node: ["/srv/data"] for node in nodes}, {}
         self._samples = [Sample(self.time)]
 
     def plan(self, to=None, balancers=None, **options):
@@ -171,13 +176,25 @@ class Played:
     def asking(self, request):
         self.asked.append((request.verb, request.node))
         nodes = set([request.node] if request.node else self.nodes) - set(self.old)
-        replies = {node: self._reply(request, self.disks[node]) for node in nodes}
+        replies = {node: self._reply(request, node) for node in nodes}
         self.after.pop(request.verb, lambda: None)()
         yield lambda: {node: reply for node, reply in replies.items() if reply}
 
-    def _reply(self, request, disk):
+    def _look(self, node, earlier):
+        opened = self.files[node]
+        uses = {path: FileUse.OPEN if path in opened else FileUse.IDLE for path in earlier}
+        findings = self.findings.get(node, ())
+        return FileUsage(self.time, (node,), dict.fromkeys(opened, 1.0), uses, findings)
+
+    def _reply(self, request, node):
+        request, disk = type(request).parse(request.format(0), 0), self.disks[node]
         if request.verb in self.answers:
             return self.answers[request.verb]
+        if request.verb is Verb.HELLO and node not in self.blind:
+            return Reply(Answer.DONE, Verb.LOOK)
+        if request.verb is Verb.LOOK:
+            usage = self._look(node, request.paths)
+            return None if node in self.blind else Reply(Answer.DONE, usage.format())
         if request.verb is Verb.WRITE:
             self.tokens[disk] = request.token
         elif request.verb is Verb.REMOVE:

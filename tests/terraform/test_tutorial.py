@@ -87,7 +87,7 @@ def test_mariadb_keeps_every_row_through_a_move_power_cuts_the_drill_and_new_nod
     [report] = (json.loads(each.read_text()) for each in shell.folder.glob("muster-drill-*.json"))
     results = {each["name"]: each["result"] for each in report["steps"]}
     assert [results[name] for name in ("move", "kill", "crash")] == ["passed"] * 3
-    assert report["data"]["result"] == "kept"
+    assert (report["data"]["result"], report["data"]["evidence"]) == ("kept", "files")
 
     fenced, script = fences(lab), shell.folder / "db/setup.sh"
     with step("replacement", without=founders):

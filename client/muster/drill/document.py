@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from datetime import UTC, datetime
 
 from muster.drill import outages, sequence
-from muster.drill.data import Fate
+from muster.drill.data import Evidence, Fate, Finding
 from muster.drill.outages import Outage, Sample
 from muster.drill.plan import TESTS, Action, Plan, Step
 from muster.drill.sequence import Outcome, Record, Result
@@ -57,7 +57,7 @@ def of_record(
         "summary": clean(_summary(plan, record, longest)),
         "longest_outage_seconds": longest,
         "probe": _probe(plan, interval) | counts,
-        "data": _places(plan) | {"result": str(record.data.fate), **_problem(record.data.problem)},
+        "data": _places(plan) | _finding(record.data),
         "steps": list(map(_outcome, record.outcomes)),
         "outages": list(map(_outage, outages.find(samples, record.began, now))),
         "restored": record.leftovers == (),
@@ -114,8 +114,13 @@ def _summary(plan: Plan, record: Record, longest: float | None) -> str:
     elif longest is not None:
         target = "no target was set" if plan.target is None else f"the target is {plan.target:g} s"
         parts.append(f"their longest outage was {longest:.1f} s, and {target}")
-    if record.data.fate is Fate.KEPT:
-        parts.append(f"what it wrote to {' and '.join(one.place for one in plan.stores)} was kept")
+    places = " and ".join(store.place for store in plan.stores)
+    if record.data.evidence is Evidence.FILES:
+        parts.append(f"the service kept its files in {places}")
+    elif record.data.evidence is Evidence.TOKEN:
+        parts.append(f"only the drill's token in {places} was proven, not the service's data")
+    elif record.data.fate is Fate.KEPT:
+        parts.append(f"what it wrote to {places} was kept")
     elif record.data.fate is Fate.UNPROVEN and plan.service:
         parts.append("the service's data is not proven")
     if record.leftovers is not None:
@@ -130,6 +135,11 @@ def _probe(plan: Plan, interval: float) -> dict[str, object]:
 
 def _places(plan: Plan) -> dict[str, object]:
     return {"places": [store.place for store in plan.stores]}
+
+
+def _finding(finding: Finding) -> dict[str, object]:
+    result = {"result": str(finding.fate), "evidence": str(finding.evidence or "")}
+    return {**result, **_problem(finding.problem), "notes": list(map(_problem, finding.notes))}
 
 
 def _step(step: Step) -> dict[str, object]:

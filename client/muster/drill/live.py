@@ -19,7 +19,7 @@ from muster.cluster import (
 )
 from muster.cluster.status import query_status
 from muster.cluster.trusted import NOTHING, Trusted
-from muster.drill import data, health, plan, poller, services
+from muster.drill import data, elsewhere, health, plan, poller, services
 from muster.drill.outages import Sample
 from muster.drill.plan import Facts, Plan, Request, refusal
 from muster.drill.sequence import FenceTestError
@@ -47,7 +47,7 @@ def survey(context: Context, request: Request) -> Plan:
     planned = (one for one in seen if one.kind in activity.MARKED)
     # Only musterd sees the roll of an Auto Scaling group.
     under_way.require_no_hold(Action.DRILL, (*planned, *under_way.reported(status)))
-    if problems := health.unhealthy(state, health.snapshot(state, cib)) or _objections(context):
+    if problems := health.unhealthy(state, health.snapshot(state, cib)):
         raise refusal(*problems)
     facts = Facts(
         cluster=names.cluster(),
@@ -59,7 +59,14 @@ def survey(context: Context, request: Request) -> Plan:
         detection=_detection(),
     )
     service = plan.choose_service(facts, request)
-    to = _destination(context, facts, service) if service else NOTHING
+    to: Trusted | Problem
+    if service and elsewhere.find_errors(state.local_data, service.ids):
+        # That is a verdict on the service, not a bad moment: the drill fails, and has a report.
+        to = next(iter(plan.destinations(facts, service)), messages.DRILL_NO_OTHER_NODE())
+    elif problems := _objections(context):
+        raise refusal(*problems)
+    else:
+        to = _destination(context, facts, service) if service else NOTHING
     made = plan.make(facts, request, service, to)
     errors = [poller.request(made.probe.kind, target) for target in made.probe.targets]
     if errors and all(errors):

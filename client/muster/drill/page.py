@@ -65,6 +65,8 @@ STYLE = """
 _MOODS = {document.PASSED: "", document.FAILED: " bad"}
 _TICKS = (5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600)  # seconds
 _MOST_TICKS = 8
+_PROSE = {"the", "for", "no", "move", "kill", "stop", "these", "not", "another", "only"}
+_FATES = {"kept": "; the token was kept", "lost": "; the service did not have its data"}
 
 
 def draw(report: Document) -> str:
@@ -97,7 +99,7 @@ def _time(found: Document, key: str) -> float:
 def _sentence(phrase: str) -> str:
     """Escape a phrase; begin it with a capital, unless its first word may be a name."""
     first = phrase.partition(" ")[0]
-    is_prose = first in {"the", "for", "no", "move", "kill", "stop", "these", "not", "another"}
+    is_prose = first in _PROSE
     return glued(safe(phrase[0].upper() + phrase[1:] if is_prose else phrase))
 
 
@@ -124,10 +126,12 @@ def _steps(steps: Sequence[Document]) -> Iterator[str]:
         name, result = text(step, "name"), text(step, "result")
         is_extra = name not in TESTS and result == "passed"
         told = [_sentence(each) for key in ("description", "detail") if (each := text(step, key))]
+        if result == "failed" and text(step, "fix"):
+            told.append(index.with_commands(text(step, "fix")))
         if text(step, "began"):
             period = (stamp(_time(step, key))[11:] for key in ("began", "ended"))
             holder = f"; the service then ran on {text(step, 'to')}" if text(step, "to") else ""
-            holder += f"; the token was {text(step, 'data')}" if text(step, "data") else ""
+            holder += _FATES.get(text(step, "data"), "")
             told.append(f'<span class="faint">{" to ".join(period)}{safe(holder)}</span>')
         shown = "done" if is_extra else result.replace("-", " ")
         yield (
@@ -242,4 +246,5 @@ def _method(report: Document) -> Iterator[str]:
         " before a failed request until the answers are steady again. The moves that prepare a"
         " step or restore the cluster are not judged against the target.</p>"
     )
-    yield from (f"<p>{_sentence(text(each, 'detail'))}.</p>" for each in rows(report, "notes"))
+    notes = (*rows(part(report, "data"), "notes"), *rows(report, "notes"))
+    yield from (f"<p>{_sentence(text(each, 'detail'))}.</p>" for each in notes)

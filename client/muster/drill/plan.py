@@ -7,7 +7,7 @@ from enum import StrEnum
 from xml.etree.ElementTree import Element
 
 from muster.cluster.trusted import NOTHING, Trusted
-from muster.drill import health, services
+from muster.drill import elsewhere, health, services
 from muster.drill.services import Probe, Service
 from muster.errors import ClientError
 from muster_common import health_commands
@@ -97,6 +97,7 @@ class Plan:
         leaders: of all services; to restore the placement, these move first.
         noticing: seconds that a monitor may need to notice the kill.
         stores: where the service keeps data that moves with it.
+        primitives: the ids of the service's.
     """
 
     cluster: str
@@ -110,6 +111,7 @@ class Plan:
     leaders: tuple[Trusted, ...] = ()
     noticing: float = 0.0
     stores: tuple[Store, ...] = ()
+    primitives: tuple[str, ...] = ()
 
     @property
     def name(self) -> str:
@@ -179,6 +181,7 @@ def make(facts: Facts, request: Request, service: Service | None, to: Trusted | 
         leaders=tuple(one.name for one in services.find(facts.cib, facts.state)),
         noticing=Configuration(facts.cib).monitor_cycle(killed),
         stores=tuple(one for one in stores(facts.cib) if service and one.resource in service.ids),
+        primitives=tuple(each.get("id", "") for each in service.primitives) if service else (),
     )
     return replace(plan, notes=tuple(_notes(plan, facts)))
 
@@ -219,6 +222,8 @@ def _of_service(
 
 
 def _notes(plan: Plan, facts: Facts) -> Iterator[Problem]:
+    if errors := elsewhere.find_errors(facts.state.local_data, plan.primitives):
+        yield messages.DRILL_WILL_FAIL(why=errors[0].what)
     if plan.probe.kind == services.NONE:
         yield messages.DRILL_NO_CLIENT()
     elif any(step.action is Action.CRASH and not step.skipped for step in plan.steps):

@@ -77,7 +77,7 @@ class Outcome:
     Attributes:
         holder: where the service ran afterwards.
         outages: None if they were not measured.
-        data: what became of the token; None if it was not read.
+        data: what became of the data; None if the token was not read.
     """
 
     step: Step
@@ -147,7 +147,9 @@ class Drill:
     def __init__(self, plan: Plan, cluster: Cluster, listener: Listener, timeout: float) -> None:
         self._plan, self._cluster, self._listener, self._timeout = plan, cluster, listener, timeout
         self.record = Record(cluster.now())
-        self._proof = data.Proof(plan.stores, cluster, listener.waits)
+        self._proof = data.Proof(
+            plan.service, plan.primitives, plan.stores, cluster, listener.waits
+        )
         self._placement = plan.before.placement
         self._is_stopped = False
         self._has_acted = False
@@ -181,8 +183,10 @@ class Drill:
         def pending(state: ClusterState) -> Problems:
             if self._cluster.is_interrupted():
                 return ()
+            if problem := self._proof.review(state.local_data):
+                raise _StepError(problem)
             problems = health.unhealthy(state, self._plan.before) or self._silence()
-            return problems or self._cluster.objections()
+            return problems or self._objections()
 
         if not self._is_stopped:
             try:
@@ -287,7 +291,10 @@ class Drill:
             if silence and cluster.now() - changed > max(UNANSWERED, self._plan.target or 0):
                 why = outages.silence(cluster.samples(), cluster.now(), ANSWERING)
                 raise _StepError(messages.DRILL_NO_ANSWER(why=why))
-            return health.unhealthy(state, self._plan.before) or silence or cluster.objections()
+            problem = self._proof.review(state.local_data)
+            if problem and not self._is_stopped:
+                raise _StepError(problem)
+            return health.unhealthy(state, self._plan.before) or silence or self._objections()
 
         self._await(pending, timeout)
 
@@ -316,7 +323,14 @@ class Drill:
             self.record.leftovers = (_of_error(error), *left)
 
     def _unfit(self, state: ClusterState) -> Problems:
-        return health.unhealthy(state, self._plan.before) or self._cluster.objections()
+        return health.unhealthy(state, self._plan.before) or self._objections()
+
+    def _objections(self) -> Problems:
+        """Misplaced data stays an error, but must not keep the service from returning to it.
+
+        A move that would take it away from that data is refused by itself.
+        """
+        return () if self._proof.is_misplaced else self._cluster.objections()
 
     def _await(
         self, pending: Callable[[ClusterState], Problems], timeout: float | None = None

@@ -78,9 +78,12 @@ def verdict(found: Document, screen: Screen) -> list[str]:
     proof = part(found, "data")
     if text(proof, "result") == Fate.UNPROVEN and texts(proof, "places"):
         lines += labelled("data", data(found), screen)
+    for note in rows(proof, "notes"):
+        lines += labelled("note", text(note, "detail"), screen)
     for each in rows(found, "leftovers"):
         lines += labelled("left", text(each, "detail"), screen)
-    for fix in dict.fromkeys(text(each, "fix") for each in (*failed, *rows(found, "leftovers"))):
+    problems = (*failed, *rows(found, "leftovers"), *rows(proof, "notes"))
+    for fix in dict.fromkeys(text(each, "fix") for each in problems):
         lines += labelled("next", fix, screen) if fix else []
     return lines
 

@@ -126,6 +126,27 @@ DRILL_DATA_LOST = Message(
     "the service runs without the data that it had before this step",
     "stop its clients; then check that all nodes use the same storage, with `sudo muster doctor`",
 )
+DRILL_NEW_DATABASE = Message(
+    "drill-new-database",
+    "on {after} the service runs on another database, {new}",
+    "the files that it used on {before} are still in {old}, but it has not opened them. It may name"
+    " its data after the host",
+    "if the drill has not moved it back, run `sudo muster move {service} {before}`. What clients"
+    " wrote meanwhile is in {new}. Then configure the service to use {old} on every node; or export"
+    " its data, give it the same name on every node, and import the data",
+)
+DRILL_DATA_ELSEWHERE = Message(
+    "drill-data-elsewhere",
+    "a failover would lose what {resource} keeps in {directory} on {node}",
+    "{evidence}",
+    "run `muster status`, and follow its advice for {directory}; then run the drill again",
+)
+DRILL_FILES_UNSEEN = Message(
+    "drill-files-unseen",
+    "cannot see which files the service uses on {node}",
+    "{why}",
+    "run `muster status`; see `sudo journalctl -u muster-drill-data -u muster-supervisor` there",
+)
 DRILL_DATA_FAILED = Message(
     "drill-data-failed",
     "cannot {verb} the drill's token on {node}",
@@ -174,6 +195,13 @@ DRILL_DATA_UNSUPPORTED = Message(
     "upgrade all members, and run the drill again",
     Severity.WARNING,
 )
+DRILL_FILES_UNSUPPORTED = Message(
+    "drill-files-unsupported",
+    "only the token was proven",
+    "the supervisor on {node} is too old to tell which files the service uses",
+    "upgrade all members, and run the drill again",
+    Severity.WARNING,
+)
 DRILL_DATA_DENIED = Message(
     "drill-data-denied",
     "the drill may not {verb} its token on {node}",
@@ -196,6 +224,34 @@ DRILL_DATA_UNREAD = Message(
 
 # --- notes on the measurement -------------------------------------------------------------------
 
+DRILL_NO_FILE_SEEN = Message(
+    "drill-no-file-seen",
+    "only the token was proven",
+    "the drill saw no file in {places} that the service keeps open for writing",
+    "write something through the service, move it, and read that back",
+    Severity.WARNING,
+)
+DRILL_NO_FILE_REOPENED = Message(
+    "drill-no-file-reopened",
+    "only the token was proven",
+    "on another node, the service had none of its former files in {places} open",
+    "write something through the service, move it, and read that back",
+    Severity.WARNING,
+)
+DRILL_ALSO_WRITES = Message(
+    "drill-also-writes",
+    "what {resource} has written to {directory} does not follow it",
+    "{evidence}",
+    "run `muster status`, and follow its advice for {directory}",
+    Severity.WARNING,
+)
+DRILL_WILL_FAIL = Message(
+    "drill-will-fail",
+    "the drill fails without taking a step",
+    "{why}",
+    "run `muster status`",
+    Severity.WARNING,
+)
 DRILL_CRASH_ANNOUNCED = Message(
     "drill-crash-announced",
     "the crash is a fence that the drill requests",

@@ -1,4 +1,4 @@
-"""How a drill has its token written and read on another member (ADR 62).
+"""How a drill has its token written and read, and files looked at, on another member (ADR 62).
 
 The request names resources. The member finds their directories and ports in its own CIB.
 """
@@ -12,7 +12,7 @@ from urllib.parse import quote, unquote
 from xml.etree.ElementTree import Element
 
 from muster_common import postgresql_options
-from muster_common.pacemaker import crm_mon, kill_request
+from muster_common.pacemaker import crm_mon, file_usage, kill_request
 from muster_common.pacemaker.cib_reader import pairs
 
 FILESYSTEM = "ocf:heartbeat:Filesystem"
@@ -21,16 +21,20 @@ PATIENCE = 20  # seconds for the work on one request
 TOKEN = "[0-9a-f]{16}"  # noqa: S105 - a pattern
 NO_DRILL = "0" * 16  # the token of a supervisor's own request, which gets no reply
 _VOLATILE = {"ramfs", "tmpfs"}
-_LONGEST = 300  # characters of a reply's detail
+_LONGEST = 300  # characters of an error in a reply
 
 
 class Verb(StrEnum):
-    """What is asked. All members answer `HELLO`, which shows that their release has this."""
+    """What is asked. All members answer `HELLO`, which shows that their release has this.
+
+    Those that take `LOOK` name it in the detail of that reply; release 0.4.0 does not.
+    """
 
     HELLO = "hello"
     WRITE = "write"
     READ = "read"
     REMOVE = "remove"
+    LOOK = "look"
 
 
 class Answer(StrEnum):
@@ -56,37 +60,51 @@ class Store(NamedTuple):
 
 
 class Request(NamedTuple):
-    """A request to one node. Performing it twice changes nothing."""
+    """A request to one node. Performing it twice changes nothing.
+
+    Attributes:
+        resources: the stores; for `LOOK`, all primitives of the service.
+        paths: for `LOOK`, the files that the service has used before.
+    """
 
     verb: Verb
     token: str
     node: str = ""
     resources: tuple[str, ...] = ()
+    paths: tuple[str, ...] = ()
 
     def format(self, now: float) -> str:
         """Return the attribute's value; `now` is in seconds since 1970."""
         text = ":".join((self.verb, self.token, self.node, ",".join(self.resources)))
+        if self.paths:
+            text += f":{file_usage.format_paths(self.paths)}"
         return kill_request.format_request(text, now)
 
     @classmethod
     def parse(cls, value: str, now: float) -> "Request | None":
         """Return the request; None if it has expired, or is not understood."""
-        form = rf"({'|'.join(Verb)}):({TOKEN}):([\w.-]*):([\w.,-]*)"
+        form = rf"({'|'.join(Verb)}):({TOKEN}):([\w.-]*):([\w.,-]*)(?::({file_usage.PACKED}))?"
         found = re.fullmatch(form, kill_request.parse_request(value, now))
         if found is None:
             return None
-        return cls(Verb(found[1]), found[2], found[3], tuple(filter(None, found[4].split(","))))
+        try:
+            paths = file_usage.parse_paths(found[5]) if found[5] else ()
+        except ValueError:
+            return None
+        resources = tuple(filter(None, found[4].split(",")))
+        return cls(Verb(found[1]), found[2], found[3], resources, paths)
 
 
 class Reply(NamedTuple):
-    """An answer, and the place or the error that it is about."""
+    """An answer, and the place or the error that it is about, or the `FileUsage` for `LOOK`."""
 
     answer: Answer
     detail: str = ""
 
     def format(self, request: str) -> str:
         """Return the attribute's value, for that of a request."""
-        return f"{_name(request)}:{self.answer}:{quote(self.detail[:_LONGEST], errors='replace')}"
+        detail = self.detail if self.answer is Answer.DONE else self.detail[:_LONGEST]
+        return f"{_name(request)}:{self.answer}:{quote(detail, errors='replace')}"
 
     @classmethod
     def parse(cls, value: str, request: str) -> "Reply | None":

@@ -35,11 +35,13 @@ class Usage(NamedTuple):
     Attributes:
         on_store: the files that it has open for writing there, without logs and temporary files.
         findings: what would not follow it. A single look may take a temporary file for data.
+        began: its start, in seconds since 1970.
     """
 
     resource: str
     on_store: frozenset[str]
     findings: tuple[LocalData, ...]
+    began: float
 
 
 class Inspector:
@@ -68,9 +70,8 @@ class Inspector:
                 if sighting is None or not (sighting.strays or declared) or not self.read_spec():
                     break
             if sighting is not None:
-                usages.append(
-                    Usage(name, sighting.on_store, (*self._judge(tracker, sighting, node),))
-                )
+                findings = tuple(self._judge(tracker, sighting, node))
+                usages.append(Usage(name, sighting.on_store, findings, tracker.began))
         return usages
 
     def forget(self, resource: str) -> None:
@@ -146,6 +147,11 @@ class Inspector:
                 stray.is_in_container,
             )
         return iter(findings.values())
+
+
+def identify(finding: LocalData) -> str:
+    """Return what two looks must agree on. A temporary file has another name at the next look."""
+    return f"{finding.name} {finding.example}"
 
 
 def read_node(layout: Layout) -> MountMap:

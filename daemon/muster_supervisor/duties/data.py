@@ -11,7 +11,7 @@ from muster_common.safety import activity
 from muster_common.safety.holds import Action
 from muster_supervisor import readers
 from muster_supervisor.data import inspection, marks, names
-from muster_supervisor.data.inspection import Inspector, Usage
+from muster_supervisor.data.inspection import Inspector, Usage, identify
 from muster_supervisor.data.layout import Layout, read_layout
 from muster_supervisor.data.look import resolve
 from muster_supervisor.duty import Duty
@@ -110,9 +110,9 @@ class DataWatch(Duty):
         is_unsettled = False
         for usage in usages:
             previous = self._previous.get(usage.resource, set())
-            self._previous[usage.resource] = {_identify(each) for each in usage.findings}
+            self._previous[usage.resource] = {identify(each) for each in usage.findings}
             for finding in usage.findings:
-                if _identify(finding) not in previous:
+                if identify(finding) not in previous:
                     is_unsettled |= finding.name not in present
                 elif finding.is_error or finding.name in wanted or len(wanted) < _MARKS:
                     wanted[finding.name] = marks.merge(wanted.get(finding.name), finding)
@@ -175,8 +175,3 @@ class DataWatch(Duty):
                     f"{self.name}: {subject.resource}: {subject.directory!a}:"
                     f" {mark.cause if mark else 'no longer reported'}"
                 )
-
-
-def _identify(finding: LocalData) -> str:
-    """A temporary file has another name at the next look."""
-    return f"{finding.name} {finding.example}"

@@ -77,7 +77,7 @@ class DrillData(Duty):
             if request is None or value == self._served:
                 continue
             if request.verb is Verb.HELLO:
-                self._reply(value, Reply(Answer.DONE))
+                self._reply(value, Reply(Answer.DONE, Verb.LOOK))
             elif request.node == node and (why := self._run(value)):
                 self._reply(value, Reply(Answer.FAILED, why))
             self._served = value

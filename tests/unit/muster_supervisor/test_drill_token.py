@@ -167,7 +167,7 @@ class Member:
 
 def test_a_request_is_performed_once_in_time_and_on_its_node():
     member = Member()
-    assert member.ask(Verb.HELLO, "") == ([], Reply(Answer.DONE))
+    assert member.ask(Verb.HELLO, "") == ([], Reply(Answer.DONE, Verb.LOOK))
     assert member.ask(Verb.WRITE)[0] == [Verb.WRITE]
     assert member.ask(Verb.WRITE)[0] == []
     assert member.ask(Verb.READ, "b") == member.ask(Verb.READ, at=NOW - 41) == ([], None)

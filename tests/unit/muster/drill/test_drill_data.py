@@ -9,6 +9,7 @@ from muster.cluster import drill_marks
 from muster.drill import page, text
 from muster.drill.plan import Action
 from muster_common.messages import drill as messages
+from muster_common.model.local_data import Cause, LocalData
 from muster_common.pacemaker import data_request
 from muster_common.pacemaker.data_request import Answer, Reply, Request, Verb
 from played_drill import DB, MOUNT, SITE, STORED, VIP, WEB, WITH_DB, Played, group, primitive
@@ -18,6 +19,19 @@ FULL, DENIED = Reply(Answer.FAILED, "no space"), Reply(Answer.DENIED, "permissio
 
 def outcome(report):
     return report["verdict"], report["data"]["result"], report["data"]["code"]
+
+
+def stray(cause=Cause.DATABASE, resource="site"):
+    return LocalData("a", resource, cause, "/var/lib/site", "/var/lib/site/rows", 0)
+
+
+def report_to_status(cluster, finding):
+    cluster.changes["local_data"] = (finding,)
+    cluster.objected = (messages.DRILL_NOT_HEALTHY(reason="data"),) if finding.is_error else ()
+
+
+def verdict(report, tmp_path):
+    return " ".join(" ".join(text.verdict(report, context_in(tmp_path).screen())).split())
 
 
 def mount(name, directory, device="/dev/sdf", **options):
@@ -39,6 +53,7 @@ def test_each_step_has_its_own_token_and_the_last_is_removed(resources, place):
     assert (len(set(seen)), cluster.tokens, cluster.asked[-1]) == (3, {}, ("remove", "a"))
     assert place in report["summary"]
     assert place in page.draw(report)
+    assert report["data"]["evidence"] == ("files" if place == "/srv" else "database")
 
 
 def test_service_without_a_mount_passes_with_its_data_unproven(tmp_path):
@@ -66,6 +81,102 @@ def test_a_disk_of_each_node_fails_the_first_step_and_the_service_returns_to_its
     assert outcome(report) == ("failed", "lost", messages.DRILL_DATA_LOST.code)
     assert cluster.actions == [("move", "web", "b"), ("move", "web", "a")]
     assert (cluster.tokens, report["restored"]) == ({}, True)
+
+
+@pytest.mark.parametrize("actions", [(), (Action.CRASH,)])
+@pytest.mark.parametrize("cause", [Cause.DATABASE, Cause.STORE_UNUSED, Cause.RENAMED])
+def test_data_outside_the_store_fails_the_drill_before_status_knows_of_it(cause, actions):
+    cluster = Played(STORED, own="a")
+    cluster.findings["a"] = (stray(cause),)
+    report = cluster.drill(actions=actions)
+    assert outcome(report) == ("failed", "unproven", messages.DRILL_DATA_ELSEWHERE.code)
+    assert "/var/lib/site" in report["summary"]
+    assert (cluster.actions, cluster.tokens, report["restored"]) == ([], {}, True)
+
+
+@pytest.mark.parametrize("resources", [STORED, WEB])
+def test_a_standing_error_fails_the_drill_at_once(resources):
+    cluster = Played(resources)
+    report_to_status(cluster, stray())
+    report = cluster.drill()
+    assert outcome(report) == ("failed", "unproven", messages.DRILL_DATA_ELSEWHERE.code)
+    assert (cluster.actions, cluster.asked) == ([], [])
+    assert report["notes"][0]["code"] == messages.DRILL_WILL_FAIL.code
+
+
+def test_the_service_returns_to_data_that_is_reported_only_after_its_move():
+    cluster = Played(STORED)
+    cluster.after["move"] = lambda: report_to_status(cluster, stray())
+    report = cluster.drill()
+    assert outcome(report) == ("failed", "unproven", messages.DRILL_DATA_ELSEWHERE.code)
+    assert cluster.actions == [("move", "web", "b"), ("move", "web", "a")]
+    assert (cluster.tokens, report["restored"]) == ({}, True)
+
+
+@pytest.mark.parametrize(("resource", "notes"), [("site", 1), ("other", 0)])
+def test_a_warning_about_the_service_is_a_note(resource, notes):
+    cluster = Played(STORED)
+    cluster.findings["a"] = (stray(Cause.BESIDE, resource),)
+    report_to_status(cluster, *cluster.findings["a"])
+    report = cluster.drill()
+    assert outcome(report) == ("passed", "kept", "")
+    codes = [note["code"] for note in report["data"]["notes"]]
+    assert codes == [messages.DRILL_ALSO_WRITES.code] * notes
+
+
+def test_a_new_database_ends_the_drill_and_the_service_returns_to_the_old_one(tmp_path):
+    cluster = Played(STORED)
+    cluster.files = {node: [f"/srv/queue@{node}/index"] for node in cluster.nodes}
+    report = cluster.drill()
+    assert outcome(report) == ("failed", "lost", messages.DRILL_NEW_DATABASE.code)
+    assert cluster.actions == [("move", "web", "b"), ("move", "web", "a")]
+    assert (cluster.tokens, report["restored"], report["steps"][0]["data"]) == ({}, True, "lost")
+    for shown in (page.draw(report), verdict(report, tmp_path)):
+        assert "/srv/queue@a" in shown
+        assert "muster move web a" in shown
+
+
+def test_a_look_without_files_does_not_hide_a_later_new_database():
+    cluster = Played(STORED)
+    cluster.files = {"a": ["/srv/a/index"], "b": [], "c": ["/srv/c/index"]}
+    assert outcome(cluster.drill()) == ("failed", "lost", messages.DRILL_NEW_DATABASE.code)
+
+
+@pytest.mark.parametrize(
+    ("files", "message"),
+    [
+        ({"a": [], "b": [], "c": []}, messages.DRILL_NO_FILE_SEEN),
+        ({"a": ["/srv/1"], "b": ["/srv/2"], "c": ["/srv/3"]}, messages.DRILL_NO_FILE_REOPENED),
+    ],
+)
+def test_without_a_file_that_follows_only_the_token_is_proven(tmp_path, files, message):
+    cluster = Played(STORED)
+    cluster.files = files
+    cluster.after["crash"] = lambda: files.update(a=[])
+    report = cluster.drill()
+    assert (outcome(report), report["data"]["evidence"]) == (("passed", "kept", ""), "token")
+    [note] = report["data"]["notes"]
+    assert note["code"] == message.code
+    assert note["detail"] in verdict(report, tmp_path)
+    assert note["detail"][1:] in page.draw(report)
+
+
+@pytest.mark.parametrize("blind", ["a", "b", "abc"])
+def test_a_holder_of_release_0_4_0_leaves_the_data_unproven(blind):
+    cluster = Played(STORED)
+    cluster.blind = blind
+    report = cluster.drill()
+    assert outcome(report) == ("passed", "unproven", messages.DRILL_FILES_UNSUPPORTED.code)
+    assert [step["data"] for step in report["steps"]] == ["kept"] * 4
+    assert not {("look", node) for node in blind} & set(cluster.asked)
+
+
+@pytest.mark.parametrize("reply", [FULL, None, Reply(Answer.DONE, "garbled")])
+def test_no_step_begins_if_the_files_cannot_be_seen(reply):
+    cluster = Played(STORED)
+    cluster.answers[Verb.LOOK] = reply
+    assert outcome(cluster.drill()) == ("failed", "unproven", messages.DRILL_FILES_UNSEEN.code)
+    assert (cluster.actions, cluster.tokens) == ([], {})
 
 
 def test_an_earlier_token_is_no_proof():
