@@ -29,6 +29,12 @@ def belongs_to_node(directory: str) -> bool:
     return directory.startswith("/var/lib/muster") or any(overlap(directory, x) for x in _SYSTEM)
 
 
+def find_file(directory: Path) -> Path | None:
+    """Return the path or its parent that exists and is not a directory, None if there is none."""
+    paths = (directory, *directory.parents)
+    return next((each for each in paths if each.exists() and not each.is_dir()), None)
+
+
 def in_fstab(fstab: Path, directory: str) -> Iterator[str]:
     """Yield the mount points of fstab(5) at or below a directory.
 

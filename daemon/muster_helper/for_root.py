@@ -1,7 +1,8 @@
 """Queries from root's client, which runs `muster-helper QUESTION` directly.
 
-They change nothing in the cluster but the mark of a roll, and take no input from musterd. They are
-not available through the socket, whose unit starts the helper without arguments.
+They change nothing in the cluster but the mark of a roll and the ledger of `data`, and take no
+input from musterd. They are not available through the socket, whose unit starts the helper without
+arguments.
 """
 
 import re
@@ -12,6 +13,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from muster_common.pacemaker import data_ledger
 from muster_common.pacemaker.live import Tools
 from muster_common.safety.activity import Kind
 from muster_common.safety.last_copy import Request
@@ -21,7 +23,7 @@ from muster_helper.checks.guards import malformed, unless_running
 from muster_helper.checks.node_state import NodeState, state_of
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import cib, stonith_device
-from muster_helper.maintenance import backup_settings, export_cluster, preview
+from muster_helper.maintenance import backup_settings, export_cluster, fresh_starts, preview
 from muster_helper.maintenance.diff_config import compare
 from muster_helper.system.ec2_instance import Described
 from muster_helper.system.node import Host
@@ -52,6 +54,8 @@ def answer(host: Host, question: Sequence[str]) -> dict[str, Any]:
             return {"resources": _list_local_directories(host)}
         case ["surplus"]:
             return {"surplus": _surplus(host)}
+        case ["release", *deleted]:
+            return {"released": _release(host, deleted)}
         case ["preview", folder]:
             return preview.preview(host, Path(folder))
         case ["addresses"]:
@@ -73,7 +77,8 @@ def answer(host: Host, question: Sequence[str]) -> dict[str, Any]:
             return {}
     raise malformed(
         "the questions are export, adoption, backup, surplus, addresses, local-directories,"
-        " preview FOLDER, nodes INSTANCE-ID, copies COMMAND NODE... and roll goes-on|ends"
+        " preview FOLDER, release ID..., nodes INSTANCE-ID,"
+        " copies COMMAND NODE... and roll goes-on|ends"
     )
 
 
@@ -106,7 +111,20 @@ def _surplus(host: Host) -> list[dict[str, str]]:
     inputs = preview.inputs_of(live, settings.spec, tags, settings.digest)
     offline = replace(host, instances=lambda ids, _region: dict.fromkeys(ids, Described()))
     differences = compare(offline, CompareParams(inputs, ())).differences
-    return [{"kind": each.kind, "id": each.id} for each in differences if each.kind]
+    of_data = {name: {"role": "data"} for name in data_ledger.read_bindings(found.cib)}
+    return [
+        {"kind": each.kind, "id": each.id, **of_data.get(each.id, {})}
+        for each in differences
+        if each.kind
+    ]
+
+
+def _release(host: Host, deleted: Sequence[str]) -> bool:
+    """Prepare the deletion of these objects; return True if that gives up a directory."""
+    found = Snapshot(host)
+    unless_running(found)
+    spec = host.settings(Tags(found.conf.get("totem", "cluster_name"))).spec
+    return fresh_starts.release(found, spec, deleted)
 
 
 def _addresses(host: Host) -> list[dict[str, str | bool]]:

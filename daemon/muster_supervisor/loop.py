@@ -16,6 +16,7 @@ from muster_supervisor.duties.expiry import ExpiryWatch
 from muster_supervisor.duties.readiness import ReadinessWatch
 from muster_supervisor.duties.retries import Retrier
 from muster_supervisor.duties.stack import StackWatch
+from muster_supervisor.duties.store_query import StoreQueries
 from muster_supervisor.duties.units import UnitWatch
 from muster_supervisor.duties.watchdog import FeederStart
 from muster_supervisor.duty import Duty
@@ -28,6 +29,7 @@ DUTIES: Sequence[Callable[[Host], Duty]] = (
     Retrier,
     DrillKill,
     DrillData,
+    StoreQueries,
     UnitWatch,
     ReadinessWatch,
     DataWatch,

@@ -128,15 +128,17 @@ def places(key):
     for name, table in tomllib.loads(BASE).items():
         yield from ((name, n) for n in range(len(table))) if isinstance(table, list) else [(name,)]
     yield from (*((name,) for name in TABLES), ("resource", 0, "health"))
+    yield from [("resource", 0, "data")] if key == "may_be_empty" else ()
 
 
 def placed(line, path):
     tables = table = tomllib.loads(BASE)
     for part in path:
         empty = {"check": "tcp://localhost:80"} if part == "health" else {}
+        empty = {"directory": "/srv/spool", "on": "NAME"} if part == "data" else empty
         table = table[part] if isinstance(part, int) else table.setdefault(part, empty)
     table |= tomllib.loads(line)
-    if "data" in table:
+    if "data" in table or "data" in path:
         tables["efs"] = [{"name": "NAME", "file_system": "fs-01234567"}]
     return tables
 
@@ -166,6 +168,8 @@ def test_inline_fragment_reaches_pcs(table, line):
         if problems:
             continue
         if path in OPTIONS and path[0] != "corosync" and not isinstance(value, dict | list):
+            assert f"{key}={scalar(value)}" in words
+        elif "data" in path:
             assert f"{key}={scalar(value)}" in words
         elif isinstance(value, bool) and path[0] != "constraint":  # a switch, not an argument
             assert f"{key}={scalar(value)}" not in words

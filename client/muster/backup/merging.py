@@ -15,7 +15,8 @@ from xml.etree.ElementTree import Element, SubElement
 
 from muster.backup import differences as diff
 from muster.errors import ClientError
-from muster_common.pacemaker import lasting, runtime
+from muster_common.messages.data import RESTORE_ABANDONS
+from muster_common.pacemaker import data_ledger, lasting, runtime
 from muster_common.redaction import redact_value
 
 SECTIONS = (
@@ -74,6 +75,16 @@ def added(running: Element, kept: Element) -> Element:
             _add(SubElement(here, name) if old is None else old, new, own)
     _drop_dangling(here, own)
     return wanted
+
+
+def require_data_kept(running: Element, wanted: Element) -> None:
+    """Raise ClientError if a service would lose the mount of a directory that has had data."""
+    entries = data_ledger.read_with_running(running)
+    lost_already = list(data_ledger.find_abandoned(entries, running))
+    for each in data_ledger.find_abandoned(entries, wanted):
+        if each not in lost_already:
+            problem = RESTORE_ABANDONS(users=", ".join(each.users), directory=each.entry.directory)
+            raise ClientError(problem.what, why=problem.why, fix=problem.fix)
 
 
 def differences(running: Element, wanted: Element) -> list[str]:

@@ -1,11 +1,16 @@
 """Deletes objects that exist only in the cluster, usually after their removal from the spec."""
 
-from collections.abc import Collection
+import time
+from collections.abc import Collection, Sequence
 
 from muster.cli.context import Context
 from muster.cluster import cluster_change, root_helper
-from muster.cluster.trusted import Command
+from muster.cluster.trusted import Command, Trusted
 from muster_api.constants import Exit
+from muster_common import patience
+from muster_common.health_checks import STOP_WAIT
+
+_RELOAD = 3.0  # seconds for a supervisor to rewrite a guard
 
 
 def run(names: Collection[str], context: Context) -> int:
@@ -16,10 +21,9 @@ def run(names: Collection[str], context: Context) -> int:
     Raises:
         ClientError: the comparison or pcs fails.
     """
+    surplus, has_data = root_helper.surplus()
     found: dict[str, Command] = {
-        name: command
-        for kind, name in root_helper.surplus()
-        if (command := cluster_change.deletion(kind, name))
+        name: command for kind, name in surplus if (command := cluster_change.deletion(kind, name))
     }
     unknown = [name for name in names if name not in found]
     if unknown:
@@ -37,9 +41,19 @@ def run(names: Collection[str], context: Context) -> int:
             f"  next: sudo muster apply --prune {' '.join(found)}",
         )
         return Exit.USAGE
-    for name in names or [each for each in found if _agreed(found[each], context)]:
+    chosen = names or [each for each in found if _agreed(found[each], context)]
+    if has_data and chosen:
+        _release([name for _, name in surplus if name in chosen])
+    for name in chosen:
         cluster_change.run(found[name], context.say)
     return Exit.OK
+
+
+def _release(names: Sequence[Trusted]) -> None:
+    """Let a first copy end, and the start guards forget the directories that are given up."""
+    cluster_change.run(cluster_change.await_idle(STOP_WAIT))
+    if root_helper.release(names):
+        time.sleep(patience.SUPERVISOR_TURN.seconds + _RELOAD)
 
 
 def _agreed(command: list[str], context: Context) -> bool:

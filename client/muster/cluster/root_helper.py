@@ -30,14 +30,24 @@ def export(*, adoption: bool) -> Document:
     return _ask("adoption" if adoption else "export")
 
 
-def surplus() -> list[tuple[Trusted, Trusted]]:
-    """Return kind and id of every cluster object that is not in the spec.
+def surplus() -> tuple[list[tuple[Trusted, Trusted]], bool]:
+    """Return kind and id of every cluster object that is not in the spec, and if any mounts `data`.
 
     Raises:
         ClientError: the cluster is not running on this node, or the spec is invalid.
     """
     found = rows(_ask("surplus"), "surplus")
-    return [(Trusted(text(each, "kind")), Trusted(text(each, "id"))) for each in found]
+    objects = [(Trusted(text(each, "kind")), Trusted(text(each, "id"))) for each in found]
+    return objects, any(text(each, "role") == "data" for each in found)
+
+
+def release(deleted: Sequence[Trusted]) -> bool:
+    """Give up the directories that these objects mount; return True if there are any.
+
+    Raises:
+        ClientError: a service would start without its data, and the spec does not request that.
+    """
+    return flag(_ask("release", *deleted, shows_code=True), "released")
 
 
 def preview(folder: Path) -> Document:

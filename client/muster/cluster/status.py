@@ -13,6 +13,11 @@ def query_status() -> "Element":
     return pacemaker().status(fence_history=True)
 
 
+def query_cib() -> "Element":
+    """Return the CIB. Raises ClientError."""
+    return pacemaker().cib()
+
+
 def idle_members(root: "Element") -> list[str]:
     """Return the names of the members that run no resources: offline, or on standby."""
     return [node.name for node in crm_mon.members(root) if node.standby or not node.online]

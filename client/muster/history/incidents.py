@@ -12,7 +12,7 @@ KINDS = (
     *("lost", "fenced", "fence-cause", "failover", "recovered", "outage"),
     *("moved", "resumed", "promoted", "work", "repair"),
 )
-REPAIR = "repair"
+REPAIR, FRESH = "repair", "fresh"
 FAILOVER, FENCED, FENCE_FAILED = "failover", "fenced", "fence-failed"
 LOST, STOPPED, MOVED, PROMOTED, WORK = "lost", "stopped", "moved", "promoted", "work"
 FAILED_ACTION, MANUAL = "failed-action", "manual"  # why a running node was fenced

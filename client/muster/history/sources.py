@@ -1,14 +1,16 @@
 """Reads the history from musterd's journal on this node and Pacemaker's fencing history."""
 
 from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
 from muster.client import journal
 from muster.client.transport import Transport
-from muster.cluster.status import query_status
+from muster.cluster.status import query_cib, query_status
 from muster.display.humanize import parse
 from muster.errors import ClientError
+from muster.history import fresh_starts
 from muster.history.incidents import KINDS, Event, Fence, Incident, incidents
 from muster_api.json_fields import Document, number, part, text
 from muster_common.pacemaker import crm_mon, fallback
@@ -57,6 +59,8 @@ def read(client: Transport, since: float) -> History:
         fences = []
         gaps.append(f"Pacemaker's fencing history is unavailable: {error.why}")
     found = incidents(events, fences)
+    with suppress(ClientError):  # the fences' gap says that Pacemaker does not answer
+        found = sorted((*found, *fresh_starts.read(query_cib())), key=lambda one: one.at)
     return History([one.cleaned(redact) for one in found if one.end >= since], begins, gaps)
 
 

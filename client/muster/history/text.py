@@ -9,6 +9,7 @@ from muster.history.incidents import (
     FAILOVER,
     FENCE_FAILED,
     FENCED,
+    FRESH,
     LOST,
     MANUAL,
     MOVED,
@@ -91,7 +92,7 @@ def sentence(one: Incident) -> str:
     node = host(one.node)
     if one.kind in {MOVED, PROMOTED}:
         return _moved(one, node)
-    if one.kind == REPAIR:
+    if one.kind in {REPAIR, FRESH}:
         return one.detail
     if one.kind == WORK:
         [what] = one.started

@@ -9,6 +9,9 @@ from muster_common import durations
 # muster's agent and Pacemaker's class keep a drop-in here from a unit's start to its stop.
 RUNTIME = Path("/run/systemd/system")
 CLUSTER_DROP_INS = ("50-muster.conf", "50-pacemaker.conf")
+# The supervisor's start guard, and its conditions for a directory of `data`.
+GUARDS, GUARD = "/etc/systemd/system", "muster-start-guard.conf"
+IS_MOUNTED, HAS_FILES = "ConditionPathIsMountPoint", "ConditionDirectoryNotEmpty"
 # Exists while a resource is restarted outside the cluster; its folder is that of all agents' state.
 RESTART_FILE = "/run/resource-agents/muster-{resource}.restart"
 KILLS_FILE = "/var/lib/muster-supervisor/kills"  # the value of `attributes.KILLS`

@@ -1,12 +1,22 @@
 """`ocf:muster:data`, which prepares a resource's `data` for its mount."""
 
-from muster_common.messages.message import Message
+from muster_common.messages.message import Message, Severity
 
 _AGAIN = "then run `sudo pcs resource cleanup`"
 _FORMAT = (
     "restore the volume from a snapshot. Or, if it holds nothing that you need, run `sudo mkfs.xfs"
     " {device}` on one node; " + _AGAIN
 )
+_REQUEST = (
+    'add fresh_start = {{ "{directory}" = "LABEL" }} to the [[resource]], with a label that it has'
+    " not had, such as the date"
+)
+_REFILL = (
+    "restore it. If the service itself empties it, as a spool, add may_be_empty = true to the"
+    " resource's data. To start again from the image, " + _REQUEST
+)
+_REMOUNT = "name {directory} in the resource's data again. To go on without it, " + _REQUEST
+PATH_UNKNOWN = "PATH"  # in place of {found}, if no directory on the store looks like the service's
 
 DISK_MISSING = Message(
     "data-disk-missing",
@@ -61,6 +71,12 @@ DIRECTORY_IS_MOUNTED = Message(
     "this node mounts another file system at {point}",
     "move its files to the root disk, unmount it, and remove it from /etc/fstab",
 )
+DIRECTORY_IS_FILE = Message(
+    "data-directory-is-file",
+    "{directory} cannot follow its service",
+    "{file} is not a directory",
+    "set directory in the resource's data to the directory that holds the service's files",
+)
 DIRECTORY_IN_USE = Message(
     "data-directory-in-use",
     "{directory} was not copied",
@@ -78,8 +94,53 @@ STORE_HAS_OTHER_FILES = Message(
     "data-store-has-other-files",
     "{store} has no {path}, but has files that muster did not put there",
     "they may be the service's data, such as {example}",
-    'add path = "/" to the resource\'s data to use them, another path for one of their'
-    ' directories, or path = "{path}" to start with the files of the image',
+    "set path = \"{found}\" in the resource's data, as the directory with the service's files."
+    " To start without them, " + _REQUEST,
+)
+PATH_BESIDE_FILES = Message(
+    "data-path-beside-files",
+    "{path} on {store} would not show {users} its files",
+    "they seem to be in {found}",
+    'set path = "{found}" in the resource\'s data. To use {path} as it is, ' + _REQUEST,
+)
+FILES_MISSING = Message(
+    "data-files-missing",
+    "{users} would start without its data",
+    "{path} on {store} has no files; they were in {former}",
+    'return to {former}, or copy the files and set path = "{found}" in the resource\'s data, as the'
+    " directory with them. To start again from the image, " + _REQUEST,
+)
+FILES_DIFFER = Message(
+    "data-files-differ",
+    "{users} would start without its data",
+    "{path} on {store} has other files than {former} had",
+    'return to {former}, or set path = "{found}" in the resource\'s data, as the directory with the'
+    " service's files. To use {path} as it is, " + _REQUEST,
+)
+FILES_LEFT_BEHIND = Message(
+    "data-files-left-behind",
+    "{users} would start without its data",
+    "{store} has data in {found}, which nothing mounts",
+    "set directory and path in the resource's data as they were for {found}. If the service does"
+    " not need those files, " + _REQUEST,
+)
+DIRECTORY_ABANDONED = Message(
+    "data-directory-abandoned",
+    "{users} would start without its data",
+    "{directory} would no longer be mounted from {former}, and the node's own files are outdated",
+    _REMOUNT,
+)
+RESTORE_ABANDONS = Message(
+    "data-restore-abandons",
+    "nothing was restored, because {users} would start without its data",
+    "the backup does not mount {directory}, and the node's own files are outdated",
+    "use a later backup. Or first remove {directory} from the spec, and apply it with --prune",
+)
+STORE_SILENT = Message(
+    "data-store-silent",
+    "cannot tell whether {users} would find its data in {directory}",
+    "{node} has the store mounted, and did not answer within {seconds} s",
+    "try again once `muster status` shows {node} healthy. If it runs an older release, upgrade it",
 )
 PATH_OF_OTHER_CLUSTER = Message(
     "data-path-of-other-cluster",
@@ -97,7 +158,31 @@ PATH_GONE = Message(
     "data-path-gone",
     "{path} is missing on {store}",
     "it has held the service's data, and muster does not replace that with the image's files",
-    "restore it. To start again from the image, delete {record}; " + _AGAIN,
+    "restore it, or correct path. To start again from the image, " + _REQUEST,
+)
+PATH_EMPTIED = Message(
+    "data-path-emptied",
+    "{path} on {store} is empty",
+    "it has held the data of {users}",
+    _REFILL,
+)
+UNIT_LACKS_FILES = Message(
+    "data-unit-lacks-files",
+    "{unit} was not started",
+    "{directory} has held its data, and is empty",
+    _REFILL,
+)
+UNIT_LACKS_MOUNT = Message(
+    "data-unit-lacks-mount",
+    "{unit} was not started",
+    "{directory} is not mounted, and the node's own files are outdated",
+    _REMOUNT,
+)
+FRESH_STARTED = Message(
+    "data-fresh-start",
+    "{users} gave up the data of {directory} for {where}",
+    'fresh_start = "{label}" requested it',
+    severity=Severity.OK,
 )
 PREPARATION_FAILED = Message(
     "data-preparation-failed",

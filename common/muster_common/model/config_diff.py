@@ -134,7 +134,7 @@ class PlannedCommand:
     why: str
     restart: bool = False  # requires a restart of the whole cluster
     program: str = "pcs"
-    element: str = ""  # the id of the resource or group whose new XML is the command's input
+    element: str = ""  # the id of the resource, group or set whose new XML is the command's input
 
     @property
     def line(self) -> tuple[str, ...]:

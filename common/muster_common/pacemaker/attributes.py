@@ -10,6 +10,7 @@ EDITION          default       helper             all                           
 FALLBACK         default       helper             watchdog, supervisor, helper  by the spec
 MOVE_SWITCH      meta          administrator      supervisor                    by its writer
 BAN_PREFIX       constraint    supervisor         supervisor, musterd, helper   by its writer
+DATA_LEDGER      property      data agent, helper all                           never
 REPLICATION      property      database           database                      never
 
 ACCEPTS_LOSS     permanent     client             helper, musterd               after the request
@@ -45,6 +46,7 @@ SERIES           transient     supervisor         supervisors                   
 SETTINGS_CONSENT transient     client             database
 SETTINGS_STAGE   transient     database           database, helper              at a stop
 STOPPING         transient     watchdog           watchdog                      at the next start
+STORE_QUERY      transient     helper             supervisor                    after the reply
 STRANDED         transient     supervisor         musterd                       with a successor
 TESTIMONY        transient     supervisor         supervisors                   once it is reached
 UNARMED          transient     watchdog           musterd                       once it is armed
@@ -56,6 +58,7 @@ DRILL            private       client             client                        
 DRILL_DATA       private       client             supervisor                    after the reply
 DRILL_REPLY      private       supervisor         client                        after the drill
 DRILL_STOP       private       client             client
+STORE_REPLY      private       data agent         helper
 """
 
 ACKNOWLEDGED = "muster-acknowledged"
@@ -129,6 +132,15 @@ REPORT_PREFIX = "muster-replica-"
 
 REPLICATION = "muster-replication-"
 """With a database's id: the property, and its set, that record which copies are current."""
+
+DATA_LEDGER = REPLICATION + ".directories"
+"""The property set with the places of all `data` (`data_ledger`).
+
+Release 0.4.0 leaves a set with this prefix alone too. No resource's id begins with a dot.
+"""
+
+STORE_QUERY, STORE_REPLY = "muster-store-query", "muster-store-reply"
+"""A plan's `data_query` on its own node, and the private answer of the node with the store."""
 
 HOLDING = "muster-holding-"
 """With a database's id: the data that a node holds."""

@@ -71,6 +71,11 @@ def create_or_modify(section: str, element: Element) -> Command:
     return ("cibadmin", *how, "--scope", section, "--xml-text", _text(element))
 
 
+def create_or_modify_from_input(section: str) -> Command:
+    """Like `create_or_modify`, for the element on standard input."""
+    return ("cibadmin", "--modify", "--allow-create", "--scope", section, "--xml-pipe")
+
+
 def replace(section: str, element: Element) -> Command:
     """Replace the element with the same id."""
     return ("cibadmin", "--replace", "--scope", section, "--xml-text", _text(element))

@@ -1,15 +1,22 @@
 """Entry point of the agent. With `device` it handles a shared disk, otherwise one directory."""
 
+import os
 import signal
 import sys
 import time
+from contextlib import suppress
 from pathlib import Path
 
 from muster_agent import ocf
 
+TYPE_CHECKING = False  # typing's own constant costs 4 ms of import
+if TYPE_CHECKING:
+    from muster_agent.data.directory import Directory
+
 _ACTIONS = ("start", "stop", "monitor", "reload-agent", "validate-all", "meta-data", "usage")
 _MARGIN = 5.0  # seconds before Pacemaker's timeout, which would lose the reason of a failure
 _PATIENCE = 120  # seconds for a step that does not depend on the amount of data
+_AT_STOP = 10  # seconds for the notes at a stop, which succeeds without them
 
 
 def main() -> int:
@@ -20,6 +27,10 @@ def main() -> int:
 
         print(metadata.TEXT, end="")
         return ocf.SUCCESS
+    if action == "preview" and len(sys.argv) == 3:
+        from muster_agent.data import preview
+
+        return preview.answer(sys.argv[2])
     if action not in _ACTIONS or action == "usage":
         print(f"usage: {sys.argv[0]} {{{'|'.join(_ACTIONS)}}}", file=sys.stderr)
         return ocf.SUCCESS if action == "usage" else ocf.ERR_UNIMPLEMENTED
@@ -41,15 +52,22 @@ def _change(action: str, started: Path) -> int:
         if action == "stop":
             if device:
                 disk.require_released(Path(device), deadline - _MARGIN)
+            else:
+                _note_stop(started)
             started.unlink()
             return ocf.SUCCESS
+        is_settled = False
         if device:
             disk.prepare(Path(device))
         else:
-            _prepare_directory()
+            # The timeout allows for a large copy. A silent file system must not use it up.
+            signal.alarm(_PATIENCE)
+            is_settled = _create_directory().prepare()
             _register_unmount_helper()
         started.parent.mkdir(exist_ok=True)
         started.touch()
+        with suppress(OSError):  # /run is full
+            started.write_text(_describe_accounts() if is_settled else "")
     except AgentError as failed:
         ocf.report(failed.sentence, failed.code, failed.fix)
         return failed.status
@@ -68,18 +86,44 @@ def _register_unmount_helper() -> None:
     unmount_helper.register_bind(store + (ocf.parameter("path") or directory), directory)
 
 
-def _prepare_directory() -> None:
-    from muster_agent.data import history
-    from muster_agent.data.directory import Directory
+def _describe_accounts() -> str:
+    from muster_agent.data import owners
 
-    # The operation's timeout allows for a large copy. A silent file system must not use it up.
-    signal.alarm(_PATIENCE)
-    Directory(
-        store=ocf.parameter("store"),
-        directory=ocf.parameter("directory"),
-        path=ocf.parameter("path"),
-        cluster=ocf.parameter("cluster"),
+    return repr(owners.read_accounts())
+
+
+def _note_stop(started: Path) -> None:
+    """Record what the start could not know. A child does it, so that the stop cannot fail."""
+    with suppress(OSError):
+        if started.read_text() == _describe_accounts():
+            return
+        if (child := os.fork()) == 0:
+            try:
+                signal.alarm(_AT_STOP)
+                _create_directory().note_stop()
+            finally:
+                os._exit(0)
+        from muster_common import polling
+
+        for _ in polling.attempts(time.monotonic() + _AT_STOP + 1, 0.01):
+            if os.waitpid(child, os.WNOHANG)[0]:
+                return
+
+
+def _create_directory() -> "Directory":
+    from functools import cache
+
+    from muster_agent.data import history, ledger
+    from muster_agent.data.directory import Directory
+    from muster_common.pacemaker.data_ledger import Binding
+
+    binding = Binding.of_options({name: ocf.parameter(name) for name in Binding.__annotations__})
+    read_cib = cache(history.cib)
+    return Directory(
+        binding,
         node=ocf.parameter("CRM_meta_on_node"),
-        last_node=lambda: history.last_node(history.cib(), ocf.parameter("users").split()),
+        last_node=lambda: history.last_node(read_cib(), binding.users),
         before_long_work=lambda: signal.alarm(0),
-    ).prepare()
+        read_cib=read_cib,
+        write_entry=ledger.write,
+    )

@@ -7,7 +7,10 @@ _PARAMETERS = {
     "path": "Its place on the file system, if that is not the same.",
     "users": "The ids of the resources that use it, separated by spaces.",
     "cluster": "The cluster's name, if others can mount the file system too.",
+    "fresh_start": "A new label allows one start without the data that the directory has had.",
+    "may_be_empty": "The service may leave the directory empty.",
 }
+_RELOADABLE = ("users", "may_be_empty")
 _PARAMETER = """\
 <parameter name="{name}" required="0" reloadable="{reloadable:d}">
 <longdesc lang="en">{text}</longdesc>
@@ -36,7 +39,7 @@ For a directory, the first start copies the node's files to the shared file syst
 </resource-agent>
 """.format(
     parameters="".join(
-        _PARAMETER.format(name=name, text=text, reloadable=name == "users")
+        _PARAMETER.format(name=name, text=text, reloadable=name in _RELOADABLE)
         for name, text in _PARAMETERS.items()
     )
 )

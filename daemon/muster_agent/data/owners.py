@@ -22,6 +22,7 @@ _ENTRY = struct.Struct("<HHI")  # tag, permissions and id, after a header (posix
 _HEADER = 4
 _TAGS = {2: "user", 8: "group"}
 _CAPABILITY = "security.capability"
+_NAMELESS = "#"  # with its id, the name of an owner that has no account
 
 
 def of_tree(top: Path) -> dict[str, int]:
@@ -60,12 +61,24 @@ def local_id(key: str) -> int | None:
         return None
 
 
+def read_accounts() -> dict[str, int]:
+    """Return this node's users and groups as in `Record`, without root."""
+    users = {f"user:{each.pw_name}": each.pw_uid for each in pwd.getpwall() if each.pw_uid}
+    return users | {f"group:{each.gr_name}": each.gr_gid for each in grp.getgrall() if each.gr_gid}
+
+
 def align(top: Path, record: Record, save: Callable[[], None]) -> None:
     """Give the files this node's ids. Any node can resume after a power cut.
 
     One id changes at a time, and never to one that another owner's files still have. So repeating
     an interrupted change is harmless, even where two owners swap their ids.
     """
+    accounts = read_accounts()
+    has_other_ids = any(accounts.get(key) != number for key, number in record.accounts.items())
+    if record.moving is None and (has_other_ids or _next_move(record.owners)):
+        save()
+        record.owners |= _find_unrecorded(top, record)
+        record.accounts = {}  # they no longer describe the files once one id has changed
     while move := record.moving or _next_move(record.owners):
         record.moving = key, new = move
         save()
@@ -77,6 +90,23 @@ def align(top: Path, record: Record, save: Callable[[], None]) -> None:
         kept = {name: old for name, old in record.owners.items() if not _is(name, old, kind, new)}
         record.owners, record.moving = kept | {key: new}, None
         save()
+    if record.accounts != accounts:
+        record.accounts = accounts
+        save()
+
+
+def _find_unrecorded(top: Path, record: Record) -> dict[str, int]:
+    """Return the owners that got their first file after the copy, named as on the last node."""
+    names = {(key.partition(":")[0], n): key for key, n in reversed(record.accounts.items())}
+    recorded = {(key.partition(":")[0], number) for key, number in record.owners.items()}
+    present = {each for path in files.walk(top) for each in _ids(path) if each[1]}
+    unrecorded: dict[str, int] = {}
+    for kind, number in sorted(present - recorded):
+        key = names.get((kind, number), f"{kind}:{_NAMELESS}{number}")
+        while key in record.owners:  # that owner has other files, under another id
+            key = f"{key}{_NAMELESS}"
+        unrecorded[key] = number
+    return unrecorded
 
 
 def _is(key: str, number: int, kind: str, wanted: int) -> bool:

@@ -2,12 +2,14 @@
 
 import hashlib
 import json
+from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
 from muster_common import atomic_files
 
 PREFIX = ".muster-"
+_REQUIRED = ("path", "cluster", "source", "is_complete", "owners", "moving")  # 0.4.0 has no others
 
 
 @dataclass
@@ -21,6 +23,12 @@ class Record:
         is_complete: the first copy has ended, so no other is ever made.
         owners: `user:NAME` or `group:NAME` -> the id that its files have.
         moving: the key and the new id of an owner whose files are being changed.
+        accounts: the ids of all accounts on the node that used it last, as in `owners`.
+        directory: where it was mounted.
+        users: the resources that used it.
+        has_files: it had entries at a start or a stop; None if that is unknown.
+        image: the fingerprint of a copy from the image, until the service changes the files.
+        requests: the label of each spent request -> the time of its fresh start, or 0.
     """
 
     path: str
@@ -29,6 +37,16 @@ class Record:
     is_complete: bool = False
     owners: dict[str, int] = field(default_factory=dict)
     moving: tuple[str, int] | None = None
+    accounts: dict[str, int] = field(default_factory=dict)
+    directory: str = ""
+    users: list[str] = field(default_factory=list)
+    has_files: bool | None = None
+    image: str = ""
+    requests: dict[str, float] = field(default_factory=dict)
+
+    def folder(self, store: Path) -> Path:
+        """Return the directory that it describes."""
+        return store / self.path.lstrip("/")
 
     def save(self, store: Path) -> None:
         """Write it durably. Raises OSError."""
@@ -44,8 +62,18 @@ def read(file: Path) -> Record | None:
     """Return a record, None if there is none. Raises OSError, also if it is damaged."""
     try:
         values = json.loads(file.read_bytes())
-        return Record(**{name: values[name] for name in asdict(Record(""))})
+        names = (name for name in asdict(Record("")) if name in _REQUIRED or name in values)
+        return Record(**{name: values[name] for name in names})
     except FileNotFoundError:
         return None
     except (KeyError, TypeError, ValueError):
         raise OSError(f"{file} is not as muster wrote it") from None
+
+
+def read_all(store: Path) -> list[Record]:
+    """Return the records at a store's root, without damaged ones."""
+    records: list[Record] = []
+    for file in sorted(store.glob(f"{PREFIX}*.json")):
+        with suppress(OSError):
+            records += filter(None, [read(file)])
+    return records

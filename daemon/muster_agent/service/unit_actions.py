@@ -5,7 +5,7 @@ import time
 from contextlib import suppress
 
 from muster_agent import ocf
-from muster_agent.service import check_actions, restarts, systemd
+from muster_agent.service import check_actions, guard, restarts, systemd
 from muster_agent.service.check import Check, Results, number
 from muster_agent.service.record import record_path
 from muster_agent.service.systemd import Unit
@@ -44,6 +44,8 @@ def start(unit: Unit, check: Check | None) -> None:
     if not state.is_running and state["LoadState"] != "loaded":
         problem = messages.UNIT_NOT_LOADED(unit=unit.name, state=state["LoadState"])
         raise AgentError(problem, ocf.ERR_INSTALLED)
+    if state["ActiveState"] == "inactive" and (unmet := guard.find_unmet(unit.name)):
+        raise AgentError(unmet, ocf.ERR_GENERIC)
     _require_running(unit, state)
     unit.reload_if_needed(state)
     work = Work(record_path(), is_new=True)

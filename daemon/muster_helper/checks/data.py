@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from xml.etree.ElementTree import Element
 
 from muster_common import data_directories, nvme
-from muster_common.messages.data import DIRECTORY_IS_MOUNTED
+from muster_common.messages.data import DIRECTORY_IS_FILE, DIRECTORY_IS_MOUNTED
 from muster_common.messages.message import Problem
 from muster_common.messages.tables.data import DATA_MOVES, DEVICE_TAKEN, DISK_NOT_ATTACHED
 from muster_common.pacemaker import cib_reader
@@ -16,9 +16,11 @@ from muster_spec.tables.data import stores
 
 
 def obstacles(host: Host, spec: Spec) -> Iterator[Problem]:
-    """Yield the directories in which this node mounts a file system of its own."""
+    """Yield the directories that are files on this node, or in which it mounts something."""
     for each in _directories(spec):
         directory = each.data.directory
+        if file := data_directories.find_file(host.paths.below(directory)):
+            yield DIRECTORY_IS_FILE(directory=directory, file=file)
         for point in data_directories.in_fstab(host.paths.below("/etc/fstab"), directory):
             yield DIRECTORY_IS_MOUNTED(directory=directory, point=point)
 

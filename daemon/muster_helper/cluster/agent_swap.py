@@ -91,8 +91,10 @@ def planned(live: Element, wanted: Element, spec: Spec, changed: Collection[str]
 
 
 def element(root: Element, name: str) -> Element | None:
-    """Return the resource or group with this id."""
-    found = root.iterfind("configuration/resources//*")
+    """Return the resource, group or property set with this id."""
+    found = (
+        x for part in ("resources", "crm_config") for x in root.iterfind(f"configuration/{part}//*")
+    )
     return next((each for each in found if each.get("id") == name), None)
 
 

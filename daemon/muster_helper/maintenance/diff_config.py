@@ -14,7 +14,7 @@ from muster_helper.checks import data, members, requirements, services
 from muster_helper.checks.guards import refuse, unless_of_cluster, unless_running
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_swap, cib, stonith_device
-from muster_helper.maintenance import prediction
+from muster_helper.maintenance import fresh_starts, prediction
 from muster_helper.system import spec_history
 from muster_helper.system.node import Host
 from muster_spec.plan import build, diff, read
@@ -83,10 +83,14 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
             change = replace(change, former=values_of(former), known=known)
     wanted_values, live = {**ours, **read.values(whole)}, {**theirs, **read.values(swap.after)}
     rest = diff.compare(spec, wanted_values, live, commands, change, found.cib)
-    everything = (*swap.commands, *rest.commands)
-    unfollowed = tuple(sorted({*swap.keys, *rest.unfollowed}))
-    differences = (*swap.differences, *rest.differences)
-    return Comparison(diff.digest(everything), everything, differences, unfollowed), swap.after
+    of_data = fresh_starts.Review()
+    if fresh_starts.KEYS.intersection(params.changed):
+        of_data = fresh_starts.review(found, spec, whole, rest.differences)
+    everything = (*of_data.commands, *swap.commands, *rest.commands)
+    unfollowed = tuple(sorted({*swap.keys, *rest.unfollowed, *of_data.keys}))
+    differences = (*swap.differences, *rest.differences, *of_data.differences)
+    plan = Comparison(diff.digest(everything), everything, differences, unfollowed)
+    return plan, of_data.add_input(swap.after)
 
 
 def _other_editions(settings: Settings, nodes: Collection[Member]) -> Iterator[Spec]:

@@ -12,6 +12,8 @@ from muster_spec.spec.values import STRICT, CibId, Options, Scalar, text
 Utilization = dict[str, Annotated[int, Field(ge=0)]]
 # No `.` or `..`, and nothing that a shell, a unit file or /proc/mounts would need quoted.
 _PARTS = r"(?:/\.?[A-Za-z0-9_@+-][A-Za-z0-9_@+.-]*)"
+_LABEL = r"^[A-Za-z0-9][A-Za-z0-9_.:-]{0,63}$"
+_LABEL_MEANT = 'a label of letters, digits and _ . : -, such as "2027-01-31"'
 _ABSOLUTE = "an absolute path of letters, digits and _ . @ + -"
 
 
@@ -42,6 +44,7 @@ class Data:
     on: CibId  # the name of a `[[shared_disk]]` or an `[[efs]]`
     # Its place on that file system; by default the same as `directory`.
     path: Annotated[str, text(f"^(?:/|{_PARTS}+/?)$", _ABSOLUTE, 200)] | None = None
+    may_be_empty: bool = False  # the service itself empties it, as a spool
 
 
 @dataclass(frozen=True)
@@ -69,6 +72,8 @@ class Resource:
     # The loader gives false as text, which is what stored digests cover. Use `health_check`.
     health: str | Health | bool | None = None
     native_agent: bool = False  # Pacemaker runs the unit itself, as before edition 3
+    # A directory -> the label of a request, which allows one start without the data it has had.
+    fresh_start: dict[str, Annotated[str, text(_LABEL, _LABEL_MEANT)]] = field(default_factory=dict)
     data: Data | tuple[Data, ...] | bool | None = None  # false: it keeps nothing of value
     # Each node may have its own files there.
     local_directories: tuple[Annotated[str, text(f"^{_PARTS}+/?$", _ABSOLUTE, 200)], ...] = ()

@@ -12,7 +12,7 @@ from pathlib import Path
 from muster_common import atomic_files
 from muster_common.host import unit_state
 
-FOLDER, NAME = "/etc/systemd/system", "muster-start-guard.conf"
+FOLDER, NAME = unit_state.GUARDS, unit_state.GUARD
 _TEXT = """\
 # Pacemaker decides where this unit runs. muster removes this file once the unit is disabled or is
 # no resource any more. Without the cluster, delete it and run `systemctl daemon-reload`.
@@ -26,9 +26,10 @@ _MOUNTED = """\
 """
 
 
-def render_mounts(directories: Iterable[str]) -> str:
+def render_mounts(directories: Iterable[str], filled: Iterable[str] = ()) -> str:
     """Return a guard that allows a start while these directories are mounted; "" for none."""
-    lines = "".join(f"ConditionPathIsMountPoint={each}\n" for each in directories)
+    lines = "".join(f"{unit_state.IS_MOUNTED}={each}\n" for each in directories)
+    lines += "".join(f"{unit_state.HAS_FILES}={each}\n" for each in filled)
     return lines and _MOUNTED + lines
 
 

@@ -10,9 +10,8 @@ from muster_common import health_checks
 from muster_common.host.unit_state import STOP_RESERVE, State
 from muster_common.model import unit_reports
 from muster_common.model.unit_reports import Report
-from muster_common.pacemaker import kill_request
+from muster_common.pacemaker import data_ledger, kill_request
 from muster_common.pacemaker.failure_options import Configuration
-from muster_supervisor.data.layout import read_directories
 
 STARTED_BY = ("TriggeredBy", "WantedBy", "RequiredBy", "UpheldBy", "BoundBy")
 NEEDS = ("Requires", "BindsTo", "Triggers", "ConsistsOf")
@@ -35,11 +34,13 @@ class Service(NamedTuple):
     start_timeout: float
     stop_timeout: float
     directories: tuple[str, ...] = ()  # of its `data`
+    filled: tuple[str, ...] = ()  # those of them that must not be empty
 
 
 def services(cib: Element) -> tuple[Service, ...]:
     """Return the resources that are units of the node itself."""
-    configuration, directories = Configuration(cib), read_directories(cib)
+    configuration, directories = Configuration(cib), _directories(cib)
+    filled = _find_filled(cib)
     return tuple(
         Service(
             name,
@@ -48,13 +49,39 @@ def services(cib: Element) -> tuple[Service, ...]:
             top.tag in {"clone", "master"},
             configuration.timeout(name, "start") or _PACEMAKER_TIMEOUT,
             configuration.timeout(name, "stop") or _PACEMAKER_TIMEOUT,
-            tuple(filter(_PATH.fullmatch, (each.directory for each in directories.get(name, ())))),
+            directories.get(name, ()),
+            tuple(each for each in directories.get(name, ()) if each in filled),
         )
         for top in cib.iterfind("configuration/resources/*")
         if top.tag != "bundle"
         for primitive in top.iter("primitive")
         if (unit := kill_request.unit_of(primitive)) and (name := primitive.get("id", ""))
     )
+
+
+def _directories(cib: Element) -> dict[str, tuple[str, ...]]:
+    """Return resource -> the directories that muster mounts for it, or that it has lost."""
+    bindings, entries = data_ledger.read_bindings(cib).values(), data_ledger.read(cib)
+    given_up = {(each.store, each.directory) for each in entries.values() if each.is_given_up}
+    found: dict[str, tuple[str, ...]] = {}
+    for directory, users in (
+        *((x.directory, x.users) for x in bindings if (x.store, x.directory) not in given_up),
+        *((x.entry.directory, x.users) for x in data_ledger.find_abandoned(entries, cib)),
+    ):
+        for name in users if _PATH.fullmatch(directory) else ():
+            found[name] = (*found.get(name, ()), directory)
+    return found
+
+
+def _find_filled(cib: Element) -> set[str]:
+    """Return the directories that have had files at their present place, and must keep some."""
+    entries = data_ledger.read(cib)
+    return {
+        each.directory
+        for each in data_ledger.read_bindings(cib).values()
+        if (entry := entries.get(each.directory)) and entry.names and not each.may_be_empty
+        if entry.is_at(each) and not entry.is_unspent(each.fresh_start)
+    }
 
 
 def starter(state: State, outsiders: Mapping[str, State]) -> str:

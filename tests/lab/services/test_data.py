@@ -1,5 +1,6 @@
 """A directory that follows its service: where it is mounted, and what must never happen."""
 
+import json
 import time
 import tomllib
 from collections.abc import Iterator
@@ -10,7 +11,8 @@ import pytest
 import mariadb
 from kinds.data import DATA, SPEC
 from muster_bench.commits import Commits
-from muster_cli import SAME, attempt, plan
+from muster_cli import SAME, attempt, plan, refusal
+from muster_common.messages import data as messages
 from muster_demo.cluster import PRIVATE
 
 NOTES_UNIT = """[Service]
@@ -19,6 +21,7 @@ ExecStopPost=sh -c 'hostname >> /srv/notes/log'
 """
 NOTES = '[[resource]]\nid = "notes"\nagent = "systemd:notes"\n'
 NOTES_DATA = 'data = { directory = "/srv/notes", on = "data" }\n'
+STORE, PROPOSED = "/mnt/muster/data", "/root/proposed.toml"
 # A newer image has allocated another id.
 RENUMBER = """
 sed -i 's/^\\(mysql:x:\\)[0-9]*/\\1321/' /etc/passwd
@@ -61,6 +64,45 @@ def where(cluster, resource):
 
 def await_move(cluster, former):
     cluster.until(lambda: where(cluster, "db") not in (None, former), "the database moves", 180)
+
+
+def propose(cluster, spec):
+    """Put a file on the DC, and return that node."""
+    dc = cluster.dc()
+    cluster.run(dc, f"cat > {PROPOSED}", spec)
+    return dc
+
+
+def apply(cluster, spec):
+    printed = cluster.run(propose(cluster, spec), f"muster apply {PROPOSED}")
+    cluster.settle()
+    return printed
+
+
+def assert_refused(cluster, spec, message):
+    said = refusal(cluster, propose(cluster, spec), f"muster apply {PROPOSED}")
+    print(said)
+    assert message.what.rpartition("}")[2] in said
+    return said
+
+
+def prune(cluster, spec):
+    """Apply a file, and delete all that it lacks, as one command."""
+    dc = propose(cluster, spec)
+    shown = attempt(cluster, dc, f"muster plan --json {PROPOSED}")
+    assert shown.stdout, shown.stderr
+    names = " ".join(each["id"] for each in json.loads(shown.stdout)["differences"] if each["id"])
+    print(cluster.run(dc, f"muster apply {PROPOSED} --prune {names}"))
+    cluster.settle()
+
+
+def at_path(path):
+    return SPEC.replace('on = "data" }', f'on = "data", path = "{path}" }}')
+
+
+def list_fresh_starts(cluster, node):
+    told = json.loads(cluster.run(node, "muster history --json"))["happenings"]
+    return [each["sentence"] for each in told if each["cause"] == messages.FRESH_STARTED.code]
 
 
 def test_new_disk_is_formatted_by_one_node_and_gets_the_images_files(cluster):
@@ -156,6 +198,85 @@ def test_running_service_brings_its_files_and_removing_data_deletes_none(cluster
     assert cluster.run(holder(cluster), f"cat {log}").split()[-3:] == ["live", *[home.hostname] * 2]
     cluster.configure(SPEC)
     assert "live" in cluster.run(holder(cluster), f"cat {log}")
+
+
+@pytest.mark.timeout(1200)
+def test_mistyped_path_never_gives_the_database_the_images_files(cluster):
+    def read_rows():
+        return mariadb.numbers(cluster.lab, holder(cluster).instance_id)
+
+    node, earlier = holder(cluster), list_fresh_starts(cluster, cluster.dc())
+    cluster.run(node, "mariadb app -e 'truncate committed; insert committed (n) values (1), (2)'")
+    cluster.defer(cluster.configure, SPEC)
+    backup = f"rm -rf {STORE}/restore {STORE}/new; mkdir {STORE}/restore; cp -a {mariadb.DIRECTORY}"
+    cluster.run(node, "pcs resource disable db --wait")
+    cluster.run(node, f"{backup} {STORE}/restore/; pcs resource enable db --wait")
+    cluster.settle()
+    cluster.run(node, "mariadb app -e 'insert committed (n) values (3)'")
+
+    mark, began = cluster.mark(), time.time()
+    said = assert_refused(cluster, at_path("/restored/mysql"), messages.FILES_MISSING)
+    print("refused after", round(time.time() - began, 1))
+    assert 'path = "/restore/mysql"' in said
+    assert_refused(cluster, at_path("/restore"), messages.FILES_DIFFER)
+    assert cluster.disturbances(mark) == []
+
+    # The agent is the last guard, here against pcs.
+    cluster.run(node, "pcs resource update data-var-lib-mysql-copy path=/restored/mysql")
+    cluster.until(lambda: cluster.state().findall("failures/failure"), "the agent refuses")
+    cluster.settle()
+    assert where(cluster, "db") is None
+    cluster.run(node, "pcs resource update data-var-lib-mysql-copy path=")
+    cluster.until(lambda: where(cluster, "db"), "the database is back")
+    assert read_rows() == {1, 2, 3}
+
+    apply(cluster, at_path("/restore/mysql"))
+    assert read_rows() == {1, 2}
+    assert list_fresh_starts(cluster, node) == earlier
+
+    label = f"{time.time():.0f}"
+    request = f'fresh_start = {{ "{mariadb.DIRECTORY}" = "{label}" }}\n'
+    printed = apply(cluster, at_path("/new") + request)
+    print(printed)
+    assert f'fresh start at /new on data ("{label}")' in printed
+    assert read_rows() == set()
+    for each in cluster.nodes:
+        assert label in list_fresh_starts(cluster, each)[-1]
+    assert_refused(cluster, at_path("/next") + request, messages.FILES_MISSING)
+
+    apply(cluster, SPEC)
+    assert read_rows() == {1, 2, 3}
+    print(cluster.run(node, "muster history"))
+
+
+@pytest.mark.timeout(1200)
+def test_only_a_directory_that_was_never_used_is_given_up_without_a_request(cluster):
+    def spec(directory):
+        data = NOTES_DATA.replace("/srv/notes", directory) if directory else ""
+        return SPEC + NOTES.replace("notes", "diary") + data
+
+    cluster.write({"/etc/systemd/system/diary.service": NOTES_UNIT.replace("notes", "diary")})
+    cluster.everywhere("mkdir -p /srv/diary")
+    cluster.configure(spec("/srv/unused"))
+    home = where(cluster, "diary")
+    cluster.run(home, "echo live >> /srv/diary/log")
+    prune(cluster, spec("/srv/diary"))
+    assert cluster.state().findall("failures/failure") == []
+    assert where(cluster, "diary") == holder(cluster)
+    assert "live" in cluster.run(holder(cluster), f"cat {STORE}/srv/diary/log")
+
+    mark = cluster.mark()
+    assert_refused(cluster, spec("/srv/dairy"), messages.DIRECTORY_ABANDONED)
+    cluster.run(cluster.dc(), "cat > /etc/muster/muster.toml; muster spec push", spec(""))
+    said = refusal(cluster, cluster.dc(), "muster apply --prune data-srv-diary")
+    assert "/srv/diary" in said
+    assert cluster.disturbances(mark) == []
+
+    prune(cluster, spec("") + 'fresh_start = { "/srv/diary" = "local" }\n')
+    assert cluster.state().findall("failures/failure") == []
+    assert cluster.run(where(cluster, "diary"), "findmnt /srv/diary || true") == ""
+    assert "/srv/diary" in list_fresh_starts(cluster, cluster.dc())[-1]
+    cluster.configure(SPEC)
 
 
 @pytest.mark.destructive

@@ -1,5 +1,6 @@
 """`ocf:muster:data` on a loop device: the first copy, and what it must never overwrite."""
 
+import json
 import os
 import pwd
 import shutil
@@ -14,14 +15,18 @@ from xml.etree.ElementTree import fromstring
 
 import pytest
 
+from data_cibs import create_cib, write_entry
 from muster_agent import ocf
 from muster_agent.data import __main__ as agent
-from muster_agent.data import directory, disk, files, history, owners
+from muster_agent.data import directory, disk, files, history, owners, preview
 from muster_agent.data.directory import Directory
 from muster_common import data_directories
 from muster_common.errors import AgentError
 from muster_common.messages import data as messages
 from muster_common.messages.tables.data import DIRECTORY_OF_NODE
+from muster_common.pacemaker import data_ledger
+from muster_common.pacemaker.data_ledger import Binding
+from muster_common.pacemaker.data_query import StoreQuery, StoreReply
 
 pytestmark = [
     pytest.mark.skipif(os.geteuid() != 0, reason="loop devices need root"),
@@ -29,6 +34,7 @@ pytestmark = [
 ]
 
 DAEMON, BIN = (pwd.getpwnam(name) for name in ("daemon", "bin"))
+RELEASED = Path(__file__).parents[2] / "released/0.4.0"
 ACL = "system.posix_acl_access"
 
 
@@ -103,8 +109,33 @@ def local(tmp_path, monkeypatch):
 
 
 @pytest.fixture
-def wanted(store, local):
-    return Directory(str(store), str(local), "", "", "a", lambda: "", lambda: None)
+def cib():
+    return create_cib()
+
+
+@pytest.fixture
+def wanted(store, local, cib):
+    def write(entry):
+        write_entry(cib, entry)
+
+    binding = Binding(str(store), str(local), users=("db",))
+    return Directory(binding, "a", lambda: "", lambda: None, lambda: cib, write)
+
+
+def bound(wanted, **options):
+    return replace(wanted, binding=replace(wanted.binding, **options))
+
+
+def forget(cib):
+    """Leave the cluster without a ledger, as a new one is, or one of 0.4.0."""
+    cib.find("configuration/crm_config").clear()
+
+
+def downgrade(store):
+    """Leave in the records what 0.4.0 writes."""
+    sample = json.loads(next(RELEASED.glob(".muster-*.json")).read_text())
+    for file in store.glob(".muster-*.json"):
+        file.write_text(json.dumps({key: json.loads(file.read_text())[key] for key in sample}))
 
 
 @pytest.fixture
@@ -113,11 +144,12 @@ def target(store, local):
 
 
 def assert_refused(wanted, message):
-    before = described(Path(wanted.store))
+    before = described(Path(wanted.binding.store))
     with pytest.raises(AgentError) as raised:
         wanted.prepare()
     assert raised.value.code == message.code
-    assert described(Path(wanted.store)) == before
+    assert described(Path(wanted.binding.store)) == before
+    return raised.value.problem
 
 
 def test_first_start_copies_everything_and_no_later_one_copies_anything(wanted, local, target):
@@ -131,10 +163,11 @@ def test_first_start_copies_everything_and_no_later_one_copies_anything(wanted, 
     assert described(target) == current
 
 
-def test_directory_that_the_service_has_emptied_is_not_filled_again(wanted, target):
+def test_emptied_directory_is_refused_unless_it_is_a_spool(wanted, target):
     wanted.prepare()
     empty(target)
-    wanted.prepare()
+    assert_refused(wanted, messages.PATH_EMPTIED)
+    bound(wanted, may_be_empty=True).prepare()
     assert list(target.iterdir()) == []
 
 
@@ -164,46 +197,46 @@ def test_existing_directory_is_used_as_it_is(wanted, target):
 def test_volume_with_files_elsewhere_needs_a_path(wanted, store, local):
     (store / "ibdata1").write_text("rows")
     assert_refused(wanted, messages.STORE_HAS_OTHER_FILES)
-    replace(wanted, path="/").prepare()
+    bound(wanted, path="/").prepare()
     assert not (store / "tables").exists()
-    assert_refused(wanted, messages.STORE_HAS_OTHER_FILES)
-    replace(wanted, path="/new").prepare()
+    assert_refused(wanted, messages.FILES_MISSING)
+    bound(wanted, path="/new", fresh_start="1").prepare()
     assert described(store / "new") == described(local)
 
 
 def test_second_directory_shares_the_store_and_may_be_missing_in_the_image(wanted, store, local):
     wanted.prepare()
     other = local.with_name("spool")
-    replace(wanted, directory=str(other)).prepare()
+    bound(wanted, directory=str(other)).prepare()
     assert described(store / other.relative_to("/")) == described(other)
 
 
 def test_root_of_an_empty_volume_and_links_on_it_are_no_paths(wanted, store, tmp_path):
-    assert_refused(replace(wanted, path="/"), messages.PATH_UNUSABLE)
+    assert_refused(bound(wanted, path="/"), messages.PATH_UNUSABLE)
     (store / "out").symlink_to(tmp_path)
-    assert_refused(replace(wanted, path="/out/db"), messages.PATH_UNUSABLE)
+    assert_refused(bound(wanted, path="/out/db"), messages.PATH_UNUSABLE)
 
 
 def test_two_clusters_do_not_share_a_directory_by_accident(wanted):
-    replace(wanted, cluster="production").prepare()
-    assert_refused(replace(wanted, cluster="staging"), messages.PATH_OF_OTHER_CLUSTER)
-    replace(wanted, cluster="new", path=wanted.directory).prepare()
-    assert_refused(replace(wanted, cluster="production"), messages.PATH_OF_OTHER_CLUSTER)
+    bound(wanted, cluster="production").prepare()
+    assert_refused(bound(wanted, cluster="staging"), messages.PATH_OF_OTHER_CLUSTER)
+    bound(wanted, cluster="new", path=wanted.binding.directory).prepare()
+    assert_refused(bound(wanted, cluster="production"), messages.PATH_OF_OTHER_CLUSTER)
 
 
 def test_nothing_is_copied_to_a_bare_mount_point(wanted, tmp_path):
     (tmp_path / "unmounted").mkdir()
-    assert_refused(replace(wanted, store=str(tmp_path / "unmounted")), messages.STORE_NOT_MOUNTED)
+    assert_refused(bound(wanted, store=str(tmp_path / "unmounted")), messages.STORE_NOT_MOUNTED)
 
 
 def test_link_to_the_directory_is_followed(wanted, store, local):
     link = local.with_name("link")
     link.symlink_to(local)
-    replace(wanted, directory=str(link)).prepare()
+    bound(wanted, directory=str(link)).prepare()
     assert described(store / link.relative_to("/")) == described(local)
     link.unlink()
     link.symlink_to("/etc")
-    assert_refused(replace(wanted, directory=str(link)), DIRECTORY_OF_NODE)
+    assert_refused(bound(wanted, directory=str(link)), DIRECTORY_OF_NODE)
 
 
 def test_directory_with_a_mount_of_its_own_is_refused(wanted, local):
@@ -267,9 +300,10 @@ def interrupted(monkeypatch, work, step):
 
 
 def test_copy_that_is_cut_anywhere_is_absent_or_complete(wanted, store, local, monkeypatch):
-    wanted, target = replace(wanted, path="/a/db"), store / "a/db"
+    wanted, target = bound(wanted, path="/a/db"), store / "a/db"
     for step in count():
         empty(store)
+        forget(wanted.read_cib())
         if not interrupted(monkeypatch, wanted.prepare, step):
             break
         assert not target.exists() or described(target) == described(local)
@@ -285,6 +319,8 @@ def with_ids(monkeypatch, **users):
     real = owners.local_id
     ids = {f"user:{name}": number for name, number in users.items()}
     monkeypatch.setattr(owners, "local_id", lambda key: ids[key] if key in ids else real(key))
+    accounts = {key: n for key, n in (owners.read_accounts() | ids).items() if n is not None}
+    monkeypatch.setattr(owners, "read_accounts", lambda: accounts)
 
 
 def test_owners_follow_their_names_and_back(wanted, local, target, monkeypatch):
@@ -312,6 +348,212 @@ def test_swap_of_ids_that_is_cut_anywhere_is_resumed(wanted, local, target, monk
         wanted.prepare()
         assert described(target) == described(local)
     assert (target.stat().st_uid, (target / ".settings").stat().st_uid) == (2, 1)
+
+
+def test_account_that_gets_its_first_file_later_follows_its_name(wanted, target, monkeypatch):
+    wanted.prepare()
+    late, nameless = pwd.getpwnam("sys").pw_uid, pwd.getpwnam("sys").pw_uid + 1000_000
+    for name, number in (("late", late), ("nameless", nameless)):
+        (target / name).touch()
+        os.chown(target / name, number, 0)
+    with_ids(monkeypatch, daemon=BIN.pw_uid, bin=late, sys=nameless)
+    wanted.prepare()
+    ids = [(target / name).stat().st_uid for name in (".", ".settings", "late", "nameless")]
+    assert ids[:3] == [BIN.pw_uid, late, nameless]
+    assert len(set(ids)) == 4
+
+
+def test_owner_that_a_record_of_0_4_0_lacks_is_not_merged(wanted, store, target, monkeypatch):
+    wanted.prepare()
+    downgrade(store)
+    (target / "late").touch()
+    os.chown(target / "late", 3, 0)
+    with_ids(monkeypatch, bin=3, sys=4)
+    wanted.prepare()
+    assert (target / ".settings").stat().st_uid == 3 != (target / "late").stat().st_uid
+
+
+def test_file_is_no_directory(wanted, store, local):
+    for name in ("tool", "tool/below"):
+        assert_refused(bound(wanted, directory=str(local / name)), messages.DIRECTORY_IS_FILE)
+    (store / "file").touch()
+    assert_refused(bound(wanted, path="/file"), messages.PATH_UNUSABLE)
+
+
+@pytest.fixture
+def used(wanted, target):
+    """The directory, after its service has written to it."""
+    wanted.prepare()
+    (target / "tables/rows").write_text("committed")
+    (target / "db").mkdir()  # as MariaDB's has `mysql`
+    (target / "db/users").touch()
+    return wanted
+
+
+@pytest.mark.parametrize("memory", ["both", "store", "0.4.0"])
+def test_other_path_starts_only_on_the_services_files(used, store, target, cib, memory):
+    shutil.copytree(target, store / "restore/db", True, shutil.ignore_patterns("pipe"))
+    (store / "empty").mkdir()
+    if memory != "both":
+        forget(cib)
+    if memory == "0.4.0":
+        downgrade(store)
+    for path in ("/restored/db", "/empty"):
+        problem = assert_refused(bound(used, path=path), messages.FILES_MISSING)
+        assert problem.params["found"] == "/restore/db"
+    parent = str(Path(used.binding.directory).parent)
+    for path in ("/", "/restore", "/restore/db/db", "/restore/db/tables", parent):
+        assert_refused(bound(used, path=path), messages.FILES_DIFFER)
+    used.prepare()
+    assert (target / "tables/rows").read_text() == "committed"
+    bound(used, path="/restore/db").prepare()
+    assert [each.requests for each in data_ledger.read(cib).values()] == [()]
+
+
+def test_removed_path_is_refused_with_a_record_of_0_4_0(wanted, store, cib):
+    bound(wanted, path="/a").prepare()
+    downgrade(store)
+    forget(cib)
+    assert_refused(wanted, messages.FILES_LEFT_BEHIND)
+    assert_refused(
+        replace(bound(wanted, path="/b"), last_node=lambda: "a"), messages.FILES_LEFT_BEHIND
+    )
+    bound(wanted, path="/a").note_stop()
+    assert_refused(replace(wanted, last_node=lambda: "a"), messages.FILES_MISSING)
+
+
+def test_new_volume_and_deleted_record_are_noticed_by_the_cluster(used, store, target):
+    next(store.glob(".muster-*.json")).unlink()
+    used.prepare()
+    assert (target / "tables/rows").read_text() == "committed"
+    empty(store)
+    assert_refused(used, messages.FILES_MISSING)
+    target.mkdir(parents=True)
+    (target / "another-services").touch()
+    assert_refused(used, messages.FILES_DIFFER)
+
+
+def test_another_store_needs_the_files(used, tmp_path):
+    other = tmp_path / "other"
+    other.mkdir()
+    shell("mount", "-t", "tmpfs", "none", other)
+    try:
+        assert_refused(bound(used, store=str(other)), messages.FILES_MISSING)
+    finally:
+        shell("umount", other)
+
+
+@pytest.mark.parametrize("is_released", [False, True])
+def test_new_cluster_with_a_mistyped_directory_is_refused(used, store, local, cib, is_released):
+    forget(cib)
+    if is_released:
+        downgrade(store)
+    assert_refused(bound(used, directory=f"{local}x"), messages.FILES_LEFT_BEHIND)
+
+
+def test_request_allows_one_fresh_start_also_across_clusters(used, store, local, target, cib):
+    old = described(target)
+    replace(bound(used, path="/new", fresh_start="1"), last_node=lambda: "gone").prepare()
+    assert (described(store / "new"), described(target)) == (described(local), old)
+    [(label, at, where)] = data_ledger.read(cib)[str(local)].requests
+    assert (label, at > 0, where) == ("1", True, "/new on store")
+    (store / "new/tool").write_text("changed")
+    assert_refused(bound(used, path="/next", fresh_start="1"), messages.FILES_MISSING)
+    forget(cib)
+    assert_refused(bound(used, path="/next", fresh_start="1"), messages.FILES_MISSING)
+
+
+def test_request_that_was_not_needed_is_spent_too(used, local, target, cib):
+    requested = bound(used, fresh_start="1")
+    requested.prepare()
+    assert (target / "tables/rows").read_text() == "committed"
+    assert [each.at for each in data_ledger.read(cib)[str(local)].requests] == [0]
+    empty(target)
+    (target / ".muster-drill").touch()
+    assert_refused(requested, messages.PATH_EMPTIED)
+    bound(used, fresh_start="2").prepare()
+    assert described(target) == described(local)
+
+
+def test_directory_that_is_empty_in_the_image_has_data_once_a_stop_has_seen_files(
+    wanted, local, target, cib
+):
+    empty(local)
+    assert not wanted.prepare()
+    wanted.note_stop()
+    assert not data_ledger.read(cib)[str(local)].has_data
+    wanted.prepare()
+    (target / "dump").touch()
+    wanted.note_stop()
+    assert wanted.prepare()
+    empty(target)
+    assert_refused(wanted, messages.PATH_EMPTIED)
+
+
+def test_failover_does_not_depend_on_the_ledger_but_a_first_start_does(wanted):
+    def fail(*_):
+        raise OSError("no CIB")
+
+    with pytest.raises(OSError, match="no CIB"):
+        replace(wanted, write_entry=fail).prepare()
+    assert not replace(wanted, read_cib=fail, write_entry=fail).prepare()
+
+
+@pytest.mark.parametrize("has_files_in_image", [True, False])
+def test_restore_of_aws_backup_is_named_and_its_parents_are_refused(
+    used, store, local, cib, has_files_in_image
+):
+    restore = store / "aws-backup-restore_2027-01-31T10-00-00-000Z"
+    names = [each for each in store.iterdir() if each.name != "lost+found"]
+    restore.mkdir()
+    for each in names:
+        each.rename(restore / each.name)
+    forget(cib)
+    if not has_files_in_image:
+        empty(local)
+    right = f"/{restore.name}{local}"
+    for path in ("", "/aws-backup-restore/db"):
+        problem = assert_refused(bound(used, path=path), messages.STORE_HAS_OTHER_FILES)
+        assert problem.params["found"] == right
+    for path in ("/", f"/{restore.name}", right.rpartition("/")[0]):
+        problem = assert_refused(bound(used, path=path), messages.PATH_BESIDE_FILES)
+        assert problem.params["found"] == right
+    bound(used, path=right).prepare()
+
+
+def test_unrelated_files_get_no_advice_of_a_path(wanted, store):
+    (store / "photos").mkdir()
+    (store / "photos/1.jpg").touch()
+    problem = assert_refused(wanted, messages.STORE_HAS_OTHER_FILES)
+    assert problem.params["found"] == messages.PATH_UNKNOWN
+
+
+def test_preview_tells_a_used_directory_from_the_images_and_writes_nothing(
+    wanted, store, local, target, cib
+):
+    wanted.prepare()
+    query = StoreQuery("a", (replace(wanted.binding, path="/typo"),), (str(local),))
+    (target / ".muster-drill").touch()
+    assert preview.examine(query, cib) == StoreReply({}, (str(local),))
+    (target / "tables/rows").write_text("committed")
+    before = described(store)
+    reply = preview.examine(query, cib)
+    assert (reply.objections[str(local)].code, reply.unused) == (messages.FILES_MISSING.code, ())
+    assert described(store) == before
+
+
+def test_stop_notes_what_0_4_0_has_started_and_succeeds_without(used, tmp_path, monkeypatch, cib):
+    noted = tmp_path / "noted"
+    monkeypatch.setattr(ocf, "STATE", str(tmp_path))
+    monkeypatch.setattr(sys, "argv", ["data", "stop"])
+    forget(cib)
+    for write in (lambda entry: noted.write_text(entry.place), lambda _: 1 / 0):
+        directory = replace(used, write_entry=write)
+        monkeypatch.setattr(agent, "_create_directory", lambda directory=directory: directory)
+        (tmp_path / "muster-.data").touch()
+        assert agent.main() == ocf.SUCCESS
+        assert not (tmp_path / "muster-.data").exists()
+    assert noted.read_text() == used.binding.directory
 
 
 def ran(**nodes):
@@ -360,4 +602,13 @@ def test_metadata_has_the_options_that_the_spec_sets(monkeypatch, capsys):
     monkeypatch.setattr(sys, "argv", ["data", "meta-data"])
     assert agent.main() == 0
     names = {each.get("name") for each in fromstring(capsys.readouterr().out).iter("parameter")}
-    assert names == {"device", "store", "directory", "path", "users", "cluster"}
+    assert names == {
+        "device",
+        "store",
+        "directory",
+        "path",
+        "users",
+        "cluster",
+        "fresh_start",
+        "may_be_empty",
+    }

@@ -54,6 +54,16 @@ PATHS_OVERLAP = Message(
     "their paths there, {one} and {other}, overlap",
     "give each entry of data a path of its own",
 )
+REQUEST_NOT_ABSOLUTE = Message(
+    "spec-fresh-start-not-absolute",
+    "[[resource]] {resource}: fresh_start names {directory}, which is not an absolute path",
+    fix='write fresh_start = {{ "/var/lib/NAME" = "LABEL" }}, with a directory of its data',
+)
+REQUESTS_DIFFER = Message(
+    "spec-fresh-starts-differ",
+    "fresh_start has two labels for {directory}",
+    fix="keep one of them",
+)
 DISK_USED_TWICE = Message(
     "spec-data-disk-used-twice",
     "[[resource]] {resource} uses the device of {disk}, which muster mounts for data",

@@ -31,7 +31,7 @@ def collapsed(spec: Spec) -> Spec:
     for user, data in _directories(members):
         wanted[user] = (*wanted.get(user, ()), data)
     others = (each for each in spec.resource if each.group not in groups)
-    entries = tuple(replace(each, data=_shortest(wanted.get(each.id, ()))) for each in others)
+    entries = tuple(_with_data(each, wanted.get(each.id, ()), members) for each in others)
     found, facts = _with_stores(replace(spec, resource=entries), members)
     try:  # the options may have been changed to anything
         loader.of_tables(loader.tables_of(found))
@@ -61,8 +61,18 @@ def _name(member: Resource) -> str:
 
 def _directories(members: list[Resource]) -> Iterator[tuple[str, Data]]:
     for each in (each for each in members if each.agent == AGENT):
-        data = Data(_option(each, "directory"), _name(each), _option(each, "path") or None)
+        path, may_be_empty = _option(each, "path") or None, _option(each, "may_be_empty") == "true"
+        data = Data(_option(each, "directory"), _name(each), path, may_be_empty)
         yield from ((user, data) for user in _option(each, "users").split())
+
+
+def _with_data(resource: Resource, entries: tuple[Data, ...], members: list[Resource]) -> Resource:
+    requests = {
+        _option(each, "directory"): label
+        for each in members
+        if (label := _option(each, "fresh_start")) and resource.id in _option(each, "users").split()
+    }
+    return replace(resource, data=_shortest(entries), fresh_start=requests)
 
 
 def _shortest(entries: tuple[Data, ...]) -> Data | tuple[Data, ...] | None:

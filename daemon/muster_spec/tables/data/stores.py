@@ -84,6 +84,24 @@ def of(spec: Spec) -> tuple[Store, ...]:
     )
 
 
+def to_mount_id(mount_point: str) -> str:
+    """Return the id of the primitive that mounts a store."""
+    return f"{mount_point.rpartition('/')[2]}-mount"
+
+
+def list_needed_ids(mount_point: str, copy_id: str) -> tuple[str, ...]:
+    """Return the ids of everything that a directory's mount consists of."""
+    name = mount_point.rpartition("/")[2]
+    store = (f"{name}{GROUP_SUFFIX}", f"{name}-disk", to_mount_id(mount_point))
+    return (*store, copy_id, copy_id.removesuffix("-copy"))
+
+
+def read_requests(spec: Spec) -> dict[str, str]:
+    """Return the label of each request for a fresh start, by directory."""
+    requests = (pair for each in spec.resource for pair in each.fresh_start.items())
+    return {directory.rstrip("/"): label for directory, label in requests}
+
+
 def primitives(spec: Spec, facts: Facts = NO_FACTS) -> tuple[Resource, ...]:
     """Return the members of all stores' groups, in their order."""
     return tuple(
@@ -112,6 +130,8 @@ def _binding(store: Store, spec: Spec) -> Iterator[Resource]:
         copy |= {"path": path} if path else {}
         copy |= {"users": " ".join(each.users)}
         copy |= {"cluster": spec.cluster.name} if store.efs else {}  # others can mount it too
+        copy |= {"may_be_empty": "true"} if each.data.may_be_empty else {}
+        copy |= {"fresh_start": label} if (label := read_requests(spec).get(directory)) else {}
         yield _own(each.copy_id, copy, _COPY)
         bind: Options = {
             "device": (store.mount_point + (path or directory)).rstrip("/"),

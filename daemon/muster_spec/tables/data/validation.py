@@ -28,6 +28,7 @@ def validate(spec: Spec) -> Iterator[Problem]:
     for index, resource in enumerate(spec.resource):
         yield from at(f"resource.{index}.data", *_of_resource(resource, spec))
         yield from at(f"resource.{index}.local_directories", *_of_local_directories(resource))
+        yield from at(f"resource.{index}.fresh_start", *_of_requests(resource, spec))
         yield from at(f"resource.{index}.options", *_other_uses(resource, spec, found))
         for number, data in enumerate(map(stores.normalized, resource.directories)):
             key = f"resource.{index}.data" + f".{number}" * isinstance(resource.data, tuple)
@@ -57,6 +58,16 @@ def _of_local_directories(resource: Resource) -> Iterator[Problem]:
     for local, data in product(resource.local_directories, resource.directories):
         if PurePosixPath(local).is_relative_to(data.directory):
             yield messages.LOCAL_DIRECTORY_FOLLOWS(local=local, directory=data.directory)
+
+
+def _of_requests(resource: Resource, spec: Spec) -> Iterator[Problem]:
+    """A request may name a directory that `data` no longer has, so only its form is checked."""
+    requests = stores.read_requests(spec)
+    for directory, label in resource.fresh_start.items():
+        if not directory.startswith("/"):
+            yield messages.REQUEST_NOT_ABSOLUTE(resource=resource.id, directory=directory)
+        elif requests[directory.rstrip("/")] != label:
+            yield messages.REQUESTS_DIFFER(directory=directory)
 
 
 def of_directory(data: Data, resource: Resource, earlier: list[Data]) -> Iterator[Problem]:

@@ -209,6 +209,29 @@ def test_a_slash_at_the_end_changes_nothing():
     assert read.values(made(other)) == read.values(made(spec(DISK, DB)))
 
 
+def test_a_request_and_a_spool_reach_the_agent_and_are_exported():
+    request = 'fresh_start = { "/srv/spool" = "one" }'
+    wanted = spec(
+        EFS, service("db", entry("/srv/spool", "files", ", may_be_empty = true"), request)
+    )
+    assert problems(wanted) == ()
+    options = pairs(made(wanted), ".//primitive[@id='files-srv-spool-copy']/instance_attributes")
+    assert (options["fresh_start"], options["may_be_empty"]) == ("one", "true")
+    assert exported_from(made(wanted), wanted).resource == wanted.resource
+
+
+@pytest.mark.parametrize(
+    ("requests", "message"),
+    [
+        ('mysql = "one"', messages.REQUEST_NOT_ABSOLUTE),
+        ('"/a" = "one", "/a/" = "two"', messages.REQUESTS_DIFFER),
+    ],
+)
+def test_a_request_names_one_absolute_directory(requests, message):
+    [problem] = problems(spec(DISK, service("db", MYSQL, f"fresh_start = {{ {requests} }}")))
+    assert problem.code == message.code
+
+
 def test_the_client_token_of_a_volume_is_that_of_earlier_releases():
     assert repr(NewVolume(4, 100)) == "NewVolume(size=4, iops=100, kind='io2')"
 

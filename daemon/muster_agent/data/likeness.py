@@ -1,0 +1,70 @@
+"""Recognizes a service's files by the names at the top of their directory. Raises OSError."""
+
+import hashlib
+import os
+import zlib
+from collections import deque
+from collections.abc import Collection, Iterator
+from contextlib import suppress
+from itertools import islice
+from pathlib import Path
+
+from muster_agent.data.record import PREFIX
+
+Names = frozenset[str]  # hashed: the CIB must not show the names of users' files
+_SAMPLE = 24  # names that the cluster remembers
+_LISTED = 10_000  # entries of one directory
+_SEARCHED = 50_000  # entries of a store
+_FOLDERS = 500
+_SMALL = 2_000  # entries of a tree that gets a fingerprint
+
+
+def list_entries(folder: Path, limit: int = _LISTED) -> list[os.DirEntry[str]]:
+    """Return a directory's first entries without muster's own; none if it is no directory."""
+    with suppress(FileNotFoundError, NotADirectoryError), os.scandir(folder) as entries:
+        others = (x for x in entries if x.name != "lost+found" and not x.name.startswith(PREFIX))
+        return list(islice(others, limit))
+    return []
+
+
+def read_names(folder: Path) -> Names:
+    """Return the names in a directory."""
+    return frozenset(f"{zlib.crc32(os.fsencode(each.name)):08x}" for each in list_entries(folder))
+
+
+def sample(names: Names) -> tuple[str, ...]:
+    """Return the names to remember."""
+    return tuple(sorted(names)[:_SAMPLE])
+
+
+def score(names: Names, references: Collection[Names]) -> int:
+    """Return how many names a directory shares with a reference; 0 if that could be chance."""
+    shared = ((len(names & each), min(len(names), len(each))) for each in references)
+    return max((count for count, possible in shared if 2 * count >= possible), default=0)
+
+
+def search(top: Path, skipped: Collection[Path] = ()) -> Iterator[tuple[Path, Names]]:
+    """Yield the directories that have entries, the uppermost first, as far as the limits allow."""
+    waiting, budget = deque([top]), _SEARCHED
+    for _ in range(_FOLDERS):
+        if not waiting or budget <= 0:
+            return
+        if (folder := waiting.popleft()) in skipped or not (entries := list_entries(folder)):
+            continue
+        budget -= len(entries)
+        yield folder, read_names(folder)
+        waiting += sorted(Path(x.path) for x in entries if x.is_dir(follow_symlinks=False))
+
+
+def fingerprint(top: Path) -> str:
+    """Return a digest that any write to a tree changes; "" for a large tree."""
+    waiting, lines = [top], list[str]()
+    while waiting:
+        for entry in list_entries(waiting.pop(), _SMALL + 1):
+            status = entry.stat(follow_symlinks=False)
+            lines.append(f"{os.path.relpath(entry, top)!a} {status.st_size} {status.st_mtime_ns}")
+            if entry.is_dir(follow_symlinks=False):
+                waiting.append(Path(entry.path))
+            if len(lines) > _SMALL:
+                return ""
+    return hashlib.sha256("\n".join(sorted(lines)).encode()).hexdigest()[:16]

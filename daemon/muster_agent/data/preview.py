@@ -1,0 +1,56 @@
+"""The agent's action `preview`: answers a plan's query about the stores on this node."""
+
+import time
+from xml.etree.ElementTree import Element
+
+from muster_agent.data import continuity, history
+from muster_agent.data.directory import Directory
+from muster_common import process
+from muster_common.messages.data import PREPARATION_FAILED
+from muster_common.messages.message import Problem
+from muster_common.pacemaker import data_ledger, live
+from muster_common.pacemaker.attributes import STORE_REPLY
+from muster_common.pacemaker.data_ledger import Binding, LedgerEntry
+from muster_common.pacemaker.data_query import StoreQuery, StoreReply
+
+_TIMEOUT = 10.0  # seconds
+
+
+def answer(value: str) -> int:
+    """Publish the reply to a query; return the exit status."""
+    if (query := StoreQuery.parse(value, time.time())) is None:
+        return 1
+    reply = examine(query, history.cib()).format(value)
+    return process.run(live.publish(STORE_REPLY, reply, private=True), timeout=_TIMEOUT).returncode
+
+
+def examine(query: StoreQuery, cib: Element) -> StoreReply:
+    """Return the reply. Nothing is written."""
+    entries = data_ledger.read_with_running(cib)
+    problems = {each.directory: _find_objection(each, cib) for each in query.starts}
+    return StoreReply(
+        {directory: problem for directory, problem in problems.items() if problem is not None},
+        tuple(name for name in query.leaves if name in entries and _is_unused(entries[name])),
+    )
+
+
+def _find_objection(binding: Binding, cib: Element) -> Problem | None:
+    directory = Directory(
+        binding,
+        node="",
+        last_node=lambda: history.last_node(cib, binding.users),
+        before_long_work=lambda: None,
+        read_cib=lambda: cib,
+        write_entry=lambda _entry: None,
+    )
+    try:
+        return directory.preview()
+    except OSError as error:
+        return PREPARATION_FAILED(what=binding.directory, why=error)
+
+
+def _is_unused(entry: LedgerEntry) -> bool:
+    try:
+        return continuity.is_entry_unused(entry)
+    except OSError:
+        return False
