@@ -69,11 +69,8 @@ def answer(host: Host, question: Sequence[str]) -> dict[str, Any]:
             found = Snapshot(host)
             last_copy.require_for_command(found, Request(request), nodes, partial(_resolve, found))
             return {}
-        case ["roll", "goes-on"]:
-            _roll_mark(host).renew(time.time())
-            return {}
-        case ["roll", "ends"]:
-            _roll_mark(host).remove()
+        case ["roll", "goes-on" | "ends" as news]:
+            _mark_roll(host, has_ended=news == "ends")
             return {}
     raise malformed(
         "the questions are export, adoption, backup, surplus, addresses, local-directories,"
@@ -87,8 +84,12 @@ def needs_lock(question: Sequence[str]) -> bool:
     return question[0] not in {"copies", "local-directories", "roll"}
 
 
-def _roll_mark(host: Host) -> Mark:
-    return Mark(Tools(host.run, _TIMEOUT), Kind.ROLL, host.name)
+def _mark_roll(host: Host, *, has_ended: bool) -> None:
+    mark = Mark(Tools(host.run, _TIMEOUT), Kind.ROLL, host.name)
+    if has_ended:
+        mark.remove()
+    else:
+        mark.renew(time.time())
 
 
 def _list_local_directories(host: Host) -> dict[str, list[str]]:

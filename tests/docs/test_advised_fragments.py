@@ -167,9 +167,8 @@ def test_inline_fragment_reaches_pcs(table, line):
         refusals += (each for each in problems if "is not known" not in each)
         if problems:
             continue
-        if path in OPTIONS and path[0] != "corosync" and not isinstance(value, dict | list):
-            assert f"{key}={scalar(value)}" in words
-        elif "data" in path:
+        is_option = (path in OPTIONS and path[0] != "corosync") or "data" in path
+        if is_option and not isinstance(value, dict | list):
             assert f"{key}={scalar(value)}" in words
         elif isinstance(value, bool) and path[0] != "constraint":  # a switch, not an argument
             assert f"{key}={scalar(value)}" not in words

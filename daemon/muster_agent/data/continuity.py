@@ -16,6 +16,8 @@ from muster_common.messages.message import Message, Problem
 from muster_common.pacemaker import data_ledger
 from muster_common.pacemaker.data_ledger import Binding, LedgerEntry
 
+_COMPARED = 500_000  # entries; a copy lists them in another order than the original
+_REPLACED = "the store's earlier volume or file system"
 _RESTORES = "aws-backup-restore_*"  # AWS Backup restores an EFS file system below such a name
 
 
@@ -91,7 +93,7 @@ class Continuity:
 
     @cached_property
     def _names(self) -> Names:
-        return likeness.read_names(self._target)
+        return likeness.read_names(self._target, _COMPARED)
 
     @cached_property
     def _local_names(self) -> Names:
@@ -130,8 +132,9 @@ class Continuity:
         if (entry := self._entry) is not None:
             if not entry.has_data or is_entry_unused(entry):
                 return None
-            folder = Path(entry.store, entry.place.lstrip("/"))
-            present = frozenset() if entry.is_at(self.binding) else likeness.read_names(folder)
+            if entry.is_at(self.binding):
+                return _REPLACED, [frozenset(entry.names)]
+            present = likeness.read_names(Path(entry.store, entry.place.lstrip("/")))
             return entry.where, [frozenset(entry.names), present]
         for each in self._list_others_with_data():
             if (each.directory or each.path) == self.binding.directory:

@@ -13,6 +13,7 @@ from muster_agent.data.record import PREFIX
 
 Names = frozenset[str]  # hashed: the CIB must not show the names of users' files
 _SAMPLE = 24  # names that the cluster remembers
+_FEW = 6  # a directory with fewer names must match as if it had that many
 _LISTED = 10_000  # entries of one directory
 _SEARCHED = 50_000  # entries of a store
 _FOLDERS = 500
@@ -27,9 +28,10 @@ def list_entries(folder: Path, limit: int = _LISTED) -> list[os.DirEntry[str]]:
     return []
 
 
-def read_names(folder: Path) -> Names:
-    """Return the names in a directory."""
-    return frozenset(f"{zlib.crc32(os.fsencode(each.name)):08x}" for each in list_entries(folder))
+def read_names(folder: Path, limit: int = _LISTED) -> Names:
+    """Return the first names in a directory."""
+    entries = list_entries(folder, limit)
+    return frozenset(f"{zlib.crc32(os.fsencode(each.name)):08x}" for each in entries)
 
 
 def sample(names: Names) -> tuple[str, ...]:
@@ -39,7 +41,7 @@ def sample(names: Names) -> tuple[str, ...]:
 
 def score(names: Names, references: Collection[Names]) -> int:
     """Return how many names a directory shares with a reference; 0 if that could be chance."""
-    shared = ((len(names & each), min(len(names), len(each))) for each in references)
+    shared = ((len(names & each), min(len(each), max(len(names), _FEW))) for each in references)
     return max((count for count, possible in shared if 2 * count >= possible), default=0)
 
 

@@ -16,7 +16,7 @@ from muster_common.messages.cluster.running import (
     RESTART_NOT_ALLOWED,
 )
 from muster_common.model.config_diff import PlannedCommand
-from muster_common.pacemaker import live
+from muster_common.pacemaker import data_ledger, live
 from muster_common.redaction import command_line
 from muster_common.safety import holds
 from muster_common.safety.activity import Kind
@@ -31,8 +31,10 @@ from muster_helper.maintenance import prediction
 from muster_helper.maintenance.diff_config import compared
 from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import ApplyParams, Done
+from muster_spec.tables.data import stores
 
 _TIMEOUT = 300.0  # seconds each; typically 1
+_UPDATE = ("resource", "update")
 _MARK_TIMEOUT = 10.0  # seconds
 
 
@@ -80,8 +82,16 @@ def _apply(found: Snapshot, params: ApplyParams) -> Done:
             pcs_tokens.authorize_device(host, device)
     while_running = [command for command in plan.commands if not command.restart]
     in_cib = [*filter(prediction.changes_cib, while_running)]
-    # A new store must not start before its constraints exist.
-    has_store = any(data_directories.AGENT in command.argv for command in in_cib)
+    # A new store must not start before its constraints exist, nor a mount before its agent's check.
+    mounts = {
+        name
+        for copy, each in data_ledger.read_bindings(found.cib).items()
+        for name in stores.list_needed_ids(each.store, copy)
+    }
+    has_store = any(
+        data_directories.AGENT in words or (words[:2] == _UPDATE and words[2] in mounts)
+        for words in (command.argv for command in in_cib)
+    )
     as_one = in_cib if has_store or len(in_cib) == len(while_running) > offline.MANY else []
     if as_one:
         _run_as_one(found, as_one)

@@ -401,8 +401,9 @@ def test_other_path_starts_only_on_the_services_files(used, store, target, cib, 
     for path in ("/restored/db", "/empty"):
         problem = assert_refused(bound(used, path=path), messages.FILES_MISSING)
         assert problem.params["found"] == "/restore/db"
+    (store / "logs/db").mkdir(parents=True)
     parent = str(Path(used.binding.directory).parent)
-    for path in ("/", "/restore", "/restore/db/db", "/restore/db/tables", parent):
+    for path in ("/", "/logs", "/restore", "/restore/db/db", "/restore/db/tables", parent):
         assert_refused(bound(used, path=path), messages.FILES_DIFFER)
     used.prepare()
     assert (target / "tables/rows").read_text() == "committed"

@@ -146,7 +146,7 @@ def test_restart_and_stored_kills_are_published_once(member):
 
 
 def store(directory, users="db"):
-    return f"""<group><primitive id="copy-{directory[1:]}" class="ocf" provider="muster" type="data">
+    return f"""<group><primitive id="{directory[1:]}" class="ocf" provider="muster" type="data">
         <instance_attributes><nvpair name="directory" value="{directory}"/>
         <nvpair name="users" value="{users}"/></instance_attributes></primitive></group>"""
 

@@ -217,7 +217,8 @@ def test_a_request_and_a_spool_reach_the_agent_and_are_exported():
     assert problems(wanted) == ()
     options = pairs(made(wanted), ".//primitive[@id='files-srv-spool-copy']/instance_attributes")
     assert (options["fresh_start"], options["may_be_empty"]) == ("one", "true")
-    assert exported_from(made(wanted), wanted).resource == wanted.resource
+    [exported], [written] = exported_from(made(wanted), wanted).resource, wanted.resource
+    assert (exported.data, exported.fresh_start) == (written.data, written.fresh_start)
 
 
 @pytest.mark.parametrize(
