@@ -1,4 +1,4 @@
-"""What the cluster remembers about each directory of `data`, apart from any store (ADR 76).
+"""What the cluster remembers about each directory of `data`, apart from any store (ADR 77).
 
 The entries are in a property set that `plan`, `export` and `restore` leave alone.
 """

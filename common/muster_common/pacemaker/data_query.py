@@ -1,4 +1,4 @@
-"""How a plan asks the node that has a store mounted what is on it (ADR 76). Nothing is written."""
+"""How a plan asks the node that has a store mounted what is on it (ADR 77). Nothing is written."""
 
 import base64
 import hashlib

@@ -1,4 +1,4 @@
-"""Decides whether a start would be a fresh one: on other files than the service's data (ADR 76).
+"""Decides whether a start would be a fresh one: on other files than the service's data (ADR 77).
 
 It only reads, so a plan can ask it while the service runs. Everything raises OSError.
 """

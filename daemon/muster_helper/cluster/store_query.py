@@ -1,4 +1,4 @@
-"""Asks the node that has a store mounted what is on it (ADR 76)."""
+"""Asks the node that has a store mounted what is on it (ADR 77)."""
 
 import json
 import time

@@ -1,4 +1,4 @@
-"""Keeps a plan and `--prune` from starting a service without its data, unasked (ADR 76)."""
+"""Keeps a plan and `--prune` from starting a service without its data, unasked (ADR 77)."""
 
 import time
 from collections.abc import Collection, Iterable, Iterator, Mapping

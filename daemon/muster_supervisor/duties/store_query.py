@@ -1,4 +1,4 @@
-"""Passes a plan's query about a store on this node to `ocf:muster:data` (ADR 76)."""
+"""Passes a plan's query about a store on this node to `ocf:muster:data` (ADR 77)."""
 
 from muster_common.pacemaker import crm_mon
 from muster_common.pacemaker.attributes import STORE_QUERY
