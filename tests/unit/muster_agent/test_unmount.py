@@ -11,6 +11,7 @@ import pytest
 
 from muster_agent import ocf
 from muster_agent.data import __main__ as agent
+from muster_agent.data.directory import Directory
 from muster_common.data_directories import MOUNTS
 from muster_common.host import mounts, unmount_helper
 
@@ -187,7 +188,7 @@ def test_every_kind_of_user_is_killed(start):
 @pytest.mark.usefixtures("store")
 def test_start_of_a_directory_registers_the_helper_for_both_mounts(start, monkeypatch, tmp_path):
     monkeypatch.setattr(ocf, "STATE", str(tmp_path))
-    monkeypatch.setattr(agent, "_prepare_directory", lambda *_: None)
+    monkeypatch.setattr(Directory, "prepare", lambda _: False)
     monkeypatch.setattr(sys, "argv", ["data", "start"])
     monkeypatch.setenv("OCF_RESKEY_store", STORE)
     monkeypatch.setenv("OCF_RESKEY_directory", DIRECTORY)
