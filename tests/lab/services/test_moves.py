@@ -5,7 +5,7 @@ import time
 import pytest
 
 import mariadb
-from kinds.data import DATA, SPEC
+from kinds.data import DATA, GROUPED
 from muster_bench.commits import longest_pause
 from muster_cli import attempt, refusal
 from muster_common.messages import phases
@@ -22,8 +22,6 @@ ACCURACY = 2.5  # seconds; Pacemaker records whole ones, for both ends
 KEEP_MOUNTS = "systemd-run -q unshare --mount --propagation private sleep infinity"
 GATE = "/run/start-allowed"
 SLOW_START = f"[Service]\nExecStartPre=sh -c 'until [ -e {GATE} ]; do sleep 0.2; done'\n"
-# As `muster init` writes it: the address starts before the store is mounted.
-IN_ONE_GROUP = SPEC.replace('with = "db"\n', "") + 'group = "front"\n'
 
 
 @pytest.fixture
@@ -73,6 +71,7 @@ def fail_stop(cluster, commits, former):
     cluster.run(former, KEEP_MOUNTS)
     moved = cluster.run(others[0], "muster move db").splitlines()
     done = time.time()
+    print(*moved, sep="\n")
     assert assert_true_outage(cluster, commits, others, "failover", began) < done
     assert all(word in moved[-2] for word in (former.hostname, "data-disk", "still in use"))
     cluster.healthy()
@@ -88,6 +87,7 @@ def fail_stop(cluster, commits, former):
         assert "still in use" in causes()[-1]
     for node in others:
         assert happened(cluster, node)[0] == FENCED_AFTER_FAILURE.code
+    print(cluster.run(others[0], "muster history; muster status | grep -A1 ^Happened"))
 
 
 def test_move_ends_when_the_client_commits_again(cluster, commits):
@@ -162,12 +162,8 @@ def test_maintenance_does_not_end_while_the_holders_pacemaker_is_stopped(cluster
     assert history(cluster.lab, node, "moved", mark.at) == []
 
 
-@pytest.mark.destructive
-@pytest.mark.timeout(1200)
+@pytest.mark.kind(GROUPED)
 def test_outage_lasts_beyond_the_start_of_an_address_in_the_services_group(cluster, commits):
-    cluster.configure(IN_ONE_GROUP)
-    cluster.healthy()
-    commits.wait_for_commits(timeout=120)
     began = time.time()
     cluster.run(
         cluster.dc(),
