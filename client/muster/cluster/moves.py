@@ -16,7 +16,7 @@ from muster.cluster.programs import pacemaker
 from muster.cluster.trusted import Trusted
 from muster.errors import ClientError
 from muster_common.messages.message import Problem
-from muster_common.pacemaker import crm_mon
+from muster_common.pacemaker import cib_reader, crm_mon
 from muster_common.pacemaker.placement import read_placement
 from muster_common.pacemaker.transition import Action
 from muster_common.safety import local_data, moves
@@ -182,10 +182,15 @@ def _simulated(cib: Element, move: Move, predicted: list[Action]) -> ClientError
 def _refusal(
     why: str, cib: Element, move: Move, shunned: str, preferred: str, *, arrives: bool
 ) -> ClientError:
-    """Name the constraints that keep the resource from one node, or draw it to another."""
-    related, colocations = _related(cib, move)
-    causes = [*_locations(cib, move, related, shunned, preferred)] or colocations
-    if causes:
+    """Name what keeps the resource from one node, or draws it to another."""
+    related, separations = _related(cib, move)
+    locations = [*_locations(cib, move, related, shunned, preferred)]
+    failures = [] if locations else _find_failures(cib, related, shunned, move.source)
+    if failures:
+        why += ", because " + ", ".join(f"{name} has failed on {node}" for name, node in failures)
+        cleanups = (f"sudo pcs resource cleanup {name} node={node}" for name, node in failures)
+        fix = f"correct the cause, which `muster status` shows; then: {'; '.join(cleanups)}"
+    elif causes := locations or separations:
         why += f", because of the constraint {', '.join(causes)}"
         fix = f"change it in the spec, or: sudo pcs constraint delete {' '.join(causes)}"
     elif arrives:
@@ -196,8 +201,23 @@ def _refusal(
     return ClientError(f"{move.resource} was not moved", why=why, fix=fix)
 
 
+def _find_failures(cib: Element, related: set[str], to: str, source: str) -> list[tuple[str, str]]:
+    """Return the resources with a fail count on a destination, each with that node."""
+    failures = set()
+    for state in cib.iterfind("status/node_state"):
+        if (node := state.get("uname", "")) != source and to in {"", node}:
+            counts = cib_reader.pairs(state, "transient_attributes/instance_attributes")
+            for name in (name for name, count in counts.items() if count != "0"):
+                if (failed := re.match("fail-count-([^:#]+)", name)) and failed[1] in related:
+                    failures.add((failed[1], node))
+    return sorted(failures)
+
+
 def _related(cib: Element, move: Move) -> tuple[set[str], list[str]]:
-    """Return the ids that are placed together with the resource, and the colocations among them."""
+    """Return the ids that are placed with the resource, and the negative colocations among them.
+
+    A positive one only passes on another cause, and keeps an address with its service.
+    """
     links = [
         ("", {each.get("id", "") for each in top.iter() if each.tag in names.RESOURCES})
         for top in cib.iterfind("configuration/resources/*")
@@ -205,7 +225,8 @@ def _related(cib: Element, move: Move) -> tuple[set[str], list[str]]:
     for each in cib.iterfind("configuration/constraints/rsc_colocation"):
         ends = {each.get("rsc", ""), each.get("with-rsc", "")} - {""}
         ends |= {ref.get("id", "") for ref in each.iter("resource_ref")}
-        links.append((each.get("id", ""), ends))
+        separates = any(part.get("score", "").startswith("-") for part in each.iter())
+        links.append((each.get("id", "") if separates else "", ends))
     related = {str(move.resource)}
     while more := {name for _, ends in links if ends & related for name in ends} - related:
         related |= more

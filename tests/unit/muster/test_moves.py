@@ -23,10 +23,12 @@ def location(name, node, score, resource="app"):
 def prepare(monkeypatch):
     """Prepare a move of `app` in a cluster with these constraints and simulated transitions."""
 
-    def run(constraints, *transitions, to="b"):
+    def run(constraints, *transitions, to="b", status=""):
         resources = '<resources><group id="g"><primitive id="app"/></group></resources>'
         parts = f"{resources}<constraints>{constraints}</constraints>"
-        cib = fromstring(f"<cib><configuration>{parts}</configuration></cib>")
+        cib = fromstring(
+            f"<cib><configuration>{parts}</configuration><status>{status}</status></cib>"
+        )
         ahead = iter(transitions)
         monkeypatch.setattr(Tools, "cib", lambda _: cib)
         monkeypatch.setattr(Tools, "status", lambda _: fromstring(SHOWN))
@@ -57,6 +59,35 @@ def test_a_pointless_or_destructive_move_is_refused(prepare, constraint, transit
     with pytest.raises(ClientError) as refusal:
         prepare(location("unrelated", "c", "-5") + constraint, *transitions)
     assert re.search(said, refusal.value.why)
+
+
+def colocation(score):
+    return f'<rsc_colocation id="link" rsc="address" with-rsc="app" score="{score}"/>'
+
+
+def failure(resource, node):
+    pair = f'<nvpair name="fail-count-{resource}#start_0" value="INFINITY"/>'
+    attributes = f"<instance_attributes>{pair}</instance_attributes>"
+    transient = f"<transient_attributes>{attributes}</transient_attributes>"
+    return f'<node_state uname="{node}">{transient}</node_state>'
+
+
+@pytest.mark.parametrize("to", ["b", ""])
+def test_failure_of_a_colocated_resource_is_named_with_its_cleanup(prepare, to):
+    status = failure("address", "b") + failure("app", "a") + failure("unrelated", "c")
+    with pytest.raises(ClientError) as refusal:
+        prepare(colocation("INFINITY"), (), to=to, status=status)
+    assert re.findall("sudo [^;]*", refusal.value.fix) == [
+        "sudo pcs resource cleanup address node=b"
+    ]
+
+
+@pytest.mark.parametrize("transitions", [((),), (THERE, BACK)])
+@pytest.mark.parametrize("score", ["INFINITY", "-INFINITY"])
+def test_only_a_negative_colocation_is_blamed(prepare, score, transitions):
+    with pytest.raises(ClientError) as refusal:
+        prepare(colocation(score), *transitions, status=failure("address", "c"))
+    assert ("constraint delete link" in refusal.value.fix) == score.startswith("-")
 
 
 def test_the_expired_constraint_of_a_killed_move_is_replaced(prepare):
