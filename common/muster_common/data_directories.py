@@ -2,11 +2,14 @@
 
 import os
 from collections.abc import Iterator
+from contextlib import suppress
+from itertools import islice
 from pathlib import Path, PurePosixPath
 
 AGENT = "ocf:muster:data"
 MOUNT_AGENT = "ocf:heartbeat:Filesystem"
 MOUNTS = "/mnt/muster"  # each shared disk or EFS file system is mounted below it, by its name
+OWN_PREFIX = ".muster-"  # of muster's own files on a store
 FILE_SYSTEMS = ("ext4", "xfs")  # of a shared disk
 
 _SYSTEM = (
@@ -27,6 +30,16 @@ def overlap(one: str, other: str) -> bool:
 def belongs_to_node(directory: str) -> bool:
     """Return True if the system or the cluster needs the node's own copy of a directory."""
     return directory.startswith("/var/lib/muster") or any(overlap(directory, x) for x in _SYSTEM)
+
+
+def list_entries(folder: Path, limit: int) -> list[os.DirEntry[str]]:
+    """Return a directory's first entries without muster's own; none if it is no directory."""
+    with suppress(FileNotFoundError, NotADirectoryError), os.scandir(folder) as entries:
+        others = (
+            x for x in entries if x.name != "lost+found" and not x.name.startswith(OWN_PREFIX)
+        )
+        return list(islice(others, limit))
+    return []
 
 
 def find_file(directory: Path) -> Path | None:

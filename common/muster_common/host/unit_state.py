@@ -11,7 +11,9 @@ RUNTIME = Path("/run/systemd/system")
 CLUSTER_DROP_INS = ("50-muster.conf", "50-pacemaker.conf")
 # The supervisor's start guard, and its conditions for a directory of `data`.
 GUARDS, GUARD = "/etc/systemd/system", "muster-start-guard.conf"
-IS_MOUNTED, HAS_FILES = "ConditionPathIsMountPoint", "ConditionDirectoryNotEmpty"
+IS_MOUNTED = "ConditionPathIsMountPoint"
+# muster's agent checks this one: ConditionDirectoryNotEmpty= overlooks hidden files.
+HAS_FILES = "X-MusterHasFiles"
 # Exists while a resource is restarted outside the cluster; its folder is that of all agents' state.
 RESTART_FILE = "/run/resource-agents/muster-{resource}.restart"
 KILLS_FILE = "/var/lib/muster-supervisor/kills"  # the value of `attributes.KILLS`

@@ -11,6 +11,7 @@ from pathlib import Path
 from muster_agent.data import likeness, record
 from muster_agent.data.likeness import Names
 from muster_agent.data.record import Record
+from muster_common.data_directories import list_entries
 from muster_common.messages import data as messages
 from muster_common.messages.message import Message, Problem
 from muster_common.pacemaker import data_ledger
@@ -27,7 +28,7 @@ def is_unused(root: Path, known: Record | None) -> bool:
         return False
     if known.image:
         return known.image == likeness.fingerprint(folder)
-    return not known.has_files and not likeness.list_entries(folder, 1)
+    return not known.has_files and not list_entries(folder, 1)
 
 
 def is_entry_unused(entry: LedgerEntry) -> bool:
@@ -178,7 +179,7 @@ class Continuity:
             example = found = "" if self.has_run else self._search(references)
         else:
             own = {each.path.split("/")[1] for each in self._records}
-            others = {each.name for each in likeness.list_entries(self._root)} - own
+            others = {each.name for each in list_entries(self._root, _COMPARED)} - own
             found = self._search(references) if others else ""
             example = found or min(others, default="")
         if not example:
@@ -193,7 +194,7 @@ class Continuity:
             return nested
         namesake = self._target / Path(self.binding.directory).name
         is_clue = not any(references) and namesake.name != self._target.name
-        if is_clue and likeness.list_entries(namesake, 1):
+        if is_clue and list_entries(namesake, 1):
             return self._to_place(namesake)
         relatives = (*((x, likeness.read_names(x)) for x in above), *likeness.search(self._target))
         best, names = max(relatives, key=lambda pair: likeness.score(pair[1], references))
@@ -206,7 +207,7 @@ class Continuity:
             places = (each.path for each in record.read_all(copy) if each.directory == directory)
             for place in (*places, directory):
                 folder = copy / place.lstrip("/")
-                if folder != self._target and likeness.list_entries(folder, 1):
+                if folder != self._target and list_entries(folder, 1):
                     return self._to_place(folder)
         return ""
 
@@ -220,7 +221,8 @@ class Continuity:
         restored = self._find_restored(self._root)
         if restored and self._root / restored.lstrip("/") not in taken:
             return restored
-        folders = [*likeness.search(self._root, taken)]
+        above = {parent for each in taken for parent in each.parents}
+        folders = [each for each in likeness.search(self._root, taken) if each[0] not in above]
         if not any(references):
             name = Path(self.binding.directory).name
             return next((self._to_place(x) for x, _ in folders if x.name == name), "")

@@ -135,7 +135,7 @@ class Directory:
 
     @property
     def _has_files(self) -> bool:
-        return bool(likeness.list_entries(self._target, 1))
+        return bool(data_directories.list_entries(self._target, 1))
 
     def _require_store(self, table: tuple[mounts.Mount, ...]) -> mounts.Mount:
         mount = next((each for each in reversed(table) if each.point == self._root), None)
@@ -195,7 +195,7 @@ class Directory:
             common = owners.in_common(self._local, self._target)
             known = known or Record(self._place, self.binding.cluster, owners=common)
         elif known is not None and was_complete and (not objection or self._target == self._root):
-            known.has_files = known.has_files and not objection
+            known.has_files = False if objection else known.has_files
         elif self._target == self._root:
             raise self._unusable("the file system is empty")
         else:
@@ -210,7 +210,7 @@ class Directory:
         binding = self.binding
         known.cluster, known.directory = binding.cluster, binding.directory
         known.users = list(binding.users)
-        known.has_files = known.has_files or self._has_files
+        known.has_files = True if self._has_files else known.has_files
         if known.image and known.image != likeness.fingerprint(self._target):
             known.image = ""
 
@@ -230,6 +230,7 @@ class Directory:
             )
             raise _refusal(problem)
         known = Record(self._place, self.binding.cluster, source, directory=self.binding.directory)
+        known.has_files = False
         known.requests = earlier.requests if earlier is not None else {}
         known.save(self._root)
         self.before_long_work()

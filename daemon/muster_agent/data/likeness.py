@@ -5,11 +5,9 @@ import os
 import zlib
 from collections import deque
 from collections.abc import Collection, Iterator
-from contextlib import suppress
-from itertools import islice
 from pathlib import Path
 
-from muster_agent.data.record import PREFIX
+from muster_common.data_directories import list_entries
 
 Names = frozenset[str]  # hashed: the CIB must not show the names of users' files
 _SAMPLE = 24  # names that the cluster remembers
@@ -18,14 +16,6 @@ _LISTED = 10_000  # entries of one directory
 _SEARCHED = 50_000  # entries of a store
 _FOLDERS = 500
 _SMALL = 2_000  # entries of a tree that gets a fingerprint
-
-
-def list_entries(folder: Path, limit: int = _LISTED) -> list[os.DirEntry[str]]:
-    """Return a directory's first entries without muster's own; none if it is no directory."""
-    with suppress(FileNotFoundError, NotADirectoryError), os.scandir(folder) as entries:
-        others = (x for x in entries if x.name != "lost+found" and not x.name.startswith(PREFIX))
-        return list(islice(others, limit))
-    return []
 
 
 def read_names(folder: Path, limit: int = _LISTED) -> Names:
@@ -51,7 +41,9 @@ def search(top: Path, skipped: Collection[Path] = ()) -> Iterator[tuple[Path, Na
     for _ in range(_FOLDERS):
         if not waiting or budget <= 0:
             return
-        if (folder := waiting.popleft()) in skipped or not (entries := list_entries(folder)):
+        if (folder := waiting.popleft()) in skipped or not (
+            entries := list_entries(folder, _LISTED)
+        ):
             continue
         budget -= len(entries)
         yield folder, read_names(folder)

@@ -7,8 +7,8 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
 from muster_common import atomic_files
+from muster_common.data_directories import OWN_PREFIX
 
-PREFIX = ".muster-"
 _REQUIRED = ("path", "cluster", "source", "is_complete", "owners", "moving")  # 0.4.0 has no others
 
 
@@ -55,7 +55,7 @@ class Record:
 
 def file_of(store: Path, path: str) -> Path:
     """Return the file of a directory's record."""
-    return store / f"{PREFIX}{hashlib.sha256(path.encode()).hexdigest()[:16]}.json"
+    return store / f"{OWN_PREFIX}{hashlib.sha256(path.encode()).hexdigest()[:16]}.json"
 
 
 def read(file: Path) -> Record | None:
@@ -73,7 +73,7 @@ def read(file: Path) -> Record | None:
 def read_all(store: Path) -> list[Record]:
     """Return the records at a store's root, without damaged ones."""
     records: list[Record] = []
-    for file in sorted(store.glob(f"{PREFIX}*.json")):
+    for file in sorted(store.glob(f"{OWN_PREFIX}*.json")):
         with suppress(OSError):
             records += filter(None, [read(file)])
     return records

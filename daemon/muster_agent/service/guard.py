@@ -1,24 +1,34 @@
-"""Explains a start that the unit's guard has skipped for the sake of its data."""
+"""The conditions of a unit's start guard that concern its data."""
 
-import os
 from contextlib import suppress
 from pathlib import Path
 
+from muster_common import data_directories
 from muster_common.host import mounts, unit_state
 from muster_common.messages.data import UNIT_LACKS_FILES, UNIT_LACKS_MOUNT
 from muster_common.messages.message import Problem
 
 
-def find_unmet(unit: str) -> Problem | None:
-    """Return the condition that does not hold, None if all do."""
+def find_emptied(unit: str) -> Problem | None:
+    """Return the problem if a directory that has had files is empty."""
     with suppress(OSError):
-        lines = Path(unit_state.GUARDS, f"{unit}.d", unit_state.GUARD).read_text().splitlines()
-        points = {each.point for each in mounts.parse(mounts.read())}
-        for name, _, directory in (line.partition("=") for line in lines):
-            if name == unit_state.IS_MOUNTED and Path(directory).resolve() not in points:
-                return UNIT_LACKS_MOUNT(unit=unit, directory=directory)
-            if name == unit_state.HAS_FILES:
-                with os.scandir(directory) as entries:
-                    if next(entries, None) is None:
-                        return UNIT_LACKS_FILES(unit=unit, directory=directory)
+        for directory in _read(unit, unit_state.HAS_FILES):
+            if not data_directories.list_entries(Path(directory), 1):
+                return UNIT_LACKS_FILES(unit=unit, directory=directory)
     return None
+
+
+def find_unmounted(unit: str) -> Problem | None:
+    """Return the problem if systemd skips the unit's start for a missing mount."""
+    with suppress(OSError):
+        points = {each.point for each in mounts.parse(mounts.read())}
+        for directory in _read(unit, unit_state.IS_MOUNTED):
+            if Path(directory).resolve() not in points:
+                return UNIT_LACKS_MOUNT(unit=unit, directory=directory)
+    return None
+
+
+def _read(unit: str, key: str) -> list[str]:
+    text = Path(unit_state.GUARDS, f"{unit}.d", unit_state.GUARD).read_text("utf-8", "replace")
+    pairs = (line.partition("=") for line in text.splitlines())
+    return [value for name, _, value in pairs if name == key]

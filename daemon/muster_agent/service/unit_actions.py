@@ -22,6 +22,8 @@ _UPGRADE = 60.0  # seconds for a package to start its service again: Pacemaker's
 
 def start(unit: Unit, check: Check | None) -> None:
     """Start the unit, and wait until it passes its check."""
+    if emptied := guard.find_emptied(unit.name):
+        raise AgentError(emptied, ocf.ERR_GENERIC)
     Results().remove()
     restarts.end()
     with suppress(OSError):  # with a full /run, a service without it is better than none
@@ -44,7 +46,7 @@ def start(unit: Unit, check: Check | None) -> None:
     if not state.is_running and state["LoadState"] != "loaded":
         problem = messages.UNIT_NOT_LOADED(unit=unit.name, state=state["LoadState"])
         raise AgentError(problem, ocf.ERR_INSTALLED)
-    if state["ActiveState"] == "inactive" and (unmet := guard.find_unmet(unit.name)):
+    if state["ActiveState"] == "inactive" and (unmet := guard.find_unmounted(unit.name)):
         raise AgentError(unmet, ocf.ERR_GENERIC)
     _require_running(unit, state)
     unit.reload_if_needed(state)

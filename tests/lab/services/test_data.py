@@ -279,6 +279,39 @@ def test_only_a_directory_that_was_never_used_is_given_up_without_a_request(clus
     cluster.configure(SPEC)
 
 
+@pytest.mark.timeout(1200)
+def test_unit_stays_stopped_on_an_emptied_directory_and_without_its_mount(cluster):
+    def await_refusal(message):
+        def has_refused():
+            reasons = (x.get("exitreason") for x in cluster.state().iterfind("failures/failure"))
+            return any(message.why.rpartition("}")[2] in each for each in reasons)
+
+        cluster.until(has_refused, "the start is refused")
+        cluster.settle()
+        assert where(cluster, "memo") is None
+
+    service, data, unit = (x.replace("notes", "memo") for x in (NOTES, NOTES_DATA, NOTES_UNIT))
+    cluster.write({"/etc/systemd/system/memo.service": unit})
+    cluster.everywhere("mkdir -p /srv/memo; echo image > /srv/memo/log")
+    cluster.configure(SPEC + service + data)
+    guard = "cat /etc/systemd/system/memo.service.d/muster-start-guard.conf || true"
+    cluster.until(lambda: all("HasFiles" in x for x in cluster.everywhere(guard)), "guards exist")
+    node = holder(cluster)
+    cluster.run(node, "pcs resource disable memo --wait; rm /srv/memo/*; pcs resource enable memo")
+    await_refusal(messages.UNIT_LACKS_FILES)
+    node = holder(cluster)
+    cluster.run(node, f"echo restored > {STORE}/srv/memo/log; pcs resource cleanup")
+    cluster.until(lambda: where(cluster, "memo"), "it runs on the restored file")
+    cluster.settle()
+
+    cluster.run(node, "pcs resource delete data-srv-memo; pcs resource delete data-srv-memo-copy")
+    await_refusal(messages.UNIT_LACKS_MOUNT)
+    print(apply(cluster, SPEC + service + 'fresh_start = { "/srv/memo" = "local" }\n'))
+    cluster.until(lambda: where(cluster, "memo"), "it runs on the node's files")
+    assert "/srv/memo" in list_fresh_starts(cluster, node)[-1]
+    cluster.configure(SPEC)
+
+
 @pytest.mark.destructive
 @pytest.mark.usefixtures("commits")
 def test_new_node_with_a_running_server_and_another_uid_disturbs_nothing_and_takes_over(cluster):

@@ -171,6 +171,15 @@ def test_emptied_directory_is_refused_unless_it_is_a_spool(wanted, target):
     assert list(target.iterdir()) == []
 
 
+def test_emptied_directory_of_0_4_0_is_refused_if_the_image_has_files(wanted, store, target, cib):
+    wanted.prepare()
+    downgrade(store)
+    forget(cib)
+    empty(target)
+    wanted.note_stop()
+    assert_refused(wanted, messages.PATH_EMPTIED)
+
+
 def test_lost_directory_is_not_replaced_by_the_images(wanted, target):
     wanted.prepare()
     target.rename(target.with_name("moved"))
