@@ -1,5 +1,7 @@
 """Real PostgreSQL servers as the members a, b and c. They listen on Unix sockets only."""
 
+import atexit
+import functools
 import os
 import pwd
 import shutil
@@ -32,11 +34,27 @@ wal_retrieve_retry_interval = 100ms
 """
 
 
-def wait_for(wanted):
+def wait_for(wanted, pause=0.05):
     deadline = time.monotonic() + 120
     while not wanted():
         assert time.monotonic() < deadline
-        time.sleep(0.05)
+        time.sleep(pause)
+
+
+def make_root():
+    """Return a new directory of user postgres."""
+    root = Path(tempfile.mkdtemp(prefix="muster-pg-", dir="/tmp"))
+    os.chown(root, *pwd.getpwnam(programs.USER)[2:4])
+    return root
+
+
+@functools.cache
+def initialize(initdb, _number):
+    """Return an empty database to copy: initdb takes longer than most tests."""
+    atexit.register(shutil.rmtree, root := make_root())
+    options = ("--no-sync", "--auth=trust", "--wal-segsize=1", "--data-checksums")
+    programs.output(programs.as_postgres([initdb, *options, root], 120))
+    return root
 
 
 class Members:
@@ -52,15 +70,18 @@ class Members:
     def found(self):
         for each in (self.a, self.b, self.c):
             each.run.mkdir(parents=True)
-        options = ("--no-sync", "--auth=trust", "--wal-segsize=1", "--data-checksums")
-        initdb = (self.a.program("initdb"), *options)
-        storage.stage(self.a, lambda to: self.run(*initdb, to)).rename(self.a.data)
-        with (self.a.data / "postgresql.conf").open("a") as file:
-            file.write(f"{SETTINGS}unix_socket_directories = '{self.root}'\n")
-        self.start(self.a, standby=False)
-        self.a.query(primary.REPLICATION_ROLE)
+        self.create(self.a)
         storage.set_generation(self.a, "aa")
         self.record = Record(system_id(self.a.data), "aa", "a", Voters.of("bc"), timeline=1)
+
+    def create(self, member, database=0):
+        """Start an empty database as a primary. Each number has its own system identifier."""
+        empty = initialize(member.program("initdb"), database)
+        storage.stage(member, lambda to: self.run("cp", "-aT", empty, to)).rename(member.data)
+        with (member.data / "postgresql.conf").open("a") as file:
+            file.write(f"{SETTINGS}unix_socket_directories = '{self.root}'\n")
+        self.start(member, standby=False)
+        member.query(primary.REPLICATION_ROLE)
 
     def view(self):
         members = {
@@ -94,7 +115,7 @@ class Members:
     def run(self, *argv):
         return programs.output(programs.as_postgres(argv, 120))
 
-    def start(self, member, *, standby=True):
+    def configure(self, member):
         config = member.run / "postgresql.conf"
         config.write_text(
             f"include '{member.data}/postgresql.conf'\ndata_directory = '{member.data}'\n"
@@ -102,6 +123,9 @@ class Members:
             f"port = {member.options.port}\ninclude_if_exists 'slots.conf'\n"
             "include_if_exists 'replication.conf'\n"
         )
+
+    def start(self, member, *, standby=True):
+        self.configure(member)
         if standby:
             self.run("touch", member.data / "standby.signal")
         log = f"--log={self.root}/{member.node}.log"
@@ -143,8 +167,7 @@ def members(monkeypatch):
     """Yield the members, in a directory that user postgres can reach."""
     if os.getuid() or not any(Path("/usr/lib/postgresql").glob("*/bin/initdb")):
         pytest.skip("needs root, and Debian's postgresql")
-    root = Path(tempfile.mkdtemp(prefix="muster-pg-", dir="/tmp"))
-    os.chown(root, *pwd.getpwnam(programs.USER)[2:4])
+    root = make_root()
     made = Members(root)
     monkeypatch.setattr(storage, "ROOT", root)
     monkeypatch.setattr(server, "RUN_ROOT", root / "run")

@@ -59,13 +59,15 @@ def is_server(pid: int, resource: str, data: Path) -> bool:
         return False
 
 
+def find(resource: str, data: Path) -> list[int]:
+    """Return the server's live processes."""
+    pids = (int(name) for name in os.listdir("/proc") if name.isdecimal())
+    return [pid for pid in pids if is_server(pid, resource, data)]
+
+
 def kill(resource: str, data: Path) -> None:
     """Return once no process of the server is left."""
-    while pids := [
-        int(name)
-        for name in os.listdir("/proc")
-        if name.isdecimal() and is_server(int(name), resource, data)
-    ]:
+    while pids := find(resource, data):
         send(pids, signal.SIGKILL)
         time.sleep(0.02)
 

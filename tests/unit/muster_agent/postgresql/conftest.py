@@ -6,6 +6,7 @@ import sys
 
 import pytest
 
+import postgresql_agents
 import postgresql_servers
 from muster_agent.postgresql import processes, programs, server, storage
 from muster_common.postgresql_options import Options
@@ -45,4 +46,11 @@ def database():
 def members(monkeypatch):
     """Return real servers."""
     with postgresql_servers.members(monkeypatch) as made:
+        yield made
+
+
+@pytest.fixture
+def agents(members, monkeypatch):
+    """Return the agents of three real servers."""
+    with postgresql_agents.agents(members, monkeypatch) as made:
         yield made
