@@ -338,6 +338,11 @@ bench-resources: venv lab-deps deb
 bench-footprint: venv lab-deps deb
 	$(ON_LAB) tests/bench/footprint.py $(if $(OLDER),--older $(OLDER)) $(BENCH)
 
+# CPU time of the supervisor's look at where a service writes, also among a million files.
+.PHONY: bench-observation
+bench-observation: venv lab-deps deb
+	$(ON_LAB) tests/bench/observation.py $(BENCH)
+
 CHAOS_PYTHON := PYTHONPATH=tests/bench:tests/lab/support:tests/fakes:tools $(BIN)/python
 option = $(if $(filter command line,$(origin $(1))),--$(2)='$($(1))')
 # Random faults and planned work under a recording client: SEED=N. docs/chaos.md has the options.
