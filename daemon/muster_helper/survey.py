@@ -1,8 +1,10 @@
 """`survey`: reports the node's state and missing parts. Reads files; never runs pcs (0.5 s)."""
 
 import re
+from collections.abc import Set
 from contextlib import suppress
 from dataclasses import replace
+from xml.etree.ElementTree import Element
 
 from muster_common.errors import HelperError, NoClusterError, SettingsError
 from muster_common.host import cluster_mark, systemd
@@ -18,6 +20,7 @@ from muster_common.messages.host import (
 from muster_common.messages.message import Problem
 from muster_common.model.readiness import ClusterFile
 from muster_common.pacemaker.live import query_version
+from muster_common.safety import local_data
 from muster_helper.bootstrap import full_restart
 from muster_helper.bootstrap.authorize_pcs import outdated_remotes, trusted
 from muster_helper.bootstrap.build_cib import kept
@@ -40,6 +43,7 @@ from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import Identity, SurveyParams, members_of
 from muster_spec.protocol.members import Member
 from muster_spec.protocol.node_facts import CorosyncConfig, NodeFacts
+from muster_spec.spec.bounds import MANY, SENTENCE
 from muster_spec.spec.loader import Settings
 from muster_spec.spec.schema import INSTANCE_ID, Spec
 from muster_spec.tables import facts
@@ -168,6 +172,7 @@ def _with_cluster(facts: NodeFacts, found: Snapshot, identity: Identity, spec: S
         held=held_states.begun(found.host.paths.cib_folder, live),
         remotes=remotes,
         health_checks=health_checks.kinds(live),
+        local_data=_list_local_data(live, nodes),
         leaving=tuple(sorted(cib.leaving(live) & nodes)),
         moves=tuple(
             MOVE_PREFERS(resource=resource, node=node, constraint=constraint)
@@ -175,6 +180,14 @@ def _with_cluster(facts: NodeFacts, found: Snapshot, identity: Identity, spec: S
         ),
         map_faults=stonith_device.map_faults(live, listed, spec, members_of(identity)),
     )
+
+
+def _list_local_data(live: Element, nodes: Set[str]) -> dict[str, dict[str, str]]:
+    attributes: dict[str, dict[str, str]] = {}
+    for mark in local_data.read(live)[:MANY]:
+        if mark.node in nodes:
+            attributes.setdefault(mark.node, {})[mark.name] = mark.value[:SENTENCE]
+    return attributes
 
 
 def unprepared(found: Snapshot, spec: Spec | None) -> tuple[Problem, ...]:

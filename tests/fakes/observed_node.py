@@ -111,7 +111,7 @@ class ObservedNode:
     def turns(self, count=3):
         """Return the node's reports after some turns of the supervisor."""
         for _ in range(count):
-            self.now += 3600
+            self.now += 100
             ring = Ring(1, {1: 1}, 1, 1, quorate=True)
             status = fromstring(self._status())
             self.duty.seen = Observation(0, 0, ring=ring, names={1: "a"}, status=status)

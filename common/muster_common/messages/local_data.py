@@ -49,7 +49,7 @@ ONLY_COPY = Message(
 EVIDENCE = {
     "beside": "{example} has changed since its start",
     "database": "it updates {example}, which is on the node's own disk",
-    "store-unused": "it writes {example}, and nothing to the directories of its `data`",
+    "store-unused": "it writes {example}, and nothing to a directory of its `data`",
     "bypassed": "it writes {example} to the node's own disk, and not to the store",
     "unmounted": "the store is not mounted there",
     "renamed": "the mount shows {example}; the directory on the store was renamed or replaced",

@@ -61,8 +61,8 @@ class LocalData(NamedTuple):
 
     @property
     def name(self) -> str:
-        """Its attribute."""
-        subject = _quote(f"{self.resource} {self.directory}").encode()
+        """Its attribute. A directory can have both files that stay behind and a wrong mount."""
+        subject = _quote(f"{self.resource} {self.directory} {self.cause in OF_MOUNTS:d}").encode()
         return LOCAL_DATA + hashlib.sha256(subject).hexdigest()[:12]
 
     @property

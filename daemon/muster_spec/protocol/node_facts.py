@@ -106,4 +106,6 @@ class NodeFacts:
     monitor: Many[Reported] = ()  # the state of muster-monitor; empty if the spec does not use it
     alerts: bool = False  # muster-monitor sends this node's findings, and they arrive
     damaged: Many[Word] = ()  # paths of the cluster files that `restore-files` would replace
+    # each node's `LOCAL_DATA` attributes; crm_mon omits those of an offline node
+    local_data: ByWord[ByWord[Sentence]] = field(default_factory=dict)
     challenge: Word = ""  # for `share-files`, while there are some

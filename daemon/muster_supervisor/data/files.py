@@ -99,12 +99,27 @@ def describe(path: str, *, by: str = "") -> Entry | None:
         return None
 
 
+def list_links(folder: str) -> list[str]:
+    """Return where the symbolic links among the first entries of a directory lead."""
+    try:
+        with os.scandir(NODE + folder) as entries:
+            links = [os.readlink(each) for each in islice(entries, _ENTRIES) if each.is_symlink()]
+    except OSError:
+        return []
+    return [os.path.normpath(os.path.join(folder, link)) for link in links]
+
+
+def is_folder(path: str) -> bool:
+    """Return True for a directory of the node."""
+    return os.path.isdir(NODE + path)
+
+
 def is_missing(path: str) -> bool:
     """Return True with proof that the node has no such file; an unreadable disk gives none."""
     try:
         os.lstat(NODE + path)
     except OSError as error:
-        return isinstance(error, FileNotFoundError | NotADirectoryError) and os.path.isdir(NODE)
+        return isinstance(error, FileNotFoundError | NotADirectoryError) and is_folder("/")
     return False
 
 
@@ -154,8 +169,8 @@ class Walk:
                 with os.scandir(opened) as entries:
                     for entry in islice(entries, _ENTRIES):
                         with suppress(FileNotFoundError):
-                            is_folder = entry.is_dir(follow_symlinks=False)
-                            status = None if is_folder else entry.stat(follow_symlinks=False)
+                            is_branch = entry.is_dir(follow_symlinks=False)
+                            status = None if is_branch else entry.stat(follow_symlinks=False)
                             listing.append((entry.name, status))
                     self.has_skipped |= next(entries, None) is not None
             finally:

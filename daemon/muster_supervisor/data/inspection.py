@@ -18,11 +18,12 @@ from muster_supervisor.data import files, names, rules
 from muster_supervisor.data.files import Entry, Walk
 from muster_supervisor.data.layout import Layout, MountMap, ObservedService
 from muster_supervisor.data.look import Mismatch, resolve
+from muster_supervisor.data.rules import Stray
 from muster_supervisor.data.tracker import UNIT_PROPERTIES, Sighting, Tracker
 
 DECLARED = ("/usr/libexec/muster/muster-helper", "local-directories")
 _ASK = 60.0  # seconds
-_REFRESH = 600.0  # seconds after which a unit's properties and its directories are read again
+_REFRESH = 600.0  # seconds until a unit's properties, or an unusable spec, are read again
 _SWEEP_ENTRIES, _SWEEP_STEPS = 1000, 200  # in each look; until it begins again
 _SWEEP = ("/var/lib", "/var/spool", "/srv", "/opt", "/home", "/etc", "/var", "/usr/local", "/")
 # A container is examined through its own mounts.
@@ -45,14 +46,21 @@ class Usage(NamedTuple):
 
 
 class Inspector:
-    """Each call does a bounded amount of work, and later calls see more."""
+    """Each call does a bounded amount of work, and later calls see more.
+
+    Attributes:
+        ended: the runs that await their last look, by resource.
+    """
 
     def __init__(self, paths: Paths, run: Runner, node: str) -> None:
         self._paths, self._run, self._node = paths, run, node
         self._trackers: dict[str, tuple[Tracker, float]] = {}  # with the time of their refresh
         self._sweep, self._steps = Walk(_SWEEP), 0
+        self.ended: dict[str, Tracker] = {}
         self._spec: object = None  # the files that `_declared` comes from
         self._declared: Mapping[str, Sequence[str]] = {}
+        self._asked: object = None  # those of the last attempt
+        self._ask_at = 0.0
 
     def inspect(self, layout: Layout, resources: Sequence[str]) -> list[Usage]:
         """Look at these services, which run here. Those without a process are left out."""
@@ -74,9 +82,22 @@ class Inspector:
                 usages.append(Usage(name, sighting.on_store, findings, tracker.began))
         return usages
 
-    def forget(self, resource: str) -> None:
-        """Drop what is known about a run of a service that has ended."""
-        self._trackers.pop(resource, None)
+    def end_run(self, resource: str) -> None:
+        """Note that a service stops on this node, or has stopped."""
+        if resource in self._trackers:
+            self.ended[resource] = self._trackers.pop(resource)[0]
+
+    def look_back(self, layout: Layout, resource: str) -> Iterator[LocalData]:
+        """Yield what a service of `ended` has left on the node. It must have stopped."""
+        tracker, node = self.ended.pop(resource), read_node(layout)
+        if (service := layout.services.get(resource)) is None:
+            return
+        # A first copy may be taking these at this moment.
+        following = [resolve(entry.directory, node) for entry in service.directories]
+        for stray, cause in tracker.look_back(node, following):
+            self.read_spec()
+            if self._spec is not None and not self.is_declared(resource, stray.path, node):
+                yield self._report(tracker, stray, cause)
 
     def is_declared(self, resource: str, path: str, node: MountMap) -> bool:
         """Return True if the spec, as last read, lets a path stay on the node."""
@@ -90,11 +111,11 @@ class Inspector:
         """
         paths, before = self._paths, self._declared
         spec = [_stamp(path) for path in (paths.user_data, paths.spec, paths.inherited)]
-        if spec != self._spec:
+        if spec != self._spec and (spec != self._asked or time.monotonic() >= self._ask_at):
+            self._asked, self._ask_at = spec, time.monotonic() + _REFRESH
             with suppress(HelperError, ValueError, KeyError):  # musterd reports an invalid spec
                 answer = json.loads(self._run(DECLARED, timeout=_ASK).out)
-                self._spec = spec
-                self._declared = answer["result"]["resources"]
+                self._declared, self._spec = answer["result"]["resources"], spec
         return self._declared != before
 
     def _track(self, services: Sequence[ObservedService]) -> Iterator[Tracker]:
@@ -136,22 +157,21 @@ class Inspector:
             each.directory: LocalData(self._node, service.resource, *each, began)
             for each in reversed(mismatches)
         }
-        for stray in sighting.strays:  # files on the node outlast a wrong mount, so they go first
-            findings[stray.directory] = LocalData(
-                self._node,
-                service.resource,
-                rules.judge(stray, store),
-                stray.directory,
-                stray.path,
-                began,
-                stray.is_in_container,
-            )
+        # Files on the node outlast a wrong mount, so they go first. Any may be declared as local.
+        for stray in sighting.strays if self._spec is not None else ():
+            findings[stray.directory] = self._report(tracker, stray, rules.judge(stray, store))
         return iter(findings.values())
+
+    def _report(self, tracker: Tracker, stray: Stray, cause: Cause) -> LocalData:
+        resource, since = tracker.service.resource, int(tracker.began)
+        return LocalData(
+            self._node, resource, cause, stray.directory, stray.path, since, stray.is_in_container
+        )
 
 
 def identify(finding: LocalData) -> str:
     """Return what two looks must agree on. A temporary file has another name at the next look."""
-    return f"{finding.name} {finding.example}"
+    return f"{finding.name} {finding.cause} {finding.example}"
 
 
 def read_node(layout: Layout) -> MountMap:

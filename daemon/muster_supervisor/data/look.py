@@ -37,6 +37,7 @@ class Look:
         self._layers: set[str] = set()  # the node's paths of the containers' roots
         self._volumes: dict[str, str] = {}  # the node's path -> a container's
         self.places: dict[str, None] = {}  # the node's paths of volumes and working directories
+        self.examined: set[int] = set()  # processes
         self.on_store: set[str] = set()
         self.deleted: set[str] = set()
         self.strays: list[Stray] = []
@@ -44,6 +45,7 @@ class Look:
 
     def add_process(self, pid: int) -> None:
         """Add the open files, the mounts and the working directory of a process."""
+        self.examined.add(pid)
         key = files.read_link(pid, "ns/mnt") + files.read_link(pid, "root")
         if key not in self._views:
             self._views[key] = files.read_mounts(pid)
@@ -54,7 +56,7 @@ class Look:
         by_id = {mount.id: mount for mount in (*self._node.table, *view)}
         for file in opened:
             if mount := by_id.get(file.mount_id):
-                self._add_file(file, mount)
+                self._add_file(file, mount, pid)
         cwd = files.read_link(pid, "cwd")
         holder = mounts.holding(view, Path(cwd))
         if not names.is_shared(cwd) and holder and (place := self._node.locate(holder, cwd)):
@@ -73,7 +75,8 @@ class Look:
 
     def describe(self, entry: Entry, weight: Weight) -> Stray:
         """Return a file of the node, with the directory to report for it."""
-        path = entry.path
+        path = names.without_journal_suffix(entry.path)  # a clean stop removes the journal
+        path = path if path == entry.path or files.describe(path) else entry.path
         if hiding := next((top for top in self._tops if names.is_below(path, top)), ""):
             return Stray(path, hiding, weight, entry.modified, is_hidden=True)
         stray = Stray(path, names.choose_directory(path, self._tops), weight, entry.modified)
@@ -102,18 +105,21 @@ class Look:
                 self._layers.add(located[1])
             elif top := next((x for x in self._tops if names.is_below(located[1], x)), ""):
                 self.mismatches[Mismatch(Cause.OWN_VIEW, top, top)] = None
-            elif not mount.is_read_only_mount and os.path.isdir(files.NODE + located[1]):
+            elif not mount.is_read_only_mount and files.is_folder(located[1]):
                 self._volumes[located[1]] = str(mount.point)
                 self.places[located[1]] = None
 
-    def _add_file(self, file: OpenFile, mount: Mount) -> None:
+    def _add_file(self, file: OpenFile, mount: Mount, pid: int) -> None:
         name = file.path.removesuffix(files.DELETED)
         if (located := self._node.locate(mount, name)) is None:
             return
         holder, path = located
         if self._node.follows(holder):
             if not names.is_disposable(names.within(path, self._tops)):
-                (self.on_store if name == file.path else self.deleted).add(path)
+                if name == file.path:
+                    self.on_store.add(path)
+                elif not file.flags & os.O_APPEND:  # otherwise it may be a rotated log
+                    self.deleted.add(path)
         elif self._node.stays(holder) and name == file.path and not self.ignores(path):
             is_hidden = names.is_below_any(path, self._tops)
             if names.is_disposable(names.within(path, self._tops) if is_hidden else name):
@@ -125,7 +131,7 @@ class Look:
                     is_updated_in_place=file.is_updated_in_place,
                     is_appended=bool(file.flags & os.O_APPEND),
                 )
-                self.strays.append(self.describe(entry, weight))
+                self.strays.append(self.describe(entry, weight)._replace(writer=pid))
 
 
 def resolve(path: str, node: MountMap) -> str:

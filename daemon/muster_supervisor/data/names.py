@@ -17,11 +17,12 @@ _DISPOSABLE_TREES = re.compile(
 _DISPOSABLE_FOLDER = re.compile(
     r"\.?(?:logs?|sessions|__pycache__|(?:.*[._-])?(?:caches?|te?mp))", re.IGNORECASE
 )
-# A journal's segment is numbered, as in 000003.log; a log has a name.
+_SEGMENT = re.compile(r"[0-9a-f]{6,}\.log")  # a journal is numbered, and a log has a name
 _DISPOSABLE_FILE = re.compile(
-    r"""  (?![0-9a-f]{6,}\.log$) (?: .*[._-] )? (?: log | out | err )
-          (?: [._-] (?: [0-9T_.-]+ | old ))? (?: \.(?: gz | xz | zst | txt ))?
-        | (?: .*[._-] )? (?: pid | lock | lck | sock | te?mp | swp | pyc ) | \.?te?mp[._-].*
+    r"""  (?: .*[._-] )? (?: log | out | err )
+          (?: [._-] (?: [0-9T_.-]+ | old ))? (?: \.(?: current | gz | xz | zst | txt ))?
+        | (?: .*[._-] )? (?: (?: pid | lock ) (?: file )? | lck | sock | te?mp | swp | pyc )
+        | \.?te?mp[._-].*
         | .*cache (?: \..* )? | .*~ | core (?: \.\d+ )? | .*crash\.dump | .*\.hprof
         | \.(?: muster-.* | .*_history | lesshst | viminfo | wget-hsts )
     """,
@@ -31,13 +32,18 @@ _DISPOSABLE_FILE = re.compile(
 _SHARED = re.compile(
     r"""(?: /(?: etc | home | media | mnt | opt | root | srv | usr | var ) | /home/[^/]+
           | /etc/opt | /usr/(?: local | lib | share ) | /usr/local/(?: etc | lib | share | var )
-          | /usr/local/var/lib | /var/(?: db | lib | local | opt | spool )
+          | /usr/local/var/lib | /var/(?: db | lib | local | opt | spool | www )
           | /var/lib/(?: misc | muster-data | private )
           | /home/[^/]+/\.(?: config | local | local/share | local/state )
         )?/?""",
     re.VERBOSE,
 )
 _PROGRAMS = re.compile(r"/(?:opt|usr/local|usr/share|usr/lib)/[^/]+")
+_PROGRAM_FOLDER = re.compile(r"(?<!/var)/(?:s?bin|lib|lib64|libexec|node_modules|\.?venv|jdk|jre)$")
+_PROGRAM_FILE = re.compile(r"\.(?:class|jar|so|war)(?:\.\d+)*$")
+_STATE_FOLDER = re.compile(r"/\.?(?:data|database|db|state|storage)/", re.IGNORECASE)
+_DATABASE_FILE = re.compile(r"\.(?:db|mdb|sqlite3?)$")
+_TEXT_FILE = re.compile(r"\.(?:csv|jsonl?|txt)$")
 _STATE_TREES = ("/srv", "/var/db", "/var/lib", "/var/local", "/var/opt", "/var/spool")
 HOMES = (*_STATE_TREES, "/var/lib/private", "/opt", "/etc", "/var")
 """Where a directory with the name of a service is likely to be its own."""
@@ -62,6 +68,8 @@ def is_disposable_folder(path: str) -> bool:
 def is_disposable(path: str) -> bool:
     """Return True for a log, a cache, a lock or a temporary file."""
     folder, _, name = path.rpartition("/")
+    if _SEGMENT.fullmatch(name):
+        return _DISPOSABLE_TREES.match(folder) is not None
     return _DISPOSABLE_FILE.fullmatch(name) is not None or is_disposable_folder(folder)
 
 
@@ -71,8 +79,28 @@ def is_shared(directory: str) -> bool:
 
 
 def is_for_state(path: str) -> bool:
-    """Return True below the directories that the file system hierarchy standard has for data."""
-    return is_below_any(path, _STATE_TREES)
+    """Return True below a directory that is for data, by its name or its place."""
+    return is_below_any(path, _STATE_TREES) or _STATE_FOLDER.search(path) is not None
+
+
+def is_program(path: str) -> bool:
+    """Return True for a library, or a directory of programs. A deployment changes these."""
+    return bool(_PROGRAM_FOLDER.search(path) or _PROGRAM_FILE.search(path))
+
+
+def is_database(path: str) -> bool:
+    """Return True for the usual names of an embedded database."""
+    return _DATABASE_FILE.search(path) is not None
+
+
+def is_text(path: str) -> bool:
+    """Return True for a format that no database updates in place."""
+    return _TEXT_FILE.search(path) is not None
+
+
+def without_journal_suffix(path: str) -> str:
+    """Return the database to which a journal of SQLite belongs; any other path is unchanged."""
+    return re.sub(r"-(?:journal|shm|wal)$", "", path)
 
 
 def choose_directory(file: str, taken: Iterable[str]) -> str:

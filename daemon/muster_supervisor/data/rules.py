@@ -13,7 +13,7 @@ class Weight(IntEnum):
     SETTINGS = 0  # below /etc
     POSSIBLE = 1  # another program may have written it, or it may be a log
     STATE = 2
-    DATABASE = 3  # the service keeps it open, and updates it in place
+    DATABASE = 3  # by its name, or because the service keeps it open and updates it in place
 
 
 class Stray(NamedTuple):
@@ -24,6 +24,7 @@ class Stray(NamedTuple):
         directory: the one to report; a container's own path if `is_in_container`.
         is_in_container: it is in a container's own file system, and on none of its volumes.
         is_hidden: it is in a directory of `data`, but not on the store.
+        writer: the process that has it open, if one has.
     """
 
     path: str
@@ -32,31 +33,31 @@ class Stray(NamedTuple):
     modified: float
     is_in_container: bool = False
     is_hidden: bool = False
+    writer: int = 0
 
 
 class StoreUse(NamedTuple):
     """What a service's directories on its stores hold, without logs and temporary files.
 
     Attributes:
-        has_files: they are not empty.
-        was_written: a file has been written there, and not only copied; or they are too large to
-            tell.
+        has_files: one of them is not empty.
+        has_empty: one of them is empty, as a mistyped one would be.
+        was_written: a file there is the service's own work, and no copy; or they are too large
+            to tell.
         is_active: a file there is open for writing, or has changed since the service's start.
         file_names: without their directories.
     """
 
     has_files: bool = False
+    has_empty: bool = False
     was_written: bool = False
     is_active: bool = False
     file_names: frozenset[str] = frozenset()
 
 
-ACTIVE = StoreUse(has_files=True, was_written=True, is_active=True)
-
-
 def weigh_open_file(path: str, *, is_updated_in_place: bool, is_appended: bool) -> Weight:
     """Return the weight of a file that the service has open for writing."""
-    if is_updated_in_place:
+    if is_updated_in_place and not names.is_text(path):
         return Weight.DATABASE
     return _weigh(path, is_certain=not is_appended or names.is_for_state(path))
 
@@ -76,7 +77,9 @@ def weigh_changed_file(path: str, *, is_own_account: bool, is_own_directory: boo
 def _weigh(path: str, *, is_certain: bool) -> Weight:
     if names.is_below(path, "/etc"):
         return Weight.SETTINGS
-    return Weight.STATE if is_certain else Weight.POSSIBLE
+    if not is_certain:
+        return Weight.POSSIBLE
+    return Weight.DATABASE if names.is_database(path) else Weight.STATE
 
 
 def needs_store(stray: Stray) -> bool:
@@ -90,10 +93,12 @@ def judge(stray: Stray, store: StoreUse | None) -> Cause:
         return Cause.BYPASSED
     if stray.weight is Weight.DATABASE:
         return Cause.DATABASE
-    if store is None or store.is_active or stray.weight is Weight.SETTINGS:
+    if store is None or stray.weight is Weight.SETTINGS:
         return Cause.BESIDE
     if stray.weight is Weight.POSSIBLE:
         return Cause.BESIDE if store.has_files else Cause.STORE_UNUSED
+    if store.has_empty or store.is_active:
+        return Cause.STORE_UNUSED if store.has_empty else Cause.BESIDE
     # The same name on the store: the service has been pointed at another directory.
     is_replaced = stray.path.rpartition("/")[2] in store.file_names
     return Cause.BESIDE if store.was_written and not is_replaced else Cause.STORE_UNUSED

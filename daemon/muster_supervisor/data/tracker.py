@@ -1,11 +1,9 @@
 """Follows one run of one service: its processes, their accounts, and the files that they change."""
 
 import os
-import pwd
 import re
 import time
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
@@ -15,9 +13,11 @@ from muster_common.host.unit_state import State
 from muster_common.model.local_data import Cause
 from muster_supervisor.data import files, names, rules
 from muster_supervisor.data.files import Entry, Walk
+from muster_supervisor.data.hints import find_hints
 from muster_supervisor.data.layout import MountMap, ObservedService
 from muster_supervisor.data.look import Look, Mismatch, resolve
 from muster_supervisor.data.rules import StoreUse, Stray, Weight
+from muster_supervisor.data.store_survey import StoreSurvey
 
 UNIT_PROPERTIES = (
     *("Id", "InvocationID", "MainPID", "Requires", "BindsTo", "StateDirectory", "ReadWritePaths"),
@@ -25,15 +25,19 @@ UNIT_PROPERTIES = (
     *("ExecStartPre", "ExecStart", "ExecStartPost", "ExecStop"),
 )
 # The bounds of one look.
-_PROCESSES, _ENTRIES, _STORE_ENTRIES, _STRAYS, _HINTS = 32, 500, 2000, 10, 40
+_PROCESSES, _ENTRIES, _STRAYS, _HINTS = 32, 500, 10, 40
+_SEARCH_TURNS = 20  # looks after which the search of its own directories begins again
+_LAST_STEPS = 4  # of that search, after a stop
 _STEADY = 60.0  # seconds after which another process of an account is no passing command
 _LATE_CONTAINER = 120.0  # seconds after a start in which an engine may still be pulling an image
-_IN_PLACE = 1.0  # seconds between a file's last write and the last change of its inode
 _HINT_TURNS = {3, 10}  # a new service may still create its directories
 _NOBODY = 65534
 _CONTAINER = re.compile(r"(?:docker|libpod|nerdctl)[/-][0-9a-f]{12}")  # in a control group
 # They keep their own books on the node, and are not the service.
-_ENGINES = re.compile(r"conmon|podman.*|docker.*|containerd.*|crun|runc|nerdctl|fuse-overlayfs")
+_ENGINES = re.compile(
+    r"conmon|podman(?:-compose)?|docker(?:d|-compose|-proxy)?|containerd(?:-shim)?"
+    r"|crun|runc|nerdctl|fuse-overlayfs"
+)
 
 
 class Sighting(NamedTuple):
@@ -69,12 +73,15 @@ class Tracker:
         self._hints: dict[str, None] | None = None
         self._known: dict[str, Stray] = {}  # by directory
         self._linked: set[str] = set()  # on the store, and seen open with a name
-        self._is_store_active = False
+        self._store, self._search = StoreSurvey(), Walk(())
+        self._is_store_due = True
+        self._last: Look | None = None
         self._turn = 0
 
     def refresh(self, state: State | None) -> None:
         """Take the properties of its unit, if it is one, and search for its directories again."""
         self._state, self._hints = state, None
+        self._is_store_due |= self._store.latest.has_empty
         self._uses_engine = state is not None and launchers.ENGINE in launchers.used_by(state)
 
     def look(
@@ -99,49 +106,59 @@ class Tracker:
         for process in dict.fromkeys(chosen):
             look.add_process(process.pid)
         if self._hints is None or self._turn in _HINT_TURNS:
-            self._hints = dict.fromkeys(self._find_hints(own[:_PROCESSES], node))
+            hints = find_hints(self.service, self._state, own[:_PROCESSES], self.accounts, node)
+            self._hints, self._search = dict.fromkeys(hints), Walk(())
+        if self._turn % _SEARCH_TURNS == 0:
+            self._search = Walk(())
         self._walk(look, node)
         for entry in swept:
             if entry.owner not in {0, _NOBODY}:
                 self._add_changed(look, entry, is_own_directory=False)
         self._choose_examples(look, node)
-        self._is_store_active |= bool(look.on_store)
+        self._store.note_open(look.on_store, self._resolve_directories(node))
+        self._last = look
+        if self._turn > 1 and self._is_store_due and not look.on_store:
+            self.examine_store(node)  # for `look_back`, when it is no longer mounted
         mismatches = (*look.mismatches, *self._find_deleted(look))
         return Sighting(frozenset(look.on_store), tuple(self._known.values()), mismatches)
 
+    def look_back(self, node: MountMap, ignored: Sequence[str]) -> list[tuple[Stray, Cause]]:
+        """Return what it has written up to its stop, as a service does that works in memory."""
+        if (look := self._last) is None:
+            return []
+        look.strays, self._search = [], Walk(())
+        for _ in range(_LAST_STEPS):
+            self._walk(look, node)
+        strays = sorted(look.strays, key=lambda stray: stray.weight)
+        kept = (each for each in strays if not names.is_below_any(each.path, ignored))
+        store = self._store.latest if self.service.directories else None
+        heaviest = [*{each.directory: each for each in kept}.values()][-_STRAYS:]
+        return [(stray, rules.judge(stray, store)) for stray in heaviest]
+
     def examine_store(self, node: MountMap) -> StoreUse | None:
-        """Return what its directories hold; None if it has none. It reads them only until used."""
-        if not self.service.directories:
-            return None
-        if self._is_store_active:
-            return rules.ACTIVE
-        tops = self._resolve_directories(node)
-        walk = Walk(tops)
-        entries = [
-            entry
-            for entry in walk.advance(_STORE_ENTRIES, lambda _folder: True)
-            if not names.is_disposable(names.within(entry.path, tops))
-        ]
-        self._is_store_active = any(entry.modified >= self.began for entry in entries)
-        is_large = walk.has_skipped or not walk.is_finished
-        return StoreUse(
-            has_files=is_large or bool(entries),
-            was_written=is_large or any(e.changed - e.modified < _IN_PLACE for e in entries),
-            is_active=self._is_store_active,
-            file_names=frozenset(entry.path.rpartition("/")[2] for entry in entries),
-        )
+        """Return what its directories hold; None if it has none."""
+        tops, self._is_store_due = self._resolve_directories(node), False
+        return self._store.examine(tops, self.accounts, self.began) if tops else None
 
     def _choose_examples(self, look: Look, node: MountMap) -> None:
         """Keep a directory's example while it exists: a walk may not get there again."""
-        kept = [
-            stray
-            for stray in self._known.values()
-            if not look.ignores(stray.path) and node.is_local(stray.path)
-            if files.describe(stray.path)
-        ]
-        newest_first = sorted(look.strays, key=lambda stray: -stray.modified)
+        kept = []
+        for stray in self._known.values():
+            if (
+                not look.ignores(stray.path)
+                and node.is_local(stray.path)
+                and files.describe(stray.path)
+            ):
+                # A process that goes on without the file has only created it, as for an export.
+                was_closed = stray.writer in look.examined and not names.is_database(stray.path)
+                weight = min(stray.weight, Weight.STATE) if was_closed else stray.weight
+                kept.append(stray._replace(weight=weight))
+        examples = {stray.path for stray in kept}
         self._known = {}
-        for stray in sorted((*kept, *newest_first), key=lambda x: (-x.is_hidden, -x.weight)):
+        for stray in sorted(
+            (*look.strays, *kept),
+            key=lambda x: (-x.is_hidden, -x.weight, x.path not in examples, -x.modified),
+        ):
             if len(self._known) < _STRAYS:
                 self._known.setdefault(stray.directory, stray)
 
@@ -168,69 +185,44 @@ class Tracker:
 
     def _note_accounts(self, own: Sequence[Process], live: Table) -> None:
         pids, steady = {each.pid for each in own}, time.monotonic() - _STEADY
-        accounts = {files.read_account(each.pid) for each in own[: _PROCESSES * 4]} - {None}
-        # A master that runs as root says nothing about root's files.
-        self.accounts = {uid for uid in accounts if uid} or {0}
+        accounts = {files.read_account(each.pid) for each in own[: _PROCESSES * 4]}
+        self.accounts = {uid for uid in accounts if uid is not None}
         others = (each.pid for each in live.values() if each.started < steady)
         shared = {files.read_account(pid) for pid in others if pid not in pids}
         self._own_accounts = self.accounts - shared - {0, _NOBODY}
 
-    def _find_hints(self, own: Sequence[Process], node: MountMap) -> Iterator[str]:
-        """Yield the directories that the service names, or that have its name."""
-        words = {self.service.resource, *re.split(r"[@.]", self.service.unit)[:2]}
-        words |= {each.name for each in own}
-        paths = [path for each in own[:4] for path in files.list_named_paths(each.pid)]
-        for uid in self.accounts - {0, _NOBODY}:
-            with suppress(KeyError):
-                account = pwd.getpwuid(uid)
-                words.add(account.pw_name)
-                paths.append(account.pw_dir)
-        words |= {word.partition("-")[0] for word in words}
-        paths += [f"{home}/{word}" for word in sorted(words) for home in names.HOMES if word]
-        if self._state is not None:
-            paths += [f"/var/lib/{each}" for each in self._state.words("StateDirectory")]
-            paths += [each.lstrip("-+") for each in self._state.words("ReadWritePaths")]
-        for path in dict.fromkeys(os.path.normpath(each.partition(":")[0]) for each in paths):
-            is_program = re.match(r"/(?:s?bin|lib|usr/(?!local/|share/))|.*/s?bin(?:/|$)", path)
-            if (
-                not is_program
-                and node.is_local(path)
-                and node.is_local(path := resolve(path, node))
-            ):
-                folder = path if os.path.isdir(files.NODE + path) else os.path.dirname(path)
-                if not (files.is_missing(path) or names.is_shared(folder)):
-                    yield folder
-
     def _walk(self, look: Look, node: MountMap) -> None:
         def admits(folder: str) -> bool:
-            is_wanted = not names.is_disposable_folder(look.as_seen(folder))
-            return is_wanted and node.is_local(folder) and not look.ignores(folder)
+            seen_as = look.as_seen(folder)
+            is_skipped = names.is_disposable_folder(seen_as) or names.is_program(seen_as)
+            return not (is_skipped or look.ignores(folder)) and node.is_local(folder)
 
-        tops = [*look.places, *(self._hints or ())][:_HINTS]
-        for entry in Walk(tops).advance(_ENTRIES, admits):
+        if self._search.is_finished:
+            self._search = Walk([*look.places, *(self._hints or ())][:_HINTS])
+        for entry in self._search.advance(_ENTRIES, admits):
             self._add_changed(look, entry, is_own_directory=True)
 
     def _add_changed(self, look: Look, entry: Entry, *, is_own_directory: bool) -> None:
-        if entry.modified < self.began or entry.owner not in self.accounts:
+        # On disk, the files of a DynamicUser= may belong to nobody.
+        if entry.modified < self.began or entry.owner not in {*self.accounts, _NOBODY}:
             return
-        seen_as = look.as_seen(entry.path)
+        seen_as, is_masters = look.as_seen(entry.path), not entry.owner and len(self.accounts) > 1
         weight = rules.weigh_changed_file(
             seen_as,
             is_own_account=entry.owner in self._own_accounts,
-            is_own_directory=is_own_directory,
+            is_own_directory=is_own_directory and not is_masters,
         )
-        is_edit = (
-            weight is Weight.SETTINGS and not entry.owner
-        )  # an administrator's, or a package's
-        if not (is_edit or names.is_disposable(seen_as) or look.ignores(entry.path)):
+        is_edit = weight is Weight.SETTINGS and not entry.owner  # by an administrator or a package
+        is_skipped = is_edit or names.is_disposable(seen_as) or names.is_program(seen_as)
+        if not (is_skipped or look.ignores(entry.path)):
             look.strays.append(look.describe(entry, weight))
 
     def _find_deleted(self, look: Look) -> Iterator[Mismatch]:
         """Programs unlink temporary files too, so one counts if it was replaced or was the last."""
-        lost = sorted(look.deleted & self._linked - look.on_store)
-        self._linked = look.on_store | set(lost)
-        for path in lost[:_STRAYS]:
-            if not look.on_store or not files.is_missing(path):
+        lost = sorted(look.deleted - look.on_store)[:_STRAYS]
+        self._linked = look.on_store | self._linked.intersection(lost)
+        for path in lost:
+            if (path in self._linked and not look.on_store) or not files.is_missing(path):
                 tops = (entry.directory for entry in self.service.directories)
                 directory = next((top for top in tops if names.is_below(path, top)), "")
                 yield Mismatch(Cause.DELETED, directory or os.path.dirname(path), path)

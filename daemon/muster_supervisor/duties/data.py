@@ -2,6 +2,7 @@
 
 import time
 from collections.abc import Collection, Mapping
+from functools import partial
 from xml.etree.ElementTree import Element
 
 from muster_common import patience
@@ -21,7 +22,8 @@ from muster_supervisor.observation import Observation
 _FIRST_LOOKS = 12  # after a start, one in each turn
 _SHARE = 0.0005  # of a processor, at most, after those
 _SERVICES = 8  # in one look
-_MARKS = 20  # of this node; only errors are added beyond that
+_MARKS = 10  # errors of one service on this node, and as many warnings
+_LINGER = 600.0  # seconds
 
 
 class DataWatch(Duty):
@@ -38,6 +40,8 @@ class DataWatch(Duty):
         self._runs: dict[str, str] = {}  # resource -> the call of its start on this node
         self._looks: dict[str, int] = {}  # resource -> their number in this run
         self._previous: dict[str, set[str]] = {}  # resource -> what its last look has found
+        self._left: list[LocalData] = []  # found after a stop, and not yet in the CIB
+        self._seen_at: dict[str, float] = {}  # a report's name -> its last finding
         self._due_at = 0.0
 
     def is_due(self, seen: Observation) -> bool:
@@ -53,7 +57,12 @@ class DataWatch(Duty):
         if self._inspector is None:
             self._inspector = Inspector(self.host.paths, self.host.run, node)
         is_changed |= self._follow_runs(status, node, self._inspector)
-        if not (is_changed or self.host.monotonic() >= self._due_at):
+        if not (
+            is_changed
+            or self._inspector.ended
+            or self._left
+            or self.host.monotonic() >= self._due_at
+        ):
             return
         self._due_at = 0.0
         if not readers.has_joined(status, node):
@@ -91,7 +100,7 @@ class DataWatch(Duty):
                 starts = (each for each in history.operations if each.task == "start")
                 runs[history.resource] = " ".join(each.last_change for each in starts)
         for name in {name for name, _ in self._runs.items() - runs.items()}:
-            inspector.forget(name)
+            inspector.end_run(name)
             del self._looks[name]
             self._previous.pop(name, None)
         self._looks = {name: self._looks.get(name, 0) for name in runs}
@@ -113,11 +122,29 @@ class DataWatch(Duty):
             self._previous[usage.resource] = {identify(each) for each in usage.findings}
             for finding in usage.findings:
                 if identify(finding) not in previous:
-                    is_unsettled |= finding.name not in present
-                elif finding.is_error or finding.name in wanted or len(wanted) < _MARKS:
+                    is_unsettled |= finding.name not in present and _has_room(
+                        finding, wanted.values()
+                    )
+                elif finding.name in wanted or _has_room(finding, wanted.values()):
                     wanted[finding.name] = marks.merge(wanted.get(finding.name), finding)
-        self._publish(node, present, wanted)
+        self._add_leftovers(wanted, status, node, inspector)
+        if self._publish(node, present, wanted):
+            self._left = []
         return is_unsettled
+
+    def _add_leftovers(
+        self, wanted: dict[str, LocalData], status: Element, node: str, inspector: Inspector
+    ) -> None:
+        """Add what services have written up to their stop. No second look is needed for that."""
+        active = {each.id for each in crm_mon.resources(status) if node in each.nodes}
+        for name in inspector.ended.keys() - (active - self._runs.keys()):
+            self._left += inspector.look_back(self._layout, name)
+        for finding in self._left:
+            old = wanted.get(finding.name)
+            if _has_room(finding, wanted.values()) and (
+                old is None or finding.is_error > old.is_error
+            ):
+                wanted[finding.name] = finding
 
     def _review(
         self,
@@ -131,47 +158,62 @@ class DataWatch(Duty):
         mounts, resources = inspection.read_node(self._layout), crm_mon.resources(status)
         seen = {usage.resource: {each.name for each in usage.findings} for usage in usages}
         running = {each.id for each in resources if each.role == "Started" and each.nodes}
+        configured = {each.primitive for each in resources} | self._layout.services.keys()
         kept = {}
         for mark in present:
             service = self._layout.services.get(mark.resource)
             remains: LocalData | None = mark
-            if mark.cause in OF_MOUNTS:
-                is_over = mark.name not in seen.get(mark.resource, {mark.name})
-                remains = None if is_over or mark.resource not in self._runs else mark
-            elif any(
-                inspector.is_declared(mark.resource, path, mounts)
-                for path in (mark.example, mark.directory)
-            ):
+            if resources and mark.resource not in configured:
                 remains = None
+            elif mark.cause in OF_MOUNTS:
+                is_over = mark.name not in seen.get(mark.resource, {mark.name})
+                remains = (
+                    marks.outlive(mark) if is_over or mark.resource not in self._runs else mark
+                )
             elif mark.name not in seen.get(mark.resource, ()):
                 entries = service.directories if service else ()
-                tops = (
-                    resolve(each.directory, mounts) for each in entries if each.mount in running
-                )
+                tops = (resolve(x.directory, mounts) for x in entries if x.mount in running)
+                is_declared = partial(inspector.is_declared, mark.resource, node=mounts)
                 is_replaced = names.is_below_any(mark.example, tops)
-                remains = marks.review(mark, mounts, is_replaced=is_replaced)
-            is_deleted = resources and all(each.primitive != mark.resource for each in resources)
-            if remains is not None and not (is_deleted and service is None):
-                kept[mark.name] = remains
+                remains = marks.review(mark, mounts, is_declared, is_replaced=is_replaced)
+                if remains is None and not (is_replaced or is_declared(mark.directory)):
+                    remains = mark if self._may_return(mark) else None
+            else:
+                self._seen_at[mark.name] = self.host.monotonic()
+            if remains is not None:
+                kept[remains.name] = remains
+        self._seen_at = {name: at for name, at in self._seen_at.items() if name in kept}
         return kept
+
+    def _may_return(self, mark: LocalData) -> bool:
+        """Keep a warning about files that come and go, because each change rewrites the CIB."""
+        is_recent = (
+            self.host.monotonic()
+            < self._seen_at.setdefault(mark.name, self.host.monotonic()) + _LINGER
+        )
+        return is_recent and not mark.is_error and mark.resource in self._runs
 
     def _publish(
         self, node: str, present: Mapping[str, LocalData], wanted: Mapping[str, LocalData]
-    ) -> None:
+    ) -> bool:
+        """Return False if the CIB must not be changed now."""
         changed = [name for name in {**present, **wanted} if present.get(name) != wanted.get(name)]
         if not changed:
-            return
+            return True
         # The observation may be old: a first copy removes a report, and a minority must not write.
         status = self._tools.status()
         attributes = crm_mon.node_attributes(status).get(node, {})
-        if {mark.name: mark for mark in parse_attributes({node: attributes})} != present:
-            return
-        if self.seen.allows(Action.REPORT_DATA, activity.of_status(status)):
-            for name in changed:
-                mark = wanted.get(name)
-                self._tools.run(live.set_attribute(node, name, mark.value if mark else None))
-                subject = mark or present[name]
-                self.host.log(
-                    f"{self.name}: {subject.resource}: {subject.directory!a}:"
-                    f" {mark.cause if mark else 'no longer reported'}"
-                )
+        is_current = {x.name: x for x in parse_attributes({node: attributes})} == present
+        if not (is_current and self.seen.allows(Action.REPORT_DATA, activity.of_status(status))):
+            return False
+        for name in sorted(changed, key=lambda name: name not in wanted):  # additions first
+            mark = wanted.get(name)
+            self._tools.run(live.set_attribute(node, name, mark.value if mark else None))
+            subject, state = mark or present[name], mark.cause if mark else "no longer reported"
+            self.host.log(f"{self.name}: {subject.resource}: {subject.directory!a}: {state}")
+        return True
+
+
+def _has_room(finding: LocalData, others: Collection[LocalData]) -> bool:
+    kind = (finding.resource, finding.is_error)
+    return sum((each.resource, each.is_error) == kind for each in others) < _MARKS

@@ -23,6 +23,7 @@ def for_hello(facts: NodeFacts) -> NodeFacts:
         facts,
         host=(),  # only this node's own checks use these
         monitor=(),
+        local_data={},
         held=_first(facts.held, repr),
         moves=_first(facts.moves, lambda problem: problem.sentence),
         missing=_first(facts.missing, lambda problem: problem.sentence),

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from muster_common.messages.message import Problem, Severity
+from muster_common.model.local_data import LocalData, parse_attributes
 from muster_common.model.reboot_mark import Stage
 from muster_common.replicas.model import Replica, ReplicaSet, ReplicaState
 from muster_common.safety import last_copy, local_data
@@ -37,7 +38,15 @@ def judge(state: NodeState, node: str, request: Request, command: str = "") -> P
     problem, cluster = last_copy.objection(confirmed(state), node, request, command), state.cluster
     if problem is not None or cluster is None:
         return problem
-    return local_data.objection(cluster.local_data, cluster.resources, node, request, command)
+    return local_data.objection(list_local_data(state), cluster.resources, node, request, command)
+
+
+def list_local_data(state: NodeState) -> tuple[LocalData, ...]:
+    """Return the reports about files on single nodes; those of offline nodes are the survey's."""
+    if (cluster := state.cluster) is None:
+        return ()
+    surveyed = parse_attributes(state.facts.local_data) if state.facts is not None else ()
+    return (*cluster.local_data, *(mark for mark in surveyed if mark.node in cluster.offline))
 
 
 def held_drains(state: NodeState) -> Iterator[Problem]:

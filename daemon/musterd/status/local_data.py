@@ -1,7 +1,7 @@
 """Findings from what the supervisors report about files that would not follow a service."""
 
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import asdict
 from pathlib import PurePosixPath
 
@@ -13,6 +13,7 @@ from muster_common.toml_writer import format_value
 from muster_spec.spec.resources import Data, Resource, is_plain_path
 from muster_spec.spec.schema import Spec
 from muster_spec.tables.data import validation
+from musterd.state import needed_copies
 from musterd.state.node_state import NodeState
 
 
@@ -20,15 +21,16 @@ def findings(state: NodeState) -> Iterator[Problem]:
     """Yield one finding for each report."""
     spec = state.settings.spec if state.settings is not None else None
     if (cluster := state.cluster) is not None:
-        for mark in cluster.local_data:
-            yield _describe(mark, spec, _find_rivals(mark, cluster))
+        marks = needed_copies.list_local_data(state)
+        for mark in marks:
+            yield _describe(mark, spec, _find_rivals(mark, marks, cluster))
 
 
-def _find_rivals(mark: LocalData, cluster: ClusterState) -> list[str]:
+def _find_rivals(mark: LocalData, marks: Iterable[LocalData], cluster: ClusterState) -> list[str]:
     """Return the other nodes with that directory, unless the service runs on the report's."""
     if any((each.id, each.node) == (mark.resource, mark.node) for each in cluster.resources):
         return []
-    return [each.node for each in cluster.local_data if each.name == mark.name and each != mark]
+    return [each.node for each in marks if each.name == mark.name and each != mark]
 
 
 def _describe(mark: LocalData, spec: Spec | None, rivals: list[str]) -> Problem:

@@ -85,13 +85,14 @@ def test_bind_mount_of_the_root_disk_follows_nothing():
 @pytest.mark.parametrize(
     ("old", "new", "is_same_run", "result"),
     [
-        ("database", "beside", True, "database"),
+        ("database", "beside", True, "beside"),
+        ("database", "beside", False, "database"),
+        ("bypassed", "beside", True, "bypassed"),
         ("database", "store-unused", False, "database"),
-        ("database", "unmounted", True, "database"),
         ("store-unused", "beside", False, "store-unused"),
         ("store-unused", "beside", True, "beside"),
         ("beside", "database", False, "database"),
-        ("unmounted", "bypassed", True, "bypassed"),
+        ("unmounted", "renamed", True, "renamed"),
     ],
 )
 def test_error_about_files_is_lowered_only_in_the_run_that_raised_it(old, new, is_same_run, result):

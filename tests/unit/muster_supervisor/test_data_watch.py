@@ -82,7 +82,7 @@ def test_the_configuration_directory_in_place_of_the_data_is_an_error(node):
 @pytest.mark.parametrize(("name", "cause"), [("snapshot", "store-unused"), ("other", "beside")])
 def test_a_service_that_was_pointed_away_from_its_store_is_an_error(node, name, cause):
     node.mount(WRONG)
-    node.sh(f"echo rows > {WRONG}/{name}")
+    node.sh(f"echo rows > {WRONG}/{name}; chown {ACCOUNT} {WRONG}/{name}")
     time.sleep(0.1)  # an earlier run has written it
     node.start(SNAPSHOT)
     assert node.turns() == {RIGHT: cause}
@@ -248,3 +248,226 @@ def test_a_turn_reads_a_bounded_number_of_files(node):
     node.tell("for each in a b c d; do (cd $each; seq 2000 | xargs touch); done; " + DATABASE)
     assert max(node.count_entries() for _ in range(3)) < 3000
     assert node.turns() == {RIGHT: Cause.DATABASE}
+
+
+def errors(reports):
+    return {key: cause for key, cause in reports.items() if cause != Cause.BESIDE}
+
+
+@pytest.mark.parametrize(
+    "script",
+    [
+        SNAPSHOT,
+        f"exec 3>>{RIGHT}/appendonly.aof; echo row >&3",
+        f"echo rows > {RIGHT}/app.db",
+    ],
+)
+def test_two_directories_of_which_one_is_mistyped(node, script):
+    node.mount("/srv/uploads")
+    node.mount(WRONG)
+    node.start(f"echo picture > /srv/uploads/1; {script}")
+    assert errors(node.turns())
+
+
+def test_an_edit_of_the_configuration_on_the_store_keeps_the_error(node):
+    node.sh("mkdir /etc/vendor; echo x > /etc/vendor/conf; touch -d yesterday /etc/vendor/conf")
+    node.mount("/etc/vendor")
+    node.start(SNAPSHOT)
+    assert errors(node.turns()) == {RIGHT: Cause.STORE_UNUSED}
+    node.sh("echo y >> /etc/vendor/conf")  # root, not the service
+    assert errors(node.turns())
+
+
+def test_a_root_service_in_opt_whose_data_names_its_configuration(node):
+    node.sh("mkdir -p /opt/acme/conf /opt/acme/data; echo x > /opt/acme/conf/a")
+    node.sh("touch -d yesterday /opt/acme/conf/a")
+    node.mount("/opt/acme/conf")
+    node.start("cd /opt/acme; echo rows > data/state", account=0)
+    assert errors(node.turns())
+
+
+def test_a_root_service_with_a_bundled_runtime(node):
+    node.sh("mkdir -p /opt/acme/data/db /opt/acme/lib /opt/acme/plugins; cd /opt/acme")
+    node.sh("cd /opt/acme; for d in lib plugins; do (cd $d; seq 260 | xargs touch); done")
+    node.mount(WRONG)
+    node.start("cd /opt/acme; echo rows > data/db/state", account=0)
+    assert node.turns(5)
+
+
+def test_a_root_service_that_is_named_only_by_its_program(node):
+    node.sh("mkdir -p /opt/acme/bin /opt/acme/data")
+    node.sh("echo 'echo rows > /opt/acme/data/state; exec 9<&0; sh -e' > /opt/acme/bin/server")
+    node.mount(WRONG)
+    node.start(":", account=0, prefix=["sh", "/opt/acme/bin/server"])
+    assert node.turns(5)
+
+
+def test_a_root_service_with_one_unprivileged_child(node):
+    node.mount(WRONG)
+    child = "setpriv --reuid=65534 sleep 60 >/dev/null &"
+    node.start(f"cd {RIGHT}; {SNAPSHOT}; {child} sleep .2", account=0)
+    assert node.turns(5)
+
+
+def test_a_program_whose_name_begins_like_an_engines(node):
+    node.sh("cp /bin/dash /opt/docker-registry")  # Debian's package has this name
+    node.mount(WRONG)
+    node.start(
+        "exec /opt/docker-registry -ec 'echo done; exec 3<>/var/lib/vendor/tables;"
+        " echo row >&3; read a; read b'"
+    )
+    time.sleep(0.2)
+    assert node.turns()
+
+
+def test_a_dynamic_user_whose_files_belong_to_nobody_on_disk(node):
+    """What an id-mapped StateDirectory looks like from the node."""
+    own(node, "/var/lib/private/app")
+    node.mount(WRONG)
+    node.start("echo rows > /var/lib/private/app/snapshot")
+    node.sh("chown -R 65534 /var/lib/private/app")
+    assert node.turns(5)
+
+
+def test_a_root_service_with_a_link_from_its_store_to_the_node(node):
+    own(node, "/srv/big")
+    node.mount(RIGHT)
+    node.start(f"{DATABASE}; ln -s /srv/big {RIGHT}/up; echo x > {RIGHT}/up/1", account=0)
+    assert node.turns(5)
+
+
+def test_a_journal_in_a_directory_named_logs(node):
+    own(node, "/opt/kafka", "/opt/kafka/logs", "/opt/kafka/logs/t-0")
+    node.mount(WRONG)
+    node.start("exec 3<>/opt/kafka/logs/t-0/00000000000000000000.log; echo x >&3")
+    assert node.turns(5)
+
+
+def test_a_database_stays_reported_after_a_clean_stop_has_removed_its_journal(node):
+    own(node, "/home/vendor")
+    node.sh("echo rows > /home/vendor/app; touch -d yesterday /home/vendor/app")
+    with_wrong_directory(node, "exec 3<>/home/vendor/app-wal; echo row >&3")
+    assert errors(node.turns())
+    node.tell("rm /home/vendor/app-wal")
+    node.stop()
+    assert errors(node.turns())
+
+
+def test_a_deleted_database_stays_reported_after_a_restart_of_the_supervisor(node):
+    node.mount(RIGHT)
+    node.start(DATABASE)
+    node.turns()
+    node.sh(f"echo restored > {RIGHT}/new; mv {RIGHT}/new {RIGHT}/tables")
+    assert node.turns() == {RIGHT: Cause.DELETED}
+    node.restart_supervisor()
+    assert node.turns() == {RIGHT: Cause.DELETED}
+
+
+def test_files_written_in_a_private_view_stay_reported_after_a_stop(node):
+    node.start(":", prefix=["unshare", "--mount", "--propagation=private"])
+    node.mount(RIGHT)
+    node.tell(SNAPSHOT)
+    assert node.turns() == {RIGHT: Cause.OWN_VIEW}
+    node.stop()
+    assert node.sh(f"cat {RIGHT}/snapshot") == "rows\n"
+    assert errors(node.turns())
+
+
+def test_declaring_the_examples_subdirectory_keeps_the_rest_reported(node):
+    own(node, f"{RIGHT}/thumbnails")
+    node.mount(WRONG)
+    node.start(f"{DATABASE}; sleep .05; exec 4<>{RIGHT}/thumbnails/index; echo x >&4")
+    assert errors(node.turns())
+    node.stop()
+    node.configure(local=[f"{RIGHT}/thumbnails"])
+    assert errors(node.turns())
+
+
+def test_a_mount_error_is_not_masked_by_files_left_behind(node):
+    node.mount(WRONG)
+    node.start(DATABASE)
+    node.turns()
+    node.stop()
+    node.configure(directories=[])
+    node.mount(RIGHT)
+    node.start(DATABASE)
+    assert node.turns() == {RIGHT: Cause.LEFT_BEHIND}
+    node.sh(f"rm {RIGHT}/tables")
+    assert Cause.DELETED in node.turns().values()  # LEFT_BEHIND holds no move
+
+
+def test_an_export_that_one_look_sees_open_is_no_database(node):
+    """Go's os.Create, mkstemp and RandomAccessFile all open with O_RDWR."""
+    own(node, "/srv/exports")
+    node.mount(RIGHT)
+    node.start(DATABASE)
+    node.tell("exec 4<>/srv/exports/monday.zip; echo x >&4")
+    node.turns(1)
+    node.tell("exec 4>&-")
+    assert not errors(node.turns())
+
+
+@pytest.mark.parametrize("name", ["lockfile", "app.pidfile", "audit.json", "gc.log.0.current"])
+def test_a_lock_or_a_log_that_is_open_for_both_is_no_database(node, name):
+    own(node, "/opt/acme", "/opt/acme/run")
+    node.mount(RIGHT)
+    node.start(f"{DATABASE}; exec 4<>/opt/acme/run/{name}; echo $$ >&4")
+    assert not errors(node.turns())
+
+
+def test_an_upgrade_of_a_root_service_raises_nothing(node):
+    node.sh("mkdir -p /opt/acme/lib")
+    node.mount(RIGHT)
+    node.start(f"cd /opt/acme; {DATABASE}", account=0)
+    node.sh("echo code > /opt/acme/lib/app.jar")
+    assert node.turns() == {}
+
+
+def test_a_deployment_beside_an_idle_store_is_no_error(node):
+    own(node, "/opt/acme", "/opt/acme/lib")
+    node.sh(f"echo page > {RIGHT}/page; touch -d yesterday {RIGHT}/page")
+    node.mount(RIGHT)
+    node.start(f"cd /opt/acme; cat {RIGHT}/page >/dev/null")
+    node.sh(f"echo code > /opt/acme/lib/app.jar; chown -R {ACCOUNT} /opt/acme")
+    assert not errors(node.turns())
+
+
+def test_a_log_on_the_store_that_is_rotated_and_compressed_is_no_lost_data(node):
+    node.mount(RIGHT)
+    node.start(f"{SNAPSHOT}; exec 4>>{RIGHT}/audit.json; echo x >&4")
+    node.turns()
+    node.sh(f"cd {RIGHT}; gzip audit.json; touch audit.json")
+    assert node.turns() == {}
+
+
+def test_jobs_that_come_and_go_do_not_rewrite_the_cib(node):
+    own(node, "/srv/incoming")
+    node.mount(RIGHT)
+    node.start(DATABASE)
+    for number in range(10):
+        node.tell(f"echo x > /srv/incoming/{number}")
+        node.turns(2)
+        node.tell(f"rm /srv/incoming/{number}")
+        node.turns(1)
+    assert node.count("crm_attribute") <= 4
+
+
+def test_the_number_of_errors_is_bounded(node):
+    own(node, "/home/vendor")
+    for run in range(5):
+        node.configure(directories=[])
+        node.mount(WRONG)
+        time.sleep(0.1)
+        node.start(f"for n in $(seq 10); do echo x > /home/vendor/order-{run}-$n; done")
+        reports = node.turns()
+        node.stop()
+    assert len(reports) <= 20
+
+
+@pytest.mark.parametrize(("named", "expected"), [(WRONG, {RIGHT: "store-unused"}), (RIGHT, {})])
+def test_a_service_that_writes_only_at_its_stop_is_reported_afterwards(node, named, expected):
+    node.mount(named)
+    node.start(f"trap '{SNAPSHOT}' EXIT")
+    assert node.turns() == {}
+    node.stop()
+    assert node.turns() == expected

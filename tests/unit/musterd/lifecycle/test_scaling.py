@@ -10,6 +10,7 @@ from muster_common.messages import auto_scaling as messages
 from muster_common.messages import aws
 from muster_common.messages.cluster.repairs import SPARE_AWAITED
 from muster_common.model.cluster import Phase
+from muster_common.model.local_data import Cause, LocalData
 from muster_common.model.placement import (
     ClusterNode,
     ClusterResource,
@@ -432,3 +433,11 @@ def test_spec_refuses_what_leaves_no_room_for_a_successor(tables):
         spec = of_tables({"cluster": {"name": "web", "size": 3}, **tables, **table})
         found = codes(tuple(AutoScalingTable().validate(spec, None)))
         assert found == (messages.SPEC_CONFLICT.code,) * is_enabled
+
+
+def test_offline_member_with_a_services_only_files_is_not_terminated():
+    mark = LocalData(NAMES[1], "db", Cause.DATABASE, "/var/lib/db", "/var/lib/db/tables", 1)
+    down, group = offline(four(), mark.node), (SERVING, GOING, SERVING, SERVING)
+    assert Act.CONTINUE in acts(read(down, *group, seconds=LONG), B)
+    surveyed = replace(down.facts, local_data={mark.node: {mark.name: mark.value}})
+    assert Act.CONTINUE not in acts(read(replace(down, facts=surveyed), *group, seconds=LONG), B)

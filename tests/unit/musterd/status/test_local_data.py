@@ -41,7 +41,9 @@ def findings(*marks, holder="a"):
     shown = f"<resources>{running}</resources><node_attributes>{nodes}</node_attributes>"
     cluster = cluster_state.read(fromstring(f"<r><summary/><nodes/>{shown}</r>"))
     settings = SimpleNamespace(spec=of_tables(tomllib.loads(HEAD + DATA)))
-    return list(local_data.findings(SimpleNamespace(cluster=cluster, settings=settings)))
+    return list(
+        local_data.findings(SimpleNamespace(cluster=cluster, settings=settings, facts=None))
+    )
 
 
 @pytest.mark.parametrize("cause", Cause)
