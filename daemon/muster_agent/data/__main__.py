@@ -126,4 +126,5 @@ def _create_directory() -> "Directory":
         before_long_work=lambda: signal.alarm(0),
         read_cib=read_cib,
         write_entry=ledger.write,
+        after_copy=history.withdraw_reports,
     )

@@ -13,7 +13,7 @@ from pathlib import Path
 from xml.etree.ElementTree import Element
 
 from muster_agent import ocf
-from muster_agent.data import continuity, files, ledger, likeness, owners, record
+from muster_agent.data import continuity, files, history, ledger, likeness, owners, record
 from muster_agent.data.continuity import Continuity
 from muster_agent.data.record import Record
 from muster_common import atomic_files, data_directories, process
@@ -44,6 +44,7 @@ class Directory:
         before_long_work: called before a step whose duration grows with the data.
         read_cib: returns the live CIB.
         write_entry: stores an entry of the ledger.
+        after_copy: called with this node and its directory once their files are on the store.
     """
 
     binding: Binding
@@ -52,6 +53,7 @@ class Directory:
     before_long_work: Callable[[], object]
     read_cib: Callable[[], Element]
     write_entry: Callable[[LedgerEntry], None]
+    after_copy: Callable[[str, Path], object] = lambda _node, _directory: None
 
     def prepare(self) -> bool:
         """Return once the store has the directory, with this node's owners.
@@ -190,7 +192,9 @@ class Directory:
         objection = start.find_objection()
         if objection is not None and not start.is_requested():
             raise _refusal(objection)
-        was_complete = known is not None and known.is_complete
+        # An empty place that another directory has had, such as a mistyped one, still needs a copy.
+        is_own = known is not None and known.directory in {"", self.binding.directory}
+        was_complete = known is not None and known.is_complete and is_own
         if self._has_files:
             common = owners.in_common(self._local, self._target)
             known = known or Record(self._place, self.binding.cluster, owners=common)
@@ -223,7 +227,7 @@ class Directory:
     def _copy(self, earlier: Record | None, mount: mounts.Mount, *, from_any_node: bool) -> Record:
         # Pacemaker forgets what a node has run when it fences it; the record does not.
         interrupted = earlier.source if earlier is not None and not earlier.is_complete else ""
-        source = "" if from_any_node else interrupted or self.last_node()
+        source = "" if from_any_node else interrupted or self._choose_source()
         if source not in {"", self.node}:
             problem = messages.DIRECTORY_ELSEWHERE(
                 directory=self.binding.directory, node=source, record=self._record_file
@@ -247,10 +251,14 @@ class Directory:
                 parent.mkdir(0o700)
                 atomic_files.sync_folder(parent.parent)
         (self._target / data_request.FILE).unlink(missing_ok=True)  # all that an emptied one has
+        self.after_copy(self.node, self._local)  # first: only this node can finish the copy now
         staging.rename(self._target)
         atomic_files.sync_folder(self._target.parent)
         known.image = "" if source else likeness.fingerprint(self._target)
         return known
+
+    def _choose_source(self) -> str:
+        return history.choose_source(self.read_cib(), self._local, self.last_node())
 
     def _require_unused(self) -> None:
         if user := files.user_of(self._local):

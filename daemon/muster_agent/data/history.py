@@ -1,11 +1,15 @@
-"""Where a service ran before it had a shared directory."""
+"""Which node has the files of a service from before it had a shared directory."""
 
 from collections.abc import Collection
+from contextlib import suppress
+from pathlib import Path, PurePath
 from xml.etree import ElementTree
 
 from muster_agent.cluster import TOOLS
 from muster_common import process
+from muster_common.model.local_data import OF_MOUNTS, LocalData
 from muster_common.pacemaker import live
+from muster_common.safety import local_data
 
 _TIMEOUT = 30.0  # seconds
 
@@ -39,3 +43,30 @@ def last_node(root: ElementTree.Element, resources: Collection[str]) -> str:
                 moment = int(last.get("last-rc-change", "0"))
                 found.append((not is_stopped, moment, node.get("uname", "")))
     return max(found)[2]
+
+
+def choose_source(root: ElementTree.Element, directory: Path, last: str) -> str:
+    """Return the node for the first copy, given the `last_node`.
+
+    A supervisor's report counts first: Pacemaker forgets what a node has run when that reboots. But
+    the service does not wait for a node that is offline; that one keeps its report.
+    """
+    states = root.iterfind("status/node_state")
+    online = {each.get("uname") for each in states if each.get("join") == "member"}
+    marks = [each for each in _list_marks(root, directory) if each.node in online]
+    chosen = max(marks, key=lambda x: (x.is_error, x.node == last, x.since), default=None)
+    return last if chosen is None else chosen.node
+
+
+def withdraw_reports(node: str, directory: Path) -> None:
+    """Remove a node's reports about the files that it has copied. A failure leaves a finding."""
+    with suppress(OSError):
+        for mark in _list_marks(cib(), directory):
+            if mark.node == node:
+                tool, *arguments = live.set_attribute(node, mark.name, None)
+                process.run([f"{TOOLS}/{tool}", *arguments], timeout=_TIMEOUT)
+
+
+def _list_marks(root: ElementTree.Element, directory: Path) -> list[LocalData]:
+    marks = (each for each in local_data.read(root) if each.cause not in OF_MOUNTS)
+    return [each for each in marks if PurePath(each.example).is_relative_to(directory)]

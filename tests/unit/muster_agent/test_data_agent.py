@@ -24,6 +24,7 @@ from muster_common import data_directories
 from muster_common.errors import AgentError
 from muster_common.messages import data as messages
 from muster_common.messages.tables.data import DIRECTORY_OF_NODE
+from muster_common.model.local_data import Cause, LocalData
 from muster_common.pacemaker import data_ledger
 from muster_common.pacemaker.data_ledger import Binding
 from muster_common.pacemaker.data_query import StoreQuery, StoreReply
@@ -622,3 +623,40 @@ def test_metadata_has_the_options_that_the_spec_sets(monkeypatch, capsys):
         "fresh_start",
         "may_be_empty",
     }
+
+
+def report(cib, node, local, cause="database", *, join="member"):
+    mark = LocalData(node, "db", Cause(cause), str(local), f"{local}/tables/rows", 1)
+    pair = f'<instance_attributes><nvpair name="{mark.name}" value="{mark.value}"/>'
+    listed = f'<nodes><node uname="{node}">{pair}</instance_attributes></node></nodes>'
+    cib.find("configuration").append(fromstring(listed))
+    cib.append(fromstring(f'<status><node_state uname="{node}" join="{join}"/></status>'))
+
+
+def test_first_copy_is_made_where_the_supervisor_has_seen_the_files(wanted, local, target, cib):
+    report(cib, "b", local)
+    report(cib, "a", local, "beside")
+    for last in ("", "a"):
+        assert_refused(replace(wanted, last_node=lambda x=last: x), messages.DIRECTORY_ELSEWHERE)
+    copied = []
+    replace(wanted, node="b", after_copy=lambda *done: copied.append(done)).prepare()
+    assert (copied, described(target)) == ([("b", local)], described(local))
+
+
+@pytest.mark.parametrize("join", ["member", "down"])
+def test_first_copy_stays_with_the_service_unless_only_an_online_node_has_files(
+    wanted, local, target, cib, join
+):
+    report(cib, "b", local, join=join)
+    if join == "member":
+        report(cib, "a", local)
+    replace(wanted, last_node=lambda: "a").prepare()
+    assert described(target) == described(local)
+
+
+def test_corrected_directory_is_copied_although_its_path_stays(wanted, local, store):
+    mistyped = bound(wanted, directory=f"{local}x", path="/db")
+    mistyped.prepare()
+    mistyped.note_stop()
+    replace(bound(wanted, path="/db"), last_node=lambda: "a").prepare()
+    assert described(store / "db") == described(local)
