@@ -172,6 +172,8 @@ class Continuity:
         """At a first use, a volume or a backup with the service's files must not look new."""
         references = [self._local_names]
         if self._names:
+            if part := self._find_only_part():
+                return self._describe(messages.PATH_HAS_PART, found=part)
             if closer := self._find_closer(references):
                 return self._describe(messages.PATH_BESIDE_FILES, found=closer)
             return None
@@ -185,6 +187,16 @@ class Continuity:
         if not example:
             return None
         return self._describe(messages.STORE_HAS_OTHER_FILES, example=example, found=found)
+
+    def _find_only_part(self) -> str:
+        """Return a former directory below the place, if the place exists only as its parent."""
+        folders = (each.folder(self._root) for each in self._records)
+        parts = {each for each in folders if self._target in each.parents}
+        between = {x for part in parts for x in part.parents if x.is_relative_to(self._target)}
+        entries = {
+            Path(folder, x.name) for folder in between for x in list_entries(folder, _COMPARED)
+        }
+        return self._to_place(min(parts)) if parts and entries <= parts | between else ""
 
     def _find_closer(self, references: Collection[Names]) -> str:
         """Return a path above or below the place that has more of the service's files."""

@@ -660,3 +660,13 @@ def test_corrected_directory_is_copied_although_its_path_stays(wanted, local, st
     mistyped.note_stop()
     replace(bound(wanted, path="/db"), last_node=lambda: "a").prepare()
     assert described(store / "db") == described(local)
+
+
+@pytest.mark.parametrize("name", ["mistyped", "tables"])
+def test_store_with_only_a_part_of_the_directory_is_not_mounted_over_the_rest(wanted, local, name):
+    part, whole = bound(wanted, directory=str(local / name)), replace(wanted, last_node=lambda: "a")
+    part.prepare()
+    part.note_stop()
+    assert_refused(whole, messages.PATH_HAS_PART)
+    bound(whole, path="/whole").prepare()
+    assert described(Path(wanted.binding.store, "whole")) == described(local)
