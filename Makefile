@@ -136,6 +136,13 @@ tofu:
 	    echo '    micromamba create -y -p build/tofu -c conda-forge opentofu terraform-provider-{aws,external} packer actionlint jq'; \
 	    exit 1; } >&2; done
 
+.PHONY: gitea
+gitea:
+	@command -v gitea >/dev/null || { \
+	    echo 'gitea is not in PATH. To get it in build/gitea/bin, run:'; \
+	    echo '    micromamba create -y --no-deps -p build/gitea -c conda-forge gitea'; \
+	    exit 1; } >&2
+
 GATE = PYTHONPATH=tools MUSTER_OLDER=$(abspath $(RELEASED)) $(BIN)/python -m muster_gate $@ \
     $(PART) $(if $(STATUS),--status)
 
@@ -151,7 +158,7 @@ soak: venv
 	@$(GATE)
 
 .PHONY: release-check-needs soak-needs
-soak-needs: release-check-needs softdog-deps
+soak-needs: gitea release-check-needs softdog-deps
 release-check-needs: tofu test-deps postgresql-deps packaging-deps cockpit-deps cockpit $(RELEASED)
 	@for suite in bookworm trixie; do \
 	    $(PACKAGES) deb $$suite && MUSTER_SUITE=$$suite tests/lab/lab image > /dev/null || exit; \

@@ -38,7 +38,7 @@ RESOURCES = "".join(
 )
 PACKAGES = ("nginx", "nginx-common", "redis-server", "redis-tools", "mariadb-server", "podman")
 
-_FILES = {
+PODMAN_FILES = {
     # A node is a container itself: it has no keyring, and its root is an overlay already.
     "/etc/containers/containers.conf": "[containers]\nkeyring = false\n",
     "/etc/containers/storage.conf": """[storage]
@@ -54,6 +54,9 @@ busctl call org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.s
     StartTransientUnit 'ssa(sv)a(sa(sv))' "libpod-$pid.scope" fail \\
     2 PIDs au 1 "$pid" Slice s machine.slice 0
 """,
+}
+_FILES = {
+    **PODMAN_FILES,
     "/etc/systemd/system/container-site.service.d/scope.conf": """[Service]
 ExecStartPost=/usr/local/bin/container-scope site
 """,
