@@ -2,7 +2,7 @@
 
 import pytest
 
-from data_findings import NOT_AS_MOUNTED, PATIENCE, watch
+from data_findings import NOT_AS_MOUNTED, watch
 from kinds.services import holder_of
 from kinds.unlisted import MISTAKEN, SERVICES, UNLISTED, write_to_all
 
@@ -23,19 +23,13 @@ def unreported(seen):
 @pytest.mark.kind(UNLISTED)
 def test_right_directories_raise_nothing(cluster):
     holder = cluster.named(holder_of(cluster, "prosody"))
-    assert watch(cluster, holder, lambda: write_to_all(cluster, holder), seconds=PATIENCE) == {}
+    assert watch(cluster, holder, lambda: write_to_all(cluster, holder)) == {}
 
 
 @pytest.mark.kind(MISTAKEN)
 def test_each_wrong_directory_is_reported_with_the_right_one(cluster):
     holder, mark = cluster.named(holder_of(cluster, "prosody")), cluster.mark()
-    seen = watch(
-        cluster,
-        holder,
-        lambda: write_to_all(cluster, holder),
-        until=lambda seen: not unreported(seen),
-        seconds=PATIENCE,
-    )
+    seen = watch(cluster, holder, lambda: write_to_all(cluster, holder))
     print("seconds until each finding:", seen)
     assert unreported(seen) == []
     assert cluster.disturbances(mark) == []

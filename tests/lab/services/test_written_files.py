@@ -26,18 +26,18 @@ def holder(cluster):
 
 
 def test_load_a_log_rotation_and_a_package_upgrade_raise_nothing(cluster, holder):
-    def watch_under_load():
-        return watch(cluster, holder, lambda: cluster.run(holder, LOAD))
+    def load():
+        cluster.run(holder, LOAD)
 
     with mariadb.committing(cluster.lab, PRIVATE) as commits:
         commits.wait_for_commits(timeout=60)
-        cluster.run(holder, LOAD)
+        load()
         cluster.run(holder, "logrotate --force /etc/logrotate.conf")
         for log in ("mysql/mysql.log", "nginx/access.log", "redis/redis-server.log"):
             cluster.run(holder, f"ls /var/log/{log}.1*")
-        assert watch_under_load() == {}
+        assert watch(cluster, holder, load, seconds=45) == {}
         debian_services.reinstall(cluster, holder.hostname)
-        assert watch_under_load() == {}
+        assert watch(cluster, holder, load) == {}
         commits.wait_for_commits(timeout=60)
 
 

@@ -1,5 +1,7 @@
 """MariaDB writes to a root disk, because `data` names another directory."""
 
+import re
+
 import pytest
 
 import mariadb
@@ -29,14 +31,14 @@ def test_holder_is_kept_until_the_corrected_spec_has_taken_its_files(cluster, co
     error = await_finding(cluster, other, NOT_ON_STORE, mariadb.DIRECTORY)
     assert error["severity"] == "error"
     assert holder.hostname in error["what"]
-    assert f'directory = "{mariadb.DIRECTORY}", on = "data"' in error["cure"]
     of_node = (f"{verb} {holder.hostname}" for verb in ("standby", "reboot", "leave"))
     for command in (f"move {RESOURCE}", *of_node):
         assert mariadb.DIRECTORY in refusal(cluster, other, f"muster {command}"), command
     commits.wait_for_commits(timeout=60)
     assert cluster.disturbances(mark) == []
 
-    cluster.configure(misplaced.spec(mariadb.DIRECTORY))
+    [advised_line] = re.findall(r"`(data = [^`]*)`", error["cure"])
+    cluster.configure(re.sub(r"(?m)^data = .*", advised_line, misplaced.spec()))
     await_no_finding(cluster)
     cluster.healthy()
     cluster.run(other, f"muster move {RESOURCE} {other.hostname}")

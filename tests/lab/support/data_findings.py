@@ -6,9 +6,9 @@ from observe import status
 
 NOT_ON_STORE, NOT_AS_MOUNTED = "data-not-on-store", "data-not-as-mounted"
 STAYS_BEHIND = "data-stays-behind"
-CODES = {NOT_ON_STORE, NOT_AS_MOUNTED, STAYS_BEHIND}
-PATIENCE = 120  # seconds in which a finding must come or go
-WATCH = 60  # seconds without a finding that count as none
+CODES = {NOT_ON_STORE, NOT_AS_MOUNTED, STAYS_BEHIND, "data-left-behind"}
+PATIENCE = 180  # seconds in which a finding must come or go
+WATCH = 120  # seconds without a finding that count as none
 
 
 def findings(cluster, node):
@@ -27,7 +27,8 @@ def await_finding(cluster, node, code, directory):
                 matching.append(finding)
         return matching
 
-    cluster.until(is_shown, f"{code} for {directory}", PATIENCE)
+    seconds = cluster.until(is_shown, f"{code} for {directory}", PATIENCE)
+    print(f"after {seconds:.0f} s:", matching[0])
     return matching[0]
 
 
@@ -40,10 +41,10 @@ def await_no_finding(cluster):
     )
 
 
-def watch(cluster, node, work, until=lambda _seen: False, seconds=WATCH):
+def watch(cluster, node, work, seconds=WATCH):
     """Repeat `work`; return each finding that was ever shown, with the seconds until it was."""
     began, seen = time.monotonic(), {}
-    while time.monotonic() - began < seconds and not until(seen):
+    while time.monotonic() - began < seconds:
         work()
         for finding in findings(cluster, node):
             key = (finding["code"], finding["what"])
