@@ -233,17 +233,21 @@ def _warn(options: argparse.Namespace, project: contents.Project, context: Conte
 def _zone_notes(options: argparse.Namespace, project: contents.Project) -> Iterator[str]:
     from muster_check import serving  # lazy import: it needs pydantic
 
-    yield _zone_note(project)
+    yield _zone_note(options, project)
     if project.service.has_data and serving.may_use_sqlite(options.service):
         yield f"with --survive-zone-loss, {options.service} needs a database server, not SQLite"
     if project.needs_label and not project.service.label:
         yield f"if SELinux confines {options.service}, set context in [[efs]] to its files' label"
 
 
-def _zone_note(project: contents.Project) -> str:
+def _zone_note(options: argparse.Namespace, project: contents.Project) -> str:
     """Return what the cluster lacks to survive the loss of a zone; "" if nothing."""
     if not project.address:
         return ""
+    try:
+        ports.resolve(options.port, is_balanced=True)
+    except UsageError:
+        return "the loss of a zone can stop the service: a load balancer cannot serve these ports"
     lacks = "a load balancer and the watchdog fallback"
     if project.service.has_data:
         if service_options.problem(replace(project, address="")):

@@ -110,6 +110,10 @@ def directories(options: argparse.Namespace) -> tuple[str, ...] | None:
 def warnings(options: argparse.Namespace) -> Iterator[str]:
     """Yield what the options do not achieve."""
     yield from ports.warnings(options.port, is_balanced=options.survive_zone_loss)
+    folder = str(options.folder)
+    for option, pattern in (("port", r"[0-9-]+(/udp)?"), ("data", r"/(etc|srv|var/(lib|log))/.+")):
+        if getattr(options, option) and re.fullmatch(pattern, folder):
+            yield f"{folder} is taken as FOLDER; if it belongs to --{option}, repeat that option"
     if NO_DATA in options.data and set(options.data) != {NO_DATA}:
         used = ", ".join(directories(options) or (NO_DATA,))
         yield f"--data names directories and `{NO_DATA}`; only {used} is used"

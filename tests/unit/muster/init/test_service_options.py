@@ -19,6 +19,8 @@ from fake_ec2.testing import machines as machines
 from fake_ec2.testing import region as region
 from muster.cli import main as cli
 from muster.cli.context import Context
+from muster.commands import init as command
+from muster.init import service_options
 from muster.init.service_options import LONGEST
 from muster_check import checker
 from muster_common.messages import storage
@@ -142,6 +144,18 @@ def test_efs_on_rhel_gets_a_label_or_a_note(unit, package, has_context, has_note
     said = notes(unit, "made", *words)
     assert ("context" in spec("made")["efs"][0], checked("made")) == (has_context, [])
     assert any("SELinux" in each for each in said) == has_note
+
+
+@pytest.mark.parametrize(("words", "count"), [("443", 1), (f"{DATA} /srv/b", 1), (f"{DATA} b", 0)])
+def test_second_value_that_becomes_the_folder_is_warned_of(words, count):
+    options = cli.parse(cli.parser_of("init", command, 80), [*SHOP, *words.split()])
+    assert len([*service_options.warnings(options)]) == count
+
+
+@pytest.mark.parametrize("port", ["51820/udp", "7000-7100"])
+def test_zones_are_not_advised_for_ports_that_no_balancer_serves(port):
+    [note] = [each for each in notes("shop", f"--port={port}") if "zone" in each]
+    assert SURVIVE not in note
 
 
 def test_option_is_not_advised_where_it_would_be_refused():
