@@ -107,8 +107,8 @@ PATH_HAS_PART = Message(
     "data-path-has-part",
     "{users} would start without its data",
     "{path} on {store} has nothing but {found}, which was a directory of its own",
-    "set path = \"{path}-2\" in the resource's data, so that the node's files are copied there. To use"
-    " {path} as it is, " + _REQUEST,
+    "set path = \"{path}-2\" in the resource's data, so that the node's files are copied there."
+    " To use {path} as it is, " + _REQUEST,
 )
 FILES_MISSING = Message(
     "data-files-missing",
