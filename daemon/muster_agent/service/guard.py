@@ -1,5 +1,6 @@
 """The conditions of a unit's start guard that concern its data."""
 
+from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
@@ -7,6 +8,22 @@ from muster_common import data_directories
 from muster_common.host import mounts, unit_state
 from muster_common.messages.data import UNIT_LACKS_FILES, UNIT_LACKS_MOUNT
 from muster_common.messages.message import Problem
+
+RELEASE = 15.0  # seconds; the supervisor follows the CIB every ten
+_POLL = 0.25
+
+
+def await_release(unit: str, pause: Callable[[float], bool]) -> bool:
+    """Wait for an unmet condition to go; return True if it has, so that systemd's copy is outdated.
+
+    Removing one directory from `data` restarts the service before the supervisor has noticed.
+    """
+    for waited in range(int(RELEASE / _POLL)):
+        if not (find_unmounted(unit) or find_emptied(unit)):
+            return waited > 0
+        if not pause(_POLL):
+            break
+    return False
 
 
 def find_emptied(unit: str) -> Problem | None:

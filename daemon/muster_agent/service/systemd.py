@@ -118,7 +118,11 @@ class Unit:
         """Have systemd notice a drop-in or its removal; it does if the unit was not loaded."""
         loaded = {Path(path).name for path in state.words("DropInPaths")}
         if any((name in loaded) != (self._folder / name).exists() for name in _ALL_DROP_INS):
-            self._run(("systemctl", "daemon-reload"), _CALL)
+            self.reload()
+
+    def reload(self) -> None:
+        """Have systemd read all units again."""
+        self._run(("systemctl", "daemon-reload"), _CALL)
 
     def script_reports_stopped(self, state: State) -> bool:
         """Ask the init script of a generated unit, which stays active when its daemon dies."""

@@ -22,6 +22,8 @@ _UPGRADE = 60.0  # seconds for a package to start its service again: Pacemaker's
 
 def start(unit: Unit, check: Check | None) -> None:
     """Start the unit, and wait until it passes its check."""
+    if guard.await_release(unit.name, unit.pause):
+        unit.reload()
     if emptied := guard.find_emptied(unit.name):
         raise AgentError(emptied, ocf.ERR_GENERIC)
     Results().remove()
