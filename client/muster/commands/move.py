@@ -17,10 +17,9 @@ EXAMPLE = """example, on any member:
   sudo muster move vip-10-0-0-100-group ip-10-0-0-12
 
 Without NODE, Pacemaker chooses. The command ends when the service and its
-addresses run there, and names any fence that a failed stop has caused. The
-constraint that moves the resource is removed afterwards; all others stay. A
+addresses run there. It then removes its own constraint; all others stay. A
 move is refused if a constraint would keep the resource from NODE, or bring it
-back, and if it would promote a replica that is not current."""
+back, and if it would leave data behind or promote an outdated replica."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
