@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 
 from muster_api.json_fields import Document, text
 from muster_common.messages.cluster.fence_causes import FENCED_AFTER_FAILURE
+from muster_common.pacemaker.crm_mon import parse_timestamp
 
 # The kinds of events that are read.
 KINDS = (
@@ -18,6 +19,7 @@ LOST, STOPPED, MOVED, PROMOTED, WORK = "lost", "stopped", "moved", "promoted", "
 FAILED_ACTION, MANUAL = "failed-action", "manual"  # why a running node was fenced
 UNCLEAN = "unclean"  # Pacemaker's term for a lost node that may still be running
 SAME = 30.0  # maximum seconds between related records, such as a fence and its event
+_RESTAMPED = 5.0  # seconds; a fence's time changes when the members exchange their histories
 
 
 @dataclass(frozen=True)
@@ -137,6 +139,7 @@ class _Collector:
         self.all: list[Incident] = []
         self._losses: dict[str, Incident] = {}
         self._fences: set[tuple[str, str]] = set()  # node and time, as the events have them
+        self._ends: dict[tuple[str, str], float] = {}  # node and requester -> its last fence
         self._causes: list[Document] = []  # the fields of the events `fence-cause`
         self._pending: dict[str, Incident] = {}  # address -> its move, until its service runs
 
@@ -216,13 +219,19 @@ class _Collector:
         if completed and (node, completed) in self._fences:
             return  # reported again after a Pacemaker restart
         self._fences.add((node, completed))
-        loss = self._losses.get(node)
+        loss, ended = self._losses.get(node), parse_timestamp(completed)
+        by = text(event.fields, "by")
+        if ended and abs(ended - self._ends.get((node, by), 0.0)) <= _RESTAMPED:
+            return
+        self._ends[node, by] = ended
         if loss is None or loss.fenced is not None or loss.back is not None:
+            if 0 < ended < event.at and _seconds(event.fields) is None:
+                event = replace(event, at=ended)  # a fenced node hears of it after its boot
             loss = self._lose(node, event.at, FENCED)
         # musterd learns of the loss and of the fence with different delays.
         loss.fenced = _seconds(event.fields) or event.at - loss.at
         loss.at = min(loss.at, event.at - loss.fenced)
-        loss.by, loss.assumed = text(event.fields, "by"), bool(text(event.fields, "assumed"))
+        loss.by, loss.assumed = by, bool(text(event.fields, "assumed"))
         loss.kind = loss.kind if loss.kind == FAILOVER else FENCED
 
     def _take_over(self, event: Event, what: str) -> None:

@@ -102,7 +102,7 @@ def sentence(one: Incident) -> str:
     if one.kind == FENCE_FAILED:
         return f"{node} could not be fenced" + (f": {one.cause}" if one.cause else "")
     parts = [f"{node} {_why(one)}"]
-    if one.fenced and _by_cluster(one):
+    if one.fenced and _by_cluster(one) and one.cause != FAILED_ACTION:
         parts.append(f"fenced after {one.fenced:.1f} s")
     if one.assumed:
         parts.append("reset assumed (EC2 did not stop it)")

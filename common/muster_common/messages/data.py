@@ -56,9 +56,11 @@ DISK_UNREADABLE = Message(
 )
 DISK_STILL_USED = Message(
     "data-disk-still-used",
-    "{device} is still in use after its unmount",
-    "a container or another mount namespace has it mounted, so no other node may mount it",
-    "Pacemaker fences the node. Give `data` to every resource that uses the directory",
+    # Pacemaker keeps 128 characters of a reason, and the device's name has 71.
+    "the volume is still in use after its unmount",
+    "a container or another mount namespace has it mounted",
+    "Pacemaker fences the node before another one mounts {device}. Give `data` to every resource"
+    " that uses the directory",
 )
 STORE_NOT_MOUNTED = Message(
     "data-store-not-mounted",

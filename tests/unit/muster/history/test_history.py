@@ -201,3 +201,23 @@ def test_duplicate_or_late_fence_report_is_one_line():
     events.append(Event(NOW + 99, "fenced", fields))
     [one] = incidents(events, [Fence(C, "reboot", succeeded=True, at=NOW)])
     assert (one.at, one.fenced) == (NOW - 49, 50.0)
+
+
+def test_fence_that_pacemaker_has_stamped_again_is_one_entry():
+    lost, fenced, taken, _, back = failover()
+    stamps = [
+        Event(
+            fenced.at + late, "fenced", {**fenced.fields, "completed": f"2026-01-01 00:05:1{late}Z"}
+        )
+        for late in (0, 1)
+    ]
+    [one] = incidents([lost, *stamps, taken, back])
+    assert (one.kind, one.cause) == ("failover", "unclean")
+
+
+def test_fence_that_its_node_reports_after_a_slow_boot_is_one_entry_with_its_cause():
+    fields = {"node": C, "completed": "2026-01-01 00:05:00Z"}
+    cause = {"node": C, "when": str(NOW), "resource": "db", "action": "stop", "reason": "busy"}
+    events = [Event(NOW + 80, "fence-cause", cause), Event(NOW + 90, "fenced", fields)]
+    [one] = incidents(events, [Fence(C, "reboot", succeeded=True, at=NOW)])
+    assert (one.at, one.cause) == (NOW, "failed-action")
