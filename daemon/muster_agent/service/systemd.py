@@ -84,8 +84,9 @@ class Unit:
         (self._folder / _STOP_ONLY).unlink(missing_ok=True)
         order = "[Unit]\nBefore=pacemaker.service pacemaker_remote.service\n"
         # Pacemaker can exit and leave the unit running; EFS must stay until systemd has stopped it.
-        # Not on every node: a unit that network mounts depend on would be in a cycle.
-        if mounts.of_stores(mounts.parse(mounts.read())):
+        # Not on every node: a unit that network mounts depend on would be in a cycle. So would a
+        # socket, path or mount unit, which precedes basic.target.
+        if self.name.endswith(".service") and mounts.of_stores(mounts.parse(mounts.read())):
             order += "After=remote-fs.target\n"
         self._write_drop_in(_ORDER, order)
         if self.name.endswith(".service"):

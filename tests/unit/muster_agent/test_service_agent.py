@@ -43,6 +43,14 @@ def test_unit_beside_a_store_stops_before_network_mounts(node, monkeypatch, poin
     assert ("After=remote-fs.target" in order) is follows
 
 
+@pytest.mark.usefixtures("node")
+@pytest.mark.parametrize("name", ["web.socket", "web.path", "web.mount"])
+def test_unit_that_precedes_the_network_gets_no_ordering_cycle(monkeypatch, name):
+    monkeypatch.setattr(mounts, "read", lambda: "40 1 0:50 / /mnt/muster/a rw - nfs4 server:/ rw")
+    systemd.Unit(name, 0).add_drop_in()
+    assert "After=" not in (unit_state.RUNTIME / f"{name}.d/50-muster.conf").read_text()
+
+
 def test_only_consecutive_failures_fail_the_monitor(started, capsys):
     started.failure = REFUSES
     assert started.monitors(2) == [0, 0]
