@@ -66,6 +66,8 @@ class Continuity:
                 return self._describe(messages.PATH_EMPTIED)
             if self._entry is None or self._entry.is_at(self.binding):
                 return None
+        if other := self._find_predecessor():
+            return self._describe(messages.PATH_HAS_PART, found=other)
         if known is not None and self._names and self._is_own(known):
             return None
         if former := self._find_former():
@@ -119,6 +121,19 @@ class Continuity:
         # A record of 0.4.0 names only its place.
         is_unmoved = self._entry is None or self._entry.is_at(self.binding)
         return is_unmoved or known.path == self.binding.directory
+
+    def _find_predecessor(self) -> str:
+        """Return another directory whose files are at the place, and would hide this new one's."""
+        if self.known is None or self._entry is not None:
+            return ""
+        # A record of 0.4.0 does not name it, but its resources stay until `--prune`.
+        place = (self.binding.store, self.binding.place)
+        sharing = (each.directory for each in self.configured if (each.store, each.place) == place)
+        others = {self.known.directory} if self.known.directory else set(sharing)
+        others -= {self.binding.directory}
+        if not (others and self._names and self._local_names):
+            return ""
+        return "" if likeness.score(self._names, [self._local_names]) else min(others)
 
     def _list_others_with_data(self) -> list[Record]:
         return [

@@ -71,32 +71,29 @@ class Directory:
         stored, is_routine = known and asdict(known), self._is_routine(known)
         if known is None or not is_routine:
             known = self._check_and_fill(known, mount)
+        is_changed = asdict(known) != stored
         if self.binding.fresh_start:
             known.requests.setdefault(self.binding.fresh_start, 0)
         self._note_use(known)
-        if asdict(known) != stored:
+        if is_changed:
             known.save(self._root)
-
-        def save() -> None:
-            known.save(self._root)
-            self.before_long_work()
-
-        owners.align(self._target, known, save)
+        owners.align(self._target, known, lambda: known.save(self._root), self.before_long_work)
+        is_noted = asdict(known) == stored or self._try_save(known)
         try:
             self._update_ledger(known, has_data=True)
         except OSError:
             if not is_routine:
                 raise
             return False  # a failover does not depend on it
-        return bool(known.has_files) and not known.image
+        return is_noted and bool(known.has_files) and not known.image
 
     def note_stop(self) -> None:
         """Record what has become of the directory since its start. Raises OSError."""
         known = record.read(self._record_file)
         if known is not None and known.is_complete and self._target.is_dir():
             self._note_use(known)
-            known.accounts = owners.read_accounts()
-            known.save(self._root)
+            known.accounts = owners.merge_accounts(known)
+            self._try_save(known)
         entry = data_ledger.read(self.read_cib()).get(self.binding.directory)
         if entry is None or not entry.is_given_up:
             has_data = not continuity.is_unused(self._root, known)
@@ -217,6 +214,13 @@ class Directory:
         known.has_files = True if self._has_files else known.has_files
         if known.image and known.image != likeness.fingerprint(self._target):
             known.image = ""
+
+    def _try_save(self, known: Record) -> bool:
+        """Return False if that fails: a full store must not keep its service from starting."""
+        with suppress(OSError):
+            known.save(self._root)
+            return True
+        return False
 
     def _update_ledger(self, known: Record, *, has_data: bool) -> None:
         cib = self.read_cib()

@@ -6,6 +6,7 @@ Packages allocate ids in the order of their installation, so a newer image may h
 import grp
 import os
 import pwd
+import re
 import stat
 import struct
 from collections.abc import Callable, Iterator
@@ -16,6 +17,8 @@ from pathlib import Path
 from muster_agent.data import files
 from muster_agent.data.record import Record
 
+_ACCOUNTS = {"user": Path("/etc/passwd"), "group": Path("/etc/group")}
+_ACCOUNT = re.compile(r"^([^#:\n]+):[^:\n]*:([0-9]+):", re.MULTILINE)  # name and id
 _SPARE = 2_000_000_000  # no account has such an id
 _ACLS = ("system.posix_acl_access", "system.posix_acl_default")
 _ENTRY = struct.Struct("<HHI")  # tag, permissions and id, after a header (posix_acl_xattr.h)
@@ -62,26 +65,46 @@ def local_id(key: str) -> int | None:
 
 
 def read_accounts() -> dict[str, int]:
-    """Return this node's users and groups as in `Record`, without root."""
-    users = {f"user:{each.pw_name}": each.pw_uid for each in pwd.getpwall() if each.pw_uid}
-    return users | {f"group:{each.gr_name}": each.gr_gid for each in grp.getgrall() if each.gr_gid}
+    """Return this node's own users and groups as in `Record`, without root. Raises OSError.
+
+    Not through NSS: a directory server can hang, and its ids are the same on every node.
+    """
+    accounts: dict[str, int] = {}
+    for kind, file in _ACCOUNTS.items():
+        for name, number in _ACCOUNT.findall(file.read_text("utf-8", "replace")):
+            accounts.setdefault(f"{kind}:{name}", int(number))
+    return {key: number for key, number in accounts.items() if number}
 
 
-def align(top: Path, record: Record, save: Callable[[], None]) -> None:
+def merge_accounts(record: Record) -> dict[str, int]:
+    """Return this node's accounts, and the recorded ones whose name and id it does not use."""
+    accounts = read_accounts()
+    used = {(key.partition(":")[0], number) for key, number in accounts.items()}
+    unused = {
+        key: n for key, n in record.accounts.items() if (key.partition(":")[0], n) not in used
+    }
+    return unused | accounts
+
+
+def align(
+    top: Path, record: Record, save: Callable[[], None], before_long_work: Callable[[], object]
+) -> None:
     """Give the files this node's ids. Any node can resume after a power cut.
 
     One id changes at a time, and never to one that another owner's files still have. So repeating
-    an interrupted change is harmless, even where two owners swap their ids.
+    an interrupted change is harmless, even where two owners swap their ids. It saves the record
+    only around such a change.
     """
-    accounts = read_accounts()
+    accounts = merge_accounts(record)
     has_other_ids = any(accounts.get(key) != number for key, number in record.accounts.items())
     if record.moving is None and (has_other_ids or _next_move(record.owners)):
-        save()
+        before_long_work()
         record.owners |= _find_unrecorded(top, record)
         record.accounts = {}  # they no longer describe the files once one id has changed
     while move := record.moving or _next_move(record.owners):
         record.moving = key, new = move
         save()
+        before_long_work()
         kind = key.partition(":")[0]
         for path in files.walk(top):
             _change(path, kind, record.owners[key], new)
@@ -90,9 +113,7 @@ def align(top: Path, record: Record, save: Callable[[], None]) -> None:
         kept = {name: old for name, old in record.owners.items() if not _is(name, old, kind, new)}
         record.owners, record.moving = kept | {key: new}, None
         save()
-    if record.accounts != accounts:
-        record.accounts = accounts
-        save()
+    record.accounts = merge_accounts(record)
 
 
 def _find_unrecorded(top: Path, record: Record) -> dict[str, int]:

@@ -1,5 +1,6 @@
 """`ocf:muster:data` on a loop device: the first copy, and what it must never overwrite."""
 
+import grp
 import json
 import os
 import pwd
@@ -8,6 +9,7 @@ import struct
 import subprocess
 import sys
 import time
+from contextlib import suppress
 from dataclasses import replace
 from itertools import count
 from pathlib import Path
@@ -670,3 +672,77 @@ def test_store_with_only_a_part_of_the_directory_is_not_mounted_over_the_rest(wa
     assert_refused(whole, messages.PATH_HAS_PART)
     bound(whole, path="/whole").prepare()
     assert described(Path(wanted.binding.store, "whole")) == described(local)
+
+
+@pytest.mark.parametrize("is_released", [False, True])
+def test_corrected_directory_does_not_get_the_files_of_the_mistyped_one(
+    wanted, local, store, cib, is_released
+):
+    (wrong := local.with_name("settings")).mkdir()
+    (wrong / "db.conf").touch()
+    mistyped, right = bound(wanted, directory=str(wrong), path="/db"), bound(wanted, path="/db")
+    mistyped.prepare()
+    if is_released:
+        downgrade(store)
+        forget(cib)
+        configure(cib, mistyped.binding)  # until `--prune`
+    assert_refused(replace(right, last_node=lambda: "a"), messages.PATH_HAS_PART)
+    bound(right, path="/db-2").prepare()
+    assert described(store / "db-2") == described(local)
+
+
+def test_renamed_directory_keeps_the_files_at_its_path(wanted, local, store):
+    bound(wanted, path="/db").prepare()
+    (store / "db/tables/rows").write_text("committed")
+    bound(wanted, directory=str(local.rename(f"{local}2")), path="/db").prepare()
+    assert (store / "db/tables/rows").read_text() == "committed"
+
+
+def configure(cib, binding):
+    options = {"store": binding.store, "directory": binding.directory, "path": binding.path}
+    pairs = "".join(f'<nvpair name="{name}" value="{value}"/>' for name, value in options.items())
+    cib.find("configuration").append(
+        fromstring(
+            '<resources><group><primitive id="copy" class="ocf" provider="muster" type="data">'
+            f"<instance_attributes>{pairs}</instance_attributes></primitive></group></resources>"
+        )
+    )
+
+
+@pytest.mark.parametrize("case", ["0.4.0", "spool", "other id"])
+def test_full_store_does_not_prevent_a_failover(wanted, store, target, monkeypatch, case):
+    wanted.prepare()
+    if case == "other id":
+        with_ids(monkeypatch, sys=54321)  # it has no files there
+    else:
+        downgrade(store)
+    if case == "spool":
+        empty(target)
+    with (store / "filler").open("wb") as filler:
+        for size in (2**20, 2**10):
+            with suppress(OSError):
+                while True:
+                    os.posix_fallocate(filler.fileno(), filler.seek(0, os.SEEK_END), size)
+    assert not bound(wanted, may_be_empty=True).prepare()  # so the stop tries again
+
+
+def test_account_that_the_next_node_lacks_costs_no_walk(wanted, target, monkeypatch):
+    with monkeypatch.context() as first_node:
+        with_ids(first_node, visitor=54321)
+        wanted.prepare()
+    (target / "late").touch()
+    os.chown(target / "late", 54321, 0)
+    with monkeypatch.context() as second_node:
+        second_node.setattr(files, "walk", lambda _: pytest.fail("it has walked"))
+        wanted.prepare()
+    with_ids(monkeypatch, visitor=54322)
+    wanted.prepare()
+    assert (target / "late").stat().st_uid == 54322
+
+
+def test_accounts_are_read_without_a_directory_server(monkeypatch):
+    for module, name in ((pwd, "getpwall"), (grp, "getgrall")):
+        monkeypatch.setattr(module, name, lambda: pytest.fail("it could hang"))
+    accounts = owners.read_accounts()
+    assert (accounts["user:bin"], accounts["group:daemon"]) == (BIN.pw_uid, DAEMON.pw_gid)
+    assert "user:root" not in accounts
