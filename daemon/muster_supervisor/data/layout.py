@@ -9,7 +9,7 @@ from muster_common import data_directories, postgresql_options
 from muster_common.host import mounts
 from muster_common.host.mounts import Mount
 from muster_common.model.local_data import Cause
-from muster_common.pacemaker import kill_request
+from muster_common.pacemaker import data_ledger, kill_request
 from muster_common.pacemaker.cib_reader import pairs
 
 
@@ -51,7 +51,7 @@ class Layout(NamedTuple):
 
 def read_layout(cib: Element) -> Layout:
     """Return the layout. A resource that is no unit is observed only if it has `data`."""
-    directories, services = read_directories(cib), {}
+    directories, services = _read_directories(cib), {}
     points, replicated = set[str](), set[str]()
     for top in cib.iterfind("configuration/resources/*"):
         for primitive in top.iter("primitive") if top.tag != "bundle" else ():
@@ -74,29 +74,24 @@ def read_layout(cib: Element) -> Layout:
     return Layout(services, frozenset(points - {""}), frozenset(replicated))
 
 
-def read_directories(cib: Element) -> dict[str, tuple[StoredDirectory, ...]]:
-    """Return resource -> the directories that muster mounts for it."""
+def _read_directories(cib: Element) -> dict[str, tuple[StoredDirectory, ...]]:
+    """Return resource -> the directories that muster mounts for it, and is not about to delete."""
+    primitives = cib.iterfind("configuration/resources/group/primitive[@type='Filesystem']")
+    mounted = (pairs(each, "instance_attributes") for each in primitives)
+    devices = {options.get("directory"): options.get("device", "") for options in mounted}
+    given_up = {(x.store, x.directory) for x in data_ledger.read(cib).values() if x.is_given_up}
     directories: dict[str, tuple[StoredDirectory, ...]] = {}
-    for group in cib.iterfind("configuration/resources/group"):
-        members = {
-            primitive.get("id", ""): pairs(primitive, "instance_attributes")
-            for primitive in group.iterfind("primitive")
-            if kill_request.agent_of(primitive) == data_directories.AGENT
-        }
-        device = next(
-            (options["device"] for options in members.values() if "device" in options), ""
+    for name, binding in data_ledger.read_bindings(cib).items():
+        device, mount = devices.get(binding.store, ""), name.removesuffix("-copy")
+        entry = StoredDirectory(
+            binding.directory,
+            binding.store,
+            binding.place,
+            device if device.startswith("/dev/") else "",
+            mount,
         )
-        for member, options in members.items():
-            directory, store = options.get("directory", ""), options.get("store", "")
-            entry = StoredDirectory(
-                directory,
-                store,
-                options.get("path") or directory,
-                device,
-                member.removesuffix("-copy"),
-            )
-            for name in options.get("users", "").split():
-                directories[name] = (*directories.get(name, ()), entry)
+        for user in binding.users if (binding.store, binding.directory) not in given_up else ():
+            directories[user] = (*directories.get(user, ()), entry)
     return directories
 
 
