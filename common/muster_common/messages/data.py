@@ -89,8 +89,8 @@ DIRECTORY_ELSEWHERE = Message(
     "data-directory-elsewhere",
     "{directory} was not copied from this node",
     "its current files are on {node}, where the service ran last",
-    "make {node} available. To start without those files, delete {record} if it exists, and run"
-    " `sudo pcs resource refresh`",
+    "make {node} available. To start without those files, delete {record} if it exists, rename"
+    " {directory} on {node} if `muster status` reports it, and run `sudo pcs resource refresh`",
 )
 STORE_HAS_OTHER_FILES = Message(
     "data-store-has-other-files",

@@ -19,6 +19,7 @@ from muster_common.pacemaker.data_ledger import Binding, LedgerEntry
 
 _COMPARED = 500_000  # entries; a copy lists them in another order than the original
 _REPLACED = "the store's earlier volume or file system"
+_OWN_DISK = "the node's own directory"
 _RESTORES = "aws-backup-restore_*"  # AWS Backup restores an EFS file system below such a name
 
 
@@ -191,6 +192,9 @@ class Continuity:
                 return self._describe(messages.PATH_HAS_PART, found=part)
             if closer := self._find_closer(references):
                 return self._describe(messages.PATH_BESIDE_FILES, found=closer)
+            has_own_files = self.has_run and self.known is None and bool(self._local_names)
+            if has_own_files and not likeness.score(self._names, references):
+                return self._describe(messages.FILES_DIFFER, former=_OWN_DISK)
             return None
         if self.binding.path:
             example = found = "" if self.has_run else self._search(references)

@@ -89,6 +89,8 @@ def review(
             result.differences.append(_describe_request(entry, binding))
         elif not is_replaced and _find_holder(found, binding.store):
             starts += [binding] if entry is not None or not binding.fresh_start else []
+            if entry is not None and entry.has_data and not entry.is_at(binding):
+                result.differences.append(_describe_switch(entry, binding))
         elif entry is not None and entry.has_data:
             result.differences.append(_describe_doubt(entry, binding))
     leaves = [*_review_abandoned(found, spec, wanted, entries, result)]
@@ -227,6 +229,13 @@ def _describe_request(entry: LedgerEntry, binding: Binding) -> Difference:
     where = data_ledger.describe(binding.store, binding.place)
     wish = f'a fresh start at {where} ("{binding.fresh_start}")'
     cure = "files that are there stay and are used; without any, the node's own are copied"
+    return Difference(_name(entry, binding.users), entry.where, wish, drift=False, cure=cure)
+
+
+def _describe_switch(entry: LedgerEntry, binding: Binding) -> Difference:
+    """The files there look like the service's, but muster cannot tell how old they are."""
+    wish = f"the files at {data_ledger.describe(binding.store, binding.place)}, which may be older"
+    cure = f"what the service has written to {entry.where} stays there, and is no longer used"
     return Difference(_name(entry, binding.users), entry.where, wish, drift=False, cure=cure)
 
 

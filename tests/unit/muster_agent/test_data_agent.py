@@ -746,3 +746,12 @@ def test_accounts_are_read_without_a_directory_server(monkeypatch):
     accounts = owners.read_accounts()
     assert (accounts["user:bin"], accounts["group:daemon"]) == (BIN.pw_uid, DAEMON.pw_gid)
     assert "user:root" not in accounts
+
+
+def test_unrelated_files_do_not_hide_those_of_a_running_service(wanted, store):
+    (store / "other").mkdir()
+    (store / "other/unrelated").touch()
+    assert_refused(
+        replace(bound(wanted, path="/other"), last_node=lambda: "a"), messages.FILES_DIFFER
+    )
+    bound(wanted, path="/other").prepare()  # at a founding, the node has only the image's files

@@ -95,7 +95,9 @@ def test_another_path_needs_the_holders_consent_and_only_that_is_remembered(clus
     ):
         assert_refused(message, cluster.review, wanted, PATH)
     cluster.reply = StoreReply({})
-    assert cluster.review(wanted, PATH) == cluster.review(wanted, PATH) == fresh_starts.Review()
+    [switch] = cluster.review(wanted, PATH).differences  # the files there may be outdated
+    assert "/db" in switch.cure
+    assert cluster.review(wanted, PATH) == fresh_starts.Review([switch])
     assert len(cluster.queries) == 3
     query = StoreQuery.parse(cluster.queries[-1], time.time())
     assert (query.node, [each.path for each in query.starts]) == ("b", ["/new"])
