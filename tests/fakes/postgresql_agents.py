@@ -7,13 +7,17 @@ import os
 from contextlib import contextmanager, suppress
 
 from muster_agent import ocf
-from muster_agent.postgresql import actions, configuration, primary, startup
+from muster_agent.postgresql import actions, configuration, primary, server, startup, wal_end
 from muster_agent.postgresql.actions import Instance
 from muster_agent.postgresql.pacemaker import NEVER, REPLICA, SCORE, Member, Pacemaker, View
 from muster_agent.postgresql.programs import Job, StepError
 from muster_agent.postgresql.rules import Record, Voters
 from muster_common.errors import AgentError
 from postgresql_servers import PORTS, wait_for
+
+BATCH = """BEGIN; DO $$ BEGIN FOR n IN 1..100 LOOP
+BEGIN INSERT INTO public.batch VALUES (n); EXCEPTION WHEN OTHERS THEN NULL; END;
+END LOOP; END $$; SELECT 'written';"""
 
 
 class Agents:
@@ -133,6 +137,18 @@ class Agents:
         configuration.write_replication(standby)
         wait_for(lambda: standby.node not in self.a.standbys())
 
+    def begin_batch(self):
+        """Leave a transaction open during which no standby that starts admits a session."""
+        session = self.connect(self.a)
+        print(BATCH, file=session.stdin, flush=True)
+        assert "written\n" in iter(session.stdout.readline, "")
+        self.a.query("CHECKPOINT", timeout=60)
+        end = self.a.state().position
+        for each in (self.b, self.c):
+            wait_for(lambda each=each: each.state().replayed >= end)
+            each.query("CHECKPOINT", timeout=60)
+        return session
+
     def found(self):
         members, a = self.members, self.a
         a.query("CREATE TABLE public.t (n int); CREATE TABLE public.batch (n int)")
@@ -159,6 +175,8 @@ def agents(members, monkeypatch):
     made.found()
     made.play_pacemaker(monkeypatch)
     monkeypatch.setenv("OCF_RESKEY_CRM_meta_interval", "3000")
+    monkeypatch.setattr(server, "_OPENING", 1)
+    monkeypatch.setattr(wal_end, "_STILL", 0.5)
     monkeypatch.setattr(actions, "SOCKETS", members.root)
     monkeypatch.setattr(startup, "start", start)
     for owner, name in (

@@ -105,6 +105,22 @@ MAY_BE_BEHIND = Message(
     "start that node, or restore the connection to it. If it is lost for good, run"
     f" {_OVERRIDE} on {{node}}, which loses those commits",
 )
+AWAITS_TRANSACTION = Message(
+    "postgresql-awaits-transaction",
+    "{resource} on {node} admits no session, but can be promoted",
+    "it started during a transaction with more than 64 subtransactions{detail}, and opens once a"
+    " primary has logged the end of that",
+    "wait for that transaction, or end it on the primary. Without a primary, the cluster promotes"
+    " a node that has every commit",
+    Severity.WARNING,
+)
+AWAITS_WAL = Message(
+    "postgresql-awaits-wal",
+    "{resource} on {node} admits no session, and cannot be promoted",
+    "its data is inconsistent until it gets more WAL{detail}, as after a copy or a rewind",
+    "start the other members; one of them has to become the primary",
+    Severity.WARNING,
+)
 STEP_FAILED = Message(
     "postgresql-copy-failed",
     "{resource} on {node} cannot get its data",
@@ -190,5 +206,5 @@ REPORTS = (
     *(UNMOUNTED, FOREIGN_DATA, VERSION_MISSING, PORT_TAKEN, MEMBER_UNHEARD, DATA_CONFLICT),
     *(DATA_LOST, MAY_BE_BEHIND, STEP_FAILED, COMMITS_BLOCKED, SECRET_FAILED, ARCHIVE_FAILED),
     *(ARCHIVE_UNREADABLE, SETTING_OVERRIDDEN, NO_ROOM, TABLESPACE_UNUSABLE, MEMBER_REFUSES),
-    *(REPLACED_DATA, SLOT_STALE, SLOTS_FAILED),
+    *(REPLACED_DATA, SLOT_STALE, SLOTS_FAILED, AWAITS_TRANSACTION, AWAITS_WAL),
 )

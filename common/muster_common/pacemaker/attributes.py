@@ -52,6 +52,8 @@ TESTIMONY        transient     supervisor         supervisors                   
 UNARMED          transient     watchdog           musterd                       once it is armed
 UNDER_WAY        transient     client, helper     musterd, helper, supervisor   at the end; expires
 UNIT_NOTICES     transient     supervisor         musterd                       with their cause
+WAL_END          transient     database           database                      with a primary
+WAL_QUESTION     transient     database           database                      after the promotion
 
 BACKUP           private       supervisor         supervisors
 DRILL            private       client             client                        at the end; expires
@@ -144,6 +146,9 @@ STORE_QUERY, STORE_REPLY = "muster-store-query", "muster-store-reply"
 
 HOLDING = "muster-holding-"
 """With a database's id: the data that a node holds."""
+
+WAL_END, WAL_QUESTION = "muster-wal-end-", "muster-wal-question-"
+"""With a database's id: the position of a server that cannot be queried, and a request for it."""
 
 OVERRIDE = "muster-accept-data-loss-"
 """With a database's id: `true` allows the promotion of a copy that may be outdated."""

@@ -82,7 +82,7 @@ class Instance:
         self._stop_jobs()
         server.stop(0 if self._unresponsive.exists() else self._timeout * 0.7)
         if server.run.exists():
-            from muster_agent.postgresql import tuning
+            from muster_agent.postgresql import inquiry, tuning
 
             shutil.rmtree(server.run)
             cluster = pacemaker.Pacemaker(server.resource, server.node)
@@ -91,6 +91,7 @@ class Instance:
                 tuning.withdraw(server)
                 if (view := cluster.read()).is_settled():
                     cluster.set_score(server.node, pacemaker.NEVER, view)
+                inquiry.withdraw(cluster, view)
         return ocf.SUCCESS
 
     def monitor(self) -> int:
@@ -103,6 +104,8 @@ class Instance:
         if not is_probe:
             self._follow_port()
         if (answer := self._ask_role()) is None:
+            if not is_probe and server.run.exists() and self._is_closed_standby():
+                self._standby.start(self._follow)
             return ocf.RUNNING_PROMOTED if self._promoted.exists() else ocf.SUCCESS
         in_recovery, summary = answer
         self._unresponsive.unlink(missing_ok=True)
@@ -201,7 +204,7 @@ class Instance:
         return ocf.SUCCESS
 
     def _ask_role(self) -> list[str] | None:
-        """Return the row of `_MONITOR`; None while a job starts or restarts the server."""
+        """Return the row of `_MONITOR`; None while the server starts, or a job restarts it."""
         server = self._server
         while not self._is_changing():
             is_busy = self._standby.is_running
@@ -209,6 +212,8 @@ class Instance:
                 return server.query(_MONITOR, timeout=2.0 if is_busy else self._left(0.5))[0]
             except StepError as silent:
                 if is_busy or self._is_changing():  # the job ends if the server fails
+                    break
+                if self._is_closed_standby():
                     break
                 # A server restarts by itself after the crash of one backend.
                 if not server.is_running or self._left(0.5) < 1:
@@ -246,7 +251,12 @@ class Instance:
         return False
 
     def _is_starting(self) -> bool:
-        return self._is_changing() or (self._standby.is_running and not self._server.is_ready)
+        server = self._server
+        is_due = self._standby.is_running and not server.is_ready and not server.is_closed
+        return self._is_changing() or is_due
+
+    def _is_closed_standby(self) -> bool:
+        return not self._promoted.exists() and not self._is_changing() and self._server.is_closed
 
     def _follow_port(self) -> None:
         """Restart a standby on another port: Pacemaker omits one that it has last demoted."""

@@ -4,9 +4,9 @@ import os
 import time
 from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
+from contextlib import closing, suppress
 
-from muster_agent.postgresql import configuration, replay, rules, storage
+from muster_agent.postgresql import configuration, inquiry, replay, rules, storage, wal_end
 from muster_agent.postgresql.pacemaker import (
     NEVER,
     OVERRIDE,
@@ -22,6 +22,7 @@ from muster_agent.postgresql.server import Server, State
 from muster_common import polling
 
 _PATIENCE = 10.0  # seconds for a holder that is online to answer
+_INQUIRY = 90.0  # seconds if a server has to read its position from its WAL
 
 
 def new_generation() -> str:
@@ -68,7 +69,7 @@ def promote(server: Server, deadline: float) -> None:
     pacemaker = Pacemaker(server.resource, server.node)
     view, record = _take_record(server, pacemaker, deadline)
     configuration.write_replication(server, voters=record.voters)
-    server.query("SELECT pg_promote(wait => false)")
+    server.request_promotion()
     with suppress(StepError):  # the primary's job sets them again
         set_scores(pacemaker, view, record, {})
     for _ in polling.attempts(deadline, 0.02):
@@ -83,9 +84,10 @@ def promote(server: Server, deadline: float) -> None:
 
 def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple[View, Record]:
     """Catch up with the most advanced holder, and record this node as the primary."""
-    view, record, known = _gather(server, pacemaker)
+    with closing(inquiry.Question(pacemaker)) as question:
+        view, record, known, source = _gather(server, pacemaker, question)
     node = server.node
-    if (source := rules.most_advanced(record, node, known)) != node:
+    if source != node:
         log(f"streaming the last commits from {source}")
         configuration.write_replication(server, source)
     while known[node] < known[source]:
@@ -99,6 +101,8 @@ def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple
     storage.set_generation(server, record.generation)
     if is_forced(pacemaker, view):
         pacemaker.publish(OVERRIDE, None)
+    with suppress(StepError):
+        inquiry.withdraw(pacemaker, view)
     return view, record
 
 
@@ -120,17 +124,50 @@ def own_score(pacemaker: Pacemaker, view: View) -> str:
     )
 
 
-def _gather(server: Server, pacemaker: Pacemaker) -> tuple[View, Record, dict[str, Position]]:
-    until = time.monotonic() + _PATIENCE
+def _gather(
+    server: Server, pacemaker: Pacemaker, question: inquiry.Question
+) -> tuple[View, Record, dict[str, Position], str]:
+    """Return the positions that allow the promotion, and the node to catch up with first."""
+    began, node = time.monotonic(), server.node
     while True:
         view = pacemaker.read()
-        if view.record is None:
+        if (record := view.record) is None:
             raise StepError("the cluster has no record of the database")
-        known = positions(server, view, view.record)
-        if known is None:
+        queried = positions(server, view, record)
+        if queried is None:
             raise StepError("another node runs as a primary")
-        if not (missing := obstacles(pacemaker, view, view.record, known)):
-            return view, view.record, known
-        if time.monotonic() > until or missing.isdisjoint(view.online):
+        known, awaited = queried, set[str]()
+        if rules.missing_holders(record, node, queried):
+            publishers = _find_publishers(server, pacemaker, view, record) - queried.keys()
+            if publishers:
+                question.ask()
+            answers = inquiry.read_positions(pacemaker, view, record, question.text)
+            awaited = publishers - answers.keys()
+            if node not in queried and server.is_opening:
+                answers |= _read_own_position(server)
+                awaited |= {node} - answers.keys()
+            known = rules.attainable(node, queried, answers)
+        is_late = time.monotonic() > began + (_INQUIRY if awaited else _PATIENCE)
+        missing = obstacles(pacemaker, view, record, known)
+        # The override gives up only on those that do not answer.
+        is_early = awaited and not is_late and rules.missing_holders(record, node, known)
+        if not missing and not is_early:
+            sources = {name: each for name, each in known.items() if name in {node, *queried}}
+            return view, record, known, rules.most_advanced(record, node, sources)
+        if is_late or (not awaited and missing.isdisjoint(view.online)):
             raise StepError(f"acknowledged commits may be only on {', '.join(sorted(missing))}")
         time.sleep(0.2)
+
+
+def _find_publishers(server: Server, pacemaker: Pacemaker, view: View, record: Record) -> set[str]:
+    """Return the other holders that have published their position, or are about to."""
+    others = record.holders.intersection(view.online) - {server.node}
+    if server.is_opening:  # so is any other that has just restarted
+        return set(others)
+    closed = {name for name in others if inquiry.is_closed(pacemaker, view, name)}
+    return closed | inquiry.read_positions(pacemaker, view, record).keys()
+
+
+def _read_own_position(server: Server) -> dict[str, Position]:
+    end = wal_end.read(server) if server.is_closed else None
+    return {server.node: end.position} if end is not None and end.is_consistent else {}

@@ -1,12 +1,21 @@
 """The background jobs of the promoted instance. They may block; its monitor must not."""
 
 import hashlib
+import math
 import secrets
 import time
 from collections.abc import Mapping
 from dataclasses import replace
 
-from muster_agent.postgresql import application, configuration, election, rules, secret, storage
+from muster_agent.postgresql import (
+    application,
+    configuration,
+    election,
+    inquiry,
+    rules,
+    secret,
+    storage,
+)
 from muster_agent.postgresql.archive import ArchiveError
 from muster_agent.postgresql.pacemaker import REPLICA, Pacemaker, View, report
 from muster_agent.postgresql.programs import USER, StepError, log
@@ -64,6 +73,8 @@ def balance(server: Server) -> bool:
         return False
     record = _change_voters(server, pacemaker, record, wanted)
     lags = {name: each.lag for name, each in standbys.items() if name in wanted.names}
+    # One that admits no session is the last choice: it cannot catch up with another standby.
+    lags |= {name: math.inf for name in lags if inquiry.is_closed(pacemaker, view, name)}
     election.set_scores(pacemaker, view, record, lags)
     # One that is catching up acknowledges nothing, and may be turned away a moment later.
     streaming = {name for name, each in standbys.items() if each.state == "streaming"}

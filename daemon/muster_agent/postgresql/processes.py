@@ -72,6 +72,25 @@ def kill(resource: str, data: Path) -> None:
         time.sleep(0.02)
 
 
+def read_startup_title(resource: str, data: Path) -> str:
+    """Return the title of the process that replays WAL; "" if there is none."""
+    for pid in find(resource, data):
+        with suppress(OSError):
+            title = Path(f"/proc/{pid}/cmdline").read_text("utf-8", "replace")
+            if re.match(r"postgres: (.*: )?startup\b", title):
+                return title
+    return ""
+
+
+def read_age(pid: int) -> float:
+    """Return the seconds since a process began; 0 if it has ended."""
+    try:
+        ticks = Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()[19]
+    except OSError:
+        return 0
+    return time.clock_gettime(time.CLOCK_BOOTTIME) - int(ticks) / os.sysconf("SC_CLK_TCK")
+
+
 def send(pids: Iterable[int], number: signal.Signals) -> None:
     """Send a signal to those of the processes that still exist."""
     for pid in pids:

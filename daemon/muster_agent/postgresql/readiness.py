@@ -4,6 +4,7 @@ import time
 from collections.abc import Collection, Mapping
 from concurrent.futures import ThreadPoolExecutor
 
+from muster_agent.postgresql import inquiry
 from muster_agent.postgresql.pacemaker import (
     HOLDING,
     PRIMARY,
@@ -64,6 +65,7 @@ def _serving(pacemaker: Pacemaker, view: View) -> list[str]:
         for name in sorted(record.holders)
         if pacemaker.attribute(view, name, SCORE) in {PRIMARY, VOTER}
         and not (pacemaker.attribute(view, name, REPLICA) or "").startswith("copying")
+        and not inquiry.is_closed(pacemaker, view, name)
     ]
 
 

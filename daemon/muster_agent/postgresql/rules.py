@@ -113,6 +113,24 @@ def missing_holders(record: Record, node: str, positions: Mapping[str, Position]
     return absent or {"the archive"}
 
 
+def attainable(
+    node: str, queried: Mapping[str, Position], published: Mapping[str, Position]
+) -> dict[str, Position]:
+    """Return the positions that count for a candidate. A holder beyond its reach is unheard.
+
+    Args:
+        node: the candidate.
+        queried: of the servers that admit its sessions. It can stream only from those, and only
+            if it is one of them: otherwise it cannot tell when it has caught up.
+        published: of other servers, read by their own agents.
+    """
+    positions = {**published, **queried}
+    if node not in positions:
+        return dict(queried)
+    reach = max(queried.values()) if node in queried else positions[node]
+    return {name: each for name, each in positions.items() if each <= reach}
+
+
 def candidate_score(lag: float) -> int:
     """Return a voter's promotion score. It must replay its WAL first, so a lag lowers it."""
     return 1000 - 10 * sum(lag >= each for each in LAG_STEPS)
@@ -188,11 +206,25 @@ def widened(record: Record, wanted: Voters) -> Record:
 
 def has_diverged(replayed: Position, primary: Position, history: str) -> bool:
     """Return True if a standby has WAL that the primary, with this timeline history, lacks."""
-    ends = {primary.timeline: primary.lsn}
-    for words in map(str.split, history.splitlines()):
-        if len(words) > 1 and words[0].isdecimal():
-            ends[int(words[0])] = parse_lsn(words[1])
+    ends = {primary.timeline: primary.lsn} | timeline_ends(history)
     return replayed.lsn > ends.get(replayed.timeline, -1)
+
+
+def timeline_ends(history: str) -> dict[int, int]:
+    """Return where each timeline of a history file ends, oldest first."""
+    entries = (words for words in map(str.split, history.splitlines()) if len(words) > 1)
+    return {int(words[0]): parse_lsn(words[1]) for words in entries if words[0].isdecimal()}
+
+
+def segment_suffix(number: int, size: int) -> str:
+    """Return the part of a WAL segment's file name that follows the timeline."""
+    high, low = divmod(number, 2**32 // size)
+    return f"{high:08X}{low:08X}"
+
+
+def format_lsn(lsn: int) -> str:
+    """Return a position as PostgreSQL writes it."""
+    return f"{lsn >> 32:X}/{lsn % 2**32:X}"
 
 
 def parse_lsn(text: str) -> int:

@@ -18,6 +18,7 @@ RUN_ROOT, SOCKETS = Path("/run/muster-postgresql"), Path(postgresql_options.SOCK
 ROLE = postgresql_options.ROLE
 _BINARIES = ("usr/lib/postgresql/{}/bin", "usr/pgsql-{}/bin")  # Debian's and PGDG's; else /usr/bin
 _REACTION = 2.0  # seconds for the postmaster to act on a signal
+_OPENING = 5  # seconds after which a standby that admits no session counts as closed
 _STATE = """IDENTIFY_SYSTEM;
 SELECT pg_is_in_recovery(), pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn();"""
 _STANDBYS = """SELECT application_name, state, coalesce(flush_lsn, '0/0'),
@@ -131,6 +132,24 @@ class Server:
         return self.is_running and self._status() == "ready"
 
     @property
+    def is_opening(self) -> bool:
+        """Whether the postmaster has not accepted a connection since its start."""
+        return self._status() == "starting" and self.is_running
+
+    @property
+    def is_closed(self) -> bool:
+        """Whether it is in recovery, and still opening after a while. That may last for good."""
+        pid = self._postmaster() if self.is_opening else None
+        is_late = pid is not None and processes.read_age(pid) >= _OPENING
+        return is_late and bool(processes.read_startup_title(self.resource, self.data))
+
+    def read_replay_segment(self) -> str:
+        """Return the WAL file in replay, without its timeline; "" if no process title shows it."""
+        title = processes.read_startup_title(self.resource, self.data)
+        shown = re.search(r" [0-9A-F]{8}([0-9A-F]{16})\b", title)
+        return shown[1] if shown else ""
+
+    @property
     def running_port(self) -> int | None:
         """The port of the running postmaster."""
         port = "".join(_lines(self.data / "postmaster.pid")[3:4])
@@ -149,7 +168,7 @@ class Server:
         self._signal(signal.SIGHUP)
 
     def start(self, *, as_primary: bool = False) -> None:
-        """Start, and wait for connections to be accepted. Raises StepError.
+        """Start, and wait until it accepts connections or is a closed standby. Raises StepError.
 
         As a standby it recovers from a crash without writing WAL, however long that takes. Only
         a primary that has shut down cleanly, and is still the promoted one, may start as such.
@@ -160,9 +179,34 @@ class Server:
             output(as_postgres(["touch", self.data / "standby.signal"], 30))
         elif not self.is_shut_down() or (self.data / "standby.signal").exists():
             raise StepError("the data is not that of a primary that has shut down cleanly")
-        start = (self.program("pg_ctl"), "start", f"--pgdata={self.run}", "--timeout=86400")
-        # With any other value, a standby would not follow the next primary.
-        processes.launch(self.resource, [*start, "--options=-c recovery_target_timeline=latest"])
+        timeout = f"--timeout={86400 if as_primary else _OPENING}"
+        start = (self.program("pg_ctl"), "start", f"--pgdata={self.run}", timeout)
+        try:
+            # With any other value, a standby would not follow the next primary.
+            latest = "--options=-c recovery_target_timeline=latest"
+            processes.launch(self.resource, [*start, latest])
+        except StepError:
+            if as_primary or not self._await_opening():
+                raise
+
+    def _await_opening(self) -> bool:
+        """Return True once the server is ready or closed, and False once it has ended."""
+        has_run = False
+        while not self.is_ready and not self.is_closed:
+            if self.is_running:
+                has_run = True
+            elif has_run or not processes.find(self.resource, self.data):
+                return False
+            time.sleep(0.2)
+        return True
+
+    def request_promotion(self) -> None:
+        """Have the server replay all its WAL, and then leave recovery. Raises StepError."""
+        if self.is_opening:
+            promote = (self.program("pg_ctl"), "promote", "--no-wait", f"--pgdata={self.data}")
+            output(as_postgres(promote, 30))
+        else:
+            self.query("SELECT pg_promote(wait => false)")
 
     def begin_shutdown(self) -> bool:
         """Request a fast shutdown. Return False if the postmaster is missing or does not react."""

@@ -12,6 +12,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from muster_agent.postgresql.programs import log
+from muster_agent.postgresql.rules import format_lsn
 from muster_agent.postgresql.server import Server
 from muster_common import atomic_files
 
@@ -114,8 +115,7 @@ def changes(
             del own[slot]
             yield f"pg_drop_replication_slot('{slot}')"
         elif target > each.lsn:
-            high, low = divmod(target, 2**32)
-            yield f"pg_replication_slot_advance('{slot}', '{high:X}/{low:X}')"
+            yield f"pg_replication_slot_advance('{slot}', '{format_lsn(target)}')"
     for slot, node in sorted(nodes.items()):
         if slot not in own and node in present and local.is_bounded:
             yield f"pg_create_physical_replication_slot('{slot}', true)"

@@ -12,6 +12,7 @@ from muster_agent.postgresql import (
     configuration,
     damage,
     election,
+    inquiry,
     readiness,
     replay,
     rules,
@@ -20,6 +21,7 @@ from muster_agent.postgresql import (
     storage,
     tablespaces,
     wal,
+    wal_end,
 )
 from muster_agent.postgresql.archive import ArchiveError, Contents
 from muster_agent.postgresql.pacemaker import (
@@ -38,10 +40,14 @@ from muster_agent.postgresql.rebuild import Rebuild, progress
 from muster_agent.postgresql.rules import Origin, Position, Record, Voters
 from muster_agent.postgresql.server import Server, State, system_id
 from muster_common.messages import postgresql as messages
+from muster_common.pacemaker.attributes import WAL_END
 from muster_common.postgresql_options import secret_name
 
 COPYING = report("copying")
 _BRISK = 20.0  # seconds for which the job polls quickly, and reports no obstacle
+_AWAITS_WAL = report("copying", messages.AWAITS_WAL)
+_SENDER = """SELECT application_name, state, coalesce(replay_lsn - '0/0', 0)
+FROM pg_stat_replication WHERE state IN ('streaming', 'catchup') ORDER BY backend_start"""
 
 
 class _EndedError(Exception):
@@ -60,6 +66,8 @@ class Standby:
         self._silence: StepError | None = None  # why the primary did not answer
         self._is_damaged = self._has_copied = False
         self._rebuild, self._catch_up = Rebuild(server, self._report), wal.CatchUp(server)
+        self._replay = wal_end.ReplayWatch(server)
+        self._is_opening = False  # since this job has started the server
 
     def run(self) -> None:
         """Take steps until the node is a voter, or its server has failed."""
@@ -120,8 +128,19 @@ class Standby:
             return self._replace(self._rebuild.copy, record)
         if server.node in record.holders:
             storage.set_generation(server, record.generation)
+        if primary is not None:
+            inquiry.withdraw(self._pacemaker, view)
         if not server.is_running:
             return self._start(record, primary)
+        return self._with_running_server(view, record, primary)
+
+    def _with_running_server(self, view: View, record: Record, primary: State | None) -> str | None:
+        server = self._server
+        if server.is_opening:
+            if primary is not None:
+                return self._follow_closed(record)
+            return self._unreachable(view, record, "behind") or self._stand_closed(view, record)
+        self._is_opening = False
         try:
             state = server.state()
         except StepError as silent:
@@ -176,6 +195,8 @@ class Standby:
 
     def _start(self, record: Record, primary: State | None) -> str:
         server = self._server
+        if self._has_run and self._is_opening:
+            return self._after_failed_start("the server has ended", record, primary)
         if self._has_run:
             return self._fail("the server has ended", primary)
         if not server.program("postgres").exists():
@@ -194,14 +215,18 @@ class Standby:
         try:
             startup.start(server, reads_archive=record.timeline == 0)
         except StepError as failed:
-            # It refuses to start once it has fetched the history of a timeline that it has left.
-            timeline = int(server.control()["Latest checkpoint's TimeLineID"])
-            history = server.data / f"pg_wal/{timeline + 1:08X}.history"
-            if primary is None or not history.exists() or self._rebuild.completed:
-                return self._fail(failed, primary)
-            return self._replace(self._rebuild.rewind, record)
-        self._has_run = True
+            return self._after_failed_start(failed, record, primary)
+        self._has_run, self._is_opening = True, server.is_opening
+        self._replay = wal_end.ReplayWatch(server)
         return COPYING
+
+    def _after_failed_start(self, why: object, record: Record, primary: State | None) -> str:
+        # It refuses to start once it has fetched the history of a timeline that it has left.
+        timeline = int(self._server.control()["Latest checkpoint's TimeLineID"])
+        history = self._server.data / f"pg_wal/{timeline + 1:08X}.history"
+        if primary is None or not history.exists() or self._rebuild.completed:
+            return self._fail(why, primary)
+        return self._replace(self._rebuild.rewind, record)
 
     def _fail(self, why: object, primary: State | None) -> str:
         """End the job, unless the server has failed on damaged files and a copy is possible."""
@@ -239,12 +264,42 @@ class Standby:
             return usual
         return report("behind")
 
+    def _follow_closed(self, record: Record) -> str:
+        """Take the step of a server that admits no session. It streams and votes all the same."""
+        server = self._server
+        if configuration.write_replication(server, record.primary) or not server.is_closed:
+            return COPYING
+        senders = {name: rest for name, *rest in server.query(_SENDER, record.primary)}
+        if sender := senders.get(server.node[:63]):
+            self._replay.observe()
+            state, replayed = sender
+            if state != "streaming" or not wal_end.is_consistent(server.control(), int(replayed)):
+                return inquiry.REPLAYING
+            is_voter = server.node in record.voters.names
+            return report("current" if is_voter else "copying", messages.AWAITS_TRANSACTION)
+        if (end := self._replay.read_end()) is None:
+            return inquiry.REPLAYING
+        if not (primary := server.state(record.primary)).is_primary:
+            return COPYING
+        source = wal.Source.read(server, record.primary, primary.replayed)
+        if rules.has_diverged(end.position, primary.replayed, source.history):
+            return self._replace(self._rebuild.rewind, record)
+        if source.missing(end.position.lsn, end.position.lsn):
+            return self._close_gap(record, source, end.position)
+        return progress(f"it admits no session until it streams from {record.primary}", "behind")
+
+    def _read_position(self) -> Position | None:
+        if not self._server.is_opening:
+            return self._server.state().position
+        end = self._replay.read_end()
+        return end.position if end else None
+
     def _close_gap(self, record: Record, source: wal.Source, position: Position) -> str:
         """Take the step of a standby whose next WAL the primary has removed."""
         if self._server.options.archive and self._catch_up.step(source, position):
             self._began = time.monotonic()
             return progress("it reads WAL from the archive", "behind")
-        if self._server.state().position != position:
+        if self._read_position() != position:
             return report("behind")
         return self._replace(self._rebuild.copy, record)
 
@@ -263,20 +318,40 @@ class Standby:
             return COPYING
         return readiness.obstacle(self._server, self._pacemaker, view, record, missing)
 
-    def _update_candidacy(self, view: View, record: Record) -> str:
-        """Tell Pacemaker whether this node may be promoted."""
+    def _stand_closed(self, view: View, record: Record) -> str:
+        """Take part in the election with the position in the server's files."""
+        end = self._replay.read_end() if self._server.is_closed else None
+        if end is not None and end.is_consistent:
+            return self._update_candidacy(view, record, end.position)
+        inquiry.withdraw(self._pacemaker, view)
+        if view.is_settled():
+            self._pacemaker.set_score(self._server.node, NEVER, view)
+        return inquiry.REPLAYING if end is None else _AWAITS_WAL
+
+    def _update_candidacy(self, view: View, record: Record, on_disk: Position | None = None) -> str:
+        """Tell Pacemaker whether this node may be promoted. `on_disk` is for a closed server."""
+        pacemaker, node = self._pacemaker, self._server.node
         if not view.is_settled():  # a fence is pending
             return self._reported or report("current")
-        positions = election.positions(self._server, view, record)
-        if positions is None:  # a promotion has just ended
+        queried = election.positions(self._server, view, record)
+        if queried is None:  # a promotion has just ended
             return self._reported or report("current")
-        missing = election.obstacles(self._pacemaker, view, record, positions)
-        score = NEVER if missing else election.own_score(self._pacemaker, view)
-        self._pacemaker.set_score(self._server.node, score, view)
+        published = inquiry.read_positions(pacemaker, view, record)
+        published |= {node: on_disk} if on_disk else {}
+        known = rules.attainable(node, queried, published)
+        missing = election.obstacles(pacemaker, view, record, known)
+        # A member that does not admit this node may not be admitted by it either.
+        is_cut_off = not missing.isdisjoint(view.online) and time.monotonic() > self._began + _BRISK
+        is_public = on_disk or is_cut_off or pacemaker.attribute(view, node, WAL_END)
+        if node in known and is_public:
+            inquiry.publish(pacemaker, view, record, known[node])
+        pacemaker.set_score(node, NEVER if missing else election.own_score(pacemaker, view), view)
         if not missing:
-            return report("current")
-        if self._server.node not in positions:
+            return report("current", messages.AWAITS_TRANSACTION if on_disk else None)
+        if node not in known:
             return COPYING
+        if ahead := ", ".join(sorted(missing & {*published, *queried} - known.keys())):
+            return progress(f"it waits for the promotion of {ahead}, which has more WAL", "behind")
         return self._obstacle(view, record, missing)
 
     def _originate(self, view: View) -> str:

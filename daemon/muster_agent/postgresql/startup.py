@@ -112,8 +112,9 @@ def start(server: Server, *, reads_archive: bool, as_primary: bool = False) -> N
     refused, began, failure = _tried(server), time.time(), None
     if refused is None:
         if (failure := attempt(wanted)) is None:
-            with suppress(OSError):
-                remember(server, good=wanted)
+            if not server.is_opening:
+                with suppress(OSError):
+                    remember(server, good=wanted)
             return
         refused = _tried(server, again=True)
         if refused is None and (wanted == memory.good or not (wanted or memory.good)):

@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from muster_agent.postgresql import configuration
+from muster_agent.postgresql import configuration, rules
 from muster_agent.postgresql.archive import ArchiveError
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.rules import Position, parse_lsn
@@ -46,10 +46,9 @@ class Source:
 
     def name(self, number: int) -> str:
         """Return a segment's file name: that of the newest timeline that it has a part of."""
-        ends = re.findall(r"(?m)^(\d+)\s+(\w+/\w+)", self.history)
-        later = (int(each) for each, end in ends if parse_lsn(end) // self.size > number)
-        high, low = divmod(number, 2**32 // self.size)
-        return f"{next(later, self.end.timeline):08X}{high:08X}{low:08X}"
+        ends = rules.timeline_ends(self.history)
+        later = (each for each, end in ends.items() if end // self.size > number)
+        return f"{next(later, self.end.timeline):08X}{rules.segment_suffix(number, self.size)}"
 
 
 def fetch(server: Server, source: Source, numbers: Iterable[int]) -> bool:

@@ -10,6 +10,7 @@ from muster_common.messages import postgresql as messages
 from muster_common.messages.cluster import last_copy
 from observe import boot_id, ids, said, spec_as_user_data, status, wait_for
 from postgresql import BLOCK_REPLICATION, DIRECTORY, SYSTEM_ID, block_stream, journal, sh
+from postgresql_agents import BATCH
 from repairs import codes
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(POSTGRESQL)]
@@ -74,6 +75,60 @@ def test_power_cut_of_all_nodes_loses_no_row(db, commits):
         db.lab.kill(node)
     for node in ids(db.nodes):
         db.lab.boot(node)
+    db.assert_recovers(commits)
+
+
+def begin_batch(db):
+    """Leave a transaction open during which no standby that starts admits a session."""
+    primary = db.primary()
+    db.psql(primary, "create table if not exists batch (n int)")
+    db.lab.run(
+        primary.instance_id, "tee", "/run/batch.sql", stdin=f"{BATCH} SELECT pg_sleep(3600);"
+    )
+    psql = "psql --host=/var/run/postgresql --port=5432 --file=/run/batch.sql"
+    sh(db, primary, f"chmod 644 /run/batch.sql; systemd-run --collect --uid=postgres {psql}")
+    sleeping = "select 1 from pg_stat_activity where wait_event = 'PgSleep'"
+    db.until(lambda: db.psql(primary, sleeping), "the batch has written")
+    db.psql(primary, "checkpoint")
+    replayed = (
+        f"select pg_last_wal_replay_lsn() >= '{db.psql(primary, 'select pg_current_wal_lsn()')}'"
+    )
+    for node in db.others(primary):
+        db.until(lambda node=node: db.psql(node, replayed) == "t", "it has the checkpoint")
+        db.psql(node, "checkpoint")
+
+
+def test_power_cut_of_all_nodes_during_a_batch_with_savepoints_loses_no_row(db, commits):
+    begin_batch(db)
+    commits.wait_for_commits(timeout=120)
+    began = time.time()
+    for node in ids(db.nodes):
+        db.lab.kill(node)
+    for node in ids(db.nodes):
+        db.lab.boot(node)
+    db.assert_recovers(commits)
+    assert messages.AWAITS_TRANSACTION.code in journal(db, db.primary(), began)
+
+
+@pytest.mark.soak
+def test_standby_that_admits_no_session_takes_over_with_the_last_commits(db, commits):
+    lost = db.primary()
+    behind, closed = db.others(lost)
+    begin_batch(db)
+    sh(db, closed, "pkill -KILL -x postgres")
+    db.until(lambda: messages.AWAITS_TRANSACTION.code in codes(db.lab, lost), "status says why")
+    block_stream(db, behind, lost)
+    commits.wait_for_commits(timeout=120)
+    db.lab.fault("StartInstances", code="InsufficientInstanceCapacity", status=500)
+    db.lab.kill(lost.instance_id)
+    db.until(lambda: db.promoted() == closed, "it is promoted")
+    sh(db, behind, "iptables -F INPUT")
+    commits.wait_for_commits(timeout=120)
+    db.assert_nothing_lost(commits)
+    db.lab.clear_faults()
+    if db.lab.node(lost.instance_id).machine != "up":
+        db.lab.aws("ec2", "start-instances", "--instance-ids", lost.instance_id)
+    sh(db, closed, "crm_resource --cleanup --resource db")
     db.assert_recovers(commits)
 
 
