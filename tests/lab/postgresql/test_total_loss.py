@@ -13,6 +13,8 @@ from repairs import codes
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(POSTGRESQL)]
 
+SPACES = "/var/lib/muster-data/spaces"
+
 
 def replace_all(db):
     db.terminate(*db.nodes)
@@ -88,22 +90,55 @@ def test_outage_of_s3_holds_up_no_failover_and_leaves_no_gap(db):
     assert numbers == set(range(min(numbers), max(numbers) + 1))
 
 
+def manual_block(word):
+    """Return the manual's commands that contain a word, for a node without sudo."""
+    manual = (CHECKOUT / "docs/postgresql.md").read_text("utf-8")
+    [script] = re.findall(rf"```sh\n([^`]*{word}[^`]*)```", manual)
+    return script.replace("sudo -u postgres", "runuser -u postgres --").replace("sudo ", "")
+
+
+def create_tablespace(cluster, db, name):
+    """Create it with a table of the same name that has 10 rows."""
+    cluster.everywhere(f"install -d -o postgres -m 700 {SPACES}/{name}")
+    db.psql(db.primary(), f"create tablespace {name} location '{SPACES}/{name}'")
+    table = f"create table {name} tablespace {name} as select generate_series(1, 10) n"
+    db.psql(db.primary(), table, "app")
+
+
 @pytest.mark.destructive
-@pytest.mark.soak
-def test_manual_restores_a_point_in_time(db):
+def test_manual_restores_a_point_in_time_without_touching_live_tablespaces(cluster, db):
     await_backup(db)
     primary = db.primary()
-    db.psql(primary, "create table dropped as select 42", "app")
+    create_tablespace(cluster, db, "early")
+    backup = "runuser -u postgres -- pgbackrest --config=/run/muster-postgresql/db/pgbackrest.conf"
+    backup += " --stanza=muster backup --type=diff && echo done"
+    db.until(lambda: sh(db, primary, backup, check=False) == "done", "a backup has the tablespace")
+    create_tablespace(cluster, db, "late")
     moment = db.psql(primary, "select now()")
-    db.psql(primary, "drop table dropped", "app")
+    for table in ("early", "late"):
+        db.psql(primary, f"insert into {table} select generate_series(11, 40)", "app")
+    db.psql(primary, "vacuum freeze early, late", "app")
+    db.psql(primary, "checkpoint")
     archive_segment(db)
-    manual = (CHECKOUT / "docs/postgresql.md").read_text("utf-8")
-    [script] = re.findall(r"```sh\n([^`]*--type=time[^`]*)```", manual)
-    script = re.sub(r'--target="[^"]*"', f'--target="{moment}"', script)
-    standby = db.others(primary)[0]
-    sh(db, standby, f"cd /; {script.replace('sudo -u postgres', 'runuser -u postgres --')}")
-    query = "runuser -u postgres -- psql -h /tmp -p 5433 -At app -c 'table dropped' || true"
-    db.until(lambda: sh(db, standby, query) == "42", "the copy has the table")
+    checksums = f"find {SPACES} -type f | sort | xargs md5sum"
+    live = sh(db, primary, checksums)
+    recipe = re.sub("target='.*'", f"target='{moment}'", manual_block("--type=time"))
+
+    # A location that the recipe does not know of, as after a DROP TABLESPACE.
+    sh(db, primary, re.sub("(?m)^tablespaces=.*", f"tablespaces={SPACES}/early", recipe))
+    state = "systemctl is-active muster-past"
+    db.until(lambda: sh(db, primary, state, check=False) != "active", "the server gives up")
+    assert f"{SPACES}/late" in sh(db, primary, "journalctl -u muster-past")
+    assert sh(db, primary, checksums) == live
+    sh(db, primary, "rm -r /var/lib/muster-past")
+
+    sh(db, primary, recipe)
+    query = "runuser -u postgres -- psql -h /run/muster-past -p 5433 -At app"
+    query += " -c 'select max(early.n), max(late.n) from early, late' -c checkpoint -q"
+    db.until(lambda: sh(db, primary, query, check=False) == "10|10", "the copy has the past")
+    sh(db, primary, f"cd /tmp; {manual_block('pg_dump -h')}")
+    assert "COPY public.late" in sh(db, primary, "cat /tmp/past.sql")
+    assert sh(db, primary, checksums) == live
     db.healthy()
 
 
