@@ -160,6 +160,9 @@ class Instance:
             self._follow()
 
         self._stop_jobs()
+        if self._promoted.exists():  # it still archives its last segments
+            with suppress(OSError):
+                server.elected.touch()
         for name in ("promoted", "balanced", "maintained", "problem", "blocked", "login", "tuned"):
             (server.run / name).unlink(missing_ok=True)
         with suppress(StepError, OSError):

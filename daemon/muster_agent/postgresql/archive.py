@@ -40,6 +40,7 @@ _CAUSES = {
 
 # The archive_command. Its arguments are pgBackRest's command line; it runs in the data directory.
 # An exit status above 125 ends the archiver, which a stopping server does not start again.
+# Only an elected server archives: a restore would follow the timeline of any other.
 _PUSH = r"""# Written by muster.
 is_stopping() { grep -qs '^stopping' postmaster.pid; }
 backlog=$(find pg_wal/archive_status/ -name '*.ready' | wc -l)
@@ -50,6 +51,12 @@ if [ "$backlog" -gt 4 ]; then
         echo "muster: dropped a WAL file without archiving it, to keep the disk from filling" >&2
         exit 0
     fi
+fi
+# A primary that release 0.4.0 has promoted has only the second file.
+if [ ! -e "${0%/*}/elected" ] && [ ! -e "${0%/*}/promoted" ]; then
+    echo "muster: this server does not archive, because the cluster has not promoted it" >&2
+    is_stopping && exit 126
+    exit 1
 fi
 "$@" &
 push=$!

@@ -69,6 +69,7 @@ def promote(server: Server, deadline: float) -> None:
     pacemaker = Pacemaker(server.resource, server.node)
     view, record = _take_record(server, pacemaker, deadline)
     configuration.write_replication(server, voters=record.voters)
+    server.elected.touch()
     server.request_promotion()
     with suppress(StepError):  # the primary's job sets them again
         set_scores(pacemaker, view, record, {})

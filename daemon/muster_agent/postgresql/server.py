@@ -59,6 +59,11 @@ class Server:
         """Root's directory for the configuration and the state since the resource's start."""
         return RUN_ROOT / self.resource
 
+    @property
+    def elected(self) -> Path:
+        """A file that lets the server archive, from its election to its next start as a standby."""
+        return self.run / "elected"
+
     def program(self, name: str) -> Path:
         """Return a program of the data's major version; without data, of the newest one."""
         version = "*"
@@ -176,6 +181,7 @@ class Server:
         self.kill()
         self._remove_locks()
         if not as_primary:
+            self.elected.unlink(missing_ok=True)
             output(as_postgres(["touch", self.data / "standby.signal"], 30))
         elif not self.is_shut_down() or (self.data / "standby.signal").exists():
             raise StepError("the data is not that of a primary that has shut down cleanly")

@@ -73,6 +73,7 @@ class Server:
         settings = self.call("archive.settings()")["result"]
         settings |= {"wal_keep_size": "1GB"} | ({} if reads_archive else {"restore_command": ""})
         lines = "".join(f"{name} = '{value}'\n" for name, value in settings.items())
+        self.shell("touch elected")
         self.shell("cat >> data/postgresql.conf; pg_ctl -D data -l log start", lines)
 
     def create(self):

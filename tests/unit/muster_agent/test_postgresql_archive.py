@@ -78,6 +78,7 @@ class Server:
             run=None,
         )
         self.program("stat", f"echo {1 << 40}")
+        (folder / "elected").touch()
 
     def program(self, name, script):
         (self.folder / name).write_text(f"#!/bin/sh\n{script}\n")
@@ -131,3 +132,11 @@ def test_only_a_shutdown_cuts_archiving_short(server, script, state, backlog, ex
 def test_wal_is_dropped_once_the_backlog_exceeds_the_free_space(server, backlog, free, expected):
     server.program("stat", f"echo {free} '*' {16 << 20}")
     assert server.push("exit 1", backlog=backlog) == expected
+
+
+def test_primary_of_an_earlier_release_archives_and_an_unelected_one_does_not(server):
+    (server.folder / "elected").unlink()
+    assert server.push("exit 0") == (1, False)
+    assert server.push("exit 0", state="stopping") == (ENDS_ARCHIVER, False)
+    (server.folder / "promoted").touch()
+    assert server.push("exit 0") == (0, True)
