@@ -1,6 +1,7 @@
 """The promotion of a standby, once it has every acknowledged commit."""
 
 import os
+import re
 import time
 from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
@@ -67,7 +68,35 @@ def obstacles(
 def promote(server: Server, deadline: float) -> None:
     """Promote this node, or raise StepError. Pacemaker has demoted or fenced the former primary."""
     pacemaker = Pacemaker(server.resource, server.node)
+    newest = _find_newest_timeline(server)
     view, record = _take_record(server, pacemaker, deadline)
+    try:
+        _leave_recovery(server, pacemaker, view, record, deadline)
+    except StepError:
+        with suppress(StepError, OSError):
+            if not server.is_running and view.record is not None:
+                server.kill()
+                if _find_newest_timeline(server) == newest:
+                    _return_record(pacemaker, record, view.record)
+        raise
+
+
+def _find_newest_timeline(server: Server) -> str:
+    """Return the newest one in pg_wal, where a server creates its own before any commit."""
+    names = (each.name for each in (server.data / "pg_wal").iterdir())
+    return max((name[:8] for name in names if re.match("[0-9A-F]{8}", name)), default="")
+
+
+def _return_record(pacemaker: Pacemaker, record: Record, former: Record) -> None:
+    """Undo a promotion that began no timeline: the next one would take that for abandoned."""
+    view = pacemaker.read()
+    if view.record == record and record.generation == former.generation and view.is_settled():
+        pacemaker.write(former)
+
+
+def _leave_recovery(
+    server: Server, pacemaker: Pacemaker, view: View, record: Record, deadline: float
+) -> None:
     configuration.write_replication(server, voters=record.voters)
     server.elected.touch()
     server.request_promotion()

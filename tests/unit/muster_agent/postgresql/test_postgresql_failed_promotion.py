@@ -1,0 +1,54 @@
+"""A promotion that fails before its timeline begins leaves no trace in the record."""
+
+import pytest
+
+from muster_agent import ocf
+from muster_agent.postgresql.server import Server
+from postgresql_servers import wait_for
+
+pytestmark = pytest.mark.long
+
+
+def fail_for_lack_of_space(agents, member):
+    """The server cannot create the first segment of its timeline, and ends."""
+    (member.data / "pg_wal").chmod(0o500)
+    assert agents.act(member, "promote") == ocf.ERR_GENERIC
+    assert not member.is_running
+    (member.data / "pg_wal").chmod(0o700)
+    assert agents.act(member, "stop") == ocf.SUCCESS
+
+
+def test_standbys_follow_without_a_copy_after_their_promotions_have_failed(agents):
+    a, b, c = agents.a, agents.b, agents.c
+    agents.commit(a, 1)
+    assert agents.act(a, "demote") == ocf.SUCCESS
+    for each in (b, c):
+        agents.monitor_until(lambda each=each: agents.rows(a) and each.state().position, a)
+        fail_for_lack_of_space(agents, each)
+    assert agents.act(a, "promote") == ocf.SUCCESS
+    assert agents.record.generation == "aa"
+    agents.boot(b, c)
+    agents.monitor_until(lambda: agents.rows(b) == agents.rows(c) == [1], a, b, c)
+    agents.commit(a, 2)
+    assert not any(agents.members.root.glob("?/replaced-*"))
+
+
+def test_record_stays_if_the_server_has_ended_on_its_new_timeline(agents, monkeypatch):
+    b, request = agents.b, Server.request_promotion
+
+    def promote_and_crash(server):
+        request(server)
+        wait_for(lambda: server.state().is_primary)
+        server.kill()
+
+    agents.crash(agents.a)
+    monkeypatch.setattr(Server, "request_promotion", promote_and_crash)
+    assert agents.act(b, "promote") == ocf.ERR_GENERIC
+    assert (agents.record.primary, agents.record.timeline) == ("b", 2)
+
+
+def test_record_stays_while_a_fence_is_pending(agents):
+    agents.crash(agents.a)
+    agents.set("fence-pending", "true")
+    fail_for_lack_of_space(agents, agents.b)
+    assert agents.record.primary == "b"
