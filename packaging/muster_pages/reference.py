@@ -18,7 +18,7 @@ _SUBJECTS = {
     "Membership and quorum": (11, 18, 28, 30, 34, 41),
     "Fencing": (7, 14, 27, 32, 35, 38, 60),
     "Automatic recovery": (40, 42, 51, 52, 53, 66, 67, 68),
-    "Services, addresses and data": (19, 26, 44, 50, 54, 55, 61, 63, 69, 70, 71, 72, 73),
+    "Services, addresses and data": (19, 26, 44, 50, 54, 55, 61, 63, 69, 70, 71, 72, 73, 78),
     "The spec and pcs": (9, 17, 23, 37, 43, 45, 46, 48),
     "Security": (2, 6, 12, 20, 25, 29, 39),
     "Deployment and operation": (16, 31, 47, 49, 57, 58, 59, 62, 74),
