@@ -14,7 +14,8 @@ from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.server import ROLE, Server
 from muster_common import polling
 
-_SENDERS = f"""SELECT pid, CASE usename WHEN '{ROLE}' THEN state END
+# A candidate that was refused owes nobody its WAL, and a sender to one that is ahead never ends.
+_SENDERS = f"""SELECT pid, CASE WHEN usename = '{ROLE}' AND NOT pg_is_in_recovery() THEN state END
 FROM pg_stat_replication"""  # noqa: S608 - a constant
 # All in seconds.
 _LINGERING = 0.1  # an idle server has ended by then

@@ -3,6 +3,7 @@
 import pytest
 
 from muster_agent import ocf
+from muster_agent.postgresql import configuration, demotion
 from muster_agent.postgresql.server import Server
 from postgresql_servers import wait_for
 
@@ -52,3 +53,15 @@ def test_record_stays_while_a_fence_is_pending(agents):
     agents.set("fence-pending", "true")
     fail_for_lack_of_space(agents, agents.b)
     assert agents.record.primary == "b"
+
+
+def test_demotion_of_a_refused_candidate_does_not_wait_for_a_standby_that_is_ahead(agents):
+    b, c = agents.b, agents.c
+    agents.disconnect(b)
+    agents.commit(agents.a, 1)
+    agents.crash(agents.a)
+    configuration.write_replication(c, "b")  # as after the notification
+    wait_for(lambda: "c" in b.standbys() and b.standbys()["c"].flushed)
+    demotion.shut_down(b, 15)
+    assert b.control()["Database cluster state"] == "shut down in recovery"
+    assert "database system is shut down" in (agents.members.root / "b.log").read_text()
