@@ -20,7 +20,7 @@ THRESHOLDS = {
     "muster-helper@.service": 28,
     "muster-monitor.service": 16,
     "muster-rejoin.service": 16,
-    "muster-supervisor.service": 23,
+    "muster-supervisor.service": 24,
     "muster-watchdog.service": 25,
     "muster-watch.service": 16,
     "muster-watch-remote.service": 16,

@@ -320,7 +320,7 @@ def start_drill(kind):
         patch.object(drill, "_read_state", lambda: cluster_state.read(disturbed.status(kind))),
         patch.object(drill.names, "cib", lambda: EMPTY_CIB),
     ):
-        return reaches(drill, "_objections", lambda: drill.survey(context, Mock()))
+        return reaches(drill.names, "cluster", lambda: drill.survey(context, Mock()))
 
 
 # --- PostgreSQL's agent ---
