@@ -1,5 +1,6 @@
 """A directory that follows its service: where it is mounted, and what must never happen."""
 
+import html
 import json
 import time
 import tomllib
@@ -14,6 +15,7 @@ from muster_bench.commits import Commits
 from muster_cli import SAME, attempt, plan, refusal
 from muster_common.messages import data as messages
 from muster_demo.cluster import PRIVATE
+from spec_changes import FILE
 
 NOTES_UNIT = """[Service]
 ExecStart=sh -c 'exec sleep infinity >> /srv/notes/log'
@@ -267,9 +269,11 @@ def test_only_a_directory_that_was_never_used_is_given_up_without_a_request(clus
 
     mark = cluster.mark()
     assert_refused(cluster, spec("/srv/dairy"), messages.DIRECTORY_ABANDONED)
-    cluster.run(cluster.dc(), "cat > /etc/muster/muster.toml; muster spec push", spec(""))
-    said = refusal(cluster, cluster.dc(), "muster apply --prune data-srv-diary")
-    assert "/srv/diary" in said
+    dc = cluster.dc()
+    cluster.run(dc, f"cat > {FILE}", spec(""))
+    for command in ("muster spec push", "muster apply --prune data-srv-diary"):
+        assert '"/srv/diary" = ' in refusal(cluster, dc, command)
+    cluster.run(dc, f"cat > {FILE}", spec("/srv/diary"))
     assert cluster.disturbances(mark) == []
 
     prune(cluster, spec("") + 'fresh_start = { "/srv/diary" = "local" }\n')
@@ -283,7 +287,8 @@ def test_only_a_directory_that_was_never_used_is_given_up_without_a_request(clus
 def test_unit_stays_stopped_on_an_emptied_directory_and_without_its_mount(cluster):
     def await_refusal(message):
         def has_refused():
-            reasons = (x.get("exitreason") for x in cluster.state().iterfind("failures/failure"))
+            failures = cluster.state().iterfind("failures/failure")
+            reasons = (html.unescape(each.get("exitreason")) for each in failures)
             return any(message.why.rpartition("}")[2] in each for each in reasons)
 
         cluster.until(has_refused, "the start is refused")
@@ -303,6 +308,11 @@ def test_unit_stays_stopped_on_an_emptied_directory_and_without_its_mount(cluste
     cluster.run(node, f"echo restored > {STORE}/srv/memo/log; pcs resource cleanup")
     cluster.until(lambda: where(cluster, "memo"), "it runs on the restored file")
     cluster.settle()
+
+    elsewhere = data.replace('"data" }', '"data", path = "/memo-2" }')
+    apply(cluster, SPEC + service + elsewhere + 'fresh_start = { "/srv/memo" = "new" }\n')
+    assert cluster.state().findall("failures/failure") == []
+    assert cluster.run(holder(cluster), "cat /srv/memo/log") == "image"
 
     cluster.run(node, "pcs resource delete data-srv-memo; pcs resource delete data-srv-memo-copy")
     await_refusal(messages.UNIT_LACKS_MOUNT)
