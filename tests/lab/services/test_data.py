@@ -277,7 +277,7 @@ def test_only_a_directory_that_was_never_used_is_given_up_without_a_request(clus
     assert cluster.disturbances(mark) == []
 
     prune(cluster, spec("") + 'fresh_start = { "/srv/diary" = "local" }\n')
-    assert cluster.state().findall("failures/failure") == []
+    cluster.until(lambda: where(cluster, "diary"), "it runs again after the unmount has ended it")
     assert cluster.run(where(cluster, "diary"), "findmnt /srv/diary || true") == ""
     assert "/srv/diary" in list_fresh_starts(cluster, cluster.dc())[-1]
     cluster.configure(SPEC)
