@@ -40,7 +40,7 @@ EXPOSURE = {
     "muster-helper@0.service": 2.8,
     "muster-monitor.service": 1.6,
     "muster-rejoin.service": 1.6,
-    "muster-supervisor.service": 2.3,
+    "muster-supervisor.service": 2.4,
     "muster-watchdog.service": 2.5,
     "muster-watch.service": 1.6,
     "muster-watch-remote.service": 1.6,
