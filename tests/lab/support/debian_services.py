@@ -34,6 +34,7 @@ SERVICES = {
 PROCESSES = {name: service.processes for name, service in SERVICES.items()}
 RESOURCES = "".join(
     f'[[resource]]\nid = "{name}"\nagent = "systemd:{name}"\nhealth = "{service.health}"\n'
+    "data = false\n"  # each node has its own files, which would otherwise hold a move
     for name, service in SERVICES.items()
 )
 PACKAGES = ("nginx", "nginx-common", "redis-server", "redis-tools", "mariadb-server", "podman")
