@@ -66,7 +66,7 @@ def add_contact():
 def put_event():
     event = f"UID:{ITEM}\nDTSTART:20300101T090000Z\nDTSTAMP:20300101T090000Z"
     calendar = f"BEGIN:VCALENDAR\nVERSION:2.0\nBEGIN:VEVENT\n{event}\nEND:VEVENT\nEND:VCALENDAR\n"
-    curl, url = ("curl", "--silent", "--user", "anna:lab"), "http://127.0.0.1:5232/anna/work/"
+    curl, url = ("curl", "--silent", "--user", "anna:lab"), "http://127.0.0.1:5232/anna/calendar/"
     subprocess.run([*curl, "--request", "MKCALENDAR", url], check=True)  # it may exist
     upload = ("--fail", "--request", "PUT", "--data-binary", calendar, f"{url}{ITEM}.ics")
     subprocess.run([*curl, *upload], check=True)
