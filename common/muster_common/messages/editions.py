@@ -23,6 +23,8 @@ EDITION_RISKS = {
     3: "a systemd unit has 100 s to start or stop unless the spec says otherwise, even if its own"
     " timeouts allow more, so a database can be killed while it writes its data. A node whose"
     " disk stalls keeps its resources",
+    4: "PostgreSQL sends its first keepalive after two hours, so a load balancer can drop the"
+    " connection of a long query, and the session of a lost client keeps its locks",
 }
 FOUNDER_EDITION_DIFFERS = Message(
     "peer-edition-differs",

@@ -60,7 +60,7 @@ HEALTH_NEEDS_EDITION = Message(
     "health-needs-edition",
     "the health check of [[resource]] {resource} needs edition 3 or later",
     "in edition {edition} a check that fails on every node would not be retried safely",
-    "upgrade muster on all nodes, and set `edition = 4` in [cluster]",
+    "upgrade muster on all nodes, and set `edition = 5` in [cluster]",
 )
 HEALTH_UNCHECKED = Message(
     "health-unchecked",

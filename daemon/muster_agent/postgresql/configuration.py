@@ -30,6 +30,13 @@ DEFAULTS = {
     "wal_retrieve_retry_interval": "1s",
     "wal_sender_timeout": "15s",
 }
+# A load balancer forgets a connection after 350 idle seconds; Linux first probes after two hours.
+_KEEPALIVES = {
+    "tcp_keepalives_count": "6",
+    "tcp_keepalives_idle": "60",
+    "tcp_keepalives_interval": "10",
+}
+_KEEPALIVES_EDITION = 5
 _OPENSSL = "[req]\ndistinguished_name=dn\n[dn]\n[ca]\nbasicConstraints=critical,CA:TRUE\n"
 
 
@@ -85,6 +92,7 @@ def effective(
     *,
     reads_archive: bool,
     is_primary: bool,
+    edition: int,
 ) -> dict[str, str]:
     """Return all settings for the data that is in place. Raises StepError.
 
@@ -94,10 +102,12 @@ def effective(
         named: see `wanted_limits`. Any other limit stays as high as the data has it.
         reads_archive: for a restore; an outage of S3 must not hold up a standby.
         is_primary: only then can a limit be lower than the data's.
+        edition: of the cluster's defaults.
     """
     repository = archive(server)
     archiving = repository.settings() if repository else {"archive_mode": "off"}
-    settings = DEFAULTS | archiving | dict(wanted)
+    keepalives = _KEEPALIVES if edition >= _KEEPALIVES_EDITION else {}
+    settings = DEFAULTS | keepalives | archiving | dict(wanted)
     if not reads_archive:
         settings["restore_command"] = ""
     control, limits = server.control(), wanted_limits(wanted, named)

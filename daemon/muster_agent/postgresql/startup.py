@@ -31,6 +31,7 @@ class Memory:
         fingerprint: of the last options that it has seen.
         has_changed: they have changed under this release, so restarts for them are wanted.
         limits: those that the settings have ever named. The others stay as the data has them.
+        edition: the cluster's, as last seen. Its defaults need no restart.
     """
 
     options: Mapping[str, str] = field(default_factory=dict)
@@ -38,6 +39,7 @@ class Memory:
     fingerprint: str = ""
     has_changed: bool = False
     limits: list[str] = field(default_factory=list)
+    edition: int = 1
 
     @classmethod
     def load(cls, directory: Path) -> "Memory":
@@ -98,7 +100,12 @@ def start(server: Server, *, reads_archive: bool, as_primary: bool = False) -> N
 
     def attempt(settings: Settings) -> StepError | None:
         given = configuration.effective(
-            server, settings, memory.limits, reads_archive=reads_archive, is_primary=as_primary
+            server,
+            settings,
+            memory.limits,
+            reads_archive=reads_archive,
+            is_primary=as_primary,
+            edition=memory.edition,
         )
         configuration.write_settings(server, given)
         _write(server.run / "started.json", given)

@@ -117,6 +117,7 @@ class Tuning:
             options=dict(self._given),
             fingerprint=self._fingerprint,
             has_changed=memory.has_changed or has_changed,
+            edition=view.edition,
         )
 
     def _apply(
@@ -129,6 +130,7 @@ class Tuning:
             memory.limits,
             reads_archive=record.timeline == 0,
             is_primary=is_primary,
+            edition=memory.edition,
         )
         if configuration.write_settings(server, effective):
             log(f"{server.resource}: reloading the settings")

@@ -16,7 +16,7 @@ from muster_spec.spec.fencing import Fencing
 from muster_spec.spec.schema import DiscoverySource, SecretSource, Spec
 from muster_spec.spec.values import PATTERN
 
-FIRST, NEWEST = 1, 4
+FIRST, NEWEST = 1, 5
 EXPIRING = 2  # the only edition whose failures expire by default (ADR 51)
 KEY = "cluster.edition"  # in the spec, and among the keys by which nodes compare specs
 FENCING_AGENT = "fencing.agent"
