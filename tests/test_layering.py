@@ -132,7 +132,7 @@ LAYERS = {
         cli timeline seal
         image history rotation backup jobs init
         report workstation
-        drill
+        data drill
         commands
         __main__
     """,

@@ -53,6 +53,7 @@ LINES = {
     "backup": ["--output out.tar.gz"],
     "restore": ["kept.tar.gz"],
     "token": ["rotate"],
+    "data": [],
     "image": [],
     "seal": [],
     "init": [],

@@ -51,6 +51,7 @@ VERBS: dict[str, tuple[str, str]] = {
     "history": ("muster.commands.history", "show failovers, fences and planned moves"),
     "timeline": ("muster.commands.timeline", "show the founding from boot to formed"),
     "report": ("muster.commands.report", "collect logs and configuration for support"),
+    "data": ("muster.commands.data", "list, take and restore snapshots of the data"),
     "backup": ("muster.commands.backup", "back up the spec and Pacemaker's configuration"),
     "restore": ("muster.commands.restore", "restore the configuration from a backup"),
     "metrics": ("muster.commands.metrics", "print metrics for Prometheus"),

@@ -88,6 +88,13 @@ class Cluster:
             )
             raise
 
+    def map_nodes(self) -> dict[str, str]:
+        """Return node name -> instance id, for the running instances that the status lists."""
+        running = instances.running(instances.of_cluster(self.aws, self.name))
+        status = ssm.Inquiry(self.aws, self.name, {"report": "status"}).ask(running).document
+        pairs = ((text(x, "name"), text(x, "instance_id")) for x in rows(status or {}, "nodes"))
+        return {name: instance_id for name, instance_id in pairs if instance_id in running}
+
     def candidates(self, *, on_dc: bool = False, avoid: str = "", idle: bool = False) -> list[str]:
         """Return the instances to try: first the DC, which a rolling reboot takes last.
 

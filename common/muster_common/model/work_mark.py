@@ -1,8 +1,8 @@
-"""The mark of a drill, an apply or a roll: a transient attribute of the node that runs it."""
+"""The mark of a drill, an apply, a restore or a roll: a transient attribute of its node."""
 
 from dataclasses import dataclass
 
-WORKS = ("apply", "drill", "roll")
+WORKS = ("apply", "drill", "restore", "roll")
 LIFETIME = 90.0  # seconds for which a mark outlives a program that was killed
 
 

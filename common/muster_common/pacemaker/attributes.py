@@ -172,7 +172,7 @@ NOT_ASSUMED_AT = "muster-not-assumed"
 """The transient node attribute with the time of the fallback's last refusal on that node."""
 
 UNDER_WAY = "muster-under-way-"
-"""With `apply`, `drill` or `roll`: the transient node attribute with a `model.work_mark`."""
+"""With one of `WORKS`: the transient node attribute with a `model.work_mark`."""
 
 DRILL = "muster-drill"
 """The private attribute of the node that runs a drill: when its claim expires, and its name."""

@@ -34,6 +34,7 @@ class Kind(StrEnum):
     ROLL = "roll"
     DRILL = "drill"
     APPLY = "apply"
+    RESTORE = "restore"  # of a store's data
     # Pacemaker's status does not show the following ones.
     MANUAL_MODE = "manual-mode"
     JOIN = "join"
@@ -63,6 +64,7 @@ _DESCRIPTIONS = {
     Kind.ROLL: "a roll is replacing the nodes",
     Kind.DRILL: "a drill is running on {node}",
     Kind.APPLY: "a plan is being applied on {node}",
+    Kind.RESTORE: "data is being restored by {node}",
     Kind.MANUAL_MODE: '[replace] mode is "manual"',
     Kind.JOIN: "{node} is joining",
     Kind.UNHEARD: "musterd on {node} is not ready",

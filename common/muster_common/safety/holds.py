@@ -44,6 +44,7 @@ class Action(StrEnum):
     ADOPT = "adopt a cluster"
     DRILL = "run a drill"
     APPLY = "apply a plan"
+    RESTORE = "restore data"
     ROLL = "replace the next instance in `muster image roll`"
 
 
@@ -76,23 +77,23 @@ REPAIRS: Mapping[Action, tuple[Kind, ...]] = {
 """What answers a fault. These rows never contain `activity.MARKED`."""
 
 PLANNED: Mapping[Action, tuple[Kind, ...]] = {
-    Action.DRAIN: (*_TURN_TAKEN, Kind.DRILL, Kind.APPLY),
-    Action.REBOOT: (*_NODE_AWAY, Kind.HANG, Kind.APPLY),
+    Action.DRAIN: (*_TURN_TAKEN, Kind.DRILL, Kind.APPLY, Kind.RESTORE),
+    Action.REBOOT: (*_NODE_AWAY, Kind.HANG, Kind.APPLY, Kind.RESTORE),
     Action.TAKE_OVER: (
         *(Kind.MANUAL_MODE, Kind.MAINTENANCE, *_MEMBER_DOWN, Kind.LAST_VOTE),
-        *(Kind.STANDBY, Kind.LEAVE, Kind.HANG, Kind.DRILL, Kind.APPLY),
+        *(Kind.STANDBY, Kind.LEAVE, Kind.HANG, Kind.DRILL, Kind.APPLY, Kind.RESTORE),
     ),
     Action.COMPLETE_LAUNCH: (Kind.UNPROMOTED,),  # the group then gives up an old member for good
-    Action.DEPART: (*_MEMBER_DOWN, Kind.HANG, Kind.DRILL, Kind.APPLY),
+    Action.DEPART: (*_MEMBER_DOWN, Kind.HANG, Kind.DRILL, Kind.APPLY, Kind.RESTORE),
     Action.FENCE_TEST: (
         *(*_NO_VOTE_TO_SPARE, Kind.REMOTE_AWAY),
-        *(Kind.MAINTENANCE, Kind.HANG, Kind.APPLY),
+        *(Kind.MAINTENANCE, Kind.HANG, Kind.APPLY, Kind.RESTORE),
     ),
     Action.DRILL_KILL: (Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCE, Kind.HANG),
     Action.DRILL_DATA: (Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCE, Kind.HANG),
     Action.RESTART_DATABASE: (
         *(Kind.MAINTENANCE, Kind.NO_QUORUM, *_MEMBER_DOWN, Kind.STANDBY, Kind.REBOOT),
-        *(Kind.LEAVE, Kind.ROLL, Kind.DRILL, Kind.APPLY),
+        *(Kind.LEAVE, Kind.ROLL, Kind.DRILL, Kind.APPLY, Kind.RESTORE),
     ),
 }
 """The steps of planned work."""
@@ -102,11 +103,16 @@ COMMANDS: Mapping[Action, tuple[Kind, ...]] = {
     Action.REQUEST_REBOOT: (Kind.REBOOT, *_MEMBER_DOWN, Kind.STANDBY, Kind.REMOTE_AWAY),
     Action.ADOPT: _NO_VOTE_TO_SPARE,
     Action.DRILL: (
-        *(Kind.APPLY, Kind.ROLL, Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCING_OFF),
+        *(Kind.APPLY, Kind.ROLL, Kind.RESTORE),
+        *(Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCING_OFF),
         *(*_MEMBER_DOWN, Kind.STANDBY, Kind.REMOTE_AWAY, Kind.LEAVE),
     ),
-    Action.APPLY: (Kind.DRILL,),
-    Action.ROLL: (Kind.DRILL, Kind.APPLY),
+    Action.APPLY: (Kind.DRILL, Kind.RESTORE),
+    Action.RESTORE: (  # it may be the repair of a degraded cluster, so a member may be offline
+        *(Kind.RESTORE, Kind.APPLY, Kind.DRILL, Kind.ROLL),
+        *(Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCE, Kind.START_OR_STOP),
+    ),
+    Action.ROLL: (Kind.DRILL, Kind.APPLY, Kind.RESTORE),
 }
 """What an administrator starts."""
 

@@ -32,7 +32,7 @@ from musterd.status.timestamps import rfc3339
 
 # The other activities are states of nodes, which status lists anyway.
 _WORK = (
-    *(Kind.FENCE, Kind.MAINTENANCE, Kind.DRILL, Kind.APPLY, Kind.ROLL),
+    *(Kind.FENCE, Kind.MAINTENANCE, Kind.DRILL, Kind.APPLY, Kind.ROLL, Kind.RESTORE),
     *(Kind.REBOOT, Kind.EVENT, Kind.JOIN, Kind.LEAVE),
 )
 

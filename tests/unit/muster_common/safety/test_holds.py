@@ -22,6 +22,7 @@ import disturbed
 from disturbed import OWN, TARGET, in_musterd, observation
 from fake_node import MEMBERS
 from formed import NEWCOMER, TAGS, digest, form, with_members
+from muster.data import hold
 from muster.drill import live as drill
 from muster.errors import ClientError
 from muster.image import roll
@@ -323,6 +324,12 @@ def start_drill(kind):
         return reaches(drill.names, "cluster", lambda: drill.survey(context, Mock()))
 
 
+def start_restore(kind):
+    tools = Mock(status=lambda **_: disturbed.status(kind))
+    with patch.object(hold, "pacemaker", lambda: tools):
+        return reaches(hold, "Mark", hold.restoring().__enter__)
+
+
 # --- PostgreSQL's agent ---
 
 
@@ -337,6 +344,7 @@ OTHERS = {
     Action.RESTART_DATABASE: restart_database,
     Action.RESTORE_QUORUM: restore_quorum,
     Action.DRILL: start_drill,
+    Action.RESTORE: start_restore,
     Action.ROLL: lambda kind: not roll._holds({"activities": [*reported(kind)["activities"]]}),
 }
 
@@ -388,6 +396,9 @@ FORBIDDEN = {
         *(Action.DRILL, Action.ROLL),
     },
 }
+FORBIDDEN[Kind.RESTORE] = {*FORBIDDEN[Kind.APPLY], Action.APPLY}
+for _kind in (Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCE, Kind.START_OR_STOP, *MARKED):
+    FORBIDDEN[_kind] = {*FORBIDDEN[_kind], Action.RESTORE}
 for _kind in (  # a restart of the database needs a complete cluster that nobody else works on
     *(Kind.NO_QUORUM, Kind.OFFLINE, Kind.START_OR_STOP, Kind.FENCE, Kind.STANDBY),
     *(Kind.MAINTENANCE, Kind.REBOOT, Kind.LEAVE, *MARKED),

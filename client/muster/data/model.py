@@ -1,0 +1,120 @@
+"""What `muster data` and a kind of store exchange.
+
+A kind's `find` and `STEPS` run as root on a member. Its other functions run where the command was
+typed, and reach the cluster only through a `Site`. Everything raises ClientError.
+"""
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Protocol
+from xml.etree.ElementTree import Element
+
+from muster.aws import Aws
+from muster_api.json_fields import Document
+
+Say = Callable[[str], object]
+Step = Callable[[Document, Say], Document]
+"""Takes its arguments and a printer of progress. It continues if the workstation is lost."""
+
+
+@dataclass(frozen=True)
+class DataStore:
+    """A shared disk, a file system or a database.
+
+    Attributes:
+        kind: its key in `kinds.MODULES`.
+        name: its name in the spec.
+        aliases: other names that select it, such as the services that keep data on it.
+    """
+
+    kind: str
+    name: str
+    aliases: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class RestorePoint:
+    """A snapshot or a backup; `time` is in seconds since 1970, `state` one of the constants."""
+
+    id: str
+    time: float
+    state: str = "ready"
+    label: str = ""
+
+
+READY, PENDING, FAILED = "ready", "pending", "failed"
+
+
+@dataclass(frozen=True)
+class Listing:
+    """A store's restore points, and sentences such as the range of times or the kept copies."""
+
+    points: Sequence[RestorePoint]
+    notes: Sequence[str] = ()
+
+
+@dataclass(frozen=True)
+class RestoreRequest:
+    """The options of a restore. Without a point and a time, it is of the newest point."""
+
+    point: str = ""
+    time: float | None = None
+    is_beside: bool = False
+
+
+@dataclass(frozen=True)
+class Change:
+    """What the user is asked to confirm. Planning it has changed nothing.
+
+    Attributes:
+        summary: sentences that say what happens.
+        loss: what the service will no longer have; "" for nothing, and then nobody is asked.
+        perform: makes the change, and returns sentences with the result and the way back.
+    """
+
+    summary: Sequence[str]
+    loss: str
+    perform: Callable[[], Sequence[str]]
+
+
+class Site(Protocol):
+    """The cluster, from one of its members or from a workstation."""
+
+    def run(self, kind: str, step: str, arguments: Document, node: str = "") -> Document:
+        """Run one of a kind's `STEPS` on a member; without `node` on any, the same each time."""
+
+    def connect(self) -> Aws:
+        """Return the account, with the operator's credentials."""
+
+    def say(self, line: str) -> None:
+        """Print progress."""
+
+    def now(self) -> float:
+        """Return seconds since 1970."""
+
+    def format_command(self, *words: str) -> str:
+        """Return `muster data WORDS` as this user would type it."""
+
+
+class StoreKind(Protocol):
+    """The interface of the modules in `kinds.MODULES`."""
+
+    STEPS: Mapping[str, Step]
+
+    def find(self, cib: Element, /) -> Iterable[DataStore]:
+        """Return the cluster's stores of this kind."""
+
+    def list_points(self, site: Site, store: DataStore, /) -> Listing:
+        """Return the restore points, in any order."""
+
+    def take_point(self, site: Site, store: DataStore, label: str, /) -> RestorePoint:
+        """Take a restore point, and return it once it can be restored."""
+
+    def plan_restore(self, site: Site, store: DataStore, request: RestoreRequest, /) -> Change:
+        """Return the restore."""
+
+    def plan_undo(self, site: Site, store: DataStore, /) -> Change:
+        """Return the change back to the data that the last restore has replaced."""
+
+    def plan_cleanup(self, site: Site, store: DataStore, /) -> Change:
+        """Return the end of a restore beside the service, and of an interrupted one."""

@@ -1,0 +1,128 @@
+"""The two places in which `muster data` runs: a member, and a workstation."""
+
+import argparse
+import json
+import shlex
+from functools import cached_property
+
+from muster.aws import Aws
+from muster.cli.context import Context, require_root
+from muster.cluster.programs import pacemaker
+from muster.data import kinds
+from muster.errors import ClientError
+from muster.jobs.protocol import Request
+from muster.workstation import operations
+from muster.workstation.jobs import Job
+from muster_api.constants import Exit
+from muster_api.json_fields import Document, decode, number, part, text
+
+
+class _Terminal:
+    def __init__(self, context: Context) -> None:
+        self._context = context
+
+    def say(self, line: str) -> None:
+        """Print progress to standard error, which leaves standard output to the result."""
+        self._context.complain(line.removesuffix("\n"))
+
+    def now(self) -> float:
+        """Return seconds since 1970."""
+        return self._context.wall()
+
+
+class MemberSite(_Terminal):
+    """This node. Raises ClientError."""
+
+    def __init__(self, context: Context) -> None:
+        require_root("reach the cluster's data")
+        super().__init__(context)
+
+    def run(self, kind: str, step: str, arguments: Document, node: str = "") -> Document:
+        """Run a step here. Arguments and result pass through JSON, as from a workstation."""
+        if node and node != pacemaker().node_name():
+            raise ClientError(
+                f"this must run on {node}",
+                fix="the same command there, or on a workstation with --cluster NAME",
+            )
+        result = kinds.run_step(kind, step, json.loads(json.dumps(arguments)), self.say)
+        return decode(json.dumps(result)) or {}
+
+    def connect(self) -> Aws:
+        """Refuse: a node has only the nodes' role."""
+        raise ClientError(
+            "this needs an operator's AWS credentials",
+            why="the nodes' role may not change snapshots or backups",
+            fix="the same command on a workstation, with --cluster NAME",
+        )
+
+    def format_command(self, *words: str) -> str:
+        """Return a command for root."""
+        return shlex.join(("sudo", "muster", "data", *words))
+
+
+class WorkstationSite(_Terminal):
+    """The cluster that `--cluster` names. Each step is a job. Raises ClientError."""
+
+    def __init__(self, options: argparse.Namespace, context: Context) -> None:
+        super().__init__(context)
+        self._options, self._cluster = options, operations.Cluster("data", options, context)
+        self._chosen: list[str] = []
+
+    def run(self, kind: str, step: str, arguments: Document, node: str = "") -> Document:
+        """Run a step on a member, and raise its error here."""
+        cluster = self._cluster
+        instance_ids = self._members.get(node, []) if node else self._chosen or self._ranked
+        job = Job(cluster.aws, cluster.name, instance_ids)
+        if not node:
+            self._chosen = [job.instance_id, *(x for x in self._ranked if x != job.instance_id)]
+        call = json.dumps({"kind": kind, "step": step, "arguments": arguments})
+        ended = job.run(Request(["data", f"--step={call}"]), None, self.say)
+        if (reply := decode(ended.out)) is None:
+            raise ClientError(
+                f"{job.instance_id} has not run the step {step}",
+                why="see above; a node needs a release with `muster data`",
+                fix="upgrade the nodes (docs/upgrading.md)",
+            )
+        if failure := part(reply, "error"):
+            what, why, fix = (text(failure, key) for key in ("what", "why", "fix"))
+            error = ClientError(what, why=why, fix=self._adapt(fix))
+            error.exit = Exit(int(number(failure, "exit")))
+            raise error
+        return part(reply, "result")
+
+    def connect(self) -> Aws:
+        """Return the account of `--region` and the environment's credentials."""
+        return self._cluster.aws
+
+    def format_command(self, *words: str) -> str:
+        """Return a command with this one's `--cluster` and `--region`."""
+        region = ("--region", self._options.region) if self._options.region else ()
+        return shlex.join(("muster", "data", *words, "--cluster", self._cluster.name, *region))
+
+    def _adapt(self, fix: str) -> str:
+        """Return a node's advice for this machine, if it is one command of `muster data`."""
+        words = fix.split()
+        is_own = words[:3] == ["sudo", "muster", "data"] and shlex.join(words) == fix
+        return self.format_command(*words[3:]) if is_own else fix
+
+    @cached_property
+    def _ranked(self) -> list[str]:
+        return self._cluster.candidates(idle=True)
+
+    @cached_property
+    def _members(self) -> dict[str, list[str]]:
+        return {name: [instance_id] for name, instance_id in self._cluster.map_nodes().items()}
+
+
+def serve_step(call: str, context: Context) -> int:
+    """Run a workstation's step on this member, and print its result or its error as JSON."""
+    request = decode(call) or {}
+    try:
+        site = MemberSite(context)
+        result = site.run(text(request, "kind"), text(request, "step"), part(request, "arguments"))
+    except ClientError as error:
+        failure = {"what": error.what, "why": error.why, "fix": error.fix, "exit": error.exit}
+        context.say(json.dumps({"error": failure}))
+        return error.exit
+    context.say(json.dumps({"result": result}))
+    return Exit.OK
