@@ -10,20 +10,25 @@ if TYPE_CHECKING:
     Result = TypeVar("Result")
 
 Sleep = Callable[[float], None]
+Now = Callable[[], float]
 
 
-def pause(seconds: float, deadline: float, sleep: Sleep | None = None) -> bool:
+def pause(
+    seconds: float, deadline: float, sleep: Sleep | None = None, now: Now | None = None
+) -> bool:
     """Sleep and return True, unless that would reach the deadline."""
-    if time.monotonic() + seconds >= deadline:
+    if (now or time.monotonic)() + seconds >= deadline:
         return False
     (sleep or time.sleep)(seconds)
     return True
 
 
-def attempts(deadline: float, interval: float, sleep: Sleep | None = None) -> Iterator[None]:
+def attempts(
+    deadline: float, interval: float, sleep: Sleep | None = None, now: Now | None = None
+) -> Iterator[None]:
     """Yield at once, even after the deadline, and then after each pause that ends before it."""
     yield
-    while pause(interval, deadline, sleep):
+    while pause(interval, deadline, sleep, now):
         yield
 
 

@@ -3,11 +3,21 @@
 Jobs are processes, so the CIB is a directory.
 """
 
+import math
 import os
 from contextlib import contextmanager, suppress
 
 from muster_agent import ocf
-from muster_agent.postgresql import actions, configuration, primary, server, startup, wal_end
+from muster_agent.postgresql import (
+    actions,
+    configuration,
+    primary,
+    server,
+    startup,
+    tuning,
+    upkeep,
+    wal_end,
+)
 from muster_agent.postgresql.actions import Instance
 from muster_agent.postgresql.pacemaker import NEVER, REPLICA, SCORE, Member, Pacemaker, View
 from muster_agent.postgresql.programs import Job, StepError
@@ -174,18 +184,14 @@ def agents(members, monkeypatch):
     made = Agents(members)
     made.found()
     made.play_pacemaker(monkeypatch)
-    monkeypatch.setenv("OCF_RESKEY_CRM_meta_interval", "3000")
     monkeypatch.setattr(server, "_OPENING", 1)
     monkeypatch.setattr(wal_end, "_STILL", 0.5)
     monkeypatch.setattr(actions, "SOCKETS", members.root)
     monkeypatch.setattr(startup, "start", start)
-    for owner, name in (
-        (configuration, "write_certificates"),
-        (primary, "provide_login"),
-        (Instance, "_start_tuning"),
-        (Instance, "_start_upkeep"),
-    ):
-        monkeypatch.setattr(owner, name, lambda *_: None)
+    monkeypatch.setattr(configuration, "write_certificates", lambda _: None)
+    monkeypatch.setattr(primary, "provide_login", lambda *_: None)
+    monkeypatch.setattr(tuning.Tuning, "run", lambda _: math.inf)
+    monkeypatch.setattr(upkeep, "run", lambda *_, **__: math.inf)
     try:
         yield made
     finally:

@@ -48,6 +48,10 @@ def _perform(action: str) -> int:
     server = Server(resource, ocf.parameter("CRM_meta_on_node"), options)
     instance = Instance(server, ocf.seconds("timeout", 60), given, invalid)
     try:
+        if action == "monitor":
+            return instance.monitor(is_probe=not ocf.seconds("interval", 0))
+        if action == "notify":
+            return instance.notify(ocf.parameter("CRM_meta_notify_promote_uname"))
         status: int = getattr(instance, action)()
     except AgentError as failed:
         ocf.report(failed.sentence, failed.code, failed.fix)

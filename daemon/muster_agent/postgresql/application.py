@@ -8,7 +8,7 @@ import hashlib
 import json
 from contextlib import suppress
 
-from muster_agent.postgresql.pacemaker import Pacemaker, View, report
+from muster_agent.postgresql.pacemaker import View, report
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.server import Server
 from muster_common import atomic_files
@@ -79,7 +79,7 @@ def provide(server: Server, view: View, owner: str, database: str) -> None:
             problems.append(f"{name}: {failed}")
     problem = report("current", messages.APPLICATION_FAILED, "; ".join(problems))
     with suppress(StepError):
-        Pacemaker(server.resource, server.node).note(view, TOPIC, problem if problems else None)
+        server.pacemaker.note(view, TOPIC, problem if problems else None)
 
 
 def repeat(server: Server, view: View) -> None:

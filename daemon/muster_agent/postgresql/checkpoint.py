@@ -25,7 +25,7 @@ def before_stop(address: str, node: str, deadline: float) -> None:
     """Checkpoint the primaries that an address serves. A failure only slows their shutdown."""
     with suppress(StepError, postgresql_options.OptionError):
         for server in served(pacemaker.TOOLS.cib(), address, node, time.time()):
-            if not (server.run / "promoted").exists() or (server.run / "unresponsive").exists():
+            if not (mode := server.markers.read_mode()).is_promoted or mode.has_failed:
                 continue
             for _ in range(_ROUNDS):
                 began = time.monotonic()

@@ -1,7 +1,6 @@
 """Tells from the log whether a standby's server has failed on its own files."""
 
 import re
-import time
 
 from muster_agent.postgresql import programs
 from muster_agent.postgresql.server import Server
@@ -31,6 +30,6 @@ def in_log(text: str) -> str:
 
 def recent(server: Server) -> str:
     """Return such an error of the last minutes, unless the data is newer; else ""."""
-    since = max(time.time() - _RECENT, (server.data / "PG_VERSION").stat().st_ctime)
+    since = max(server.runtime.wall() - _RECENT, (server.data / "PG_VERSION").stat().st_ctime)
     query = ("--identifier=postgresql", f"--since=@{since:.0f}", "--output=cat", "--lines=1000")
     return in_log(programs.run(["journalctl", *query], 10).stdout)

@@ -5,14 +5,12 @@ It accepts no connection and writes no WAL by then, so a standby may be promoted
 """
 
 import signal
-import time
 from collections.abc import Collection
 from contextlib import suppress
 
 from muster_agent.postgresql import processes
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.server import ROLE, Server
-from muster_common import polling
 
 # A candidate that was refused owes nobody its WAL, and a sender to one that is ahead never ends.
 _SENDERS = f"""SELECT pid, CASE WHEN usename = '{ROLE}' AND NOT pg_is_in_recovery() THEN state END
@@ -32,9 +30,9 @@ def shut_down(server: Server, patience: float) -> None:
         patience = min(patience, _DISPENSABLE)
     if not server.begin_shutdown():
         raise StepError("the server does not react")
-    began, written = time.monotonic(), None
+    began, written = server.runtime.monotonic(), None
     while server.is_running:
-        waited = time.monotonic() - began
+        waited = server.runtime.monotonic() - began
         if waited > patience:
             log(f"{server.resource}: killing the server, which has not shut down in {waited:.0f} s")
             break
@@ -49,7 +47,7 @@ def shut_down(server: Server, patience: float) -> None:
             if (standbys and not left) or (is_delivered and waited > written + _GRACE):
                 _terminate(server, [*left, *others])
                 return
-        time.sleep(0.01 if waited < _LINGERING else 0.05)
+        server.runtime.sleep(0.01 if waited < _LINGERING else 0.05)
     server.kill()
 
 
@@ -62,7 +60,7 @@ def _senders(server: Server) -> dict[int, str]:
 
 def _terminate(server: Server, pids: Collection[int]) -> None:
     # After one signal, a sender with a full socket hangs while it reports its end to the receiver.
-    for _ in polling.attempts(time.monotonic() + _GRACE, 0.05):
+    for _ in server.runtime.attempts(server.runtime.monotonic() + _GRACE, 0.05):
         if not (pids := [*filter(server.has_process, pids)]):
             return
         processes.send(pids, signal.SIGTERM)

@@ -1,34 +1,25 @@
 """The promotion of a standby, once it has every acknowledged commit."""
 
-import os
 import re
-import time
-from collections.abc import Mapping
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 
-from muster_agent.postgresql import configuration, inquiry, replay, rules, storage, wal_end
+from muster_agent.postgresql import configuration, inquiry, replay, rules, scores, storage, wal_end
 from muster_agent.postgresql.pacemaker import (
-    NEVER,
     OVERRIDE,
-    PRIMARY,
-    SCORE,
-    VOTER,
     Pacemaker,
     View,
 )
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.rules import Position, Record
 from muster_agent.postgresql.server import Server, State
-from muster_common import polling
 
 _PATIENCE = 10.0  # seconds for a holder that is online to answer
 _INQUIRY = 90.0  # seconds if a server has to read its position from its WAL
 
 
-def new_generation() -> str:
+def new_generation(server: Server) -> str:
     """Return a generation that no record has had."""
-    return os.urandom(6).hex()
+    return server.runtime.create_token(6)
 
 
 def is_forced(pacemaker: Pacemaker, view: View) -> bool:
@@ -45,8 +36,7 @@ def positions(server: Server, view: View, record: Record) -> dict[str, Position]
         return None
 
     names = [name for name in view.online if name in record.holders or name == server.node]
-    with ThreadPoolExecutor() as pool:
-        answers = dict(zip(names, pool.map(ask, names), strict=True))
+    answers = dict(zip(names, server.runtime.map(ask, names), strict=True))
     states = {
         name: each for name, each in answers.items() if each and each.system_id == record.system_id
     }
@@ -67,7 +57,7 @@ def obstacles(
 
 def promote(server: Server, deadline: float) -> None:
     """Promote this node, or raise StepError. Pacemaker has demoted or fenced the former primary."""
-    pacemaker = Pacemaker(server.resource, server.node)
+    pacemaker = server.pacemaker
     newest = _find_newest_timeline(server)
     view, record = _take_record(server, pacemaker, deadline)
     try:
@@ -98,11 +88,11 @@ def _leave_recovery(
     server: Server, pacemaker: Pacemaker, view: View, record: Record, deadline: float
 ) -> None:
     configuration.write_replication(server, voters=record.voters)
-    server.elected.touch()
+    server.markers.allow_archiving()
     server.request_promotion()
     with suppress(StepError):  # the primary's job sets them again
-        set_scores(pacemaker, view, record, {})
-    for _ in polling.attempts(deadline, 0.02):
+        scores.rate_members(pacemaker, view, record, {})
+    for _ in server.runtime.attempts(deadline, 0.02):
         if not server.is_running:
             raise StepError("the server has ended")
         with suppress(StepError):  # the promotion goes on, whether or not the server answers
@@ -114,19 +104,19 @@ def _leave_recovery(
 
 def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple[View, Record]:
     """Catch up with the most advanced holder, and record this node as the primary."""
-    with closing(inquiry.Question(pacemaker)) as question:
+    with closing(inquiry.Question(pacemaker, server.runtime.create_token(8))) as question:
         view, record, known, source = _gather(server, pacemaker, question)
     node = server.node
     if source != node:
         log(f"streaming the last commits from {source}")
         configuration.write_replication(server, source)
     while known[node] < known[source]:
-        if not polling.pause(0.05, deadline):
+        if not server.runtime.pause(0.05, deadline):
             raise StepError(f"it did not catch up with {source}")
         replay.unblock(server)
         known[node] = server.state().position or known[node]
     min_copies = server.options.min_copies
-    record = rules.promoted(record, node, known, min_copies, new_generation(), view.online)
+    record = rules.promoted(record, node, known, min_copies, new_generation(server), view.online)
     pacemaker.write(record)
     storage.set_generation(server, record.generation)
     if is_forced(pacemaker, view):
@@ -136,29 +126,11 @@ def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple
     return view, record
 
 
-def set_scores(pacemaker: Pacemaker, view: View, record: Record, lags: Mapping[str, float]) -> None:
-    """Give a promotable score only to the primary and to the connected voters in `lags`."""
-    pacemaker.set_score(pacemaker.node, PRIMARY, view)
-    for name in view.members.keys() - {pacemaker.node}:
-        if name not in record.voters.names:
-            pacemaker.set_score(name, NEVER, view)
-        elif name in lags:
-            pacemaker.set_score(name, str(rules.candidate_score(lags[name])), view)
-
-
-def own_score(pacemaker: Pacemaker, view: View) -> str:
-    """Return the score of a node that may be promoted; one that its lag has lowered stays."""
-    score = pacemaker.attribute(view, pacemaker.node, SCORE) or ""
-    return (
-        score if score in {str(rules.candidate_score(each)) for each in rules.LAG_STEPS} else VOTER
-    )
-
-
 def _gather(
     server: Server, pacemaker: Pacemaker, question: inquiry.Question
 ) -> tuple[View, Record, dict[str, Position], str]:
     """Return the positions that allow the promotion, and the node to catch up with first."""
-    began, node = time.monotonic(), server.node
+    began, node = server.runtime.monotonic(), server.node
     while True:
         view = pacemaker.read()
         if (record := view.record) is None:
@@ -177,7 +149,7 @@ def _gather(
                 answers |= _read_own_position(server)
                 awaited |= {node} - answers.keys()
             known = rules.attainable(node, queried, answers)
-        is_late = time.monotonic() > began + (_INQUIRY if awaited else _PATIENCE)
+        is_late = server.runtime.monotonic() > began + (_INQUIRY if awaited else _PATIENCE)
         missing = obstacles(pacemaker, view, record, known)
         # The override gives up only on those that do not answer.
         is_early = awaited and not is_late and rules.missing_holders(record, node, known)
@@ -186,7 +158,7 @@ def _gather(
             return view, record, known, rules.most_advanced(record, node, sources)
         if is_late or (not awaited and missing.isdisjoint(view.online)):
             raise StepError(f"acknowledged commits may be only on {', '.join(sorted(missing))}")
-        time.sleep(0.2)
+        server.runtime.sleep(0.2)
 
 
 def _find_publishers(server: Server, pacemaker: Pacemaker, view: View, record: Record) -> set[str]:

@@ -4,7 +4,6 @@ A published position may be outdated, so it only makes a node a candidate. A pro
 question, and counts only the positions that were read after it and repeat it.
 """
 
-import os
 from contextlib import suppress
 
 from muster_agent.postgresql.pacemaker import REPLICA, Pacemaker, View
@@ -19,9 +18,9 @@ REPLAYING = "copying;progress;it replays its WAL"
 class Question:
     """One promotion's request for positions. No other has the same `text`."""
 
-    def __init__(self, pacemaker: Pacemaker) -> None:
+    def __init__(self, pacemaker: Pacemaker, text: str) -> None:
         self._pacemaker, self._is_asked = pacemaker, False
-        self.text = os.urandom(8).hex()
+        self.text = text
 
     def ask(self) -> None:
         """Publish it, once. Raises StepError."""

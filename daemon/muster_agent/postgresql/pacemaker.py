@@ -102,6 +102,29 @@ class Pacemaker:
         is_known = member is not None and member.is_online
         return member.attributes.get(name + self.resource) if member and is_known else None
 
+    def read_status(self) -> ElementTree.Element:
+        """Return the output of crm_mon."""
+        return TOOLS.status()
+
+    def predict_successor(self) -> str:
+        """Return the node that would be promoted if this one gave up its score.
+
+        Return "" if there is none, or if something would stay down.
+        """
+        from muster_common.pacemaker.placement import read_placement  # a promotion needs neither
+        from muster_common.safety import moves
+
+        cib = TOOLS.cib()
+        for node in (*cib.iter("node"), *cib.iter("node_state")):
+            for pair in node.iter("nvpair") if node.get("uname") == self.node else ():
+                if pair.get("name") == SCORE + self.resource:
+                    pair.set("value", NEVER)
+        actions = TOOLS.predict(cib)
+        subject = moves.Subject({self.resource}, self.node, promoted=True)
+        successor = moves.destination(subject, actions)
+        lost = moves.lost_services(read_placement(self.read_status()).resources, actions)
+        return "" if lost or successor == self.node else successor
+
     def publish(self, name: str, value: str | None) -> None:
         """Set one of the resource's transient attributes on this node; None deletes it."""
         TOOLS.run(live.publish(name + self.resource, value))
@@ -113,7 +136,7 @@ class Pacemaker:
             TOOLS.run(live.publish(name, value))
 
     def set_score(self, node: str, score: str, view: View | None = None) -> None:
-        """Set a promotion score, unless the view has it already. It is permanent."""
+        """Set a score of scores.py, unless the view has it already. It is permanent."""
         name = SCORE + self.resource
         if view is None or view.members[node].attributes.get(name) != score:
             TOOLS.run(live.set_attribute(node, name, score))

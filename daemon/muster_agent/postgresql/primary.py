@@ -3,20 +3,20 @@
 import hashlib
 import math
 import secrets
-import time
 from collections.abc import Mapping
 from dataclasses import replace
 
 from muster_agent.postgresql import (
     application,
     configuration,
-    election,
     inquiry,
     rules,
+    scores,
     secret,
     storage,
 )
 from muster_agent.postgresql.archive import ArchiveError
+from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import REPLICA, Pacemaker, View, report
 from muster_agent.postgresql.programs import USER, StepError, log
 from muster_agent.postgresql.rules import Record, Standby, Voters
@@ -49,9 +49,9 @@ WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = {dbname}) \\gexec
 """
 
 
-def balance(server: Server) -> bool:
+def update_voters(server: Server) -> bool:
     """Make the connected standbys the voters. Return True if nothing is left to do."""
-    pacemaker = Pacemaker(server.resource, server.node)
+    pacemaker = server.pacemaker
     view = pacemaker.read()
     if not view.is_settled():
         return False
@@ -62,7 +62,7 @@ def balance(server: Server) -> bool:
     except StepError as failed:  # the voters must change all the same
         log(f"{server.resource}: cannot restore the role {ROLE}: {failed}")
     wanted = rules.wanted_voters(record, standbys, server.options.min_copies)
-    problem = _read(server, "problem")
+    problem = server.markers.read_memo(Memo.PROBLEM)
     if server.query(_OVERRIDDEN):  # nobody knows any more which standby has a commit
         wanted, problem = Voters((), 0), report("waiting", messages.SETTING_OVERRIDDEN)
     try:
@@ -75,7 +75,7 @@ def balance(server: Server) -> bool:
     lags = {name: each.lag for name, each in standbys.items() if name in wanted.names}
     # One that admits no session is the last choice: it cannot catch up with another standby.
     lags |= {name: math.inf for name in lags if inquiry.is_closed(pacemaker, view, name)}
-    election.set_scores(pacemaker, view, record, lags)
+    scores.rate_members(pacemaker, view, record, lags)
     # One that is catching up acknowledges nothing, and may be turned away a moment later.
     streaming = {name for name, each in standbys.items() if each.state == "streaming"}
     is_blocked = len(streaming & set(wanted.names)) < wanted.acks
@@ -88,14 +88,14 @@ def balance(server: Server) -> bool:
 
 def _has_lasted(server: Server, *, is_blocked: bool) -> bool:
     """Return True from `_BLOCKED` seconds after commits began to wait, until they have resumed."""
-    stamp, now = server.run / "blocked", time.monotonic()
-    first, last = map(float, _read(server, stamp.name).split() or (now, now))
+    markers, now = server.markers, server.runtime.monotonic()
+    first, last = map(float, markers.read_memo(Memo.BLOCKED).split() or (now, now))
     if is_blocked:
-        stamp.write_text(f"{first} {now}", "ascii")
+        markers.write_memo(Memo.BLOCKED, f"{first} {now}")
         return now > first + _BLOCKED
     if last > first + _BLOCKED and now < last + _RESUMED:
         return True
-    stamp.unlink(missing_ok=True)
+    markers.write_memo(Memo.BLOCKED, "")
     return False
 
 
@@ -127,7 +127,7 @@ def _change_voters(server: Server, pacemaker: Pacemaker, record: Record, wanted:
         log(f"{server.resource}: commits wait for {wanted.setting or 'no standby'}")
     if record.voters == wanted:
         return record
-    time.sleep(_RELOAD)
+    server.runtime.sleep(_RELOAD)
     if server.query("SHOW synchronous_standby_names") != [[wanted.setting]]:
         return record
     floor = server.state().replayed
@@ -141,13 +141,13 @@ def _change_voters(server: Server, pacemaker: Pacemaker, record: Record, wanted:
         if len(reached) >= min(wanted.acks, len(wanted.names)):
             pacemaker.write(record := replace(record, voters=wanted, floor=floor))
             break
-        time.sleep(0.25)
+        server.runtime.sleep(0.25)
     return record
 
 
-def maintain(server: Server) -> bool:
+def back_up(server: Server) -> bool:
     """Checkpoint after a promotion, apply the login, and back up. Return True if all succeeded."""
-    view = Pacemaker(server.resource, server.node).read()
+    view = server.pacemaker.read()
     timeline = server.state().replayed.timeline
     if server.query("SELECT timeline_id FROM pg_control_checkpoint()") != [[str(timeline)]]:
         server.query("CHECKPOINT", timeout=None)
@@ -164,7 +164,7 @@ def maintain(server: Server) -> bool:
             archive.maintain()
     except (ArchiveError, OSError) as failed:
         problem = report("current", messages.ARCHIVE_FAILED, failed)
-    (server.run / "problem").write_text(problem, "utf-8")
+    server.markers.write_memo(Memo.PROBLEM, problem)
     return not problem
 
 
@@ -189,13 +189,7 @@ def provide_login(server: Server, view: View, record: Record) -> None:
         **{key: "'{}'".format(each.replace("'", "''")) for key, each in login.items()}
     )
     digest = hashlib.sha256(sql.encode()).hexdigest()
-    if _read(server, "login") != digest:
+    if server.markers.read_memo(Memo.LOGIN) != digest:
         server.query(sql, timeout=60)
-        (server.run / "login").touch(0o600)
-        (server.run / "login").write_text(digest, "ascii")
+        server.markers.write_memo(Memo.LOGIN, digest)
     application.provide(server, view, login["username"], login["dbname"])
-
-
-def _read(server: Server, name: str) -> str:
-    path = server.run / name
-    return path.read_text("utf-8") if path.exists() else ""

@@ -1,8 +1,6 @@
 """Tries the questions of an election ahead of time, and says why a member does not answer."""
 
-import time
 from collections.abc import Collection, Mapping
-from concurrent.futures import ThreadPoolExecutor
 
 from muster_agent.postgresql import inquiry
 from muster_agent.postgresql.pacemaker import (
@@ -27,7 +25,7 @@ def check(server: Server, pacemaker: Pacemaker, view: View) -> str | None:
     """Return the report of a voter that cannot query a member which should answer."""
     if not (failed := _errors(server, _serving(pacemaker, view))):
         return None
-    time.sleep(_CONFIRM)
+    server.runtime.sleep(_CONFIRM)
     failed = _errors(server, failed)
     view = pacemaker.read()
     failed = {name: why for name, why in failed.items() if name in _serving(pacemaker, view)}
@@ -77,8 +75,8 @@ def _errors(server: Server, names: Collection[str]) -> dict[str, str]:
             return str(failed)
         return ""
 
-    with ThreadPoolExecutor() as pool:
-        return {name: why for name, why in zip(names, pool.map(ask, names), strict=True) if why}
+    errors = zip(names, server.runtime.map(ask, names), strict=True)
+    return {name: why for name, why in errors if why}
 
 
 def _described(failed: Mapping[str, str], record: Record) -> str:

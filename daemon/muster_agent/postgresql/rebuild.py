@@ -2,16 +2,15 @@
 
 import errno
 import shutil
-import time
 from collections import Counter
 from collections.abc import Callable, Mapping
-from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
-from muster_agent.postgresql import replaced, sessions, slots, storage, tablespaces, wal
+from muster_agent.postgresql import replaced, scores, sessions, slots, storage, tablespaces, wal
 from muster_agent.postgresql.archive import ArchiveError
-from muster_agent.postgresql.pacemaker import HOLDING, NEVER, REPLICA, Pacemaker, report
+from muster_agent.postgresql.pacemaker import HOLDING, REPLICA, report
 from muster_agent.postgresql.programs import StepError, log, output
 from muster_agent.postgresql.replaced import format_size
 from muster_agent.postgresql.rules import NO_DATA, Record
@@ -81,7 +80,7 @@ class Rebuild:
 
     def __init__(self, server: Server, publish: Callable[[str], None]) -> None:
         self._server, self._publish = server, publish
-        self._pacemaker = Pacemaker(server.resource, server.node)
+        self._pacemaker = server.pacemaker
         self._primary, self._attempts, self._due = "", 0, 0.0
         self._outcome = report("copying")
         self._ran_out = False  # of space, in the middle of a copy
@@ -98,7 +97,7 @@ class Rebuild:
     def _attempt(self, record: Record, work: Callable[[Record], None]) -> str:
         if record.primary != self._primary:
             self._primary, self._attempts, self._due = record.primary, 0, 0.0
-        if time.monotonic() < self._due:
+        if self._server.runtime.monotonic() < self._due:
             return self._outcome
         # Successes count too: a copy that is outdated at once must not be repeated without a pause.
         pause = min(_FIRST_PAUSE * 2 ** min(self._attempts, 10), _LONGEST_PAUSE)
@@ -118,7 +117,7 @@ class Rebuild:
             self._ran_out |= is_full
             message = messages.NO_ROOM if is_full else messages.STEP_FAILED
             self._outcome = report("copying", message, f"{detail}: {failed}")
-        self._attempts, self._due = self._attempts + 1, time.monotonic() + pause
+        self._attempts, self._due = self._attempts + 1, self._server.runtime.monotonic() + pause
         return self._outcome
 
     # --- the copy ---
@@ -139,24 +138,24 @@ class Rebuild:
             self._delete_replaced(record, wanted)
 
     def _fill(self, target: Path, record: Record, locations: tablespaces.Locations) -> None:
-        server, name = self._server, slots.name(self._server.node)
+        server = self._server
         self._make_room(record, self._sizes(record, locations))
         log(f"copying the database from {record.primary}")
         argv = [*self._base_backup(record), f"--pgdata={target}"]
         for oid, location in locations.items():
             paths = (location, tablespaces.workspace(server, oid, location))
             argv.append("-T" + "=".join(str(each).replace("=", r"\=") for each in paths))
-        with ThreadPoolExecutor() as pool:
-            copying = pool.submit(sessions.run_client, argv)
-            while wait([copying], timeout=3).not_done:
-                with suppress(StepError):
-                    for done, total in server.query(_PROGRESS.format(name), record.primary):
-                        # Each change makes Pacemaker's scheduler run.
-                        percent = int(done) * 20 // int(total) * 5
-                        self._publish(f"{_COPIED}{percent} % of {format_size(int(total))}")
-        output(copying.result())
+        copy, observe = partial(sessions.run_client, argv), partial(self._publish_progress, record)
+        output(server.runtime.watch(copy, 3, observe))
         if system_id(target) != record.system_id:
             raise StepError(f"{record.primary} sent another database")
+
+    def _publish_progress(self, record: Record) -> None:
+        query = _PROGRESS.format(slots.name(self._server.node))
+        with suppress(StepError):
+            for done, total in self._server.query(query, record.primary):
+                percent = int(done) * 20 // int(total) * 5  # each change makes the scheduler run
+                self._publish(f"{_COPIED}{percent} % of {format_size(int(total))}")
 
     def _base_backup(self, record: Record) -> list[str]:
         server = self._server
@@ -218,7 +217,7 @@ class Rebuild:
         self._await_turn(record)
         if not self._is_proven(record, storage.last_generation(server)):
             raise StepError(f"{record.primary} is no longer the primary")
-        self._pacemaker.set_score(server.node, NEVER)
+        scores.rate_self(self._pacemaker, scores.Fitness.DOWN)
         self._pacemaker.publish(HOLDING, NO_DATA)
         replaced.delete(storage.set_aside(server))
 
@@ -237,7 +236,7 @@ class Rebuild:
         if not is_last and not any(each.startswith(_COPIED) for each in reports):
             return
         if any(each == report("copying") or each.startswith(_WORKING) for each in reports):
-            self._due = time.monotonic() + _FIRST_PAUSE
+            self._due = self._server.runtime.monotonic() + _FIRST_PAUSE
             raise _PostponedError("it keeps its data until another standby has finished its copy")
         raise _NoRoomError(
             f"it does not fit beside {server.data}, which is kept until another standby streams"

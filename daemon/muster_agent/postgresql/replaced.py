@@ -21,11 +21,12 @@ _NOTICEABLE = 0.1  # the share of the volume from which it is a warning
 
 def new_path(server: Server) -> Path:
     """Return an unused path."""
-    while (
-        path := server.directory / time.strftime(f"{_PREFIX}%Y%m%dT%H%M%SZ", time.gmtime())
-    ).exists() or _label(path).exists():
-        time.sleep(0.2)
-    return path
+    while True:
+        moment = time.gmtime(server.runtime.wall())
+        path = server.directory / time.strftime(f"{_PREFIX}%Y%m%dT%H%M%SZ", moment)
+        if not path.exists() and not _label(path).exists():
+            return path
+        server.runtime.sleep(0.2)
 
 
 def create(server: Server) -> Path:

@@ -3,16 +3,22 @@
 import re
 import signal
 import sys
-import time
+from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from muster_agent.postgresql import processes, sessions
+from muster_agent.postgresql.markers import Markers
 from muster_agent.postgresql.programs import StepError, as_postgres, output
 from muster_agent.postgresql.rules import Position, Standby, parse_lsn
-from muster_common import polling, postgresql_options
+from muster_agent.postgresql.runtime import Runtime
+from muster_common import postgresql_options
 from muster_common.postgresql_options import Options
+
+if TYPE_CHECKING:
+    from muster_agent.postgresql.pacemaker import Pacemaker
 
 RUN_ROOT, SOCKETS = Path("/run/muster-postgresql"), Path(postgresql_options.SOCKETS)
 ROLE = postgresql_options.ROLE
@@ -36,13 +42,26 @@ class State:
     replayed: Position
 
 
+def _connect(resource: str, node: str) -> "Pacemaker":
+    from muster_agent.postgresql.pacemaker import Pacemaker  # a routine monitor needs none
+
+    return Pacemaker(resource, node)
+
+
 @dataclass(frozen=True)
 class Server:
-    """One instance of the resource."""
+    """One instance of the resource. Actions and jobs get the clock and the cluster from it."""
 
     resource: str
     node: str
     options: Options
+    runtime: Runtime = field(default_factory=Runtime, compare=False)
+    connect: Callable[[str, str], "Pacemaker"] = field(default=_connect, compare=False)
+
+    @property
+    def pacemaker(self) -> "Pacemaker":
+        """This instance's access to the cluster."""
+        return self.connect(self.resource, self.node)
 
     @property
     def directory(self) -> Path:
@@ -60,9 +79,9 @@ class Server:
         return RUN_ROOT / self.resource
 
     @property
-    def elected(self) -> Path:
-        """A file that lets the server archive, from its election to its next start as a standby."""
-        return self.run / "elected"
+    def markers(self) -> Markers:
+        """The instance's state and its jobs."""
+        return Markers(self.run, self.runtime)
 
     def program(self, name: str) -> Path:
         """Return a program of the data's major version; without data, of the newest one."""
@@ -181,7 +200,7 @@ class Server:
         self.kill()
         self._remove_locks()
         if not as_primary:
-            self.elected.unlink(missing_ok=True)
+            self.markers.forbid_archiving()
             output(as_postgres(["touch", self.data / "standby.signal"], 30))
         elif not self.is_shut_down() or (self.data / "standby.signal").exists():
             raise StepError("the data is not that of a primary that has shut down cleanly")
@@ -203,7 +222,7 @@ class Server:
                 has_run = True
             elif has_run or not processes.find(self.resource, self.data):
                 return False
-            time.sleep(0.2)
+            self.runtime.sleep(0.2)
         return True
 
     def request_promotion(self) -> None:
@@ -220,14 +239,14 @@ class Server:
             return False
         return any(
             self._status() == "stopping" or not self.is_running
-            for _ in polling.attempts(time.monotonic() + _REACTION, 0.005)
+            for _ in self.runtime.attempts(self.runtime.monotonic() + _REACTION, 0.005)
         )
 
     def stop(self, patience: float) -> None:
         """Shut down; what is left after `patience` seconds is killed."""
-        deadline = time.monotonic() + patience
+        deadline = self.runtime.monotonic() + patience
         if self.begin_shutdown():
-            while self.is_running and polling.pause(0.02, deadline):
+            while self.is_running and self.runtime.pause(0.02, deadline):
                 pass
         self.kill()
 

@@ -3,7 +3,6 @@
 Each pass reads the cluster and takes one step, so the job can be killed and started at any time.
 """
 
-import time
 from collections.abc import Callable, Collection
 from contextlib import suppress
 from functools import partial
@@ -16,6 +15,7 @@ from muster_agent.postgresql import (
     readiness,
     replay,
     rules,
+    scores,
     secret,
     startup,
     storage,
@@ -24,20 +24,20 @@ from muster_agent.postgresql import (
     wal_end,
 )
 from muster_agent.postgresql.archive import ArchiveError, Contents
+from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import (
     HOLDING,
-    NEVER,
     OVERRIDE,
     PRIMARY,
     REPLICA,
     SCORE,
-    Pacemaker,
     View,
     report,
 )
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.rebuild import Rebuild, progress
 from muster_agent.postgresql.rules import Origin, Position, Record, Voters
+from muster_agent.postgresql.scores import Fitness
 from muster_agent.postgresql.server import Server, State, system_id
 from muster_common.messages import postgresql as messages
 from muster_common.pacemaker.attributes import WAL_END
@@ -58,10 +58,10 @@ class Standby:
     """Brings this node's data up to date, or makes it a candidate while no node is primary."""
 
     def __init__(self, server: Server) -> None:
-        self._server = server
-        self._pacemaker = Pacemaker(server.resource, server.node)
+        self._server, self._runtime = server, server.runtime
+        self._pacemaker = server.pacemaker
         self._has_run = server.is_running
-        self._began = time.monotonic()
+        self._began = self._runtime.monotonic()
         self._reported: str | None = None
         self._silence: StepError | None = None  # why the primary did not answer
         self._is_damaged = self._has_copied = False
@@ -71,15 +71,16 @@ class Standby:
 
     def run(self) -> None:
         """Take steps until the node is a voter, or its server has failed."""
-        (self._server.run / "failure").unlink(missing_ok=True)
+        self._server.markers.mark_joining()
+        self._server.markers.write_memo(Memo.FAILURE, "")
         while (outcome := self.step()) is not None:
-            is_early = time.monotonic() < self._began + _BRISK
+            is_early = self._is_early()
             # At a start or a failover the other nodes need a moment too.
             self._report(COPYING if is_early and outcome.startswith("waiting") else outcome)
-            time.sleep(0.5 if is_early else 3.0)
+            self._runtime.sleep(0.5 if is_early else 3.0)
         self._pacemaker.publish(OVERRIDE, None)
         self._pacemaker.publish(REPLICA, None)
-        (self._server.run / "following").touch()
+        self._server.markers.mark_following()
         storage.clear_staging(self._server, tablespaces.of_directory(self._server.data))
 
     def step(self) -> str | None:
@@ -87,7 +88,7 @@ class Standby:
         try:
             return self._step(self._pacemaker.read())
         except _EndedError as ended:
-            (self._server.run / "failure").write_text(str(ended), "utf-8")
+            self._server.markers.write_memo(Memo.FAILURE, str(ended))
             raise
         except ArchiveError as failed:
             return report("waiting", messages.ARCHIVE_UNREADABLE, failed)
@@ -97,6 +98,9 @@ class Standby:
             return report("waiting", messages.TABLESPACE_UNUSABLE, failed)
         except (StepError, OSError) as failed:
             return report("copying", messages.STEP_FAILED, failed)
+
+    def _is_early(self) -> bool:
+        return self._runtime.monotonic() < self._began + _BRISK
 
     def _report(self, value: str) -> None:
         if value != self._reported:
@@ -173,7 +177,7 @@ class Standby:
         is_serving = self._pacemaker.attribute(view, record.primary, SCORE) == PRIMARY
         if self._silence is None or not is_serving or self._server.node in record.holders:
             return ""
-        if time.monotonic() < self._began + _BRISK:
+        if self._is_early():
             return report(state)
         return report(state, messages.STEP_FAILED, self._silence)
 
@@ -188,7 +192,7 @@ class Standby:
         outcome = attempt(record)
         self._has_run = self._server.is_running
         if self._rebuild.completed > completed:
-            self._began, self._catch_up = time.monotonic(), wal.CatchUp(self._server)
+            self._began, self._catch_up = self._runtime.monotonic(), wal.CatchUp(self._server)
             self._has_copied |= attempt == self._rebuild.copy
             self._is_damaged = False
         return outcome
@@ -260,7 +264,7 @@ class Standby:
             return None
         if primary.replayed.timeline != state.replayed.timeline:
             replay.unblock(server)
-        if time.monotonic() < self._began + _BRISK:
+        if self._is_early():
             return usual
         return report("behind")
 
@@ -297,7 +301,7 @@ class Standby:
     def _close_gap(self, record: Record, source: wal.Source, position: Position) -> str:
         """Take the step of a standby whose next WAL the primary has removed."""
         if self._server.options.archive and self._catch_up.step(source, position):
-            self._began = time.monotonic()
+            self._began = self._runtime.monotonic()
             return progress("it reads WAL from the archive", "behind")
         if self._read_position() != position:
             return report("behind")
@@ -314,7 +318,7 @@ class Standby:
         return self._obstacle(view, record, record.holders)
 
     def _obstacle(self, view: View, record: Record, missing: Collection[str]) -> str:
-        if time.monotonic() < self._began + _BRISK:  # a failover must not wait for more questions
+        if self._is_early():  # a failover must not wait for more questions
             return COPYING
         return readiness.obstacle(self._server, self._pacemaker, view, record, missing)
 
@@ -325,7 +329,7 @@ class Standby:
             return self._update_candidacy(view, record, end.position)
         inquiry.withdraw(self._pacemaker, view)
         if view.is_settled():
-            self._pacemaker.set_score(self._server.node, NEVER, view)
+            scores.rate_self(self._pacemaker, Fitness.UNPROVEN, view)
         return inquiry.REPLAYING if end is None else _AWAITS_WAL
 
     def _update_candidacy(self, view: View, record: Record, on_disk: Position | None = None) -> str:
@@ -341,11 +345,11 @@ class Standby:
         known = rules.attainable(node, queried, published)
         missing = election.obstacles(pacemaker, view, record, known)
         # A member that does not admit this node may not be admitted by it either.
-        is_cut_off = not missing.isdisjoint(view.online) and time.monotonic() > self._began + _BRISK
+        is_cut_off = not missing.isdisjoint(view.online) and not self._is_early()
         is_public = on_disk or is_cut_off or pacemaker.attribute(view, node, WAL_END)
         if node in known and is_public:
             inquiry.publish(pacemaker, view, record, known[node])
-        pacemaker.set_score(node, NEVER if missing else election.own_score(pacemaker, view), view)
+        scores.rate_self(pacemaker, Fitness.UNPROVEN if missing else Fitness.CANDIDATE, view)
         if not missing:
             return report("current", messages.AWAITS_TRANSACTION if on_disk else None)
         if node not in known:
@@ -384,7 +388,9 @@ class Standby:
             contents = self._archived()
             is_archived = contents is not None and contents.system_id == own
             floor = _floor(contents if is_archived else None)
-            record = Record(own, election.new_generation(), voters=Voters(names), floor=floor)
+            record = Record(
+                own, election.new_generation(self._server), voters=Voters(names), floor=floor
+            )
             self._pacemaker.claim(record, None)
             log(f"imported the database {own} from {', '.join(names)}")
         return COPYING
@@ -415,7 +421,7 @@ class Standby:
             startup.lower_initial_limits(server, staging)
         record = Record(
             system_id(staging),
-            election.new_generation(),
+            election.new_generation(self._server),
             server.node,
             floor=_floor(contents),
             is_new=True,
@@ -428,7 +434,7 @@ class Standby:
             self._pacemaker.claim(record, view.record)
             storage.install(server, staging, record, locations)
             self._pacemaker.publish(OVERRIDE, None)
-            self._began = time.monotonic()
+            self._began = self._runtime.monotonic()
         return COPYING
 
     def _archived(self) -> Contents | None:

@@ -3,7 +3,6 @@
 import hashlib
 import json
 import re
-import time
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field, replace
@@ -73,7 +72,7 @@ def refusal(server: Server, *, again: bool = False) -> trial.RefusedError | None
     is_known = known.get("settings") == wanted
     if known and not is_known:  # so that the same settings get another chance later
         (server.run / "verdict.json").unlink(missing_ok=True)
-    if is_known and known["names"] and time.monotonic() < known["until"]:
+    if is_known and known["names"] and server.runtime.monotonic() < known["until"]:
         return trial.RefusedError(known["names"], known["why"])
     good = Memory.load(server.directory).good
     has_passed = not known["names"] if is_known else wanted == good
@@ -116,7 +115,7 @@ def start(server: Server, *, reads_archive: bool, as_primary: bool = False) -> N
             return failed
         return None
 
-    refused, began, failure = _tried(server), time.time(), None
+    refused, began, failure = _tried(server), server.runtime.wall(), None
     if refused is None:
         if (failure := attempt(wanted)) is None:
             if not server.is_opening:
@@ -203,7 +202,7 @@ def _record(server: Server, refused: trial.RefusedError | None, seconds: float) 
         "settings": dict(server.options.settings),
         "names": sorted(refused.names) if refused else [],
         "why": str(refused).partition(": ")[2],
-        "until": time.monotonic() + seconds,
+        "until": server.runtime.monotonic() + seconds,
     }
     _write(server.run / "verdict.json", verdict)
 

@@ -4,32 +4,24 @@ The monitor starts each pass, with the current options. `reload-agent` would not
 omits it for an instance whose last action was a demotion.
 """
 
-import time
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 
-from muster_agent.postgresql import application, configuration, demotion, rollout, startup
-from muster_agent.postgresql.pacemaker import (
-    NEVER,
-    PRIMARY,
-    SCORE,
-    TOOLS,
-    Pacemaker,
-    View,
-    report,
-)
-from muster_agent.postgresql.programs import Job, StepError, log
+from muster_agent.postgresql import application, configuration, demotion, rollout, scores, startup
+from muster_agent.postgresql.jobs import Task
+from muster_agent.postgresql.pacemaker import NEVER, SCORE, View, report
+from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.rollout import Situation, Stage, Step
 from muster_agent.postgresql.rules import Record
+from muster_agent.postgresql.scores import Fitness
 from muster_agent.postgresql.server import Server
-from muster_common import polling, postgresql_settings
+from muster_common import postgresql_settings
 from muster_common.messages import postgresql_settings as messages
 from muster_common.messages.message import Message
 from muster_common.pacemaker.attributes import SETTINGS_CONSENT, SETTINGS_STAGE
-from muster_common.pacemaker.placement import read_placement
 from muster_common.postgresql_options import OptionError
 from muster_common.postgresql_settings import Settings
-from muster_common.safety import activity, holds, moves
+from muster_common.safety import activity, holds
 
 TOPIC = "settings"
 # Seconds until the next pass.
@@ -48,12 +40,12 @@ _STREAMING = "SELECT application_name FROM pg_stat_replication WHERE state = 'st
 def _announce(server: Server) -> None:
     """Show that changed options are not in effect yet."""
     applying = report("current", messages.SETTINGS_APPLYING, "they are being validated")
-    Pacemaker(server.resource, server.node).note(None, TOPIC, applying)
+    server.pacemaker.note(None, TOPIC, applying)
 
 
 def withdraw(server: Server) -> None:
     """Delete what this job has published. Raises StepError."""
-    pacemaker = Pacemaker(server.resource, server.node)
+    pacemaker = server.pacemaker
     pacemaker.publish(SETTINGS_STAGE, None)
     for topic in (TOPIC, application.TOPIC):
         pacemaker.note(None, topic, None)
@@ -66,21 +58,21 @@ class Tuning:
         self, server: Server, given: Mapping[str, str], invalid: OptionError | None = None
     ) -> None:
         self._server, self._given, self._invalid = server, given, invalid
-        self._pacemaker = Pacemaker(server.resource, server.node)
+        self._pacemaker = server.pacemaker
         self._fingerprint = startup.fingerprint(server.options)
         self._wanted = dict(server.options.settings)
 
     def run(self) -> float:
         """Reload, restart if it is this node's turn, and return the seconds to the next pass."""
         server = self._server
-        (server.run / "changing").unlink(missing_ok=True)
+        server.markers.clear_restart()
         view = self._pacemaker.read()
         if view.record is None or view.is_in_maintenance:
             return _HELD
         if (invalid := self._invalid) is not None:
             why = f"{invalid.option}: {invalid.why}"
             return self._publish(Stage.REFUSED, messages.SETTINGS_REFUSED, why, _SETTLED)
-        is_primary = (server.run / "promoted").exists()
+        is_primary = server.markers.read_mode().is_promoted
         if startup.Memory.load(server.directory).fingerprint != self._fingerprint:
             _announce(server)
             self._configure_archive()
@@ -204,13 +196,14 @@ class Tuning:
 
     def _decide(self, view: View, record: Record, *, lowers: bool) -> tuple[Step, str]:
         server = self._server
-        under_way = holds.reason(holds.Action.RESTART_DATABASE, activity.of_status(TOOLS.status()))
+        activities = activity.of_status(self._pacemaker.read_status())
+        under_way = holds.reason(holds.Action.RESTART_DATABASE, activities)
         if under_way is not None:
             is_brief = under_way.kind is activity.Kind.APPLY
             return Step.QUEUE if is_brief else Step.HOLD, under_way.description
         if view.is_in_maintenance or not view.is_settled():
             return Step.HOLD, "the resource is unmanaged, or a member is missing"
-        if (server.node == record.primary) != (server.run / "promoted").exists():
+        if (server.node == record.primary) != server.markers.read_mode().is_promoted:
             return Step.HOLD, "the primary is changing"
         consents = (self._pacemaker.attribute(view, name, SETTINGS_CONSENT) for name in view.online)
         return rollout.next_step(
@@ -244,9 +237,9 @@ class Tuning:
     def _restart_standby(self, view: View) -> None:
         server, node = self._server, self._server.node
         score = self._pacemaker.attribute(view, node, SCORE) or NEVER
-        self._pacemaker.set_score(node, NEVER)
-        with self._changing():
-            Job(server.run / "standby.lock").stop()
+        scores.rate_self(self._pacemaker, Fitness.DOWN)
+        with self._server.markers.restarting():
+            server.markers.job(Task.JOIN).stop()
             server.stop(_SHUTDOWN)
             startup.start(server, reads_archive=False)
         for now in self._views(_RETURN):
@@ -255,12 +248,12 @@ class Tuning:
                 return
             if node in record.voters.names and node in self._streaming(now, record):
                 if score != NEVER:  # the primary may not have noticed so short an absence
-                    self._pacemaker.set_score(node, score, now)
+                    self._pacemaker.set_score(node, scores.decide(Fitness.CANDIDATE, score), now)
                 return
 
     def _restart_primary(self) -> None:
         server = self._server
-        with self._changing():
+        with self._server.markers.restarting():
             demotion.shut_down(server, _SHUTDOWN)
             server.stop(_REACTION)
             startup.start(server, reads_archive=False, as_primary=True)
@@ -271,46 +264,26 @@ class Tuning:
 
     def _switch_over(self, view: View, names: str) -> float:
         """Give up the promotion score. The demotion ends this job, and restarts the server."""
-        node, why = self._server.node, "no restarted standby could take over"
-        if self._stages(view).get(self._successor()) in {Stage.CURRENT, Stage.READY}:
-            with self._changing():
-                Job(self._server.run / "balance.lock").stop()  # it would restore the score
-                self._pacemaker.set_score(node, NEVER)
-                time.sleep(_REACTION)
-                self._pacemaker.set_score(node, PRIMARY)
+        why = "no restarted standby could take over"
+        if self._stages(view).get(self._pacemaker.predict_successor()) in {
+            Stage.CURRENT,
+            Stage.READY,
+        }:
+            with self._server.markers.restarting():
+                self._server.markers.job(Task.UPDATE_VOTERS).stop()  # it would restore the score
+                scores.rate_self(self._pacemaker, Fitness.YIELDING)
+                self._server.runtime.sleep(_REACTION)
+                scores.rate_self(self._pacemaker, Fitness.LEADING)
             why = "Pacemaker has not demoted it"
             return self._publish(
                 Stage.HELD, messages.SETTINGS_PENDING, f"{names}: {why}", _AFTER_FAILURE
             )
         return self._publish(Stage.HELD, messages.SETTINGS_PENDING, f"{names}: {why}", _SETTLED)
 
-    def _successor(self) -> str:
-        """Return the node that Pacemaker would promote instead; "" if something would stay down."""
-        server, cib = self._server, TOOLS.cib()
-        for node in (*cib.iter("node"), *cib.iter("node_state")):
-            for pair in node.iter("nvpair") if node.get("uname") == server.node else ():
-                if pair.get("name") == SCORE + server.resource:
-                    pair.set("value", NEVER)
-        actions = TOOLS.predict(cib)
-        subject = moves.Subject({server.resource}, server.node, promoted=True)
-        found = moves.destination(subject, actions)
-        lost = moves.lost_services(read_placement(TOOLS.status()).resources, actions)
-        return "" if lost or found == server.node else found
-
-    @contextmanager
-    def _changing(self) -> Iterator[None]:
-        """Have the monitor accept a silent server, and start no job."""
-        mark = self._server.run / "changing"
-        mark.write_text(str(time.monotonic()), "ascii")
-        try:
-            yield
-        finally:
-            mark.unlink(missing_ok=True)
-
     # --- the members' stages ---
 
     def _views(self, seconds: float) -> Iterator[View]:
-        for _ in polling.attempts(time.monotonic() + seconds, 0.5):
+        for _ in self._server.runtime.attempts(self._server.runtime.monotonic() + seconds, 0.5):
             yield self._pacemaker.read()
 
     def _stages(self, view: View) -> dict[str, Stage]:

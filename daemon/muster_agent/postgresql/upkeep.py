@@ -16,7 +16,7 @@ _BUSY_BYTES = 16 << 20  # of WAL since the last run
 def run(server: Server, *, is_primary: bool) -> float:
     """Do the work, and return the seconds until it is due again."""
     os.nice(5)  # the first run coincides with the end of a failover
-    pacemaker = Pacemaker(server.resource, server.node)
+    pacemaker = server.pacemaker
     view = pacemaker.read()
     try:
         local, note = keep_slots(server, pacemaker, view, is_primary=is_primary)

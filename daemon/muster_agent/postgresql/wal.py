@@ -5,7 +5,6 @@ The agent puts archived segments into pg_wal. With a restore_command, a promotio
 
 import re
 import shutil
-import time
 from collections.abc import Iterable
 from dataclasses import dataclass
 
@@ -86,7 +85,7 @@ class CatchUp:
     def step(self, source: Source, position: Position) -> bool:
         """Fetch the next segments. Return False if the archive cannot close the gap."""
         if position != self._position:
-            self._position, self._progressed = position, time.monotonic()
+            self._position, self._progressed = position, self._server.runtime.monotonic()
         ahead = source.missing(position.lsn, position.lsn + _AHEAD * source.size)
         for number in (each for each in ahead if each not in self._fetched):
             try:
@@ -98,5 +97,5 @@ class CatchUp:
             if not self._fetched:
                 log(f"{self._server.resource}: reading WAL from the archive")
             self._fetched.add(number)
-            self._progressed = time.monotonic()
-        return time.monotonic() < self._progressed + _PATIENCE
+            self._progressed = self._server.runtime.monotonic()
+        return self._server.runtime.monotonic() < self._progressed + _PATIENCE

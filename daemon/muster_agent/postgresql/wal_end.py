@@ -5,7 +5,6 @@ has more than 64 subtransactions, that takes WAL which only a primary can write.
 """
 
 import re
-import time
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
@@ -43,12 +42,14 @@ class ReplayWatch:
         """Note whether replay has reached another segment."""
         segment = self._server.read_replay_segment()
         if self._segment is None or segment > self._segment:
-            self._segment, self._since = segment, time.monotonic()
+            self._segment, self._since = segment, self._server.runtime.monotonic()
 
     def read_end(self) -> WalEnd | None:
         """Return the end, or None while replay advances. Raises StepError or OSError."""
         self.observe()
-        return read(self._server) if time.monotonic() >= self._since + _STILL else None
+        return (
+            read(self._server) if self._server.runtime.monotonic() >= self._since + _STILL else None
+        )
 
 
 def read(server: Server) -> WalEnd | None:

@@ -1,5 +1,6 @@
 """The order in which the primary changes its voters, and what holds that back."""
 
+import time
 from dataclasses import dataclass, field, replace
 
 import pytest
@@ -55,7 +56,7 @@ class World:
 @pytest.fixture
 def balance(node, monkeypatch):
     def run(world, min_copies=2):
-        monkeypatch.setattr(primary.time, "sleep", lambda _: None)
+        monkeypatch.setattr(time, "sleep", lambda _: None)
         monkeypatch.setattr(
             cluster, "membership", lambda: Ring(dict.fromkeys(map(int, world.ring)))
         )
@@ -67,7 +68,7 @@ def balance(node, monkeypatch):
         monkeypatch.setattr(Server, "standbys", lambda _: world.standbys)
         monkeypatch.setattr(Server, "state", lambda _: State("7", True, END, END))
         monkeypatch.setattr(Server, "query", lambda _, sql, **__: world.query(sql))
-        primary.balance(replace(node, options=replace(node.options, min_copies=min_copies)))
+        primary.update_voters(replace(node, options=replace(node.options, min_copies=min_copies)))
         return world.changes
 
     return run
@@ -127,12 +128,12 @@ def test_blocked_commits_stay_reported_while_a_standby_reconnects(balance, monke
     turned_away = {"b": Standby("catchup", END.lsn)}
     for now, standbys in enumerate(({}, {}, {}, turned_away, streaming("b"), {})):
         world.standbys = standbys
-        monkeypatch.setattr(primary.time, "monotonic", lambda now=now: now * 6.0)
+        monkeypatch.setattr(time, "monotonic", lambda now=now: now * 6.0)
         balance(world)
         reported.append(bool(world.report))
     assert reported == [False, False, True, True, True, True]
     world.standbys = streaming("b")
-    monkeypatch.setattr(primary.time, "monotonic", lambda: 60.0)
+    monkeypatch.setattr(time, "monotonic", lambda: 60.0)
     balance(world)
     assert world.report is None
 

@@ -27,7 +27,7 @@ def cluster(monkeypatch):
         told = {"master-db": "1000", "muster-holding-db": "7"}
         members = {name: Member(name, name not in offline, True, told) for name in "abc"}
         view = View("postgres", members, RECORD)
-        monkeypatch.setattr(readiness.time, "sleep", lambda _: None)
+        monkeypatch.setattr(readiness, "_CONFIRM", 0)
         monkeypatch.setattr(Server, "state", state)
         monkeypatch.setattr(Pacemaker, "read", lambda _: view)
         monkeypatch.setattr(View, "is_settled", lambda _: True)

@@ -224,13 +224,13 @@ def test_replaced_data_goes_first_unless_its_generation_is_unknown_or_over(membe
 
 
 def test_pause_grows_with_each_failed_copy(node, monkeypatch):
-    started, clock = [], SimpleNamespace(monotonic=lambda: now)
+    started = []
 
     def fail(*_):
         started.append(now)
         raise StepError("broken")
 
-    monkeypatch.setattr(rebuild, "time", clock)
+    monkeypatch.setattr(node.runtime, "monotonic", lambda: now)
     monkeypatch.setattr(tablespaces, "of_member", fail)
     attempts = Rebuild(node, lambda _: None)
     for now in range(1000):  # noqa: B007 - the clock reads it

@@ -9,11 +9,21 @@ from pathlib import Path
 
 import pytest
 
-from muster_agent.postgresql import actions, configuration, demotion, election, replay, storage
+from muster_agent.postgresql import (
+    actions,
+    configuration,
+    demotion,
+    election,
+    markers,
+    replay,
+    storage,
+)
 from muster_agent.postgresql.actions import Instance
+from muster_agent.postgresql.jobs import Vitals
 from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
-from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.programs import Job, StepError
 from muster_agent.postgresql.rules import Record, Voters
+from muster_agent.postgresql.scores import Fitness, decide, rate_members
 from postgresql_servers import wait_for
 
 PATIENCE = 3600  # a test that waits for it has failed
@@ -140,13 +150,12 @@ def test_notified_standby_ends_its_report_to_follow_the_new_primary(trio, monkey
 
 def test_voter_streams_from_the_candidate_before_its_promotion(trio, monkeypatch):
     trio.record = replace(trio.record, voters=Voters.of("bc"))
-    monkeypatch.setenv("OCF_RESKEY_CRM_meta_notify_promote_uname", "b ")
     monkeypatch.setattr(actions, "_RESTART", 0)
     configuration.write_replication(trio.b)
     wait_for(lambda: "b" not in trio.a.standbys())
     trio.a.query("INSERT INTO public.t DEFAULT VALUES")  # only the other voter has it
     demotion.shut_down(trio.a, PATIENCE)
-    Instance(trio.c, 20).notify()
+    Instance(trio.c, 20).notify("b")
     wait_for(lambda: "c" in trio.b.standbys())
     promote(trio, trio.b, monkeypatch)
     wait_for(lambda: trio.c.state().replayed >= trio.b.state().position)
@@ -164,10 +173,9 @@ def test_reader_that_holds_up_nothing_is_left_alone(trio):
 
 def test_first_monitor_after_a_promotion_starts_no_job(node, monkeypatch):
     started = []
-    monkeypatch.setenv("OCF_RESKEY_CRM_meta_interval", "3000")
-    monkeypatch.setattr(actions, "_HEAD_START", PATIENCE)
-    monkeypatch.setattr(Instance, "_ask_role", lambda _: ["f", ""])
-    monkeypatch.setattr(actions.Job, "start", lambda job, _: started.append(job.lock.stem))
+    monkeypatch.setattr(markers, "_HEAD_START", PATIENCE)
+    monkeypatch.setattr(Instance, "_ask_role", lambda _: Vitals(False, ""))
+    monkeypatch.setattr(Job, "start", lambda job, _: started.append(job.lock.stem))
     (node.run / "promoted").touch()
     assert (Instance(node, 30).monitor(), started) == (8, [])
     os.utime(node.run / "promoted", (0, 0))
@@ -186,6 +194,6 @@ def test_lagging_voter_is_second_choice_also_once_the_primary_is_gone(monkeypatc
     view = View(
         "postgres", {name: Member(name, True, True, scores[name]) for name in scores}, record
     )
-    election.set_scores(Pacemaker("db", "a"), view, record, {"b": 30, "c": 0.1, "d": 6})
-    kept = {name: election.own_score(Pacemaker("db", name), view) for name in scores}
+    rate_members(Pacemaker("db", "a"), view, record, {"b": 30, "c": 0.1, "d": 6})
+    kept = {name: decide(Fitness.CANDIDATE, scores[name]["master-db"]) for name in scores}
     assert kept == {"a": "1000", "b": "980", "c": "1000", "d": "990"}

@@ -1,7 +1,6 @@
 """Three real servers take turns to restart. Only Pacemaker's attributes are played."""
 
 from dataclasses import replace
-from types import SimpleNamespace
 
 import pytest
 
@@ -33,7 +32,7 @@ def roll(monkeypatch):
         made.play_pacemaker(monkeypatch)
         for owner, name, value in (
             (Pacemaker, "note", lambda *_: None),
-            (tuning, "TOOLS", SimpleNamespace(status=lambda: None)),
+            (Pacemaker, "read_status", lambda _: None),
             (tuning.activity, "of_status", lambda _: ()),
             (tuning, "_REACTION", 3),
             (application, "repeat", lambda *_: None),

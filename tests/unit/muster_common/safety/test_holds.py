@@ -335,9 +335,9 @@ def start_restore(kind):
 
 def restart_database(kind):
     view = Mock(is_in_maintenance=False)
-    decide = partial(tuning.Tuning._decide, Mock(), view, Mock(), lowers=False)
-    with patch.object(tuning, "TOOLS", Mock(status=lambda: disturbed.status(kind))):
-        return reaches(view, "is_settled", decide)
+    job = Mock(**{"_pacemaker.read_status.return_value": disturbed.status(kind)})
+    decide = partial(tuning.Tuning._decide, job, view, Mock(), lowers=False)
+    return reaches(view, "is_settled", decide)
 
 
 OTHERS = {
