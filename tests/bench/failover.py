@@ -33,6 +33,7 @@ from muster_bench.visits import visited
 from muster_demo import cluster
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.image import Image, newest_package
+from muster_lab.role import FULL_ACCESS
 from muster_lab.views import Node
 from observe import PACES
 
@@ -169,8 +170,9 @@ def _cluster(lab: Lab, built: Image, side: str, pace: str) -> Iterator[list[Node
     lab.down()
     try:
         lab.start(built, region=REGION, stop=stop, start=start)
-        allocate = ("ec2", "allocate-address", "--domain", "vpc", "--query", "PublicIp")
-        elastic = lab.aws(*allocate, "--output", "text").stdout.strip()
+        elastic = lab.allocate_address(cluster.CLUSTER)
+        if side == "guide":
+            lab.enforce(FULL_ACCESS)
         data = cluster.service_only()
         if side == MARIADB:
             data = cluster.user_data(elastic, AGENTS[side], mariadb.FILES | MODPROBE)

@@ -31,8 +31,7 @@ def main() -> int:
     lab.down()
     try:
         lab.start(lab.prepare(package=asked.deb or newest_package(CHECKOUT)))
-        allocate = ("ec2", "allocate-address", "--domain", "vpc", "--query", "PublicIp")
-        elastic = lab.aws(*allocate, "--output", "text").stdout.strip()
+        elastic = lab.allocate_address(cluster.CLUSTER)
         data = cluster.user_data(elastic, more=fallback.SPEC if asked.fallback else "").encode()
         nodes = lab.launch(SIZE, tags={"muster:cluster": cluster.CLUSTER}, user_data=data)
         await_whole(lab, nodes)

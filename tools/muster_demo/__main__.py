@@ -65,11 +65,8 @@ def _launch(lab: Lab, screen: Screen, package: Path) -> str:
     """Launch the instances; return the elastic address."""
     screen.heading(f"1  Launch {SIZE} instances of one image, with one tag and user data")
     lab.start(lab.prepare(package=package, page=_page()))
-    elastic = lab.aws(
-        *("ec2", "allocate-address", "--domain", "vpc"),
-        *("--query", "PublicIp", "--output", "text"),
-    ).stdout.strip()
-    screen.command("aws ec2 allocate-address --domain vpc")
+    elastic = lab.allocate_address(CLUSTER)
+    screen.command(f"aws ec2 allocate-address ...  # tag muster:cluster={CLUSTER}")
     screen.line(elastic)
     screen.command(
         f"aws ec2 run-instances --count {SIZE} --user-data ...  # tag muster:cluster={CLUSTER}"
@@ -82,6 +79,7 @@ def _launch(lab: Lab, screen: Screen, package: Path) -> str:
     for each in launched:
         screen.line(f"{each.instance_id}  {each.hostname}  {each.address}  {each.zone}")
     screen.line(f"the user data asks for {PRIVATE}, {elastic} and nginx with a health check")
+    screen.line("the nodes' role has only the rights that `muster policy` prints for it")
     screen.line("nginx is Debian's, with its own unit file; its page shows the node's name")
     return elastic
 

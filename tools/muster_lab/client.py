@@ -15,7 +15,7 @@ from urllib.parse import urlencode
 
 import fake_ec2  # loads a name at its first use, which most commands never reach
 from fake_ec2.ports import MachineError
-from muster_lab import cleanup, enter, image, recipe, requirements, watchdog
+from muster_lab import cleanup, enter, image, recipe, requirements, role, watchdog
 from muster_lab.disks import JOURNAL, Disks
 from muster_lab.layout import CA_CERTIFICATE, DEFAULT_NAME, RUN, Layout
 from muster_lab.socket_http import request
@@ -55,7 +55,6 @@ class Lab:
     def __init__(self, name: str | None = None, suite: str | None = None) -> None:
         self.layout = Layout(name or os.environ.get("MUSTER_LAB") or DEFAULT_NAME)
         self.suite = recipe.suite(suite)
-        self.policy: Mapping[str, Any] | None = None  # the last one that this object enforced
         self._process: subprocess.Popen[bytes] | None = None  # the server, if started from here
 
     # --- lifecycle ------------------------------------------------------------------------------
@@ -210,7 +209,10 @@ class Lab:
 
         `data_disk` adds a disk at /var/lib/muster-data, and `files` (path -> text) are on the root
         disk before the first boot. Instances that the API launches afterwards get both too.
+        Their role is authorized for the user data first.
         """
+        named = tags or {}
+        self.authorize(user_data, named.get("muster:cluster", ""), named.get("muster:size", ""))
         body = {
             "count": count,
             "tags": dict(tags or {}),
@@ -515,10 +517,36 @@ class Lab:
         """Return the id of a new image in which these systemd units cannot start."""
         return str(self._ask("POST", "/v1/images", {"masked": units})["image_id"])
 
+    def authorize(self, spec: bytes | None, cluster: str = "", size: str = "") -> None:
+        """Add what `muster policy` prints for a spec or user data to the nodes' role.
+
+        It does nothing after `enforce`. All clusters of a lab share the role.
+        """
+        present = self.read_role()
+        if not present["fixed"]:
+            wanted = role.choose_statements(
+                spec, self._ask("GET", "/v1/lab")["region"], cluster, size
+            )
+            present["statements"] += [each for each in wanted if each not in present["statements"]]
+            self.write_role(present)
+
     def enforce(self, policy: Mapping[str, Any]) -> None:
-        """Enforce a policy document on the nodes' role (`fake_ec2.policy.fill`)."""
-        self._ask("PUT", "/v1/policy", dict(policy))
-        self.policy = policy
+        """Give the nodes' role exactly this policy document, whatever is launched later."""
+        self.write_role({"statements": policy["Statement"], "fixed": True})
+
+    def read_role(self) -> dict[str, Any]:
+        """Return the state of the nodes' role, for `write_role`."""
+        return dict(self._ask("GET", "/v1/policy"))
+
+    def write_role(self, state: Mapping[str, Any]) -> None:
+        """Put the nodes' role back into a state that `read_role` returned."""
+        self._ask("PUT", "/v1/policy", dict(state))
+
+    def allocate_address(self, cluster: str) -> str:
+        """Return a new Elastic IP, with the tag that lets a cluster's nodes associate it."""
+        tag = f"ResourceType=elastic-ip,Tags=[{{Key=muster:cluster,Value={cluster}}}]"
+        options = ("--tag-specifications", tag, "--query", "PublicIp", "--output", "text")
+        return self.aws("ec2", "allocate-address", *options).stdout.strip()
 
     def calls(
         self, *, action: str | None = None, caller: str | None = None, service: str | None = None

@@ -60,6 +60,7 @@ class Control:
         self._stop = stop
         self._zone_cuts: dict[str, Partition] = {}
         self._oom_kills = OomKills(layout.prefix)
+        self._role: dict[str, Any] = {"statements": [], "fixed": False}
 
     def application(self) -> web.Application:
         """Return the application with its routes."""
@@ -81,6 +82,7 @@ class Control:
                 web.post("/v1/faults", self.add_fault),
                 web.delete("/v1/faults", self.clear_faults),
                 web.get("/v1/calls", self.calls),
+                web.get("/v1/policy", self.policy),
                 web.put("/v1/policy", self.set_policy),
                 web.put("/v1/exhausted-zones", self.exhaust),
                 web.put("/v1/pace", self.pace),
@@ -288,9 +290,16 @@ class Control:
         )
         return web.json_response([each.as_json() for each in found])
 
+    async def policy(self, _request: web.Request) -> web.Response:
+        """Return the statements of the nodes' role, and whether launches leave them alone."""
+        return web.json_response(self._role)
+
     async def set_policy(self, request: web.Request) -> web.Response:
-        """Set the policy of the nodes' role; without one it has full access."""
-        self._region.permissions.set(PROFILE, Policy(await request.json()))
+        """Set what `policy` returns; without statements, the role has full access."""
+        role = await request.json()
+        policy = Policy({"Statement": role["statements"]}) if role["statements"] else None
+        self._region.permissions.set(PROFILE, policy)
+        self._role = role
         return web.json_response({})
 
     async def exhaust(self, request: web.Request) -> web.Response:

@@ -11,6 +11,7 @@ from fake_ec2.ports import MachineError
 from muster_lab.client import Lab
 from muster_lab.image import Image
 from muster_lab.layout import CGROUPS
+from muster_lab.role import FULL_ACCESS
 from muster_lab.views import Node
 
 SIZE = 3
@@ -58,8 +59,9 @@ def fresh(
     lab.down()
     try:
         lab.start(built, region=REGION)
-        allocate = ("ec2", "allocate-address", "--domain", "vpc", "--query", "PublicIp")
-        elastic = lab.aws(*allocate, "--output", "text").stdout.strip()
+        elastic = lab.allocate_address(NAME)
+        if user_data is None:  # the guide's script
+            lab.enforce(FULL_ACCESS)
         nodes = lab.launch(
             size,
             tags={"muster:cluster": NAME},

@@ -1,6 +1,5 @@
 """Follows docs/recovery.md verbatim to form a lost cluster again, also in another region."""
 
-import json
 import subprocess
 from collections.abc import Mapping
 from pathlib import Path
@@ -45,7 +44,7 @@ NOTHING: Mapping[str, str] = {}
 
 def elastic_ip(lab: Lab) -> str:
     """Allocate an Elastic IP."""
-    return str(json.loads(lab.aws("ec2", "allocate-address").stdout)["PublicIp"])
+    return lab.allocate_address(TAGS["muster:cluster"])
 
 
 def typed(lab: Lab, node: str, command: str) -> str:

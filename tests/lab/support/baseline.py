@@ -11,7 +11,6 @@ from muster_common.pacemaker.attributes import ACCEPTS_LOSS, DRILL, LEAVES, REBO
 from observe import PATIENCE, ids
 from spec_changes import FILE
 
-_FULL_ACCESS = {"Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"}]}
 _SPEC = f"cat {FILE} 2>/dev/null || true"
 _TABLES = "nft list tables"
 _UNITS = """systemctl list-units --plain --no-legend --state=running,listening,waiting \
@@ -33,7 +32,7 @@ class Baseline:
         self.limit = limit  # seconds for a restoration
         self.cluster, self.lab = cluster, cluster.lab
         self.nodes = list(cluster.nodes)
-        self.policy = self.lab.policy
+        self.role = self.lab.read_role()
         self.specs = cluster.everywhere(_SPEC)
         self.spec = self.lab.run(ids(self.nodes)[0], "sh", "-c", _SPEC).stdout or cluster.kind.spec
         self.units = cluster.everywhere(_UNITS)
@@ -59,6 +58,7 @@ class Baseline:
                     raise
                 time.sleep(1.0)
                 cluster.until(self._power_on, "all nodes run")
+        self.lab.write_role(self.role)
         self.lab.sync()
         cluster.deadline = float("inf")
 
@@ -68,9 +68,8 @@ class Baseline:
         lab.clear_faults()
         lab.exhaust()
         lab.differ()
-        if lab.policy != self.policy:
-            lab.enforce(self.policy or _FULL_ACCESS)
-            lab.policy = self.policy
+        if lab.read_role()["fixed"]:  # rights that were added may be needed to remove a resource
+            lab.write_role(self.role)
         for zone in {node.zone for node in self.nodes}:
             lab.restore_zone(zone)  # it also carries out the held stops
         lab.heal()

@@ -118,6 +118,7 @@ class Cluster:
     def configure(self, spec: str) -> None:
         """Apply a whole spec until the test ends, delete what it lacks, and wait for Pacemaker."""
         dc = self.dc()
+        spec_changes.authorize(self.lab, _id(dc), spec)
         self.run(dc, f"cat > {spec_changes.FILE}; muster spec push", spec)
         self.until(lambda: status(self.lab, _id(dc))["self"]["conductor"], "the DC conducts", 30)
         shown = self._try(dc, "muster", "plan", "--json")

@@ -5,7 +5,7 @@ import json
 from muster_api.constants import Exit
 from muster_demo.cluster import CLUSTER
 from muster_lab.client import CHECKOUT
-from spec_changes import FILE
+from spec_changes import FILE, authorize
 
 SAME, PENDING, DRIFT = 0, 2, 6  # the exit codes of `muster plan`
 
@@ -37,6 +37,7 @@ def doctor(cluster, node, key="code", **wanted):
 
 def join(cluster, spec, *nodes):
     """Give nodes (default: all) a spec, and leave its validation to musterd."""
+    authorize(cluster.lab, cluster.nodes[0].instance_id, spec)
     for node in nodes or cluster.nodes:
         cluster.run(node, f"install -g musterd -m 0640 /dev/stdin {FILE}", spec)
         cluster.run(node, "muster join --no-check")

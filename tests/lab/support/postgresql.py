@@ -108,18 +108,7 @@ class Database:
         options = {**self.options, "tags": tags(self.name, self.size), "user_data": data}
         launched = self.lab.launch(count, built=self.built, **options)
         self.nodes += launched
-        if self.lab.policy:  # it allows only interfaces with the cluster's tag
-            self._tag()
         return launched
-
-    def _tag(self) -> None:
-        interfaces = self._ec2("describe-network-interfaces")["NetworkInterfaces"]
-        names = [each["NetworkInterfaceId"] for each in interfaces]
-        tag = f"--tags=Key=muster:cluster,Value={self.name}"
-        self._ec2("create-tags", tag, "--resources", *names)
-
-    def _ec2(self, *arguments: str) -> Any:
-        return json.loads(self.lab.aws("ec2", *arguments).stdout or "{}")
 
     def terminate(self, *nodes: Node) -> None:
         """Terminate instances, and take them out of `nodes`."""

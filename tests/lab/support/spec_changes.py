@@ -12,8 +12,15 @@ def write(lab: Lab, node: str, text: str, path: str = FILE) -> None:
     lab.run(node, "sh", "-c", 'printf %s "$0" > "$1"', text, path)
 
 
+def authorize(lab: Lab, node: str, text: str) -> None:
+    """Give the role of a node's cluster what `muster policy` prints for a new spec."""
+    tags = lab.node(node).tags
+    lab.authorize(text.encode(), tags.get("muster:cluster", ""), tags.get("muster:size", ""))
+
+
 def push(lab: Lab, node: str, text: str) -> str:
     """Push a spec to the cluster; return the command's warnings."""
+    authorize(lab, node, text)
     write(lab, node, text)
     return lab.run(node, "muster", "spec", "push").stderr
 

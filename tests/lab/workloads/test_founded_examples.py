@@ -7,6 +7,7 @@ own lab: `-k nginx`.
 import json
 import re
 import time
+import tomllib
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
@@ -94,6 +95,7 @@ class Workload:
 
     def join(self, text: str) -> None:
         """Give the nodes a spec."""
+        self.lab.authorize(text.encode(), self.spec.cluster.name)
         for node in ids(self.nodes):
             self.lab.run(node, *INSTALL, "/etc/muster/muster.toml", stdin=text)
             self.lab.run(node, "muster", "join")
@@ -149,6 +151,9 @@ def prepared(lab: Lab, name: str) -> Workload:
     text = text.replace(TABLE, table["RouteTableId"])
     if VOLUME in text:
         kind = ("--volume-type=io2", "--iops=100", "--size=4", "--multi-attach-enabled")
+        cluster = tomllib.loads(text)["cluster"]["name"]
+        tag = f"ResourceType=volume,Tags=[{{Key=muster:cluster,Value={cluster}}}]"
+        kind += (f"--tag-specifications={tag}",)
         made = lab.aws("ec2", "create-volume", "--availability-zone=eu-west-1a", *kind)
         text = text.replace(VOLUME, json.loads(made.stdout)["VolumeId"])
     filled = lab.layout.run / f"{name}.toml"

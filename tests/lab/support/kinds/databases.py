@@ -14,7 +14,6 @@ def database_kind(name, spec, **options):
 
     def launch(lab):
         archives.create_bucket(lab)
-        lab.enforce(archives.policy(spec))
         Database(lab, None, spec, kind.options).launch(kind.size)
 
     usual = {"suite": "trixie", "launch": launch, "restore": _unblock}

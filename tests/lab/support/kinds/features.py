@@ -1,12 +1,7 @@
 """The cluster of `kinds.web` with monitoring, backups and most other tables of the spec."""
 
-import tomllib
-
 from clusters import Kind
-from fake_ec2.model import ACCOUNT
 from kinds import web
-from muster_check import policy
-from muster_spec.spec import loader
 
 BUCKET, ALERTS = "example-backups", "/var/log/lab/alerts"
 OPERATIONS = f"""
@@ -71,10 +66,6 @@ _LOG_ALERT = """#!/bin/sh
 
 
 def _launch(lab):
-    """Launch under the spec's policy, except in EC2, where the interfaces would need tags."""
-    spec = loader.of_tables(tomllib.loads(FEATURES.spec))
-    ec2 = {"Effect": "Allow", "Action": "ec2:*", "Resource": "*"}
-    lab.enforce({"Statement": [*policy.for_spec(spec, "eu-west-1", ACCOUNT), ec2]})
     lab.aws("s3", "mb", f"s3://{BUCKET}")
     lab.launch(FEATURES.size, **FEATURES.options)
 

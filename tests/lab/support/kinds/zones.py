@@ -4,7 +4,6 @@ Three resources log where they run: `tenures.RESOURCE`, a unit under muster's ag
 unit under Pacemaker's own class. The server behind the balancer runs on every node.
 """
 
-import archives
 import balancer
 from clusters import Kind
 from muster_bench import fallback, tenures
@@ -94,7 +93,6 @@ def clients(cluster, front):
 
 
 def _launch(lab):
-    lab.enforce(archives.policy(SPEC))
     balancer.create(lab, CLUSTER, PORT, "instance")
     for subnet in balancer.subnets(lab).values():
         lab.launch(subnet_id=subnet, **FALLBACK.options)
