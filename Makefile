@@ -50,8 +50,8 @@ demo: lab-venv lab-deps deb
 	fi
 	tests/lab/demo
 
-# The tests of the lab's AWS region. They prove the region, not muster, so `make test` leaves them
-# out until a file below tools/fake_ec2 changes: the stamp's name is the hash of its contents.
+# The tests of the lab's AWS region. They prove the region, not muster, so `make test-more` leaves
+# them out until a file below tools/fake_ec2 changes: the stamp's name is the hash of its contents.
 FAKE_EC2_PASSED := build/fake-ec2-passed-$(shell find tools/fake_ec2 -name '*.py' \
     | LC_ALL=C sort | xargs sha256sum | sha256sum | cut -c1-16)
 FAKE_EC2_TESTS ?= $(FAKE_EC2_PASSED)
@@ -59,16 +59,28 @@ FAKE_EC2_TESTS ?= $(FAKE_EC2_PASSED)
 IN_PARALLEL := $(MAKE) --no-print-directory --jobs=2
 WORKERS := $(BIN)/pytest --dist loadfile --no-loadscope-reorder --durations 10 --numprocesses
 
-# The checks and all but the long tests, with real nodes. Three stages, whose jobs keep both
-# processors busy. The lab's nodes often wait, but their bursts can starve a test that uses real
-# time; only the simulation, in virtual time, runs beside them.
+# What `make test` runs; `make test-more` runs all other tests that are not long.
+FIRST_TESTS := tests/unit tests/api tests/aws tests/docs tests/recorded tests/released $(wildcard tests/test_*.py)
+FIRST_SEEDS := tests/sim/test_seeds.py
+FIRST_STEPS := $(addprefix tests/lab/life/,test_1_founding.py test_3_failures.py)
+
+# The checks, the unit tests, a few seeds, and one real cluster with a power cut. Three stages, whose
+# jobs keep both processors busy. The lab's nodes often wait, but their bursts can starve a test that
+# uses real time; only the simulation, in virtual time, runs beside them.
 .PHONY: test
 test: venv test-deps postgresql-deps
-	+@$(IN_PARALLEL) --output-sync=target test-debs check $(FAKE_EC2_TESTS)
-	+@$(IN_PARALLEL) test-quick lab-images
-	+@$(IN_PARALLEL) --jobs=3 test-life-only test-lab test-sim
+	+@$(IN_PARALLEL) --output-sync=target deb check
+	+@$(IN_PARALLEL) test-quick lab-image QUICK='$(FIRST_TESTS)'
+	+@$(IN_PARALLEL) test-life-only test-sim LIFE='$(FIRST_STEPS)' SIMULATED=$(FIRST_SEEDS)
 
-# One cluster's life on real nodes, with the scripts of every release's manual. Part of `make test`.
+# All other tests that are not long: packages, security, the simulation, and more real clusters.
+.PHONY: test-more
+test-more: venv test-deps postgresql-deps
+	+@$(IN_PARALLEL) --output-sync=target test-debs $(FAKE_EC2_TESTS)
+	+@$(IN_PARALLEL) test-quick lab-images QUICK='tests $(FIRST_TESTS:%=--ignore %) --ignore tests/sim'
+	+@$(IN_PARALLEL) --jobs=3 test-life-only test-lab test-sim SIMULATED='tests/sim --ignore $(FIRST_SEEDS)'
+
+# One cluster's life on real nodes, with the scripts of every release's manual. Part of `make test-more`.
 .PHONY: test-life
 test-life: venv test-deps deb
 	@$(MAKE) --no-print-directory test-life-only
@@ -84,20 +96,21 @@ test-unit: lint
 test-rootless: check $(FAKE_EC2_TESTS)
 	$(WORKERS) auto -m 'not lab and not long and not system'
 
-.PHONY: test-debs test-quick test-life-only test-lab test-sim lab-images
+.PHONY: test-debs test-quick test-life-only test-lab test-sim lab-image lab-images
 test-debs: lab-venv lab-deps
 	@$(PACKAGES) deb $(SUITE)
 	@$(MAKE) --no-print-directory cockpit-deb
 
 test-quick:
-	$(WORKERS) 3 -m 'not lab and not long' --ignore tests/sim
+	$(WORKERS) 3 -m 'not lab and not long' $(QUICK)
 
 # The release gate has another lab running, and sets ONE_LAB.
 IN_TURN := $(if $(ONE_LAB),flock --close Makefile)
 
 # Each step builds on the one before, so the first failure ends it.
+LIFE := tests/lab/life
 test-life-only:
-	$(IN_TURN) $(BIN)/pytest --exitfirst --durations 10 tests/lab/life
+	$(IN_TURN) $(BIN)/pytest --exitfirst --durations 10 $(LIFE)
 
 # These two print at their end, so that they do not mix with the life's progress.
 AT_END = > build/$@.log 2>&1; code=$$?; cat build/$@.log; exit $$code
@@ -109,7 +122,10 @@ test-lab:
 # The life takes longest, so the simulation yields to the nodes. Its tests share no fixtures.
 test-sim:
 	@mkdir -p build
-	nice -n 5 $(BIN)/pytest --dist worksteal --durations 10 --numprocesses 2 tests/sim $(AT_END)
+	nice -n 5 $(BIN)/pytest --dist worksteal --durations 10 --numprocesses 2 $(SIMULATED) $(AT_END)
+
+lab-image:
+	@tests/lab/lab image > /dev/null
 
 lab-images:
 	@tests/lab/lab image --cockpit > /dev/null
@@ -382,7 +398,7 @@ selinux: venv softdog-deps deb
 # Forms clusters and kills something at each point of each verb, a minute each.
 .PHONY: kill-matrix
 kill-matrix: venv lab-deps deb
-	$(BIN)/pytest -v -m long tests/lab/kills/test_kill_matrix.py
+	MUSTER_ALL_CELLS=1 $(BIN)/pytest -v -m long tests/lab/kills/test_kill_matrix.py
 
 # Upgrades a running cluster from the last release, or from OLDER=FILE, under a client.
 .PHONY: upgrade-from

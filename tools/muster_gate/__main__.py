@@ -50,7 +50,7 @@ def plan(goal: str, folder: Path) -> list[Part]:
             sys.exit(f"{done.stdout}{done.stderr}\nThe tests cannot be collected; see above.")
     parts = [Part(folder, **each) for each in json.loads(file.read_text("utf-8"))]
     if goal == "release-check":
-        command = ["make", "test", "ONE_LAB=1"]
+        command = ["make", "test", "test-more", "ONE_LAB=1"]
         parts.append(Part(folder, "test", boots_nodes=True, tests={"test": ""}, command=command))
     ranks = {name: rank for rank, name in enumerate(LONGEST)}
     return sorted(parts, key=lambda part: (ranks.get(part.name, len(ranks)), -len(part.tests)))
