@@ -16,7 +16,6 @@ import yaml
 
 from observe import ids, own_lab, said, status, wait_until
 from opentofu import Tofu
-from outages import watched
 from spec_changes import FILE
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1800)]
@@ -36,28 +35,6 @@ module "cluster" {
   remote_operations = true
   apply_spec        = { timeout = "15m" }
 }
-"""
-# Version 1 of a package is installed, and a local repository has version 2. It starts a service.
-REPOSITORY = r"""
-mkdir -p /srv/updates /root/probe/DEBIAN && cd /srv/updates
-printf '[Service]\nType=oneshot\nExecStart=touch /root/started\n' \
-    > /etc/systemd/system/probe.service
-for version in 1 2; do
-    printf 'Package: probe\nVersion: %s\nArchitecture: all\nMaintainer: lab\nDescription: probe\n' \
-        $version > /root/probe/DEBIAN/control
-    dpkg-deb --build /root/probe probe.deb
-    [ $version = 2 ] || dpkg --install probe.deb
-    printf '#!/bin/sh\nsystemctl restart probe.service\n' > /root/probe/DEBIAN/postinst
-    chmod 755 /root/probe/DEBIAN/postinst
-done
-{
-    cat /root/probe/DEBIAN/control
-    echo "Filename: ./probe.deb"
-    echo "Size: $(wc -c < probe.deb)"
-    echo "SHA256: $(sha256sum < probe.deb | cut -d' ' -f1)"
-} > Packages
-rm -f /etc/apt/sources.list.d/*
-echo 'deb [trusted=yes] file:/srv/missing ./' > /etc/apt/sources.list
 """
 
 
@@ -222,32 +199,6 @@ def test_standby_move_maintenance_and_backup(operator):
         [member] = [each for each in archive if each.name.endswith("/cib.xml")]
         assert b"password=CANARY" in archive.extractfile(member).read()
     assert "CANARY" not in "".join(operator.on_all("journalctl", "-t", "muster-operate"))
-
-
-def test_rolling_patch_stops_at_a_failure_and_then_upgrades_every_node(operator):
-    lab, version = operator.lab, ("dpkg-query", "--show", "--showformat=${Version}", "probe")
-    operator.on_all("sh", "-euc", REPOSITORY)
-    boots = {node.instance_id: node.leader for node in operator.nodes}
-    patch = ("reboot", "--all", "--patch", "--wait", "--timeout=20m")
-    operator.muster(*patch, code=4)
-    assert "/srv/missing" in operator.errors
-    assert {node.instance_id: node.leader for node in operator.nodes} == boots
-    [failed] = [one["name"] for one in operator.status()["nodes"] if one["standby"]]
-    operator.muster("reboot", "--all", "--cancel")
-    operator.muster("unstandby", failed, "--wait")
-
-    operator.on_all("sed", "-i", "s/missing/updates/", "/etc/apt/sources.list")
-    with watched(lab, ADDRESS) as outages:
-        operator.muster(*patch)
-    online = operator.on_all("crm_node", "--partition")
-    assert [len(each.split()) for each in online] == [3] * 3
-    print(f"rolling patch: {outages.told()}")
-    assert all(node.leader != boots[node.instance_id] for node in operator.nodes)
-    assert operator.on_all(*version) == ["2"] * 3
-    assert operator.on_all("find", "/root", "-name", "started") == [""] * 3
-    assert (len(outages.seconds) <= 3, outages.recovered) == (True, True)
-    assert "reboot" not in "".join(operator.on_all("stonith_admin", "--history=*"))
-    operator.muster("wait", "--for=healthy", "--timeout=5m")
 
 
 def test_replacement_from_the_first_template_has_the_new_spec(operator):

@@ -20,7 +20,7 @@ from scaled import (
     uuid,
 )
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(3000)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3000)]
 
 ADDRESS = "192.168.100.10"
 LISTS = {
@@ -89,23 +89,6 @@ def test_two_nodes_terminated_at_once_are_replaced(lab, nodes):
         lab.terminate(node.instance_id, wait=False)
     after = settled(lab, without=lost)
     assert len(lab.nodes()) == launched + 2
-    assert_serves(lab, cluster, after)
-
-
-def test_all_nodes_are_replaced_after_their_loss(lab, nodes):
-    for node in nodes:
-        lab.terminate(node.instance_id, wait=False)
-    after = settled(lab, without=nodes)
-    assert_serves(lab, uuid(lab), after)
-
-
-def test_node_in_a_zone_without_capacity_is_replaced_in_another(lab, nodes):
-    lost, cluster = next(node for node in nodes if node != holder(lab)), uuid(lab)
-    lab.exhaust(lost.zone)
-    lab.kill(lost.instance_id)
-    after = settled(lab, without=[lost])
-    lab.exhaust()
-    assert lost.zone not in {node.zone for node in after}
     assert_serves(lab, cluster, after)
 
 

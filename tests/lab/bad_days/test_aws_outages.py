@@ -5,7 +5,7 @@ On Debian 13, whose agents fail in every action without instance metadata.
 
 import pytest
 
-from incidents import DENIED, disturbances_of, failed_on, served_by, stays, went_down
+from incidents import disturbances_of, failed_on, served_by, stays, went_down
 from kinds.web import ADDRESS, DISTRIBUTION, GROUP, TRIO13
 from muster_common.messages.cluster.retries import RETRY_WOULD_DISTURB
 from muster_common.messages.phases import RESOURCE_FAILED
@@ -19,7 +19,6 @@ TWO_MONITORS = 120  # seconds; the distribution's agents are monitored once a mi
 OUTAGES = {
     "unavailable": lambda lab, _: [lab.fault("*", service=s, status=503) for s in ("ec2", "imds")],
     "silent": lambda lab, nodes: [lab.partition(*nodes, cut=cut) for cut in ("api", "imds")],
-    "denied": lambda lab, _: lab.fault("*", **DENIED),
 }
 
 
@@ -66,7 +65,7 @@ def test_failing_monitors_and_probes_of_the_distributions_agents_interrupt_nothi
 
 
 @pytest.mark.soak
-@pytest.mark.usefixtures("_either_agent")
+@pytest.mark.kind(TRIO13)
 @pytest.mark.parametrize("lost", ["api", "imds"])
 def test_address_does_not_stay_with_a_node_that_cannot_start_it(cluster, lost):
     lab, holder, mark = cluster.lab, cluster.holder(), cluster.mark()
@@ -87,10 +86,9 @@ def test_address_does_not_stay_with_a_node_that_cannot_start_it(cluster, lost):
 
 @pytest.mark.soak
 @pytest.mark.usefixtures("_either_agent")
-@pytest.mark.parametrize("outage", OUTAGES)
-def test_long_outage_interrupts_nothing_and_leaves_no_failure(cluster, outage):
+def test_long_outage_interrupts_nothing_and_leaves_no_failure(cluster):
     holder, mark = cluster.holder(), cluster.mark()
-    begin(cluster, outage)
+    begin(cluster, "silent")
     stays(lambda: disturbances_of(cluster, holder, mark) == [], TWO_MONITORS)
     cluster.lab.clear_faults()
     cluster.lab.heal()

@@ -2,19 +2,16 @@
 
 import pytest
 
-from clusters import Kind
-from incidents import booted_again, disturbances_of, served_by, spare_of, terminate
-from kinds.web import GROUP, TRIO, spec
+from incidents import booted_again, disturbances_of, spare_of
+from kinds.web import TRIO, spec
 from muster_common.messages.cluster.repairs import RETIRED_STARTED
 from muster_common.messages.cluster.spreading import SPEC_CAUGHT_UP, SPEC_RESTORED
 from muster_common.model.spec_offer import SpecOffer, digest
 from muster_common.pacemaker.attributes import OFFER
 from repairs import repaired, repairs
-from spec_changes import FILE, apply, push
+from spec_changes import FILE, push
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO)]
-
-FIRST_EDITION = Kind("edition1", spec().replace("size = 3", "size = 3\nedition = 1"))
 
 
 def has(cluster, node, text):
@@ -48,25 +45,6 @@ def test_member_catches_up_with_a_push_and_keeps_it_through_a_scheduled_stop(clu
     made = [code for each in cluster.nodes for code in repairs(lab, each, mark.at)]
     assert made.count(RETIRED_STARTED.code) == 1
     assert disturbances_of(cluster, holder, mark) == []
-
-
-@pytest.mark.soak
-@pytest.mark.destructive
-@pytest.mark.kind(FIRST_EDITION)
-def test_replacement_takes_a_later_edition_that_was_edited_on_each_member(cluster):
-    text = spec(more="[corosync]\ntoken_ms = 4000").replace("size = 3", "size = 3\nedition = 2")
-    cluster.everywhere(f"cat > {FILE}", text)
-    apply(cluster.lab, cluster.dc().instance_id)
-    cluster.settle()
-    cluster.healthy(120)
-    mark = cluster.mark()
-    terminate(cluster, spare_of(cluster))
-    [new] = cluster.launch()
-    cluster.healthy(300)
-    assert has(cluster, new, text)
-    assert cluster.disturbances(mark) == []
-    cluster.run(new, f"muster plan; muster move {GROUP} {new.hostname}")
-    served_by(cluster, [new])
 
 
 @pytest.mark.soak

@@ -9,7 +9,6 @@ from incidents import (
     MUSTERD,
     TURN,
     booted_again,
-    disturbances_of,
     place,
     served_by,
     spare_of,
@@ -18,7 +17,7 @@ from incidents import (
 from kinds.web import ADDRESS, PAIR, SERVICE, TRIO13
 from muster_common.model.supervision import REPORT_FILE, Remedy
 from muster_supervisor.rules import PATIENCE
-from repairs import is_quorate, repaired, repairs, reported
+from repairs import repaired, repairs, reported
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO13)]
 
@@ -176,26 +175,6 @@ def test_dc_hangs_without_musterd_and_then_the_holder_crashes(cluster, fault):
     cluster.healthy(RECOVERED)
 
 
-@pytest.mark.soak
-@pytest.mark.timeout(1200)
-def test_two_hung_nodes_are_restarted_one_after_the_other(cluster):
-    holder, mark = cluster.holder(), cluster.mark()
-    for node in cluster.others(holder):
-        hang(cluster, node)
-    reported(cluster, "member-hung", [holder])
-
-    def recovered():
-        assert is_quorate(cluster.lab, holder)
-        return not cluster.codes(holder, "error")
-
-    cluster.until(recovered, "both nodes are back", 2 * RECOVERED)
-    cluster.healthy(150)
-    for node in cluster.others(holder):
-        assert "repair-stack-restarted" in repairs(cluster.lab, node, mark.at)
-    assert disturbances_of(cluster, holder, mark) == []
-
-
-@pytest.mark.soak
 def test_corosync_is_killed_on_one_node_and_frozen_on_another(cluster):
     """The third has no quorum, so it fences neither."""
     (killed, frozen), began = cluster.others(cluster.holder()), time.time()

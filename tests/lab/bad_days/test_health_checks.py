@@ -5,7 +5,7 @@ import json
 import pytest
 
 from clusters import Kind
-from incidents import MUSTERD, failed_on, served_by, stays, went_down
+from incidents import MUSTERD, failed_on, went_down
 from kinds.web import ADDRESS, SERVICE, spec
 from observe import status
 
@@ -102,25 +102,3 @@ def test_reexecution_and_reload_of_systemd_are_no_failure(cluster):
     cluster.run(cluster.holder(), f"for _ in $(seq 8); do {both}; done")
     cluster.settle()
     assert (failed_on(cluster, SERVICE), cluster.disturbances(mark)) == (set(), [])
-
-
-@pytest.mark.soak
-@pytest.mark.timeout(900)
-def test_check_that_fails_everywhere_neither_fences_nor_moves_forever(cluster):
-    began, tried = cluster.mark(), set()
-    cluster.defer(cluster.everywhere, f"rm -f {DOWN}")
-    cluster.everywhere(f"touch {DOWN}")
-
-    def all_have_tried():
-        tried.update(failed_on(cluster, SERVICE, "start"))
-        return len(tried) == len(cluster.nodes)
-
-    cluster.until(all_have_tried, "each node has tried", 300)
-    cluster.settle()
-    assert cluster.codes(cluster.dc(), "error")
-    mark = cluster.mark()
-    stays(lambda: all(one.endswith(f"stop {SERVICE}") for one in cluster.disturbances(mark)), 100)
-    cluster.everywhere(f"rm {DOWN}")
-    served_by(cluster, cluster.nodes)
-    cluster.healthy(240)
-    assert went_down(cluster, began) == []

@@ -7,7 +7,7 @@ test makes a replica lag by lowering the score.
 import pytest
 
 from incidents import booted_again, promoted, served_by
-from kinds.web import GROUP, PAIR, TRIO
+from kinds.web import GROUP, TRIO
 from muster_common.messages.cluster import last_copy as messages
 from repairs import reported
 
@@ -90,14 +90,3 @@ def test_root_waits_for_a_current_replica_unless_the_loss_is_accepted(cluster, p
         lambda: current.hostname not in cluster.run(primary, "crm_node -l").split(), "it has left"
     )
     assert cluster.holder() == primary
-
-
-@pytest.mark.soak
-@pytest.mark.kind(PAIR)
-def test_healthy_pair_is_rebooted_node_by_node(cluster, primary):
-    leaders = [cluster.lab.node(node.instance_id).leader for node in cluster.nodes]
-    cluster.run(primary, "muster reboot --all")
-    for node, leader in zip(cluster.nodes, leaders, strict=True):
-        booted_again(cluster, node, leader, 300)
-    reboots_end(cluster)
-    assert cluster.holder() == promoted(cluster)

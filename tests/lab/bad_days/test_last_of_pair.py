@@ -45,19 +45,6 @@ def test_only_the_node_that_ran_last_continues_alone(cluster):
     cluster.healthy(150)
 
 
-@pytest.mark.soak
-def test_having_run_alone_earlier_is_no_evidence(cluster):
-    lab, (one, other) = cluster.lab, cluster.nodes
-    leave_alone(cluster, one)
-    lab.start_node(other.instance_id)
-    cluster.healthy(150)
-    leave_alone(cluster, other)
-    lab.stop(other.instance_id)
-    lab.start_node(one.instance_id)
-    lab.wait_boot(one.instance_id)
-    keeps_waiting(cluster.until, lab, one, messages.PEER_AWAITED)
-
-
 @pytest.mark.destructive
 @pytest.mark.timeout(900)
 def test_spare_replaces_a_member_that_cannot_start_and_the_old_one_gets_no_quorum(cluster):

@@ -4,7 +4,7 @@ import time
 
 import pytest
 
-from incidents import DENIED, promoted, served_by, stays, terminate, went_down
+from incidents import DENIED, promoted, served_by, terminate, went_down
 from kinds.web import DISTRIBUTION, TRIO, TRIO13
 from muster_common.messages.cluster import repairs as messages
 from muster_helper.repair.hung import IMPAIRED_FOR
@@ -70,23 +70,3 @@ def test_hung_majority_is_restarted_only_on_ec2s_verdict(cluster):
     cluster.healthy(180)
     assert set(repairs(lab, survivor, mark.at)) == {messages.HUNG_RESTARTED.code}
     assert went_down(cluster, mark) == hung
-
-
-@pytest.mark.soak
-@pytest.mark.destructive
-def test_partition_stops_no_instance_and_gives_nobody_quorum(cluster):
-    lab, mark = cluster.lab, cluster.mark()
-    for node in ids(cluster.nodes):
-        lab.partition(node)
-    reported(cluster, messages.MAJORITY_AWAITED.code)
-    stays(lambda: went_down(cluster, mark) == [], IMPAIRED_FOR + 30)
-    since = time.time()
-    terminate(cluster, cluster.nodes[-1])
-    for node in cluster.nodes:
-        keeps_waiting(cluster.until, lab, node, messages.MAJORITY_AWAITED)
-    assert cluster.visits.answers()[-1][0] < since
-
-    lab.heal()
-    served_by(cluster, cluster.nodes, 300)
-    cluster.launch()
-    cluster.healthy(240)

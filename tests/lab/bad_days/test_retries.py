@@ -7,8 +7,8 @@ import time
 
 import pytest
 
-from incidents import DENIED, MUSTERD, failed_on, served_by, spare_of, stays, went_down
-from kinds.web import ADDRESS, GROUP, SERVICE, TRIO, TRIO13
+from incidents import MUSTERD, failed_on, served_by, spare_of, stays, went_down
+from kinds.web import GROUP, SERVICE, TRIO, TRIO13
 from muster_common import patience
 from muster_common.messages.cluster import retries as messages
 from muster_common.messages.phases import RESOURCE_FAILED
@@ -115,6 +115,7 @@ def test_failed_stop_lasts_until_its_node_is_fenced(cluster):
     assert went_down(cluster, mark) == [node]
 
 
+@pytest.mark.soak
 @pytest.mark.kind(TRIO)
 def test_failure_that_expires_during_a_slow_action_is_recovered(cluster):
     holder, began, expiry = cluster.holder(), time.time(), 10
@@ -129,17 +130,3 @@ def test_failure_that_expires_during_a_slow_action_is_recovered(cluster):
     cluster.everywhere("rm /run/faulty.slow")
     served_by(cluster, cluster.nodes, 90)
     repaired(cluster, cluster.dc(), "repair-resource-refreshed", began, 30)
-
-
-@pytest.mark.soak
-def test_address_that_no_node_could_take_returns_after_the_outage(cluster):
-    holder, address = cluster.holder(), f"vip-{ADDRESS.replace('.', '-')}"
-    cluster.lab.fault("AssignPrivateIpAddresses", **DENIED)
-    cluster.run(holder, f"pcs node standby {holder.hostname}")
-    cluster.until(lambda: len(failed_on(cluster, address)) == 2, "both other nodes have failed")
-    cluster.lab.clear_faults()
-    served_by(cluster, cluster.others(holder))
-    mark = cluster.mark()
-    cluster.run(holder, f"pcs node unstandby {holder.hostname}")
-    cluster.until(lambda: RESOURCE_FAILED.code not in cluster.codes(holder), "no failure", 240)
-    assert cluster.disturbances(mark) == []

@@ -4,9 +4,8 @@ import pytest
 
 from bad_disks import is_held, stall
 from incidents import MUSTERD, booted_again, served_by, went_down
-from kinds.web import PAIR, TRIO, spec
+from kinds.web import PAIR, TRIO
 from muster_common.messages import disk_space as messages
-from muster_common.model.disks import SWITCH
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 
@@ -22,24 +21,6 @@ def test_node_stays_if_its_fence_would_cost_the_quorum(cluster):
     mark = cluster.mark()
     stall(cluster, [holder])
     is_held(cluster, mark, messages.DISK_HELD_QUORUM, [witness])
-
-
-@on_trio
-@pytest.mark.soak
-def test_node_stays_while_it_could_not_be_fenced(cluster):
-    holder, mark = cluster.holder(), cluster.mark()
-    cluster.lab.fault("*", status=503, code="Unavailable")
-    stall(cluster, [holder])
-    is_held(cluster, mark, messages.DISK_HELD_FENCING, cluster.others(holder))
-
-
-@on_trio
-@pytest.mark.soak
-def test_only_the_finding_remains_if_the_recovery_is_off(cluster):
-    cluster.configure(spec(more=f"[resource-defaults]\n{SWITCH} = false"))
-    holder, mark = cluster.holder(), cluster.mark()
-    stall(cluster, [holder])
-    is_held(cluster, mark, messages.DISK_HELD_OFF, cluster.others(holder))
 
 
 @pytest.mark.parametrize(

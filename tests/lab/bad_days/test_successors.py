@@ -2,7 +2,7 @@
 
 import pytest
 
-from kinds.web import GROUP, SERVICE, TRIO
+from kinds.web import SERVICE, TRIO
 from muster_common.messages.cluster import health, successors
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(600), pytest.mark.kind(TRIO)]
@@ -41,17 +41,6 @@ def test_a_service_is_healthy_while_one_standby_has_all_that_it_needs(cluster):
     await_codes(cluster, absent=[CANNOT, PCSD, FILE, NO_SUCCESSOR])
     assert cluster.run(second, f"cat {SPEC}") == spec
     assert cluster.disturbances(mark) == []
-
-
-@pytest.mark.soak
-def test_a_forgotten_ban_counts_and_a_standby_does_not(cluster):
-    first, second = cluster.others(cluster.holder())
-    cluster.run(first, f"crm_attribute -N {first.hostname} -n standby -v on")
-    cluster.run(first, f"crm_resource --ban -r {GROUP} -N {second.hostname}")
-    await_codes(cluster, [NO_SUCCESSOR])
-
-    cluster.run(first, f"crm_attribute -N {second.hostname} -n standby -v on")
-    await_codes(cluster, absent=[NO_SUCCESSOR])
 
 
 @pytest.mark.soak

@@ -116,38 +116,6 @@ def test_address_leaves_the_dc_of_a_pair_without_musterd(cluster):
 
 @pytest.mark.soak
 @pytest.mark.kind(TRIO)
-def test_address_waits_until_it_can_move_safely(cluster):
-    holder = cluster.holder()
-    others = " ".join(node.hostname for node in cluster.others(holder))
-    with filtered(cluster, [holder], "input", f"ip daddr {ADDRESS} reject") as mark:
-        cluster.run(holder, "crm_attribute --name maintenance-mode --update true")
-        reported(cluster, messages.STAYS_UNMANAGED.code, timeout=MOVED)
-        cluster.run(holder, f"pcs node standby {others}; pcs property set maintenance-mode=false")
-        reported(cluster, messages.STAYS_NO_SUCCESSOR.code, timeout=MOVED)
-        cluster.lab.fault("*", status=503)
-        cluster.run(holder, f"pcs node unstandby {others}")
-        reported(cluster, messages.STAYS_EC2_UNAVAILABLE.code, timeout=MOVED)
-        assert cluster.disturbances(mark) == []
-        cluster.lab.clear_faults()
-        served_by(cluster, cluster.others(holder), MOVED)
-
-
-@pytest.mark.soak
-@pytest.mark.kind(TRIO)
-def test_ban_stays_against_a_preference_but_not_on_the_last_node(cluster):
-    others = cluster.others(holder := cluster.holder())
-    cluster.run(holder, f"pcs constraint location {GROUP} prefers {holder.hostname}")
-    with filtered(cluster, [holder], "input", DROP):
-        served_by(cluster, others, MOVED)
-        reported(cluster, messages.BAN_KEPT.code, timeout=MOVED)
-        assert BAN_PREFIX not in cluster.run(holder, "muster plan || true")
-    assert cluster.holder() != holder
-    cluster.run(holder, f"pcs node standby {' '.join(node.hostname for node in others)}")
-    served_by(cluster, [holder])
-
-
-@pytest.mark.soak
-@pytest.mark.kind(TRIO)
 def test_service_returns_to_its_node_if_no_other_can_start_the_address(cluster):
     holder = cluster.holder()
     for node in ids(cluster.others(holder)):

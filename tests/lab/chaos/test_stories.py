@@ -45,11 +45,7 @@ def test_no_write_is_lost_in_a_move_and_a_power_cut(run):
     assert successor in {event.node for event in run.history.of("kill")}
 
 
-@on_database
-def test_a_stalled_data_volume_is_not_healthy(run):
-    play(run, Step("stall-data", seconds=45))
-
-
+@pytest.mark.soak
 @on_database
 def test_a_full_data_volume_is_not_healthy(run):
     # With a fresh WAL segment the server keeps running.

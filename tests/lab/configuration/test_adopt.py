@@ -10,7 +10,7 @@ from muster_cli import SAME, plan, refusal
 from observe import own_lab, spec_as_user_data, status, tags, until
 from spec_changes import FILE
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
 
 ADDRESS, REGION, PASSWORD = "10.0.0.68", "eu-west-1", "guided-by-hand"
 # Debian's packages leave a stub cluster, which the guide's distribution has not; the profile is
@@ -111,6 +111,7 @@ def test_adoption_stops_nothing_and_a_later_apply_keeps_the_new_primary(guided):
     assert primary(guided) == present
 
 
+@pytest.mark.soak
 def test_adopted_nodes_are_fenced_and_replaced(guided):
     adopt(guided)
     lab, (first, second, lost) = guided.lab, guided.nodes

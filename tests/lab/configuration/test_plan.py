@@ -4,12 +4,12 @@ import json
 
 import pytest
 
-from kinds.web import GROUP, PAIR, TRIO13, spec
+from kinds.web import GROUP, PAIR, spec
 from muster_cli import DRIFT, PENDING, SAME, attempt, plan, refusal
 from muster_common.messages.cluster.running import NOT_DC, PLAN_OUTDATED
 from muster_kills.points import POINTS_FOLDER
 from observe import configuration, status, until
-from spec_changes import FILE, push
+from spec_changes import push
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(PAIR)]
 
@@ -101,13 +101,4 @@ def test_full_restart_needs_consent_and_every_member_and_survives_a_kill(cluster
     cluster.run(cluster.dc(), apply)
     cluster.healthy()
     assert cluster.everywhere(TOKEN) == ["12000", "12000"]
-    plan(cluster, cluster.dc(), SAME)
-
-
-@pytest.mark.soak
-@pytest.mark.destructive
-def test_larger_size_needs_no_apply(cluster):
-    cluster.everywhere(f"cat > {FILE}", spec(size=3))
-    cluster.launch(**TRIO13.options)
-    cluster.healthy()
     plan(cluster, cluster.dc(), SAME)

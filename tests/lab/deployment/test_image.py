@@ -12,7 +12,7 @@ from muster_lab.views import Node
 from observe import ids, own_lab, said, status, wait_for
 from workstation import Workstation
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
 
 MIB = 1024**2
 DISK = 48 * MIB

@@ -13,7 +13,7 @@ from muster_lab.client import CHECKOUT, Lab
 from muster_lab.views import Node
 from observe import Document, own_lab, spec_as_user_data, status, tags, until, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
 
 NAME = "db.example.com"
 SPEC = """[cluster]

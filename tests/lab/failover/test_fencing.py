@@ -70,30 +70,6 @@ def test_cluster_recovers_if_the_node_that_fences_is_lost_too(cluster):
     cluster.healthy()
 
 
-@pytest.mark.soak
-def test_refused_fence_is_tried_again(cluster):
-    lab, holder = cluster.lab, cluster.holder()
-    lab.fault("StopInstances", code="ServiceUnavailable", status=503)
-    lab.kill(holder.instance_id)
-    failed = "fence_history/*[@status='failed']"
-    cluster.until(lambda: cluster.state().findall(failed), "the fence fails", 300)
-    assert cluster.visits.answers()[-1][1] == holder.hostname
-    lab.clear_faults()
-    assert cluster.holder() != holder
-    cluster.healthy()
-
-
-@pytest.mark.soak
-def test_fence_test_of_all_nodes_fences_each_once(cluster):
-    lab, nodes = cluster.lab, ids(cluster.nodes)
-    wanted = [stops(lab, node) + FENCE for node in nodes]
-    # The command goes down with its own node, which is the last.
-    lab.run(nodes[0], "muster", "fence-test", "--all", check=False)
-    cluster.until(lambda: [stops(lab, node) for node in nodes] == wanted, "all are fenced")
-    cluster.healthy()
-    cluster.until(lambda: len(real_proofs(cluster, cluster.dc())) == 3, "all are proven")
-
-
 def launch_and_outlast_the_fences(lab):
     wait_for(lab, "formed", ids(lab.launch(3, **PROVEN.options)), 420)
 

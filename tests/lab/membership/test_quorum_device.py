@@ -25,7 +25,7 @@ from observe import (
     wait_for,
 )
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
 
 TOKEN = "a token of the administrator, for pcsd on the device\n"
 SPEC = """[cluster]

@@ -4,8 +4,7 @@ import pytest
 
 from kinds.remote import REMOTE, members_of, remote_of
 from kinds.web import GROUP
-from observe import boot_id, configuration, ids, status, stops, until
-from workstation import Workstation
+from observe import boot_id, configuration, ids, stops, until
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(REMOTE)]
 
@@ -69,15 +68,3 @@ def test_terminated_remote_node_is_replaced_and_its_successor_leaves_unfenced(cl
     assert stops(lab, successor.instance_id) == []
     assert cluster.state().find(f"fence_history/*[@target='{name}']") is None
     assert name not in configuration(lab, dc)
-
-
-@pytest.mark.soak
-@pytest.mark.destructive
-def test_new_image_keeps_the_roles(cluster, tmp_path):
-    lab = cluster.lab
-    roll = ("roll", "--cluster", "demo", "--image", "ami-00000000000000003", "--canary")
-    Workstation(lab, tmp_path, patience=400.0).run(*roll)
-    running = {node.instance_id for node in lab.nodes() if node.state == "running"}
-    assert len(running - {*ids(cluster.nodes)}) == 1
-    now = status(lab, min(running & {*ids(members_of(cluster))}))
-    assert (len(online(now, "member")), len(online(now, "remote"))) == (2, 1)

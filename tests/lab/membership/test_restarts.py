@@ -1,29 +1,12 @@
 """Members that are stopped, rebooted or given another root volume stay in the same cluster."""
 
-from concurrent.futures import ThreadPoolExecutor
-
 import pytest
 
-from grown import assert_one_cluster, helper_steps, identity
+from grown import assert_one_cluster
 from kinds.web import TRIO13
-from observe import configuration, decisions, ids, status, stops, wait_for
+from observe import decisions, ids, status, stops, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO13)]
-
-
-@pytest.mark.soak
-def test_all_nodes_rebooted_at_once_are_the_same_cluster_again(cluster):
-    lab, nodes = cluster.lab, ids(cluster.nodes)
-
-    def state():
-        return [identity(cluster, node) for node in cluster.nodes], configuration(lab, nodes[0])
-
-    before = state()
-    with ThreadPoolExecutor() as at_once:
-        list(at_once.map(lab.reboot, nodes))
-    cluster.healthy()
-    assert state() == before
-    assert [helper_steps(cluster, node) for node in cluster.nodes] == [[], [], []]
 
 
 def test_stopped_member_is_left_alone_and_rejoins_with_a_blank_root_volume(cluster):

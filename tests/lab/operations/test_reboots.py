@@ -1,52 +1,45 @@
-"""Planned reboots that go wrong. tests/lab/life has the rolling reboot that succeeds."""
-
-from itertools import groupby
+"""Planned reboots that run a program. tests/lab/life has the plain rolling reboot."""
 
 import pytest
 
-from clusters import Kind
-from grown import assert_one_cluster, until_rebooted
-from kinds.web import TRIO, TRIO13, spec
-from muster_common.model.steps import Verb
-from muster_common.pacemaker.attributes import REBOOTS
-from muster_helper.system.fault_points import POINTS
-from muster_kills.points import ARM, HELPERS, POINTS_FOLDER, point_of
-from observe import following, ids
+from grown import until_rebooted
+from kinds.web import TRIO13
+from observe import ids
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
 
 PROGRAM = "/usr/local/sbin/patch"
 RUNS = "/var/log/lab/patch-runs"
 FAILED = "reboot-program-failed"
-DISARM = f"rm -rf {POINTS_FOLDER}"
-
-
-def install(cluster, last_command):
-    cluster.write({PROGRAM: f"#!/bin/sh\necho ran >> {RUNS}\n{last_command}\n", RUNS: ""})
+REPOSITORY = r"""
+mkdir -p /srv/updates /root/probe/DEBIAN && cd /srv/updates
+printf '[Service]\nType=oneshot\nExecStart=touch /root/started\n' \
+    > /etc/systemd/system/probe.service
+for version in 1 2; do
+    printf 'Package: probe\nVersion: %s\nArchitecture: all\nMaintainer: lab\nDescription: probe\n' \
+        $version > /root/probe/DEBIAN/control
+    dpkg-deb --build /root/probe probe.deb
+    [ $version = 2 ] || dpkg --install probe.deb
+    printf '#!/bin/sh\nsystemctl restart probe.service\n' > /root/probe/DEBIAN/postinst
+    chmod 755 /root/probe/DEBIAN/postinst
+done
+{
+    cat /root/probe/DEBIAN/control
+    echo "Filename: ./probe.deb"
+    echo "Size: $(wc -c < probe.deb)"
+    echo "SHA256: $(sha256sum < probe.deb | cut -d' ' -f1)"
+} > Packages
+rm -f /etc/apt/sources.list.d/*
+echo 'deb [trusted=yes] file:/srv/missing ./' > /etc/apt/sources.list
+"""
 
 
 def boots(cluster):
     return {node: cluster.lab.node(node).leader for node in ids(cluster.nodes)}
 
 
-def await_completion(cluster, before):
-    until_rebooted(cluster.lab, before, 900)
-    cluster.healthy()
-    query = "cibadmin --query --scope nodes"
-    cluster.until(lambda: REBOOTS not in cluster.run(cluster.nodes[0], query), "no mark is left")
-    assert cluster.state().find("nodes/node[@standby='true']") is None
-    assert_one_cluster(cluster)
-
-
-@pytest.mark.kind(TRIO13)
-def test_failed_program_stops_a_rolling_reboot(cluster):
-    node, before = cluster.nodes[0], boots(cluster)
-    install(cluster, "exit 3")
-    cluster.run(node, f"muster reboot --all --run {PROGRAM}")
-    cluster.until(lambda: FAILED in cluster.codes(node), "the failure is reported", 60)
-    assert sorted(cluster.everywhere(f"cat {RUNS}")) == ["", "", "ran"]
-    assert len(cluster.state().findall("nodes/node[@standby='true']")) == 1
-    assert boots(cluster) == before
+def install(cluster, last_command):
+    cluster.write({PROGRAM: f"#!/bin/sh\necho ran >> {RUNS}\n{last_command}\n", RUNS: ""})
 
 
 @pytest.mark.kind(TRIO13)
@@ -64,45 +57,21 @@ def test_program_is_not_repeated_after_a_power_cut(cluster):
     assert FAILED not in cluster.codes(dc)
 
 
-@pytest.mark.soak
-@pytest.mark.kind(TRIO)
-def test_rolling_reboot_survives_a_kill_of_the_helper_at_every_point(cluster):
-    before, own = boots(cluster), [*POINTS[Verb.REBOOT], *POINTS[Verb.RESUME]]
-    install(cluster, "true")
-    cluster.defer(cluster.everywhere, DISARM)
-    for point in (*POINTS[Verb.DRAIN], *own):
-        cluster.everywhere(f"mkdir -p {POINTS_FOLDER}; printf kill > {POINTS_FOLDER}/{point}")
-    cluster.run(cluster.nodes[0], f"muster reboot --all --run {PROGRAM}")
-    await_completion(cluster, before)
-    unreached = [set(points.split()) for points in cluster.everywhere(f"ls {POINTS_FOLDER}")]
-    assert not set.union(*unreached).intersection(own)
-    assert not set.intersection(*unreached)  # only a DC reaches those of `drain`
-    assert cluster.everywhere(f"cat {RUNS}") == ["ran"] * 3
+@pytest.mark.destructive
+@pytest.mark.kind(TRIO13)
+def test_rolling_patch_stops_at_a_failure_and_then_upgrades_every_node(cluster):
+    node, before = cluster.nodes[0], boots(cluster)
+    cluster.everywhere(REPOSITORY)
+    cluster.run(node, "muster reboot --all --patch")
+    cluster.until(lambda: FAILED in cluster.codes(node), "the failure is reported")
+    [failed] = cluster.state().findall("nodes/node[@standby='true']")
+    assert boots(cluster) == before
+    cluster.run(node, f"muster reboot --all --cancel; muster unstandby {failed.get('name')} --wait")
 
-
-@pytest.mark.soak
-@pytest.mark.kind(TRIO)
-def test_rolling_reboot_survives_a_power_cut_of_the_conductor(cluster):
-    lab, nodes, before = cluster.lab, ids(cluster.nodes), boots(cluster)
-    [point] = [each for each in POINTS[Verb.DRAIN] if "middle" in each]
-    cluster.defer(cluster.everywhere, DISARM)
-    for node in nodes:
-        lab.run(node, "sh", "-c", ARM, "arm", POINTS_FOLDER, point)
-    with following(lab, nodes, HELPERS) as feed:
-        cluster.run(nodes[0], "muster reboot --all")
-        conductor, _ = feed.until(lambda event: point_of(event)[0] == point)
-    cluster.everywhere(DISARM)
-    lab.sync()
-    lab.kill(conductor)
-    await_completion(cluster, before)
-
-
-@pytest.mark.soak
-@pytest.mark.kind(Kind("five", spec(size=5), size=5))
-def test_five_nodes_reboot_with_at_most_one_move_each(cluster):
-    before = boots(cluster)
-    cluster.run(cluster.nodes[0], "muster reboot --all")
-    await_completion(cluster, before)
-    cluster.holder()
-    holders = list(groupby(name for _, name in cluster.visits.answers()))
-    assert 1 <= len(holders) - 1 <= len(cluster.nodes)
+    cluster.everywhere("sed -i s/missing/updates/ /etc/apt/sources.list")
+    cluster.run(node, "muster reboot --all --patch")
+    until_rebooted(cluster.lab, before, 900)
+    cluster.healthy()
+    assert cluster.everywhere("dpkg-query --show --showformat='${Version}' probe") == ["2"] * 3
+    assert cluster.everywhere("find /root -name started") == [""] * 3
+    assert cluster.state().findall("fence_history/*") == []

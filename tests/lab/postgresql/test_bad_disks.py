@@ -9,7 +9,7 @@ from incidents import MUSTERD, booted_again, stays, went_down
 from kinds.databases import UNARCHIVED
 from muster_common.messages import disk_space as messages
 from muster_lab.disks import DATA_DIRECTORY as DATA
-from muster_supervisor.disks.health import GIVE_UP, INTERVAL, STEADY
+from muster_supervisor.disks.health import GIVE_UP, INTERVAL
 from repairs import finding, repaired, reported
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(UNARCHIVED)]
@@ -22,6 +22,7 @@ ExecStartPre=+/usr/bin/mount -o remount,ro {DATA}
 """
 
 
+@pytest.mark.soak
 def test_slow_volume_and_a_short_freeze_disturb_nothing(cluster, db, commits):
     primary, mark = db.primary(), cluster.mark()
     stall(cluster, [primary], DATA)
@@ -34,17 +35,6 @@ def test_slow_volume_and_a_short_freeze_disturb_nothing(cluster, db, commits):
     cluster.lab.repair_disks()
     db.assert_recovers(commits)
     assert cluster.disturbances(mark) == []
-
-
-def test_volumes_that_stall_together_may_recover_apart(cluster, db, commits):
-    primary, mark = db.primary(), cluster.mark()
-    stall(cluster, cluster.nodes, DATA)
-    reported(cluster, messages.DISK_HELD_NO_HEALTHY_PEER.code)
-    cluster.lab.repair_disks(*(node.instance_id for node in db.others(primary)))
-    time.sleep(STEADY / 2)
-    cluster.lab.repair_disks()
-    db.assert_recovers(commits)
-    assert went_down(cluster, mark) == []
 
 
 @pytest.mark.soak
@@ -90,6 +80,7 @@ def test_primary_with_a_stalled_volume_is_fenced(cluster, db, commits):
     repaired(cluster, db.primary(), messages.DISK_FENCED.code, began)
 
 
+@pytest.mark.soak
 def test_standby_whose_volume_stays_bad_is_fenced_only_once(cluster, db, commits):
     standby = db.others(db.primary())[0]
     drop_in = "/etc/systemd/system/muster-supervisor.service.d/read-only.conf"

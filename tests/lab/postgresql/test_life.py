@@ -69,13 +69,17 @@ def test_after_a_power_cut_the_successor_catches_up_and_the_former_primary_is_re
     assert sh(db, lost, f"ls {DIRECTORY}/replaced-*/0*")
 
 
-def test_power_cut_of_all_nodes_loses_no_row(db, commits):
-    commits.wait_for_commits(timeout=120)
-    for node in ids(db.nodes):
-        db.lab.kill(node)
-    for node in ids(db.nodes):
-        db.lab.boot(node)
+def test_partitioned_primary_acknowledges_nothing_that_its_successor_lacks(db, commits):
+    """Its clients still reach it, and it runs on until EC2 has stopped it."""
+    isolated = db.primary()
+    boot = db.lab.node(isolated.instance_id).leader
+    db.lab.fault("StopInstances", delay=8.0)
+    db.lab.partition(isolated.instance_id)
+    db.until(lambda: db.lab.node(isolated.instance_id).leader != boot, "the primary is fenced")
+    db.lab.clear_faults()
+    db.lab.heal()
     db.assert_recovers(commits)
+    assert db.primary() != isolated
 
 
 def begin_batch(db):

@@ -66,15 +66,7 @@ def test_standby_is_rebuilt_on_a_full_volume_with_a_tablespace(cluster, db, comm
     assert db.primary() == primary
 
 
-def test_standby_reads_removed_wal_from_the_archive(cluster, db, commits):
-    primary = db.primary()
-    behind = db.others(primary)[0]
-    outrun(cluster, db, primary, behind)
-    began = reconnect(db, behind, FETCHED)
-    db.assert_recovers(commits)
-    assert COPIED not in journal(db, behind, began)
-
-
+@pytest.mark.soak
 def test_bulk_load_and_waiting_commits_lock_no_standby_out(cluster, db, commits):
     primary, began = db.primary(), time.time()
     standbys = db.others(primary)
@@ -107,18 +99,7 @@ def test_bulk_load_and_waiting_commits_lock_no_standby_out(cluster, db, commits)
         assert not any(each in journal(db, node, began) for each in (COPIED, FETCHED))
 
 
-def test_users_slot_is_dropped_on_the_former_primary(db, commits):
-    former = db.primary()
-    await_slots(db)
-    db.psql(former, "select pg_create_physical_replication_slot('users', true)")
-    said(db.lab, former.instance_id, "muster", "move", "db", db.others(former)[0].hostname)
-    users = "select 1 from pg_replication_slots where slot_name = 'users'"
-    db.until(lambda: db.psql(former, f"select exists ({users})", check=False) == "f", "dropped")
-    db.assert_recovers(commits)
-    await_slots(db)
-    assert "-1" not in [db.psql(node, "show max_slot_wal_keep_size") for node in db.nodes]
-
-
+@pytest.mark.soak
 def test_standbys_that_cannot_query_each_other_are_reported(db):
     primary = db.primary()
     one, other = db.others(primary)

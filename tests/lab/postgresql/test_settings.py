@@ -74,7 +74,6 @@ def finding(db, message, node=None):
     return found[0]
 
 
-@pytest.mark.soak
 def test_restart_reaches_a_former_primary_and_limits_can_be_lowered(cluster, db, commits):
     former = db.primary()
     primary = db.others(former)[0]

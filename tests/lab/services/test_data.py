@@ -251,6 +251,7 @@ def test_mistyped_path_never_gives_the_database_the_images_files(cluster):
     print(cluster.run(node, "muster history"))
 
 
+@pytest.mark.soak
 @pytest.mark.timeout(1200)
 def test_only_a_directory_that_was_never_used_is_given_up_without_a_request(cluster):
     def spec(directory):

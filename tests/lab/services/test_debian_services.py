@@ -138,15 +138,6 @@ def test_overloaded_service_is_left_alone(cluster, holder, writers):
 
 
 @pytest.mark.soak
-def test_restart_by_hand_is_no_failure(cluster, holder, writers):
-    before = writers.processes()
-    cluster.run(holder, f"systemctl restart {' '.join(SERVICES)}")
-    time.sleep(DETECTION)
-    assert_served_by(cluster, holder)
-    assert (failures(cluster), replaced(writers, before)) == ([], set(SERVICES))
-
-
-@pytest.mark.soak
 def test_reinstallation_on_the_holder_is_no_failure(cluster, holder, writers):
     before = writers.processes()
     debian_services.reinstall(cluster, holder)

@@ -55,6 +55,7 @@ def test_mariadb_with_a_wrong_directory_fails_and_is_not_touched(cluster):
     assert (cluster.disturbances(mark), report["restored"]) == ([], True)
 
 
+@pytest.mark.soak
 @pytest.mark.kind(QUEUE)
 def test_rabbitmq_with_a_database_for_each_host_fails_and_returns_to_its_messages(cluster):
     first = holder_of(cluster, rabbitmq.UNIT)
@@ -68,6 +69,7 @@ def test_rabbitmq_with_a_database_for_each_host_fails_and_returns_to_its_message
     assert rabbitmq.consume(cluster.lab, PRIVATE, "orders") == MESSAGES
 
 
+@pytest.mark.soak
 @pytest.mark.kind(QUEUE)
 def test_rabbitmq_with_one_name_passes_under_load_and_keeps_every_message(cluster):
     reconfigure(cluster, f"echo NODENAME=rabbit@localhost >> {SETTINGS}")

@@ -103,6 +103,7 @@ def test_fence_of_the_dc_after_a_failed_stop_is_named_with_its_cause(cluster, co
     fail_stop(cluster, commits, cluster.dc())
 
 
+@pytest.mark.soak
 def test_fence_that_a_node_requests_by_command_stays_manual(cluster):
     acknowledge(cluster)
     node, mark = cluster.others(holder(cluster), cluster.dc())[0], cluster.mark()
@@ -115,6 +116,7 @@ def test_fence_that_a_node_requests_by_command_stays_manual(cluster):
         assert happened(cluster, other) == []
 
 
+@pytest.mark.soak
 def test_status_shows_a_slow_start_on_the_dc_while_the_crashed_node_returns(cluster, commits):
     dc = cluster.dc()
     lost, spare = cluster.others(dc)
@@ -162,6 +164,7 @@ def test_maintenance_does_not_end_while_the_holders_pacemaker_is_stopped(cluster
     assert history(cluster.lab, node, "moved", mark.at) == []
 
 
+@pytest.mark.soak
 @pytest.mark.kind(GROUPED)
 def test_outage_lasts_beyond_the_start_of_an_address_in_the_services_group(cluster, commits):
     began = time.time()

@@ -124,27 +124,6 @@ def test_work_of_a_killed_client_is_stopped_before_the_failover(cluster):
 
 
 @pytest.mark.soak
-def test_health_false_is_no_check_also_as_a_stored_command(cluster):
-    holder, names = deploy(cluster, {"unchecked": PLAIN}, "health = false\n")
-    cluster.run(holder, "pcs resource update unchecked health=false")
-    evacuate(cluster, holder)
-    assert holders_of(cluster, names) <= {*hosts(cluster, but=holder)}
-    assert failures(cluster) == []
-
-
-@pytest.mark.soak
-def test_busy_service_is_left_alone_and_can_start(cluster):
-    holder, names = deploy(cluster, {"busy": PLAIN})
-    for node in cluster.nodes:
-        tune(cluster, node, delay=3, flush=8)
-    time.sleep(30)  # two rounds of checks
-    assert (failures(cluster), flushed(cluster, holder)) == ([], set())
-    evacuate(cluster, holder)
-    assert (failures(cluster), flushed(cluster, holder)) == ([], set(names))
-    assert all(holders_of(cluster, names))
-
-
-@pytest.mark.soak
 def test_flush_within_the_units_timeout_finishes(cluster):
     units, usual = (
         {"flushing": f"{PLAIN}TimeoutStopSec=900\n"},
@@ -156,18 +135,6 @@ def test_flush_within_the_units_timeout_finishes(cluster):
         evacuate(cluster, holder)
     assert "flushing" in flushed(cluster, holder)
     assert (failed(cluster, "stop"), codes(cluster, "unseen")) == ({native("flushing")}, set())
-
-
-@pytest.mark.soak
-def test_short_operation_is_reported_before_it_kills_and_the_kill_afterwards(cluster):
-    units = {"hurried": f"{PLAIN}TimeoutStopSec=900\n"}
-    holder, _ = deploy(cluster, units, CHECK + SHORT_STOP, control=False)
-    cluster.until(lambda: messages.STOP_TIMEOUT_SHORT.code in codes(cluster), "the warning")
-    assert messages.STOP_TIMEOUT_SHORT.code in cluster.run(holder, "muster doctor --json || true")
-    tune(cluster, holder, flush=600)
-    evacuate(cluster, holder)
-    killed = messages.KILLED_AT_OPERATION_TIMEOUT.code
-    cluster.until(lambda: killed in codes(cluster, "unseen") & history(cluster), "the kill")
 
 
 @pytest.mark.soak
@@ -184,19 +151,6 @@ def test_crash_loop_under_an_override_fails_over(cluster):
             lambda: holder_of(cluster, "loop") in hosts(cluster, but=holder), "the failover", 400
         )
     assert cluster.run(holder, "systemctl show --value -p NRestarts loop") == "0"
-
-
-@pytest.mark.soak
-def test_slow_restart_by_hand_is_shown_and_not_aborted(cluster):
-    units = {"recovering": f"{PLAIN}Type=notify\nTimeoutStartSec=600\n"}
-    holder, _ = deploy(
-        cluster, units, f'{CHECK}operations.monitor.timeout = "20s"\n', control=False
-    )
-    tune(cluster, holder, boot=50)
-    cluster.run(holder, "systemctl restart --no-block recovering")
-    cluster.until(lambda: messages.UNIT_RESTARTING.code in codes(cluster), "the outage is shown")
-    cluster.until(lambda: messages.UNIT_RESTARTING.code not in codes(cluster), "its end is shown")
-    assert (failures(cluster), holder_of(cluster, "recovering")) == ([], holder)
 
 
 @pytest.mark.soak

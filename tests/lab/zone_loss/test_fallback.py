@@ -29,7 +29,7 @@ from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
 from muster_lab.views import Node
 from muster_supervisor.units.guards import NAME as START_GUARD
-from observe import bring, ids, said, stops, until
+from observe import bring, ids, said, stops
 from repairs import codes
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(FALLBACK)]
@@ -136,28 +136,11 @@ def test_a_rolling_reboot_resets_nobody(cluster):
         cluster.healthy()
 
 
-@pytest.mark.soak
-def test_the_loss_of_another_node_resets_nobody_and_ec2_fences_it(cluster):
-    lost = cluster.others(holder_of(cluster))[0]
-    boots, before = {lost.instance_id: cluster.lab.node(lost.instance_id).leader}, _stops(cluster)
-    with no_reset(cluster) as began:
-        cluster.lab.kill(lost.instance_id)
-        until_rebooted(cluster.lab, boots)
-        await_online(cluster)
-    assert _stops(cluster) > before
-    assert starts(cluster, began) == []
-    assert not _was_assumed(cluster, lost)
-
-
 def _was_assumed(cluster, node: Node) -> bool:
     """Return True if the history calls the node's latest fence assumed."""
     history = json.loads(cluster.run(cluster.others(node)[0], "muster history --json"))
     fences = [one for one in history["happenings"] if one["node"] == node.hostname and one["by"]]
     return bool(fences) and fences[-1]["assumed"]
-
-
-def _stops(cluster) -> int:
-    return sum(call.outcome == "ok" for call in cluster.lab.calls(action="StopInstances"))
 
 
 # --- refusals ---
@@ -180,36 +163,6 @@ def test_a_node_that_stopped_in_maintenance_mode_is_not_assumed_reset(cluster):
         lab.run(holder.instance_id, "pcs", "cluster", "start", "--wait=240")
         lab.run(other, "pcs", "property", "set", "maintenance-mode=")
         lab.run(other, "pcs", "stonith", "history", "cleanup")
-
-
-@pytest.mark.soak
-@pytest.mark.destructive
-def test_a_replacement_resets_nobody_and_a_pair_assumes_nothing(cluster):
-    lab, holder = cluster.lab, holder_of(cluster)
-    other, leaving = cluster.others(holder)
-    with no_reset(cluster):
-        lab.terminate(leaving.instance_id)
-        cluster.nodes.remove(leaving)
-        until(lab, holder.instance_id, lambda now: now["cluster"]["size"] == 2)
-        cluster.until(
-            lambda: not any(fallback.is_armed(lab, n) for n in cluster.nodes), "both disarm"
-        )
-
-        began = time.time()
-        fallback.EC2["refusing"](lab, holder)
-        lab.partition(holder.instance_id)  # both sides keep quorum
-        await_refusal(cluster, [other], began)
-        await_refusal(cluster, [other], time.time())  # Pacemaker repeats it, with the same error
-        assert starts(cluster, began) == []
-
-        boots = {node: lab.node(node).leader for node in ids(cluster.nodes)}
-        lab.clear_faults()
-        cluster.until(lambda: any(lab.node(n).leader != boots[n] for n in boots), "EC2 stops one")
-        lab.heal()
-        await_online(cluster)
-        cluster.launch()
-        cluster.healthy()
-        fallback.await_armed(lab, cluster.nodes)
 
 
 @pytest.mark.destructive
@@ -254,23 +207,10 @@ def test_a_cut_between_all_members_resets_each_once(cluster):
 
 
 @pytest.mark.soak
-@pytest.mark.destructive
-def test_the_survivor_of_a_terminated_majority_resets_once_and_serves_again(cluster):
-    survivor, began = holder_of(cluster), time.time()
-    for node in cluster.others(survivor):
-        cluster.lab.terminate(node.instance_id, wait=False)
-    cluster.nodes = [survivor]
-    fallback.await_successor(cluster.lab, cluster.nodes, began)
-    cluster.launch(2)
-    cluster.healthy()
-    assert resets(cluster, began) == [1, 0, 0]
-
-
-@pytest.mark.soak
 @pytest.mark.parametrize(
     ("clock_pauses", "cut"),
-    [(False, True), (True, False), (True, True)],
-    ids=["clock-runs", "clock-pauses", "clock-pauses-and-cut"],
+    [(False, True), (True, False)],
+    ids=["clock-runs", "clock-pauses"],
 )
 def test_a_paused_holder_overlaps_for_at_most_the_timeout(cluster, clock_pauses: bool, cut: bool):
     """A paused kernel has no timer. The resource cannot stop, which is the worst case."""

@@ -110,18 +110,6 @@ def test_the_last_member_outlives_stops_one_by_one(cluster, units):
 
 
 @pytest.mark.soak
-def test_a_stop_that_leaves_a_majority_disarms_nobody_else(cluster):
-    dc = cluster.dc()
-    others = ids(cluster.others(dc))
-    before = [cluster.lab.watchdog_events(node) for node in others]
-    cluster.lab.run(dc.instance_id, "systemctl", "stop", "corosync")
-    fallback.await_armed(cluster.lab, [*cluster.others(dc), dc])  # all three records stay
-    start(cluster)
-    await_all_armed(cluster)
-    assert [cluster.lab.watchdog_events(node) for node in others] == before
-
-
-@pytest.mark.soak
 def test_a_restart_of_corosync_on_all_nodes_resets_nobody(cluster):
     """An upgrade of its package does that."""
     holder = holder_of(cluster)

@@ -15,12 +15,6 @@ HELPERS = (
 )
 """The command whose output `point_of` parses."""
 
-ARM = """
-mkdir --parents "$1.new"
-printf stop > "$1.new/$2"
-mv "$1.new" "$1"
-"""
-"""Makes the helper stop (SIGSTOP) at point $2; $1 is `POINTS_FOLDER`. Run by `sh -c`."""
 
 _TOLD = re.compile(r"fault point (\S+): process (\d+) gets SIGSTOP")
 _ORDER = "fault-order"
