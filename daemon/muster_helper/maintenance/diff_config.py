@@ -14,7 +14,7 @@ from muster_helper.checks import data, members, requirements, services
 from muster_helper.checks.guards import refuse, unless_of_cluster, unless_running
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_swap, cib, stonith_device
-from muster_helper.maintenance import fresh_starts, prediction
+from muster_helper.maintenance import fresh_starts, pcs_dialect, prediction
 from muster_helper.system import spec_history
 from muster_helper.system.node import Host
 from muster_spec.plan import build, diff, read
@@ -86,7 +86,7 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     of_data = fresh_starts.Review()
     if fresh_starts.KEYS.intersection(params.changed):
         of_data = fresh_starts.review(found, spec, whole, rest.differences)
-    everything = (*of_data.commands, *swap.commands, *rest.commands)
+    everything = pcs_dialect.respell(host, (*of_data.commands, *swap.commands, *rest.commands))
     unfollowed = tuple(sorted({*swap.keys, *rest.unfollowed, *of_data.keys}))
     differences = (*swap.differences, *rest.differences, *of_data.differences)
     plan = Comparison(diff.digest(everything), everything, differences, unfollowed)
