@@ -124,7 +124,7 @@ LAYERS = {
         models
     """,
     "muster": """
-        errors
+        errors user_files
         cluster aws
         client
         display

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from muster.cli.context import Context
 from muster.errors import ClientError
+from muster.user_files import MIB, read_bounded
 from muster_api.constants import Exit
 
 # The packages of a node, from the base system and Red Hat's High Availability add-on. muster's own
@@ -168,7 +169,7 @@ def _check(options: argparse.Namespace) -> None:
 def _key(path: Path) -> str:
     """Return a public key. Raises ClientError for anything else, such as a private key."""
     try:
-        text = path.read_text(encoding="utf-8").strip()
+        text = read_bounded(path, MIB).decode().strip()
     except (OSError, UnicodeDecodeError) as error:
         raise ClientError(f"cannot read {path}", why=str(error), fix=f"ls -l {path}") from None
     if "\n" in text or not re.match(r"(ssh-|ecdsa-|sk-)\S+ \S+", text):

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from muster.errors import ClientError
+from muster.user_files import MIB, read_bounded
 
 _NAMES = (
     r"muster_([\w.~-]+)\+(deb12|deb13)_(amd64|arm64)\.deb",
@@ -31,8 +32,8 @@ def read(path: Path) -> Package:
     """Read a package, and verify it if its checksum lies beside it. Raises ClientError."""
     checksum = path.with_name(f"{path.name}.sha256") if path.name else path
     try:
-        content = path.read_bytes()
-        expected = checksum.read_bytes()[:64] if checksum.exists() else None
+        content = read_bounded(path, 100 * MIB)
+        expected = read_bounded(checksum, MIB)[:64] if checksum.exists() else None
     except OSError as error:
         fix = _BUILD if path.suffix in _MAGIC else f"{_BUILD}. For other packages, use --packages"
         raise ClientError(f"cannot read {path}", why=error.strerror or "", fix=fix) from None

@@ -2,6 +2,7 @@
 
 import argparse
 import codecs
+import errno
 import re
 import stat
 from collections.abc import Iterator
@@ -13,6 +14,7 @@ from muster.errors import ClientError, UsageError
 from muster.init import contents, ports, services
 from muster.init.package import Package
 from muster.init.services import NGINX, NO_DATA, POSTGRESQL, Service
+from muster.user_files import MIB, read_bounded
 from muster_common.messages import storage
 from muster_common.messages.check import SERVING_CHECK_THROUGH_BALANCER, SERVING_LOCAL_DATA
 from muster_common.messages.fallback import FALLBACK_UNSAFE
@@ -24,6 +26,7 @@ if TYPE_CHECKING:
 # Characters in each of these options. Together they fit into EC2's 16 KiB of user data, beside the
 # module's own scripts. The install script is not in user data.
 LONGEST = 2000
+_LARGEST_SCRIPT = 100 * MIB
 _UNIT = re.compile(r"\w[\w.-]{0,99}(@\w[\w.-]{0,99})?", re.ASCII)
 _PACKAGE = re.compile(r"[\w@][\w.+:=~@/-]*", re.ASCII)  # as the module's `install` has it
 # The image's script would disable these on every node.
@@ -197,9 +200,11 @@ def _ports(options: argparse.Namespace) -> tuple[ports.Ports, ...]:
 def _script(path: Path) -> bytes:
     """Return a script unchanged: provision.sh handles CRLF and UTF-8's byte order mark."""
     try:
-        content = path.read_bytes()
+        content = read_bounded(path, _LARGEST_SCRIPT)
     except OSError as error:
         fix = "give --script the path of a file on this machine"
+        if error.errno == errno.EFBIG:
+            fix = "let a short script download the large file"
         raise ClientError(f"cannot read {path}", why=error.strerror or "", fix=fix) from None
     # An installer may end in binary data, so only the first line counts.
     first = content.removeprefix(codecs.BOM_UTF8).lstrip().partition(b"\n")[0].removesuffix(b"\r")

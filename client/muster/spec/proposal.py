@@ -15,6 +15,7 @@ from muster.client import plain_files
 from muster.cluster import cluster_change, programs, root_helper
 from muster.errors import ClientError, TimedOutError
 from muster.spec import spec_file, spread
+from muster.user_files import read_bounded
 from muster_api.constants import SCHEMA
 from muster_api.json_fields import Document, flag, part, rows, text, texts
 from muster_common import paths, saved_text
@@ -56,12 +57,11 @@ def read(name: str) -> bytes:
     """Return the content of a user's muster.toml. Raises ClientError."""
     fix = "give the path of the cluster's muster.toml"
     try:
-        with open(name, "rb") as file:
-            content = file.read(saved_text.MAX_BYTES + 1)
+        content = read_bounded(name, saved_text.MAX_BYTES)
     except OSError as error:
         raise ClientError(f"cannot read {name}", why=error.strerror or "", fix=fix) from None
-    if not content.strip() or len(content) > saved_text.MAX_BYTES:
-        raise ClientError(f"{name} is {'too large' if content.strip() else 'empty'}", fix=fix)
+    if not content.strip():
+        raise ClientError(f"{name} is empty", fix=fix)
     return content
 
 

@@ -236,13 +236,26 @@ def test_unusable_script_is_refused(content):
     assert (muster("init", *SHOP, "--script=script"), Path("shop").exists()) == (1, False)
 
 
+@pytest.mark.parametrize("option", ["--script", "--package"])
+def test_endless_file_is_refused(option):
+    assert (muster("init", *SHOP, option, "/dev/zero"), Path("shop").exists()) == (1, False)
+
+
 @pytest.mark.parametrize(
     "words",
     [
         *(
             (unit, "--port=80")
             for unit in (
-                *("shop@", "shop@.service", "shop.target", "/etc/shop.service", 'a"b', "café"),
+                *(
+                    "shop@",
+                    "shop@.service",
+                    "shop.target",
+                    "shop.container",
+                    "/etc/shop.service",
+                    'a"b',
+                    "café",
+                ),
                 *("ocf:heartbeat:apache", "pacemaker", "networking-group", "", "mariadb"),
             )
         ),
