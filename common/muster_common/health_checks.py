@@ -99,17 +99,23 @@ def is_off(text: str) -> bool:
 
 def shell_for(command: str) -> str:
     """Return the shell for a command. Debian's sh rejects Bash's syntax, or misreads it."""
-    unquoted, quote, characters = " ", "", iter(command)
+    unquoted = " " + strip_quoted(command).replace(";", " ")
+    needs_bash = "/dev/tcp/" in command or any(each in unquoted for each in _BASH_SYNTAX)
+    return "/bin/bash" if needs_bash else "/bin/sh"
+
+
+def strip_quoted(command: str) -> str:
+    """Return a command without what is quoted or escaped; each opening quote stays."""
+    unquoted, quote, characters = "", "", iter(command)
     for each in characters:
         if each == "\\" and quote != "'":
             next(characters, "")
         elif quote:
             quote = "" if each == quote else quote
         else:
-            unquoted += " " if each == ";" else each
+            unquoted += each
             quote = each if each in "'\"" else ""
-    needs_bash = "/dev/tcp/" in command or any(each in unquoted for each in _BASH_SYNTAX)
-    return "/bin/bash" if needs_bash else "/bin/sh"
+    return unquoted
 
 
 def _is_label(label: str) -> bool:

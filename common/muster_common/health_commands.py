@@ -10,7 +10,7 @@ from contextlib import suppress
 from posixpath import basename
 
 from muster_common import shell
-from muster_common.health_checks import shell_for
+from muster_common.health_checks import shell_for, strip_quoted
 from muster_common.shell import Command, Word
 
 _URL = "write a URL such as http://localhost:8080/health"
@@ -28,6 +28,8 @@ _NO_COMMAND = {
     ),
     r"(?i)\W(https?|tcp)://": "remove the quotes or brackets around the URL",
 }
+_BACKGROUND = re.compile(r"(?<![&<>|])&(?![&>])")
+_CUT_URL = re.compile(r"(?:://|\?)[^\s&;|<>]*(&(?![&>\s]|$)|;\w+=)")
 _ASSIGNMENT = re.compile(r"[A-Za-z_]\w*=")
 # Programs that run their arguments -> their options that take a value.
 _WRAPPERS = {
@@ -77,8 +79,12 @@ def warnings(text: str) -> Iterator[str]:
         yield "it has typographic quotes or dashes, which the shell does not know; type them again"
     if not (commands := _commands(text)):
         return
-    if re.search(r"[^\\&]&$", text):
-        yield "it runs in the background, so it always passes; remove the last &"
+    unquoted = strip_quoted(text).partition(" #")[0]
+    is_awaited = any(_arguments(each)[0] == "wait" for each in commands)
+    if cut := _CUT_URL.search(unquoted):
+        yield f"the shell ends the command at the {cut[1][0]} in its URL; put the URL in quotes"
+    elif _BACKGROUND.search(unquoted) and not is_awaited:
+        yield "a command runs in the background, so its failure is ignored; remove the &"
     elif text in {"true", ":"}:
         yield "it is a command that always passes; write a URL, or health = false for no check"
     elif _hides_failure(commands, text):

@@ -50,6 +50,19 @@ UNIT_KIND_UNSUPPORTED = Message(
     "give each of its services a [[resource]] in one group. If it is a service, end its name with"
     " .service",
 )
+UNIT_NAMES_FILE = Message(
+    "unit-names-file",
+    "[[resource]] {resource} seems to name the file {file}, not a unit",
+    "systemd would look for {file}.service",
+    "{advice}. If the unit has this name, end it with .service",
+    Severity.WARNING,
+)
+TOO_MANY_DIRECTORIES = Message(
+    "spec-too-many-directories",
+    "with what `data` needs, the spec has {count} {things}",
+    "each directory adds two resources and two constraints, and muster supports at most {most}",
+    "name a common parent directory, or distribute the services over several clusters",
+)
 HEALTH_UNSUPPORTED = Message(
     "health-unsupported",
     "[[resource]] {resource} cannot have a health check",

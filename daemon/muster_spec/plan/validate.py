@@ -6,12 +6,10 @@ from muster_common.messages.message import Problem
 from muster_common.messages.spec import TOO_MANY_ENTRIES
 from muster_common.messages.tables.common import CIB_ID_TWICE
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.service_mistakes import MOST_CONSTRAINTS, MOST_RESOURCES
 from muster_spec.tables.checks import at
 from muster_spec.tables.facts import NO_FACTS, Facts
 from muster_spec.tables.registry import TABLES
-
-# Up to these sizes, commands stay within their timeouts and messages within their size limits.
-MOST_RESOURCES, MOST_CONSTRAINTS = 500, 1000
 
 
 def validate(spec: Spec, facts: Facts = NO_FACTS) -> tuple[Problem, ...]:

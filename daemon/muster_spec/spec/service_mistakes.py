@@ -15,16 +15,25 @@ from muster_common.messages.message import Problem
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
 
+# Up to these sizes, commands stay within their timeouts and messages within their size limits.
+MOST_RESOURCES, MOST_CONSTRAINTS = 500, 1000
+
 CODES = frozenset(
     each.code
     for each in (
         messages.HEALTH_CANNOT_PASS,
         messages.HEALTH_HAS_PASSWORD,
         messages.TARGET_PORT_OF_SERVICE,
+        messages.TOO_MANY_DIRECTORIES,
         messages.UNIT_KIND_UNSUPPORTED,
     )
 )
 _OTHER_UNIT = re.compile(r"(?:systemd|service):.+\.(target|slice|scope|swap|automount|device)")
+_FILE_NAME = re.compile(
+    r"(?:systemd|service):((.+)\.(container|kube|pod|volume|network|image|build|ya?ml|conf|sh))"
+)
+# What Podman appends to a Quadlet's name for its unit (podman-systemd.unit(5)).
+_QUADLET_UNITS = {"container": "", "kube": "", "pod": "-pod"}
 _LOCAL_PORT = re.compile(
     r"(?i)(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\]):([0-9]+)|/dev/tcp/[\w.]+/([0-9]+)"
 )
@@ -38,6 +47,7 @@ def command_of(resource: Resource) -> str:
 
 def errors(spec: Spec) -> Iterator[Problem]:
     """Yield the errors, each with the parameters `key` and `resource`."""
+    yield from _count_data(spec)
     for index, each in enumerate(spec.resource):
         key, command = f"resource.{index}", command_of(each)
         if unit := _OTHER_UNIT.fullmatch(each.agent):
@@ -58,12 +68,38 @@ def errors(spec: Spec) -> Iterator[Problem]:
 
 
 def warnings(spec: Spec) -> Iterator[Problem]:
-    """Yield the checks that probably do not do what is meant, each with its `key`."""
+    """Yield the units and checks that probably are not what is meant, each with its `key`."""
     for index, each in enumerate(spec.resource):
+        if named := _FILE_NAME.fullmatch(each.agent):
+            file, stem, kind = named.groups()
+            advice = "name the unit that runs the service"
+            if kind in _QUADLET_UNITS:
+                advice = f"name {stem}{_QUADLET_UNITS[kind]}, which Podman generates from it"
+            problem = messages.UNIT_NAMES_FILE(resource=each.id, file=file, advice=advice)
+            yield _at(f"resource.{index}.agent", problem)
         if (command := command_of(each)) and not health_commands.error(command):
             for why in dict.fromkeys(health_commands.warnings(command)):
                 problem = messages.HEALTH_UNRELIABLE(resource=each.id, why=why)
                 yield _at(f"resource.{index}.health", problem)
+
+
+def _count_data(spec: Spec) -> Iterator[Problem]:
+    """Yield an error if `data` takes the CIB beyond its limits; see `tables.data`."""
+    users = [(index, each) for index, each in enumerate(spec.resource) if each.directories]
+    entries = [data for _, each in users for data in each.directories]
+    directories = {(data.on, data.directory.rstrip("/")) for data in entries}
+    resources = 2 * len(directories) + 2 * len({data.on for data in entries})
+    sizes = (
+        ("resources", len(spec.resource) + resources, MOST_RESOURCES),
+        ("constraints", len(spec.constraint) + 2 * len(entries) + len(users), MOST_CONSTRAINTS),
+    )
+    for things, count, most in sizes:
+        if users and count > most:
+            index, last = users[-1]
+            problem = messages.TOO_MANY_DIRECTORIES(count=count, things=things, most=most)
+            params = {**problem.params, "resource": last.id}
+            yield _at(f"resource.{index}.data", replace(problem, params=params))
+            return
 
 
 def _target(resource: Resource) -> Target | None:

@@ -12,6 +12,7 @@ from muster_common.health_checks import Target, shell_for
 from muster_common.messages import services as messages
 from muster_common.redaction import command_line
 from muster_spec.spec import loader
+from muster_spec.tables.data import stores
 from typed_specs import loaded, pcs_lines, service, with_check
 
 URL = "http://localhost:8080/"
@@ -41,6 +42,8 @@ def assert_refused_only_when_new(text, message):
         *("mysqladmin -P3306 --protocol=tcp ping", 'redis-cli -e -a "$(cat /etc/a)" ping'),
         *("pg_isready -p5432", ": </dev/tcp/localhost/80", "/opt/shop/check", "check.sh"),
         *("a || exit 1; exit 0", "set -o pipefail; a | cat", "if a; then true; else false; fi"),
+        *(f"curl -f '{URL}?a=1&b=2'", f"curl -f {URL}?a=1\\&b=2", f"curl -f {URL}&&a", "a 2>&1"),
+        *("a & b; wait $!", "a # b & c"),
         *("a # it's fine", "http --check-status :8080", "[ -S /run/a,b ]"),
     ],
 )
@@ -89,6 +92,8 @@ def test_password_is_refused_and_never_shown(check):
         *("redis-cli ping", f"wget -q {URL}", "/actuator/health", True, "a || true", "a; exit 0"),
         *("a && echo up || echo down", "a | head -1 || exit 1", "a | jq .status", "a &"),
         *("pgrep nginx", "systemctl -q is-active nginx", "nc -zv localhost 80", "ping localhost"),
+        *(f"curl -f {URL}?a=1&b=2", "curl -f localhost/up?a&b", f"curl -f {URL};jsessionid=1"),
+        *(f"sh -c 'curl -f {URL}?a=1&b=2'", f"wget -qO- {URL}?a=1&b=2 | grep -q UP", "a & b"),
         *("docker exec -it db a", "sh -c 'a &>/dev/null'", "a \N{EN DASH}f"),
     ],
 )
@@ -101,6 +106,27 @@ def test_unreliable_check_gets_a_warning(check):
 def test_target_port_of_the_service_is_refused(check):
     assert_refused_only_when_new(with_check(check) + BALANCER, messages.TARGET_PORT_OF_SERVICE)
     assert report(with_check(check.replace("8080", "80")) + BALANCER).problems == ()
+
+
+@pytest.mark.parametrize(
+    ("file", "meant"),
+    [("shop.container", "shop,"), ("shop.pod", "shop-pod,"), ("compose.yaml", "the unit")],
+)
+def test_file_name_in_place_of_a_unit_gets_a_warning(file, meant):
+    [problem] = report(service(f'health = "{URL}"', f"systemd:{file}")).problems
+    assert (problem.code, f"name {meant}" in problem.fix) == (messages.UNIT_NAMES_FILE.code, True)
+    assert report(service(f'health = "{URL}"', f"systemd:{file}.service")).problems == ()
+
+
+def test_data_counts_towards_the_limit_of_resources():
+    def spec(count):
+        entries = ", ".join(f'{{ directory = "/srv/{n}", on = "d" }}' for n in range(count))
+        disk = '[[shared_disk]]\nname = "d"\nvolume = "vol-0123456789abcdef0"'
+        return service(f"data = [{entries}]\n{disk}")
+
+    largest = loaded(spec(248))
+    assert (largest.mistakes, len(stores.primitives(largest.spec))) == ((), 498)
+    assert_refused_only_when_new(spec(249), messages.TOO_MANY_DIRECTORIES)
 
 
 @pytest.mark.parametrize("unit", ["shop.target", "shop.slice", "srv.automount"])
