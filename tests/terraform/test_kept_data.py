@@ -278,6 +278,7 @@ async def test_shared_disk_gets_snapshots_and_is_never_left_behind_silently(regi
     made = await aws.ec2(  # as the founding does
         "create_volume",
         AvailabilityZone=subnet.zone,
+        Size=4,
         TagSpecifications=[{"ResourceType": "volume", "Tags": tags}],
     )
     volume = made["VolumeId"]

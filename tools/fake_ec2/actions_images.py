@@ -89,12 +89,21 @@ async def cancel_import_task(request: Request) -> Answer:
 
 
 async def create_snapshot(request: Request) -> Answer:
-    """CreateSnapshot: complete at once."""
+    """CreateSnapshot: the blocks of this moment, `pending` at first; one in 15 s for a volume."""
     params, estate = request.params, request.estate
-    volume = estate.volumes.get(params["VolumeId"])
-    if volume is None:
-        why = f"The volume '{params['VolumeId']}' does not exist."
-        raise AwsError("InvalidVolume.NotFound", why)
+    volume = estate.volume(params["VolumeId"])
+    if estate.is_creating(volume):
+        raise AwsError("IncorrectState", f"{volume.volume_id} is not 'available' or 'in-use'.")
+    if any(
+        0 <= (estate.clock() - earlier.started).total_seconds() < estate.snapshot_interval
+        for earlier in estate.snapshots.values()
+        if earlier.volume_id == volume.volume_id
+    ):
+        raise AwsError(
+            "SnapshotCreationPerVolumeRateExceeded",
+            "The maximum per volume CreateSnapshot request rate has been exceeded. Use an"
+            " increasing or variable sleep interval between requests.",
+        )
     snapshot = Snapshot(
         snapshot_id=new_id("snap"),
         size=volume.size,
@@ -103,32 +112,36 @@ async def create_snapshot(request: Request) -> Answer:
         tags=launching.tag_specification(params, "snapshot"),
         volume_id=volume.volume_id,
         encrypted=volume.encrypted,
+        key=volume.key,
+        pending_seconds=estate.snapshot_seconds,
+        failed=estate.snapshots_fail,
     )
     await request.lifecycle.copy_volume(volume.volume_id, snapshot.snapshot_id)
     estate.snapshots[snapshot.snapshot_id] = snapshot
     estate.changed()
-    return _snapshot_shape(snapshot)
+    return _snapshot_shape(estate, snapshot)
 
 
 async def describe_snapshots(request: Request) -> Answer:
     """DescribeSnapshots."""
     _advance(request.estate)
     params, estate = request.params, request.seen
-    named = [_snapshot(estate, i) for i in params.get("SnapshotIds", [])]
+    named = [estate.snapshot(i) for i in params.get("SnapshotIds", [])]
     fields: dict[str, Values[Snapshot]] = {
         "description": lambda one: [one.description],
         "snapshot-id": lambda one: [one.snapshot_id],
-        "status": lambda _: ["completed"],
+        "status": lambda one: [estate.snapshot_state(one)],
+        "volume-id": lambda one: [one.volume_id],
     }
     chosen = named or list(estate.snapshots.values())
     chosen = keep(chosen, params.get("Filters", []), fields, lambda one: one.tags)
     chosen, rest = page(chosen, params)
-    return {"Snapshots": [_snapshot_shape(one) for one in chosen], "NextToken": rest}
+    return {"Snapshots": [_snapshot_shape(estate, one) for one in chosen], "NextToken": rest}
 
 
 async def delete_snapshot(request: Request) -> Answer:
     """DeleteSnapshot: not while an image needs it."""
-    snapshot = _snapshot(request.estate, request.params["SnapshotId"])
+    snapshot = request.estate.snapshot(request.params["SnapshotId"])
     for image in request.estate.images.values():
         if image.snapshot_id == snapshot.snapshot_id:
             raise AwsError(
@@ -157,7 +170,7 @@ async def register_image(request: Request) -> Answer:
     }
     if "SnapshotId" not in mapped.get(root, {}):
         raise AwsError("InvalidBlockDeviceMapping", f"No snapshot is given for the root {root}")
-    snapshot = _snapshot(estate, mapped[root]["SnapshotId"])
+    snapshot = estate.snapshot(mapped[root]["SnapshotId"])
     size = mapped[root].get("VolumeSize", snapshot.size)
     if size < snapshot.size:
         raise AwsError(
@@ -265,22 +278,17 @@ def _task_shape(task: ImportTask) -> views.Shape:
     }
 
 
-def _snapshot(estate: Estate, snapshot_id: str) -> Snapshot:
-    found = estate.snapshots.get(snapshot_id)
-    if found is None:
-        raise AwsError("InvalidSnapshot.NotFound", f"The snapshot '{snapshot_id}' does not exist.")
-    return found
-
-
-def _snapshot_shape(snapshot: Snapshot) -> views.Shape:
+def _snapshot_shape(estate: Estate, snapshot: Snapshot) -> views.Shape:
+    state, key = estate.snapshot_state(snapshot), snapshot.key or estate.volume_key
     return {
         "SnapshotId": snapshot.snapshot_id,
         "Description": snapshot.description,
         "Encrypted": snapshot.encrypted,
         "OwnerId": ACCOUNT,
-        "Progress": "100%",
+        **({"KmsKeyId": key} if snapshot.encrypted and key else {}),
+        "Progress": "100%" if state == "completed" else "0%",
         "StartTime": snapshot.started,
-        "State": "completed",
+        "State": state,
         "VolumeId": snapshot.volume_id,
         "VolumeSize": snapshot.size,
         "Tags": views.tag_list(snapshot.tags),

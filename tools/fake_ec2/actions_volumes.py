@@ -8,14 +8,12 @@ from . import instance_types, launching, views
 from .errors import AwsError, invalid_value, reused_token
 from .estate import Estate, new_id
 from .filters import Values, keep, page
-from .model import Attachment, Instance, State, Volume
+from .model import Attachment, Instance, Snapshot, State, Volume
 from .query import Answer, Params
 from .request import Action, Request
+from .volume_rules import MULTI_ATTACH, check_volume
 
 MOST_ATTACHMENTS = 16
-_MULTI = ("io1", "io2")
-# EBS user guide, "Provisioned IOPS SSD volumes".
-_IOPS_PER_GIB = {"io1": 50, "io2": 1000}
 
 
 async def create_volume(request: Request) -> Answer:
@@ -33,21 +31,20 @@ async def create_volume(request: Request) -> Answer:
         raise AwsError("InvalidZone.NotFound", f"The zone '{zone}' does not exist.")
     kind = params.get("VolumeType", "gp3")
     multi = params.get("MultiAttachEnabled", False)
-    if multi and kind not in _MULTI:
+    if multi and kind not in MULTI_ATTACH:
         raise AwsError(
             "InvalidParameterCombination",
             f"The parameter MultiAttachEnabled is not supported for {kind} volumes.",
         )
-    if kind in _MULTI and "Iops" not in params:
+    if kind in MULTI_ATTACH and "Iops" not in params:
         raise AwsError("MissingParameter", f"The parameter iops must be specified for {kind}")
-    size = params.get("Size", 8)
-    if not 1 <= size <= 65536:
-        raise invalid_value(size, "size")
-    if kind in _IOPS_PER_GIB and params["Iops"] > size * _IOPS_PER_GIB[kind]:
+    if "KmsKeyId" in params and not params.get("Encrypted"):
         raise AwsError(
-            "InvalidParameterCombination",
-            f"Iops to volume size ratio is too high; maximum is {_IOPS_PER_GIB[kind]}",
+            "InvalidParameterDependency", "The parameter KmsKeyId requires Encrypted to be set."
         )
+    source = _find_source(estate, params)
+    size = params.get("Size", source.size if source else 0)
+    check_volume(kind, size, params.get("Iops"), params.get("Throughput"))
     volume = Volume(
         volume_id=new_id("vol"),
         zone=zone,
@@ -58,14 +55,44 @@ async def create_volume(request: Request) -> Answer:
         created=estate.clock(),
         tags=launching.tag_specification(params, "volume"),
         encrypted=params.get("Encrypted", False) or estate.volume_key is not None,
+        key=params.get("KmsKeyId"),
+        throughput=params.get("Throughput"),
     )
+    if source:
+        volume.snapshot_id = source.snapshot_id
+        volume.encrypted, volume.key = (
+            volume.encrypted or source.encrypted,
+            volume.key or source.key,
+        )
     shape = _shape(estate, volume)
     if request.permissions.may_use_key(request.caller):
         estate.volumes[volume.volume_id] = volume
     if token:
         estate.volume_tokens[token] = (params, volume.volume_id)
     estate.changed()
+    if source:
+        await request.lifecycle.copy_volume(source.snapshot_id, volume.volume_id)
     return shape
+
+
+def _find_source(estate: Estate, params: Params) -> Snapshot | None:
+    """The snapshot of a new volume, which must be complete and fit into it."""
+    if "SnapshotId" not in params:
+        if "Size" not in params:
+            raise AwsError(
+                "MissingParameter", "The request must contain the parameter size/snapshot"
+            )
+        return None
+    snapshot = estate.snapshot(params["SnapshotId"])
+    if (state := estate.snapshot_state(snapshot)) != "completed":
+        raise AwsError("IncorrectState", f"Snapshot is in invalid state - {state}")
+    if params.get("Size", snapshot.size) < snapshot.size:
+        raise AwsError(
+            "InvalidParameterValue",
+            f"Volume of {params['Size']}GiB is smaller than snapshot '{snapshot.snapshot_id}',"
+            f" expect size >= {snapshot.size}GiB",
+        )
+    return snapshot
 
 
 def _made_before(estate: Estate, token: str, params: Params) -> Volume:
@@ -88,7 +115,7 @@ def _made_before(estate: Estate, token: str, params: Params) -> Volume:
 
 async def delete_volume(request: Request) -> Answer:
     """DeleteVolume: only for an unattached volume."""
-    volume = _volume(request.estate, request.params["VolumeId"])
+    volume = request.estate.volume(request.params["VolumeId"])
     if volume.attachments:
         first = next(iter(volume.attachments))
         raise AwsError("VolumeInUse", f"Volume {volume.volume_id} is currently attached to {first}")
@@ -100,13 +127,14 @@ async def delete_volume(request: Request) -> Answer:
 async def describe_volumes(request: Request) -> Answer:
     """DescribeVolumes."""
     params, estate = request.params, request.seen
-    named = [_volume(estate, i) for i in params.get("VolumeIds", [])]
+    named = [estate.volume(i) for i in params.get("VolumeIds", [])]
     fields: dict[str, Values[Volume]] = {
         "attachment.instance-id": lambda one: list(one.attachments),
         "attachment.status": lambda one: ["attached" for _ in one.attachments],
         "availability-zone": lambda one: [one.zone],
         "multi-attach-enabled": lambda one: [one.multi_attach],
         "size": lambda one: [one.size],
+        "snapshot-id": lambda one: [one.snapshot_id],
         "status": lambda one: [_status(estate, one)],
         "volume-id": lambda one: [one.volume_id],
         "volume-type": lambda one: [one.kind],
@@ -117,45 +145,10 @@ async def describe_volumes(request: Request) -> Answer:
     return {"Volumes": [_shape(estate, one) for one in chosen], "NextToken": rest}
 
 
-async def modify_volume(request: Request) -> Answer:
-    """ModifyVolume: size, IOPS and Multi-Attach, all at once instead of within hours.
-
-    Source: EBS user guide, "Request modifications to your EBS volumes" and "Amazon EBS
-    Multi-Attach".
-    """
-    params, estate = request.params, request.estate
-    volume = _volume(estate, params["VolumeId"])
-    size, multi = params.get("Size", volume.size), params.get("MultiAttachEnabled")
-    if size < volume.size:
-        raise invalid_value(size, "size")
-    if multi and volume.kind != "io2":
-        raise AwsError(
-            "InvalidParameterCombination",
-            f"Multi-Attach cannot be enabled later for {volume.kind} volumes.",
-        )
-    if multi and volume.attachments:
-        raise AwsError("IncorrectState", f"{volume.volume_id} is not 'available'.")
-    before = {"OriginalSize": volume.size, "OriginalMultiAttachEnabled": volume.multi_attach}
-    volume.size, volume.iops = size, params.get("Iops", volume.iops)
-    volume.multi_attach = volume.multi_attach if multi is None else multi
-    estate.changed()
-    modified = {
-        **before,
-        "VolumeId": volume.volume_id,
-        "ModificationState": "completed",
-        "TargetSize": volume.size,
-        "TargetIops": volume.iops,
-        "TargetMultiAttachEnabled": volume.multi_attach,
-        "Progress": 100,
-        "StartTime": estate.clock(),
-    }
-    return {"VolumeModification": modified}
-
-
 async def attach_volume(request: Request) -> Answer:
     """AttachVolume: not idempotent, as on EC2."""
     params, estate = request.params, request.estate
-    volume = _volume(estate, params["VolumeId"])
+    volume = estate.volume(params["VolumeId"])
     if _status(estate, volume) == "creating":
         raise AwsError("IncorrectState", f"{volume.volume_id} is not 'available'.")
     instance = estate.instance(params["InstanceId"])
@@ -170,7 +163,7 @@ async def attach_volume(request: Request) -> Answer:
 async def detach_volume(request: Request) -> Answer:
     """DetachVolume: the instance must be named when there are several."""
     params, estate = request.params, request.estate
-    volume = _volume(estate, params["VolumeId"])
+    volume = estate.volume(params["VolumeId"])
     instance_id = params.get("InstanceId")
     if instance_id is None and len(volume.attachments) > 1:
         raise AwsError("InvalidParameterValue", "Name the instance: the volume is multi-attached")
@@ -209,17 +202,19 @@ def _check_attachment(estate: Estate, volume: Volume, instance: Instance, device
         )
     if not device.startswith("/dev/"):
         raise invalid_value(device, "device")
-
-
-def _volume(estate: Estate, volume_id: str) -> Volume:
-    found = estate.volumes.get(volume_id)
-    if found is None:
-        raise AwsError("InvalidVolume.NotFound", f"The volume '{volume_id}' does not exist.")
-    return found
+    attachments = (each.attachments.get(instance.instance_id) for each in estate.volumes.values())
+    # /dev/sdf and /dev/xvdf are one attachment point.
+    if device.replace("xvd", "sd") in {
+        each.device.replace("xvd", "sd") for each in attachments if each
+    }:
+        raise AwsError(
+            "InvalidParameterValue",
+            f"Invalid value '{device}' for unixDevice. Attachment point {device} is already in use",
+        )
 
 
 def _status(estate: Estate, volume: Volume) -> str:
-    if (estate.clock() - volume.created).total_seconds() < estate.volume_seconds:
+    if estate.is_creating(volume):
         return "creating"
     return "in-use" if volume.attachments else "available"
 
@@ -261,5 +256,4 @@ ACTIONS: dict[str, Action] = {
     "DeleteVolume": delete_volume,
     "DescribeVolumes": describe_volumes,
     "DetachVolume": detach_volume,
-    "ModifyVolume": modify_volume,
 }

@@ -8,6 +8,7 @@ from .actions_images import ACTIONS as IMAGE_ACTIONS
 from .actions_instances import ACTIONS as INSTANCE_ACTIONS
 from .actions_interfaces import ACTIONS as INTERFACE_ACTIONS
 from .actions_internet import ACTIONS as INTERNET_ACTIONS
+from .actions_modifications import ACTIONS as MODIFICATION_ACTIONS
 from .actions_network import ACTIONS as NETWORK_ACTIONS
 from .actions_placement import ACTIONS as PLACEMENT_ACTIONS
 from .actions_prefix_lists import ACTIONS as PREFIX_LIST_ACTIONS
@@ -39,6 +40,7 @@ ACTIONS: Mapping[str, Action] = {
     **TAG_ACTIONS,
     **TEMPLATE_ACTIONS,
     **VOLUME_ACTIONS,
+    **MODIFICATION_ACTIONS,
 }
 
 # Actions on an interface that may name its instance instead.

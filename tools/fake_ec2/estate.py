@@ -111,6 +111,11 @@ class Estate:
         volume_seconds: float = 1.0,
     ) -> None:
         self.volume_seconds = volume_seconds
+        self.snapshot_seconds = 3 * volume_seconds  # `pending`; on AWS, minutes to hours
+        self.snapshot_interval = 15 * volume_seconds  # between two snapshots of one volume
+        self.modifying_seconds = 2 * volume_seconds
+        self.optimizing_seconds = 10 * volume_seconds  # on AWS, minutes to hours
+        self.snapshots_fail = self.modifications_fail = False
         self.import_seconds = import_seconds
         self.region = region
         self.layout = layout
@@ -195,6 +200,29 @@ class Estate:
             if not any(fnmatchcase(instance_id, pattern) for pattern in patterns)
         }
         return partial
+
+    def volume(self, volume_id: str) -> Volume:
+        """Return the volume with that id, or raise AwsError."""
+        if volume_id not in self.volumes:
+            raise AwsError("InvalidVolume.NotFound", f"The volume '{volume_id}' does not exist.")
+        return self.volumes[volume_id]
+
+    def is_creating(self, volume: Volume) -> bool:
+        """Return True if the volume is too new to be used."""
+        return (self.clock() - volume.created).total_seconds() < self.volume_seconds
+
+    def snapshot(self, snapshot_id: str) -> Snapshot:
+        """Return the snapshot with that id, or raise AwsError."""
+        if snapshot_id not in self.snapshots:
+            why = f"The snapshot '{snapshot_id}' does not exist."
+            raise AwsError("InvalidSnapshot.NotFound", why)
+        return self.snapshots[snapshot_id]
+
+    def snapshot_state(self, snapshot: Snapshot) -> str:
+        """Return `pending`, `completed` or `error`."""
+        if 0 <= (self.clock() - snapshot.started).total_seconds() < snapshot.pending_seconds:
+            return "pending"
+        return "error" if snapshot.failed else "completed"
 
     def instance(self, instance_id: str) -> Instance:
         """Return the instance with that id.

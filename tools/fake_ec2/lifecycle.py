@@ -118,6 +118,7 @@ class Lifecycle:
         # The state is read under the lock, so that the later of two changes wins.
         self._ports = asyncio.Lock()
         self._tasks: dict[str, asyncio.Task[None]] = {}
+        self._delayed: set[asyncio.Task[None]] = set()
         self._held: set[str] = set()  # their stops and terminations wait for `land_stops`
         self.listeners: list[Callable[[Instance], None]] = []
         machines.on_exit(self.guest_ended)
@@ -307,6 +308,23 @@ class Lifecycle:
         """Have the hypervisor copy the contents of a volume or snapshot."""
         await self._machines.copy_volume(source, target)
 
+    async def run_after(self, seconds: float, step: Step) -> None:
+        """Run a step in the background after a delay, or now if there is none."""
+        if not seconds:
+            await step()
+            return
+
+        async def wait_and_run() -> None:
+            await asyncio.sleep(seconds)
+            try:
+                await step()
+            except MachineError as error:
+                log.warning("a machine did not follow: %s", error)
+
+        task = asyncio.create_task(wait_and_run())
+        self._delayed.add(task)
+        task.add_done_callback(self._delayed.discard)
+
     def _data_volumes(self, instance: Instance) -> list[Volume]:
         there = self._estate.volumes.values()
         attached = ((each, each.attachments.get(instance.instance_id)) for each in there)
@@ -320,7 +338,7 @@ class Lifecycle:
 
     async def close(self) -> None:
         """Cancel the transitions in progress. Stopping the machines is up to their owner."""
-        tasks = list(self._tasks.values())
+        tasks = [*self._tasks.values(), *self._delayed]
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)

@@ -77,7 +77,7 @@ class Timing:
     Attributes:
         start: from `pending` to the boot.
         imports: how long the import of a disk takes.
-        volumes: how long a new volume is `creating`.
+        volumes: how long a new volume is `creating`; the other delays of EBS are multiples.
         stop: from the request to stop until `stopped`, at least.
         credentials: the lifetime of a role's keys.
         status_check: until a status check notices a start, or a guest that does not answer.
@@ -274,6 +274,9 @@ class Snapshot:
     tags: dict[str, str] = field(default_factory=dict)
     volume_id: str = "vol-ffffffff"  # what EC2 shows for an import
     encrypted: bool = False
+    key: str | None = None
+    pending_seconds: float = 0.0
+    failed: bool = False  # it ends in the state `error`
 
 
 @dataclass
@@ -400,6 +403,28 @@ class Attachment:
     delete_on_termination: bool = False
 
 
+@dataclass(frozen=True)
+class VolumeSettings:
+    """The properties of a volume that can be modified."""
+
+    size: int
+    kind: str
+    iops: int
+    throughput: int | None
+    multi_attach: bool
+
+
+@dataclass
+class Modification:
+    """A ModifyVolume request; `effective` is when it left the state `modifying`."""
+
+    started: datetime
+    original: VolumeSettings
+    target: VolumeSettings
+    effective: datetime | None = None
+    failed: bool = False
+
+
 @dataclass
 class Volume:
     """An EBS volume; `attachments` is by instance id."""
@@ -417,6 +442,7 @@ class Volume:
     key: str | None = None
     throughput: int | None = None
     snapshot_id: str = ""
+    modifications: list[Modification] = field(default_factory=list)
 
 
 @dataclass

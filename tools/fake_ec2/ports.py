@@ -93,13 +93,13 @@ class Machines(Protocol):
     async def set_volumes(self, instance_id: str, volumes: Mapping[str, int]) -> None:
         """Present exactly these volumes to the guest as NVMe disks: id -> size in GiB.
 
-        A guest that is not running sees them once it boots.
+        A guest that is not running sees them once it boots. A disk grows in place.
         """
 
     async def copy_volume(self, source: str, target: str) -> None:
         """Copy the contents of a volume or snapshot to another, unless that has contents already.
 
-        Unlike on EBS, the copy of a volume that is being written is not of one moment.
+        The copy has the blocks of one moment, and nothing that is only in a guest's cache.
         """
 
     async def console(self, instance_id: str) -> bytes:

@@ -30,10 +30,10 @@ def sweep(layout: Layout) -> None:
     for path in NETNS.glob(f"{layout.prefix}*"):
         _kill_inhabitants(path)
         run_now("ip", "netns", "delete", path.name)
+    volumes.detach(layout)  # first: after an unmount, the path of a backing file is unknown
     for point in loop_mounts.mount_points(layout, os.getpid()):
         disks.unmount(point)
     nfs.remove(layout)
-    volumes.detach(layout)
     for folder in (layout.disks, layout.run):
         shutil.rmtree(folder, ignore_errors=True)
         with contextlib.suppress(OSError):  # another lab's directory is next to it

@@ -69,7 +69,7 @@ class Disks:
         self.saved_journals.mkdir()
         for point in (self.root, self.data) if data_disk else (self.root,):
             if real:
-                _create(point)
+                create(point)
             else:
                 point.mkdir()
 
@@ -98,7 +98,7 @@ def why_unavailable(layout: Layout) -> str | None:
     """Try a disk and its power cut; return why that fails on this host, or None."""
     point = layout.disks / "probe"
     try:
-        _create(point)
+        create(point)
         with LoopMount(layout, point) as mount:
             mount.shut_down()
     except (MachineError, OSError) as error:
@@ -121,8 +121,9 @@ def _image(point: Path) -> Path:
     return point.with_suffix(".xfs")
 
 
-def _create(point: Path) -> None:
-    run_now("mkfs.xfs", "-q", "-d", f"file,name={_image(point)},size={SIZE}")
+def create(point: Path, size: str = SIZE) -> None:
+    """Create an empty XFS in a sparse file, and mount it."""
+    run_now("mkfs.xfs", "-q", "-l", "size=64m", "-d", f"file,name={_image(point)},size={size}")
     _mount(point)
 
 

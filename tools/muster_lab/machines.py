@@ -60,7 +60,7 @@ class Hypervisor:
         self.without_disks = disks.why_unavailable(layout)
         self._domain = f"{region}.compute.internal"
         self._hosts: dict[str, _Host] = {}
-        self._volumes = Volumes(layout)
+        self._volumes = Volumes(layout, has_xfs=not self.without_disks)
         self._allowed: set[str] = set()
         self._callbacks: list[Callable[[str, ExitKind], None]] = []
 
@@ -114,7 +114,7 @@ class Hypervisor:
             )
             host.storage = Storage(disk, host.container.leader)
             if host.volumes:
-                await self._volumes.show(host.container.leader, host.volumes)
+                await self._volumes.show(machine.instance_id, host.container.leader, host.volumes)
             host.watch = asyncio.create_task(self._watch(host, host.container, host.storage))
         _log.info("booted", instance=machine.instance_id, leader=host.container.leader)
 
@@ -166,7 +166,7 @@ class Hypervisor:
         async with host.lock:
             host.volumes = dict(volumes)
             if host.container is not None:
-                await self._volumes.show(host.container.leader, host.volumes)
+                await self._volumes.show(instance_id, host.container.leader, host.volumes)
 
     async def copy_volume(self, source: str, target: str) -> None:
         """See `ports.Machines`."""
@@ -283,6 +283,7 @@ class Hypervisor:
             host.storage = None
             clean = (self._disk(instance_id).witness / provision.CLEAN_SHUTDOWN).exists()
             await asyncio.to_thread(running.release, clean=clean)
+            await self._volumes.release(instance_id)
             await self._network.detach(instance_id)
         _log.info("ended", instance=instance_id, kind=kind.value, asked=host.ending)
         if not host.ending:

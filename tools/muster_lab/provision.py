@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from fake_ec2.ports import Machine
-from muster_lab import nfs, space, watchdog
+from muster_lab import nfs, space, volumes, watchdog
 from muster_lab.disks import Disks
 from muster_lab.image import Image
 from muster_lab.loop_mounts import LoopMount
@@ -121,12 +121,14 @@ def _prepare_root(
     }
     for unit in ("corosync.service", "pacemaker.service") if machine.stock else ():
         links[f"multi-user.target.wants/{unit}"] = f"/lib/systemd/system/{unit}"
+    programs = {"/usr/sbin/mount.xfs": volumes.MOUNT_XFS}
     if nfs.has_client(image):
         links |= dict.fromkeys(nfs.MASKED, "/dev/null")
-        for path, text in nfs.PROGRAMS.items():
-            program = _make_parents(upper, image, path)
-            program.write_text(text, encoding="utf-8")
-            program.chmod(0o755)
+        programs |= nfs.PROGRAMS
+    for path, text in programs.items():
+        program = _make_parents(upper, image, path)
+        program.write_text(text, encoding="utf-8")
+        program.chmod(0o755)
     for path, text in texts.items():
         _make_parents(upper, image, path).write_text(text, encoding="utf-8")
     for name, target in links.items():

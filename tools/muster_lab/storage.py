@@ -84,7 +84,7 @@ class Storage:
 
     def repair(self) -> None:
         """End all stalls, throttles and fills."""
-        with self._all() as mounts:
+        with self._all(with_binds=True) as mounts:
             self._unblock()
             for mount in mounts:
                 space.free(mount.path / FILLER)
@@ -149,11 +149,15 @@ class Storage:
         return LoopMount(layout, Path(f"/proc/{self._leader}/root{path}"))
 
     @contextlib.contextmanager
-    def _all(self) -> Iterator[list[LoopMount]]:
+    def _all(self, *, with_binds: bool = False) -> Iterator[list[LoopMount]]:
+        """Open each file system at its first mount, or else at all: a bind shows only a part."""
         layout = self._disks.layout
         with self._lock, contextlib.ExitStack() as stack:
             mounts = []
             if self._powered:
-                mounts = loop_mounts.open_all(layout, self._leader)
-                mounts += [LoopMount(layout, point) for point in self._working()]
-            yield list({each.device: stack.enter_context(each) for each in mounts}.values())
+                mounts = [LoopMount(layout, point) for point in self._working()]
+                mounts += loop_mounts.open_all(layout, self._leader)
+            first: dict[str, LoopMount] = {}
+            for mount in mounts:
+                first.setdefault(mount.device, stack.enter_context(mount))
+            yield mounts if with_binds else list(first.values())

@@ -1,4 +1,7 @@
-"""Volumes as seen by machines: one loop device each, presented to the guest as an EC2 NVMe disk.
+"""Volumes as seen by machines: a file each, presented to the guest as an EC2 NVMe disk.
+
+Each attachment is a loop device of its own, and so has its own page cache. The files are on an XFS
+of the lab, whose reflinks copy a file at one moment while it is being written.
 
 The guest gets a device node `/dev/nvmeNn1`, udev's link by serial number, and the controller in
 sysfs. Entries cannot be added to sysfs, so a tmpfs is mounted over /sys/class with each class
@@ -6,13 +9,33 @@ bind-mounted into it. An overlay would be simpler, but newer kernels do not allo
 """
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from muster_lab import enter
+from muster_lab import disks, enter
 from muster_lab.commands import run, run_now
 from muster_lab.layout import Layout
+from muster_lab.loop_mounts import is_lab_device
+
+POOL_SIZE = "256G"  # sparse
+
+# mount(8) calls it with the device, the directory and the options. XFS refuses a UUID that is
+# mounted anywhere in the kernel, which all guests share; on EC2 only the instance's mounts count.
+MOUNT_XFS = """\
+#!/bin/sh
+uuid() { blkid --probe --output value --match-tag UUID "$1"; }
+case $* in *nouuid*) ;; *)
+    for other in $(findmnt --noheadings --raw --nofsroot --types xfs --output SOURCE); do
+        if [ -b "$other" ] && [ ! "$other" -ef "$1" ] && [ "$(uuid "$other")" = "$(uuid "$1")" ]
+        then
+            echo "mount: $2: wrong fs type, bad option, bad superblock on $1 (duplicate UUID)" >&2
+            exit 32
+        fi
+    done
+esac
+exec /usr/bin/mount --internal-only --types xfs "$@" --options nouuid
+"""
 
 # stdin: one `SERIAL MAJOR MINOR` a line, all the volumes that are attached. Numbers stay with
 # their serials as long as the guest runs.
@@ -58,47 +81,72 @@ done < $base/wanted
 
 @dataclass
 class Volumes:
-    """The loop devices of a lab.
+    """The volumes of a lab.
 
     Attributes:
         layout: of the lab.
-        devices: volume id -> its loop device on this machine.
+        has_xfs: whether the host can mount XFS. Without it, a copy is not of one moment.
+        devices: instance id -> volume id -> the attachment's loop device on this machine.
     """
 
     layout: Layout
-    devices: dict[str, Path] = field(default_factory=dict)
+    has_xfs: bool
+    devices: dict[str, dict[str, Path]] = field(default_factory=dict)
     _turn: asyncio.Lock = field(default_factory=asyncio.Lock)
 
-    async def show(self, leader: int, wanted: Mapping[str, int]) -> None:
+    async def show(self, instance_id: str, leader: int, wanted: Mapping[str, int]) -> None:
         """Present exactly these volumes (id -> GiB) to a guest.
 
         Raises:
             MachineError: a tool failed; the message includes its output.
         """
         async with self._turn:
-            lines = [await self._line(each, size) for each, size in wanted.items()]
+            lines = [await self._attach(instance_id, *each) for each in wanted.items()]
         command = enter.in_node(leader, ("sh", "-c", _SHOW))
         await run(*command, stdin="".join(lines))
+        await self.release(instance_id, keep=wanted)
+
+    async def release(self, instance_id: str, keep: Collection[str] = ()) -> None:
+        """Give up a guest's loop devices, and their caches. A mounted one ends with its mount."""
+        async with self._turn:
+            devices = self.devices.get(instance_id, {})
+            for volume_id in devices.keys() - keep:
+                await self._change(devices.pop(volume_id), "--detach")
 
     async def copy(self, source: str, target: str) -> None:
         """Copy the contents of a volume or snapshot, if it has any and the target has none."""
         old, new = (folder(self.layout) / each for each in (source, target))
         async with self._turn:
             if old.exists() and not new.exists():
-                await run("cp", "--sparse=always", str(old), str(new))
+                method = "--reflink=always" if self.has_xfs else "--sparse=always"
+                await run("cp", method, str(old), str(new))
 
-    async def _line(self, volume_id: str, size: int) -> str:
-        if volume_id not in self.devices:
-            file = folder(self.layout) / volume_id
-            file.parent.mkdir(parents=True, exist_ok=True)
-            await run("truncate", "--size", f"{size}G", str(file))
-            found = await run("losetup", "--find", "--show", str(file))
-            self.devices[volume_id] = Path(found.strip())
-        number = (Path("/sys/block") / self.devices[volume_id].name / "dev").read_text(
-            encoding="ascii"
+    async def _attach(self, instance_id: str, volume_id: str, size: int) -> str:
+        """Provide a loop device of this size; return its line for `_SHOW`."""
+        file = folder(self.layout) / volume_id
+        if not file.parent.exists():
+            if self.has_xfs:
+                await asyncio.to_thread(disks.create, file.parent, POOL_SIZE)
+            else:
+                file.parent.mkdir()
+        await run("truncate", f"--size=>{size}G", str(file))  # never smaller
+        devices = self.devices.setdefault(instance_id, {})
+        if volume_id in devices:
+            await self._change(devices[volume_id], "--set-capacity")
+        else:
+            devices[volume_id] = Path((await run("losetup", "--find", "--show", str(file))).strip())
+        return (
+            f"{volume_id.replace('-', '')} {_read_number(devices[volume_id]).replace(':', ' ')}\n"
         )
-        major, minor = number.strip().split(":")
-        return f"{volume_id.replace('-', '')} {major} {minor}\n"
+
+    async def _change(self, device: Path, option: str) -> None:
+        if is_lab_device(self.layout, _read_number(device)):
+            await run("losetup", option, str(device))
+
+
+def _read_number(device: Path) -> str:
+    """Return `MAJOR:MINOR`."""
+    return (Path("/sys/block") / device.name / "dev").read_text(encoding="ascii").strip()
 
 
 def folder(layout: Layout) -> Path:

@@ -134,10 +134,8 @@ async def test_a_multi_attach_volume_attaches_to_several_and_others_to_one(
         "create_volume", **zone, VolumeType="io2", Iops=100, MultiAttachEnabled=True
     )
     single = await aws.ec2("create_volume", **zone, VolumeType="gp3")
-    for volume in (shared, single):
-        await aws.ec2(
-            "attach_volume", VolumeId=volume["VolumeId"], InstanceId=first, Device="/dev/sdf"
-        )
+    for volume, device in ((shared, "/dev/sdf"), (single, "/dev/sdg")):
+        await aws.ec2("attach_volume", VolumeId=volume["VolumeId"], InstanceId=first, Device=device)
     await aws.ec2(
         "attach_volume", VolumeId=shared["VolumeId"], InstanceId=second, Device="/dev/sdf"
     )

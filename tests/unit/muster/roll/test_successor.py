@@ -85,7 +85,7 @@ async def test_volumes_interfaces_and_placement_are_copied(muster, launch, regio
 async def test_a_shared_disk_is_left_to_the_daemon(muster, launch, region):
     old, aws = await launch(), Aws(region)
     region.estate.volume_seconds = 0.0
-    disk = {"VolumeType": "io2", "Iops": 100, "MultiAttachEnabled": True}
+    disk = {"Size": 4, "VolumeType": "io2", "Iops": 100, "MultiAttachEnabled": True}
     volume = (await aws.ec2("create_volume", AvailabilityZone=old.zone, **disk))["VolumeId"]
     await aws.ec2("attach_volume", VolumeId=volume, InstanceId=old.instance_id, Device="/dev/sdf")
     assert (await muster(*ROLL)).code == 0
