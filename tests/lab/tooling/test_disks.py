@@ -62,7 +62,7 @@ class TestRealDisks:
     @pytest.fixture(scope="class")
     @staticmethod
     def lab():
-        with own_lab("power", with_muster=False) as lab:
+        with own_lab("power", with_muster=False, extra=("xfsprogs",)) as lab:
             [node] = lab.launch(1, data_disk=True)
             created = lab.aws("ec2", "create-volume", "--size=1", "--availability-zone", node.zone)
             ids = ("--volume-id", json.loads(created.stdout)["VolumeId"], "--instance-id")
