@@ -85,7 +85,7 @@ LAYERS = {
         data
         drill_files
         observation liveness own_fence successor rejoin_delay report announcer view_lag drill_token
-        disks.selection disks.notes disks.channel
+        disks.selection disks.notes
         disks.health
         disks.probe
         rules host view_doubt
@@ -128,7 +128,7 @@ LAYERS = {
         cluster aws
         client
         display
-        spec
+        spec logs
         cli timeline seal
         image history rotation backup jobs init
         report workstation

@@ -10,13 +10,13 @@ from contextlib import suppress
 from muster_common import tcp_probe
 from muster_common.errors import HelperError
 from muster_common.host import notify
+from muster_common.host.channel import Channel
 from muster_common.host.paths import Paths
 from muster_common.host.runner import Runner
 from muster_common.model.cloud import Contact
 from muster_common.tcp_probe import Target
 from muster_supervisor import liveness
 from muster_supervisor.announcer import Announcer
-from muster_supervisor.disks.channel import Channel
 from muster_supervisor.disks.probe import Prober
 from muster_supervisor.report import Report
 
@@ -68,9 +68,9 @@ class Host:
         announcer.start()
         return announcer
 
-    def channel(self) -> Channel:
-        """Return a new channel for notes about disks. Call it at the start: it loads a library."""
-        return Channel()
+    def channel(self, group: bytes) -> Channel:
+        """Return a new channel to other members. Call it at the start: it loads a library."""
+        return Channel(group)
 
     def prober(self) -> Prober:
         """Return a new prober of disks."""

@@ -13,6 +13,7 @@ from muster_supervisor.duties.disks import DiskWatch
 from muster_supervisor.duties.drill import DrillKill
 from muster_supervisor.duties.drill_data import DrillData
 from muster_supervisor.duties.expiry import ExpiryWatch
+from muster_supervisor.duties.logs import LogRequests
 from muster_supervisor.duties.readiness import ReadinessWatch
 from muster_supervisor.duties.retries import Retrier
 from muster_supervisor.duties.stack import StackWatch
@@ -30,6 +31,7 @@ DUTIES: Sequence[Callable[[Host], Duty]] = (
     DrillKill,
     DrillData,
     StoreQueries,
+    LogRequests,
     UnitWatch,
     ReadinessWatch,
     DataWatch,

@@ -57,6 +57,7 @@ LINES = {
     "image": [],
     "seal": [],
     "init": [],
+    "logs": [],
     "check": [],
     "policy": [],
     "derive": [],

@@ -47,6 +47,7 @@ VERBS: dict[str, tuple[str, str]] = {
         "test fencing by fencing a node",
     ),
     "drill": ("muster.commands.drill", "move, kill and crash a service; report the outages"),
+    "logs": ("muster.commands.logs", "show a resource's log from the node that runs it"),
     "events": ("muster.commands.events", "show this node's events"),
     "history": ("muster.commands.history", "show failovers, fences and planned moves"),
     "timeline": ("muster.commands.timeline", "show the founding from boot to formed"),

@@ -22,15 +22,15 @@ _IPV4 = re.compile(r"[0-9.]+")
 _ADDRESS_OPTIONS = frozenset({"ip", "elastic_ip", "secondary_private_ip"})
 
 
-def node(typed: Trusted) -> Trusted:
+def node(typed: Trusted, known_cib: Element | None = None) -> Trusted:
     """Return the member or remote node with this name, FQDN, address or instance id.
 
-    "" is this node.
+    "" is this node. Without `known_cib`, it reads the running one.
 
     Raises:
         ClientError: the cluster has no such node, or its configuration cannot be read.
     """
-    wanted, configuration = typed.strip() or os.uname().nodename, _configuration()
+    wanted, configuration = typed.strip() or os.uname().nodename, _configuration(known_cib)
     known = {each.get("uname", "") for each in configuration.iterfind("nodes/node")}
     known |= {each.get("id", "") for each in configuration.iterfind(_REMOTES)}
     found = (
@@ -47,6 +47,14 @@ def node(typed: Trusted) -> Trusted:
             fix="sudo pcs status nodes",
         )
     return Trusted(found.pop())
+
+
+def own(known_cib: Element) -> Trusted:
+    """Return this node's name in a CIB, or its host name if it is not there."""
+    try:
+        return node(Trusted(""), known_cib)
+    except ClientError:
+        return Trusted(os.uname().nodename)
 
 
 def node_or_instance(typed: Trusted) -> Trusted:
@@ -144,6 +152,6 @@ def cib() -> Element:
     return pacemaker().cib()
 
 
-def _configuration() -> Element:
-    found = cib().find("configuration")
+def _configuration(known_cib: Element | None = None) -> Element:
+    found = (cib() if known_cib is None else known_cib).find("configuration")
     return Element("configuration") if found is None else found

@@ -24,7 +24,7 @@ from muster_common.redaction import command_line, redact_output
 
 VERBS = (
     *("plan", "apply", "standby", "unstandby", "move", "reboot", "maintenance"),
-    *("backup", "data", "drill"),
+    *("backup", "data", "drill", "logs"),
 )
 _REBOOT_LOG = ("journalctl", "--unit=muster-reboot", "--lines=20", "--output=cat")
 

@@ -158,7 +158,7 @@ class Job:
             raise RefusedByAwsError(
                 f"Systems Manager has no document {name} in {self._aws.region}",
                 code=refused.code,
-                why="changes from a workstation are off by default: they equal root on the nodes",
+                why="remote operations are not turned on; they equal root on the nodes",
                 fix="set remote_operations = true in the Terraform module, or: aws ssm"
                 f" create-document --name {name} --document-type Command"
                 " --content file://packaging/aws/operate-document.json",

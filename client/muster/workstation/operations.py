@@ -54,12 +54,18 @@ class Cluster:
         self.aws = instances.connect(options, verb, POLICY)
         self._context = context
 
-    def forward(self, words: Sequence[str], *, avoid: str = "") -> int:
+    def forward(self, words: Sequence[str], *, avoid: str = "", prefer: str = "") -> int:
         """Run a command and print its output; return its exit code. Raises ClientError."""
-        return self.run(Request(words), avoid=avoid).code
+        return self.run(Request(words), avoid=avoid, prefer=prefer).code
 
     def run(
-        self, request: Request, *, on_dc: bool = False, avoid: str = "", quiet: bool = False
+        self,
+        request: Request,
+        *,
+        on_dc: bool = False,
+        avoid: str = "",
+        prefer: str = "",
+        quiet: bool = False,
     ) -> Result:
         """Run a command to its end.
 
@@ -67,13 +73,14 @@ class Cluster:
             request: the command.
             on_dc: only the DC can run it.
             avoid: a node that it is about to take down.
+            prefer: the node to try first, whatever its state.
             quiet: do not print its standard output.
 
         Raises:
             ClientError: it has not run, or its result is unknown.
         """
         context = self._context
-        job = Job(self.aws, self.name, self.candidates(on_dc=on_dc, avoid=avoid))
+        job = Job(self.aws, self.name, self.candidates(on_dc=on_dc, avoid=avoid, prefer=prefer))
         context.complain(f"muster: running on {job.instance_id}")
         try:
             return job.run(
@@ -95,7 +102,9 @@ class Cluster:
         pairs = ((text(x, "name"), text(x, "instance_id")) for x in rows(status or {}, "nodes"))
         return {name: instance_id for name, instance_id in pairs if instance_id in running}
 
-    def candidates(self, *, on_dc: bool = False, avoid: str = "", idle: bool = False) -> list[str]:
+    def candidates(
+        self, *, on_dc: bool = False, avoid: str = "", prefer: str = "", idle: bool = False
+    ) -> list[str]:
         """Return the instances to try: first the DC, which a rolling reboot takes last.
 
         With `idle`, the members that hold no address and no promoted instance come before it.
@@ -125,7 +134,13 @@ class Cluster:
             aliases = {instance_id, name, name.partition(".")[0], text(node, "address")} - {""}
             is_member = text(node, "role") != "remote" and text(node, "state") == "online"
             is_avoided = avoid in aliases or name in holders
-            return not is_member, is_avoided, name != dc, instance_id in outcome.failures
+            return (
+                prefer not in aliases,
+                not is_member,
+                is_avoided,
+                name != dc,
+                instance_id in outcome.failures,
+            )
 
         if on_dc:
             return [each for each in running if text(nodes.get(each, {}), "name") == dc]

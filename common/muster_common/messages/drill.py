@@ -106,7 +106,7 @@ DRILL_MOVE_FAILED = Message(
     "drill-move-failed",
     "{service} has failed on {node}",
     "{why}",
-    "see `sudo journalctl -u pacemaker` on {node}",
+    "see `sudo muster logs --node {node} {service}`",
 )
 DRILL_NOT_KILLED = Message(
     "drill-not-killed",

@@ -331,7 +331,7 @@ RESOURCE_NOT_RUNNING = Message(
     "resource-not-running",
     "resource {resource} is not running",
     "Pacemaker reports {state}",
-    "run `sudo crm_mon -1rf` to see why, then `sudo pcs resource cleanup {resource}`",
+    "run `sudo muster logs {resource}` to see why, then `sudo pcs resource cleanup {resource}`",
 )
 RESOURCE_MISSING = Message(
     "resource-missing",
@@ -371,8 +371,9 @@ RESOURCE_FAILED = Message(
     "resource-failed",
     "{failure}",
     fix=(
-        "find the cause, then run `sudo pcs resource cleanup`. After a failed stop, first make sure"
-        " that the resource is stopped, or it may run twice"
+        "find the cause with `sudo muster logs --node {node} {resource}`, then run `sudo pcs"
+        " resource cleanup`. After a failed stop, first make sure that the resource is stopped, or"
+        " it may run twice"
     ),
     severity=Severity.WARNING,
 )

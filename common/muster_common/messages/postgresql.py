@@ -2,7 +2,8 @@
 
 from muster_common.messages.message import Message, Severity
 
-_LOG = "read `sudo journalctl -t postgresql -t muster-postgresql`"
+_LOG = "read `sudo muster logs --local {resource}`"
+_NODE_LOG = "read `sudo muster logs --node {node} {resource}`"
 _OVERRIDE = "`sudo attrd_updater --name muster-accept-data-loss-{resource} --update true`"
 
 # --- the spec ---
@@ -125,7 +126,7 @@ STEP_FAILED = Message(
     "postgresql-copy-failed",
     "{resource} on {node} cannot get its data",
     "{detail}",
-    f"{_LOG} on {{node}}. If it cannot connect, open the database's port between the nodes",
+    f"{_NODE_LOG}. If it cannot connect, open the database's port between the nodes",
     Severity.WARNING,
 )
 NO_ROOM = Message(
@@ -166,7 +167,7 @@ SLOTS_FAILED = Message(
     "postgresql-slots-failed",
     "{resource} on {node} cannot keep WAL for the other members",
     "{detail}",
-    f"if all slots are in use, raise `max_replication_slots` in `settings`; otherwise {_LOG}",
+    f"if all slots are in use, raise `max_replication_slots` in `settings`; otherwise {_NODE_LOG}",
     Severity.WARNING,
 )
 COMMITS_BLOCKED = Message(

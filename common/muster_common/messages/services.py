@@ -113,7 +113,7 @@ UNIT_NOT_LOADED = Message(
     "install, unmask or correct the unit; `systemctl status {unit}` shows the reason",
 )
 UNIT_NOT_RUNNING = Message(
-    "unit-not-running", "{unit} is not running", "it is {state}", "read `sudo journalctl -u {unit}`"
+    "unit-not-running", "{unit} is not running", "it is {state}", "read `sudo muster logs {unit}`"
 )
 UNIT_NOT_STOPPED = Message(
     "unit-not-stopped",

@@ -18,7 +18,7 @@ KILLED_UNRESPONSIVE = Message(
     "unit-killed-unresponsive",
     _KILLED,
     "it neither answered its health check nor stopped within `kill_after`",
-    f"read `sudo journalctl -u {{unit}}` on that node, {_ACKNOWLEDGE}",
+    f"read `sudo muster logs --node {{node}} {{unit}}`, {_ACKNOWLEDGE}",
     Severity.WARNING,
 )
 KILLED_AT_OPERATION_TIMEOUT = Message(
@@ -39,7 +39,7 @@ UNIT_KILLED = Message(
     "unit-killed",
     _KILLED,
     "its own stop used SIGKILL, or left processes behind",
-    f"read `sudo journalctl -u {{unit}}` on that node, {_ACKNOWLEDGE}",
+    f"read `sudo muster logs --node {{node}} {{unit}}`, {_ACKNOWLEDGE}",
     Severity.WARNING,
 )
 
@@ -79,5 +79,5 @@ UNIT_RESTARTING = Message(
     "unit-restarting",
     "{unit} is unavailable on {nodes}",
     "it was stopped or restarted outside the cluster, and Pacemaker waits until its timeout",
-    "wait, or read `sudo journalctl -u {unit}` on that node",
+    "wait, or read `sudo muster logs {unit}`",
 )

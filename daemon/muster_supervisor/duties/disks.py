@@ -34,6 +34,7 @@ LINGER = 15.0  # the alarms of a node that has left, until Pacemaker shows that 
 REVIEW = 5.0  # a hold; a remedy's verdict is renewed in every turn
 DELIVERY = 0.5  # for the last note before Corosync is suspended
 FENCE_PAUSE = 180.0  # if the node is still there, Corosync has been resumed
+_GROUP = b"muster-disks"
 _QUIET = Note()
 
 
@@ -71,7 +72,7 @@ class DiskWatch(Duty):
     def __init__(self, host: Host) -> None:
         super().__init__(host)
         self._check, self._survey, self._judge = Check(host), Survey(host), Judge(host)
-        self._channel = host.channel()
+        self._channel = host.channel(_GROUP)
         self._surveying, self._judging, self._switching = _Job(host), _Job(host), _Job(host)
         self._heard: dict[int, tuple[float, Note]] = {}
         self._verdicts: tuple[Verdict, ...] = ()

@@ -28,8 +28,20 @@ _ADVICE = {
 def findings(cluster: ClusterState) -> Iterator[Problem]:
     """Yield a problem for each failed action."""
     for failure in cluster.failures:
-        problem = phases.RESOURCE_FAILED(failure=failure)
+        resource, node = _find_subject(failure, cluster)
+        problem = phases.RESOURCE_FAILED(failure=failure, resource=resource, node=node)
         yield _advised(problem, cluster.retries.get(failure), cluster)
+
+
+def _find_subject(failure: str, cluster: ClusterState) -> tuple[str, str]:
+    """Return the resource and the node that a failure's description begins with."""
+    action = failure.partition(": ")[0]
+    keys = (
+        (resource, node)
+        for resource, node in cluster.failed
+        if action.startswith(f"{resource}_") and action.endswith(f" on {node}")
+    )
+    return max(keys, default=("RESOURCE", "NODE"))  # of `web` and `web_data`, the longer
 
 
 def with_retry(problem: Problem, cluster: ClusterState) -> Problem:

@@ -54,6 +54,15 @@ def test_a_killed_service_is_restarted_on_its_node(web: Cluster) -> None:
     wait_for(lab, "healthy", ids(web.nodes))
 
 
+def test_every_member_shows_the_holders_log_of_the_killed_service(web: Cluster) -> None:
+    holder = holder_of(web, ADDRESS).instance_id
+    own = said(web.lab, holder, "muster", "logs", "--local", "nginx").splitlines()[-1]
+    for node in ids(web.nodes):
+        log = said(web.lab, node, "muster", "logs", "nginx")
+        assert own in log
+        assert "status=9/KILL" in log
+
+
 def test_a_crashed_holder_is_fenced_before_the_failover_and_returns(
     web: Cluster, vault: Vault
 ) -> None:

@@ -220,8 +220,8 @@ RESOURCE_BLOCKED = Message(
     "resource-blocked",
     "resource {resource} is blocked",
     "Pacemaker cannot stop it or does not know its state, and will not recover it",
-    "run `sudo crm_mon -1rf` for the cause, and make sure that the resource is stopped, or it may"
-    " run twice; then run `sudo pcs resource cleanup {resource}`",
+    "run `sudo muster logs {resource}` for the cause, and make sure that the resource is stopped,"
+    " or it may run twice; then run `sudo pcs resource cleanup {resource}`",
 )
 RESOURCE_DUPLICATE = Message(
     "resource-multiple-active",

@@ -22,15 +22,15 @@ REPLICA_COPYING = Message(
     "replica-copying",
     "the replica of {resource} on {node} is still copying the data",
     "{evidence}",
-    "wait for it with `muster wait --for healthy`; if it makes no progress, read the workload's log"
-    " on {node}",
+    "wait for it with `muster wait --for healthy`; if it makes no progress, read"
+    " `sudo muster logs --node {node} {resource}`",
     Severity.WARNING,
 )
 REPLICA_WAITING = Message(
     "replica-waiting",
     "{resource} on {node} cannot proceed",
     "{evidence}",
-    "read the agent's messages in `sudo journalctl -u pacemaker` on {node}",
+    "read the agent's messages in `sudo muster logs --node {node} {resource}`",
 )
 REPLICA_SETTLING = Message(
     "replica-settling",

@@ -17,23 +17,25 @@ FAILURE_CLEARED = Message(
 
 # --- the fix of `resource-failed` ---
 
+_LOG = "`sudo muster logs --node {node} {resource}`"
 RETRY_PLANNED = Message(
     "retry-planned",
     "muster retries {resource} on {node}, with a growing pause",
-    fix="correct the cause, which `sudo crm_mon -1rf` shows; to retry at once, run"
+    fix=f"correct the cause, which {_LOG} shows; to retry at once, run"
     " `sudo pcs resource cleanup {resource} node={node}`",
     severity=Severity.OK,
 )
 RETRY_NOT_NEEDED = Message(
     "retry-not-needed",
     "muster clears this failure once {resource} is stable",
-    fix="`sudo journalctl -u pacemaker` on {node} shows the cause",
+    fix=f"{_LOG} shows the cause",
     severity=Severity.OK,
 )
 RETRY_RESTORED = Message(
     "retry-restored",
     "muster has cleared this failure of {resource}, and Pacemaker has restored it",
-    fix="correct the cause, then run `sudo pcs resource cleanup {resource} node={node}`",
+    fix=f"correct the cause, which {_LOG} shows, then run"
+    " `sudo pcs resource cleanup {resource} node={node}`",
     severity=Severity.WARNING,
 )
 RETRY_SUSPENDED = Message(
@@ -52,7 +54,8 @@ RETRY_AFTER_FAILED_STOP = Message(
 RETRY_FORBIDDEN_BY_ON_FAIL = Message(
     "retry-forbidden-by-on-fail",
     "muster does not retry {resource}, because of its `on-fail` setting",
-    fix="correct the cause, then run `sudo pcs resource cleanup {resource} node={node}`",
+    fix=f"correct the cause, which {_LOG} shows, then run"
+    " `sudo pcs resource cleanup {resource} node={node}`",
     severity=Severity.WARNING,
 )
 RETRY_LEFT_TO_TIMEOUT = Message(

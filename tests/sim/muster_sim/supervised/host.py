@@ -15,7 +15,8 @@ from muster_supervisor.loop import DUTIES, Loop
 
 WATCHDOG = 60.0  # seconds; the unit's WatchdogSec
 # These nodes lack the files that two duties report on, and their Pacemaker always saves the CIB.
-_OMITTED = {"readiness", "data", "CIB file"}
+# Nobody asks them for a log.
+_OMITTED = {"readiness", "data", "CIB file", "logs"}
 _POLLS = {"address watch": 2.5, "backup": 30.0}  # seconds; their own would dominate a life's cost
 
 
@@ -91,7 +92,7 @@ class SimHost(Host):
         self.announcers.append(_Announcer(self._clock))
         return self.announcers[-1]
 
-    def channel(self):
+    def channel(self, _group):
         self.channels.append(Channel(self._world, self._node))
         return self.channels[-1]
 

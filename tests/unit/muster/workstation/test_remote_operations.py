@@ -149,6 +149,16 @@ async def test_repeated_steps_run_the_command_once_with_its_text_and_exit_code(w
     assert web.ran() == [(web.ids[2], ["move", "--timeout=60.0", "--", text], {})]
 
 
+async def test_log_comes_encrypted_from_the_named_node_even_if_it_is_offline(web):
+    web.status["nodes"][0]["state"] = "offline"
+    name = web.status["nodes"][0]["name"]
+    code, out, _ = await web.muster("logs", "--node", name, "--since", "@100", "-n", "5", "db")
+    words = ["logs", f"--node={name}", "--lines=5", "--since=@100", "--", "db"]
+    assert (code, web.ran()) == (0, [(web.ids[0], words, {})])
+    assert "changed" in out
+    assert "changed" not in "".join(web.traffic)
+
+
 async def test_command_ends_without_the_workstation(web, region, monkeypatch):
     monkeypatch.setattr(jobs, "OUTAGE", 0.0)
     (web.dc / "hold").touch()
