@@ -71,6 +71,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     require_root("read a resource's log")
     cib, is_live = _read_cib()
     wanted, own_name = subject.find(cib, options.resource), names.own(cib)
+    node: str
     if options.local:
         node = own_name
     elif options.node:

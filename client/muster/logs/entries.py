@@ -13,7 +13,7 @@ class LogEntry(NamedTuple):
 
     moment: float
     writer: str
-    message: str
+    text: str
 
 
 def escape(text: str) -> str:
@@ -26,7 +26,7 @@ def escape(text: str) -> str:
 
 def format_entry(entry: LogEntry) -> list[str]:
     """Return an entry's lines. Further ones are indented, so that none can pose as an entry."""
-    message = entry.message.rstrip("\r\n")
+    message = entry.text.rstrip("\r\n")
     if len(message) > LONGEST:
         message = f"{message[:LONGEST]} [cut]"
     first, *further = map(escape, message.split("\n"))

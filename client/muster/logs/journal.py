@@ -34,7 +34,7 @@ def read_agents(primitives: Sequence[str], count: int, since: int) -> Iterator[L
     def concerns(entry: LogEntry) -> bool:
         if _DAEMONS.fullmatch(entry.writer.partition("[")[0]) is None:
             return agent.search(entry.writer) is not None
-        return named.search(entry.message) is not None and not _ROUTINE.search(entry.message)
+        return named.search(entry.text) is not None and not _ROUTINE.search(entry.text)
 
     entries = _search(("_TRANSPORT=syslog",), _SEARCHED, since, mentions.search)
     return _limit(filter(concerns, entries), count)
@@ -55,7 +55,7 @@ def _limit(entries: Iterator[LogEntry], count: int) -> Iterator[LogEntry]:
     size = 0
     for entry in islice(entries, count):
         yield entry
-        size += min(len(entry.message), LONGEST)
+        size += min(len(entry.text), LONGEST)
         if size > MOST_BYTES:
             return
 
@@ -76,5 +76,6 @@ def _read_field(fields: Document, name: str) -> str:
         case str(value) | [str(value), *_]:
             return value
         case [int(), *_] as numbers:
-            return bytes(numbers).decode(errors="backslashreplace")
+            content = bytes(each for each in numbers if isinstance(each, int))
+            return content.decode(errors="backslashreplace")
     return ""
