@@ -8,7 +8,7 @@
 _shtab_muster_spec_subparsers=(edit push)
 _shtab_muster_data_subparsers=(list snapshot restore undo cleanup)
 _shtab_muster_image_subparsers=(blueprint prepare import launch roll cleanup)
-_shtab_muster_subparsers=(status wait join plan apply export adopt spec standby unstandby move reboot maintenance leave doctor fence-test drill events history timeline report data backup restore metrics config init check policy derive image seal token)
+_shtab_muster_subparsers=(status wait join plan apply export adopt spec standby unstandby move reboot maintenance leave doctor fence-test drill logs events history timeline report data backup restore metrics config init check policy derive image seal token)
 
 _shtab_muster_status_option_strings=(-h --help --all --json --watch --cluster --node --region)
 _shtab_muster_wait_option_strings=(-h --help --for --timeout --progress --quiet --cluster --region)
@@ -29,6 +29,7 @@ _shtab_muster_leave_option_strings=(-h --help --check --accept-data-loss --wait 
 _shtab_muster_doctor_option_strings=(-h --help --json --all --cluster --node --region)
 _shtab_muster_fence_test_option_strings=(-h --help --all --accept-data-loss --timeout)
 _shtab_muster_drill_option_strings=(-h --help --target --steps --probe --timeout --output --json --dry-run --yes --stop --cluster --region)
+_shtab_muster_logs_option_strings=(-h --help --node --local -n --lines --since --cluster --region)
 _shtab_muster_events_option_strings=(-h --help --follow --json)
 _shtab_muster_history_option_strings=(-h --help --since --acknowledge --json --cluster --node --region)
 _shtab_muster_timeline_option_strings=(-h --help --svg)
@@ -89,7 +90,7 @@ _shtab_muster_image_launch___size_choices=(2 3 4 5 6 7 8 9 10 11 12 13 14 15 16)
 _shtab_muster_image_launch___placement_choices=(spread cluster)
 _shtab_muster_image_pos_0_choices=(blueprint prepare import launch roll cleanup)
 _shtab_muster_token_pos_0_choices=(rotate)
-_shtab_muster_pos_0_choices=(status wait join plan apply export adopt spec standby unstandby move reboot maintenance leave doctor fence-test drill events history timeline report data backup restore metrics config init check policy derive image seal token)
+_shtab_muster_pos_0_choices=(status wait join plan apply export adopt spec standby unstandby move reboot maintenance leave doctor fence-test drill logs events history timeline report data backup restore metrics config init check policy derive image seal token)
 
 _shtab_muster_status__h_nargs=0
 _shtab_muster_status___help_nargs=0
@@ -164,6 +165,9 @@ _shtab_muster_drill___json_nargs=0
 _shtab_muster_drill___dry_run_nargs=0
 _shtab_muster_drill___yes_nargs=0
 _shtab_muster_drill___stop_nargs=0
+_shtab_muster_logs__h_nargs=0
+_shtab_muster_logs___help_nargs=0
+_shtab_muster_logs___local_nargs=0
 _shtab_muster_events__h_nargs=0
 _shtab_muster_events___help_nargs=0
 _shtab_muster_events___follow_nargs=0

@@ -25,7 +25,7 @@ _MOST_HINTS = 5
 _REASONS = {
     Reason.RUNS: "{resource} runs on {node}",
     Reason.FAILED: "{resource} has last failed on {node}",
-    Reason.RAN_LAST: "{resource} is stopped; it has last run on {node}",
+    Reason.RAN_LAST: "{resource} is stopped; its latest action was on {node}",
     Reason.NO_TRACE: "{resource} is stopped, and no online node has run it; this is {node}",
 }
 
