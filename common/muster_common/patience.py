@@ -35,7 +35,9 @@ TOKEN_READ = Period(120.0, floor=20.0)  # to notice the loss of its source
 TOKEN_REREAD = Period(60.0, floor=10.0)  # when it may have changed
 NOTICES_READ = Period(30.0, floor=5.0)  # a Spot Instance has two minutes after its notice
 DISK_SPACE_READ = Period(30.0, floor=5.0)
-HOLDERS_READ = Period(60.0, floor=15.0)  # EC2's view of the floating addresses
+HOLDERS_READ = Period(75.0, floor=15.0)  # EC2's view of the floating addresses
+AWS_CHECK = Period(110.0, floor=30.0)  # of what a failover needs; an error is due in two minutes
+AWS_RECHECK = Period(30.0, floor=5.0)  # while such a check fails
 BALANCERS_READ = Period(60.0, floor=15.0)  # while they agree with the cluster
 GROUP_READ = Period(30.0, floor=10.0)  # a quiet Auto Scaling group, by the conductor
 OVERDUE_READ = Period(30.0, floor=5.0)  # a fenced instance that stays away, perhaps for hours

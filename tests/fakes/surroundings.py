@@ -50,6 +50,12 @@ class Surroundings:
         assert role == ""
         return {(table, address): self.instance_id for table in tables for address in addresses}
 
+    def last_tags(self):
+        return {}
+
+    def follow_profile(self, profile):
+        del profile
+
     async def api_paths(self, subnet_ids: tuple[str, ...]) -> Mapping[str, ApiPath]:
         return dict.fromkeys(subnet_ids, ApiPath("igw-1"))
 

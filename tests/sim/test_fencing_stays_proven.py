@@ -60,15 +60,6 @@ async def test_each_member_repeats_the_dry_run_once_a_day(region: SimRegion) -> 
     assert all(at > before[one][1] for one, (_, at) in region.nodes[0].record.proofs.items())
 
 
-async def test_stop_protection_is_a_finding_until_it_is_turned_off(region: SimRegion) -> None:
-    protected = region.nodes[1].instance_id
-    region.estate.protected.add(protected)
-    assert await region.until(lambda: len(lost(region)) == 2, CHECKED)
-    assert all(one.startswith("error") and protected in one for one in lost(region))
-    region.estate.protected.clear()
-    assert await region.until(lambda: not lost(region), 2 * AGAIN)
-
-
 async def test_a_lost_right_is_a_finding_that_an_outage_does_not_clear(region: SimRegion) -> None:
     dry_runs_fail(region, CloudErrorKind.REFUSED)
     assert await region.until(lambda: len(lost(region)) == 2, CHECKED)

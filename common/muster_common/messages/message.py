@@ -95,7 +95,7 @@ class Message:
             raise ValueError(f"two messages have the code {self.code}")
         self.catalogue[self.code] = self
 
-    def __call__(self, **params: object) -> Problem:
+    def __call__(self, /, **params: object) -> Problem:
         """Return the problem with these parameters, each as its `str`.
 
         They may quote output of pcs, an agent or AWS, so secrets are redacted.

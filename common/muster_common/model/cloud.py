@@ -63,8 +63,10 @@ class Instance:
     vpc_id: str
     started: float = 0.0  # LaunchTime: updated at each start from stopped (seconds since 1970)
     scaling_group: str = ""  # the Auto Scaling group that manages it
+    tags: frozenset[tuple[str, str]] = frozenset()
     source_dest_check: bool = True
     tokens_required: bool = True  # IMDSv2 only
+    has_metadata: bool = True  # its metadata service is enabled
     hop_limit: int = 1  # of the response to an IMDSv2 token request
     profile: str = ""  # ARN of its instance profile
     groups: tuple[str, ...] = ()  # security groups
@@ -113,6 +115,14 @@ class Volume:
     state: str  # creating, available, in-use, error, ...
     multi_attach: bool
     attachments: dict[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Tagged:
+    """An interface, route table or Elastic IP, whose tags a policy may require."""
+
+    id: str
+    tags: dict[str, str]
 
 
 @dataclass(frozen=True)

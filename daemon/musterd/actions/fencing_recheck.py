@@ -1,26 +1,24 @@
-"""Checks daily that EC2 would still stop and start every node.
+"""Renews the proofs of fencing daily, which includes the right to start every node again.
 
-A role, a tag or stop protection can change at any time, and only the next fence would reveal it. An
-EC2 outage is inconclusive: the check is retried, and an existing finding is kept.
+`aws_checks` notices within minutes when a stop would fail. An EC2 outage is inconclusive: the check
+is retried, and an existing finding is kept.
 """
 
 from collections.abc import Iterator
 from contextlib import suppress
-from typing import NoReturn
 
 from muster_common.errors import CloudError, CloudErrorKind, HelperError, UnfitError
 from muster_common.messages.cluster.running import FENCING_RIGHT_LOST
-from muster_common.messages.message import Problem
-from muster_common.model.cloud import InstanceState
 from muster_spec.protocol.helper_protocol import ProbeParams
 from muster_spec.spec.schema import Tags
 from muster_spec.tables.fencing.fence_agents import OWN_AGENT
 from musterd.actions.action_spec import ActionSpec, Progress
+from musterd.actions.aws_checks import describe_alive
 from musterd.actions.tools import Tools
 from musterd.events.event import Event
 from musterd.events.fencing_recheck import FencingInDoubt, FencingRechecked
 from musterd.preflight import instance_checks
-from musterd.state import cluster_peers, queries, required
+from musterd.state import aws_checks, cluster_peers, queries, required
 from musterd.state.node_state import NodeState, Topic
 
 DAY = 86_400.0
@@ -28,15 +26,18 @@ FIRST = 3600.0  # seconds after the daemon's start, so that daily reboots do not
 STAGGER = 60.0  # seconds between two members: an account may make five dry runs a second
 AGAIN = 300.0  # seconds until a check that has not succeeded is repeated
 TOPIC = Topic("recheck-fencing")
-_ENDED = {InstanceState.SHUTTING_DOWN, InstanceState.TERMINATED}
 
 
 def _due(state: NodeState) -> Iterator[tuple[str, float]]:
     if not state.formed or state.removed or cluster_peers.is_remote(state):
         return
     wanted = instance_checks.fences(queries.spec_of(state))
-    if TOPIC in state.troubles or (wanted and _is_time(state)):
+    if TOPIC in state.troubles or (wanted and _is_time(state) and not _is_unfenceable(state)):
         yield "", AGAIN
+
+
+def _is_unfenceable(state: NodeState) -> bool:
+    return any(fault.unfenceable for fault in aws_checks.all_faults(state))
 
 
 def _is_time(state: NodeState) -> bool:
@@ -47,7 +48,7 @@ def _is_time(state: NodeState) -> bool:
 
 
 async def _recheck(tools: Tools, state: NodeState, _target: str, _: Progress) -> Event:
-    """Repeat the dry run, and read each instance's stop protection.
+    """Repeat the dry runs.
 
     Raises:
         UnfitError: EC2 would not stop or start an instance.
@@ -55,32 +56,24 @@ async def _recheck(tools: Tools, state: NodeState, _target: str, _: Progress) ->
     if not instance_checks.fences(queries.spec_of(state)):  # the spec has changed since a finding
         return FencingRechecked(frozenset(), tools.ports.clock.wall())
     cloud = tools.cloud(required.node(state))
-    nodes = {node.instance_id for node in cluster_peers.everybody(state)} - state.candidates.gone
     try:
-        described = await cloud.described(tuple(sorted(nodes)))
-        alive = tuple(one for one in described if one.state not in _ENDED)
+        alive = await describe_alive(cloud, state)
         await cloud.may_fence(tuple(one.instance_id for one in alive))
-        attributes = await cloud.attributes(alive)
     except CloudError as error:
         refused = error.kind is CloudErrorKind.REFUSED
         # A single denial may be due to credential rotation or policy propagation.
         if refused and state.recheck_refused:
-            _lost(error.problem)
+            cause = error.problem
+            raise UnfitError(FENCING_RIGHT_LOST(why=cause.sentence, fix=cause.fix)) from error
         if TOPIC in state.troubles:
             raise UnfitError(state.troubles[TOPIC].problem) from error
         return FencingInDoubt(refused)
-    for problem in instance_checks.errors(instance_checks.unfenceable(alive, attributes)):
-        _lost(problem)
     if queries.spec_of(state).fencing.agent == OWN_AGENT:
         with suppress(HelperError):  # the agent refreshes its cache of EC2's addresses
             await tools.ports.helper.probe(
                 ProbeParams(required.identity(state), state.tags or Tags())
             )
     return FencingRechecked(frozenset(one.instance_id for one in alive), tools.ports.clock.wall())
-
-
-def _lost(cause: Problem) -> NoReturn:
-    raise UnfitError(FENCING_RIGHT_LOST(why=cause.sentence, fix=cause.fix))
 
 
 RECHECK_FENCING = ActionSpec(TOPIC.kind, _due, _recheck, from_end=True)

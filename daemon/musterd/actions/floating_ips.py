@@ -18,7 +18,7 @@ from musterd.events.cloud import AllocationRead, HoldersRead, NamesRead
 from musterd.events.event import Event
 from musterd.events.peers import AddressMissed, AddressReached
 from musterd.lifecycle import next_step, readiness
-from musterd.state import provisioned, queries, required
+from musterd.state import aws_checks, provisioned, queries, required
 from musterd.state.node_state import FloatingIp, NodeState
 from musterd.status.addresses import names
 
@@ -98,10 +98,12 @@ def _holders_due(state: NodeState) -> Due:
             yield "", HOLDERS_BEFORE if readiness.obstacle(state) else well
     elif state.cluster is not None and (state.formed or _shows_resources(state)):
         moved = any(_has_moved(state, known) for known in addresses)
-        yield (
-            "",
-            HOLDERS_DOUBTED if moved else patience.HOLDERS_READ.seconds * queries.sharing(state),
-        )
+        # The conductor keeps its pace in a large cluster, and reports a missing tag to the others.
+        sharing = 1.0 if next_step.conductor(state) else queries.sharing(state)
+        every = patience.HOLDERS_READ.seconds * sharing
+        if state.has_tagged_interfaces and aws_checks.sort_interfaces(state)[1]:
+            every = patience.AWS_RECHECK.seconds
+        yield "", HOLDERS_DOUBTED if moved else every
     elif state.formed and any(known.here for known in addresses):
         # crm_mon ends before a stopping Pacemaker has removed the address, so no event shows that.
         yield "", HOLDERS_DOUBTED
@@ -118,7 +120,9 @@ async def _read_holders(tools: Tools, state: NodeState, _target: str, _: Progres
     wanted = spec.floating_ips
     secondary = tuple(str(a.private_ip) for a in wanted if a.kind is AddressKind.SECONDARY_IP)
     overlay = [a for a in wanted if a.kind is AddressKind.OVERLAY]
-    interfaces = await cloud.holders(secondary)
+    # The same call shows the tags of all interfaces that may have to take an address.
+    primary = tuple(member.address for member in state.members if secondary and member.address)
+    interfaces = await cloud.holders((*secondary, *primary))
     routes: dict[tuple[str, str], str] = {}
     for role in sorted({a.route_table_role or "" for a in overlay}):
         theirs = [a for a in overlay if (a.route_table_role or "") == role]
@@ -135,7 +139,8 @@ async def _read_holders(tools: Tools, state: NodeState, _target: str, _: Progres
         existing = {table: to for table, to in targets.items() if to != NO_TABLE}
         holders[text] = floating_ip_checks.routed_to(existing)
     elastic_holders = {address: led.get(address, "") for address in public}
-    return HoldersRead(holders, elastic_holders, tools.addresses_here(spec), missing)
+    here = tools.addresses_here(spec)
+    return HoldersRead(holders, elastic_holders, here, missing, cloud.last_tags())
 
 
 HOLDERS = ActionSpec("holders", _holders_due, _read_holders)

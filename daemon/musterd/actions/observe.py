@@ -42,7 +42,7 @@ from musterd.lifecycle import (
 )
 from musterd.operations import applied_spec
 from musterd.preflight import instance_checks
-from musterd.state import cluster_peers, fences, provisioned, queries, required
+from musterd.state import aws_checks, cluster_peers, fences, provisioned, queries, required
 from musterd.state.node_state import Limits, NodeState, Topic
 from musterd.status.hello import hello_of
 
@@ -243,6 +243,8 @@ def _instances_due(state: NodeState) -> Due:
         yield "", READ_ENDING
     elif membership_inputs.needs_frequent_reads(state) or scaling_inputs.awaits_termination(state):
         yield "", _read_every(state)
+    elif aws_checks.doubts_profiles(state):
+        yield "", patience.AWS_RECHECK.seconds
     else:
         yield "", patience.INSTANCES_READ.seconds
 

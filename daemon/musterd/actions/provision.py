@@ -3,8 +3,10 @@
 import hashlib
 from collections.abc import Iterator, Mapping
 
-from muster_common.errors import MusterError
+from muster_common.errors import CloudError, CloudErrorKind, MusterError
+from muster_common.messages.cluster.aws_changes import VOLUME_DETACHED
 from muster_common.messages.cluster.running import EC2_RESOURCE_AMBIGUOUS
+from muster_common.messages.message import Problem, Problems
 from muster_common.messages.phases import ELASTIC_IP_ALLOCATED, VOLUME_ATTACHED
 from muster_common.model.cloud import Node, Volume
 from muster_spec.protocol.members import Membership
@@ -85,7 +87,9 @@ ELASTICS = ActionSpec("elastics", _elastics_due, _find_elastics)
 def _disks_due(state: NodeState) -> Due:
     if not queries.spec_of(state).shared_disk:
         return
-    if state.membership is not None:
+    if state.disks.detached:
+        yield "", LOOK_BEFORE
+    elif state.membership is not None:
         yield "", LOOK_MAKING if provisioned.unattached(state) else LOOK_AFTER
     elif state.candidates.roster:
         yield "", LOOK_BEFORE
@@ -107,17 +111,18 @@ async def _provide_disks(
     volumes = await _volumes(port, spec)
     types = await tools.cloud(node).types(tuple({one.kind for one in members}))
     faults = shared_disks.hindrances(spec, volumes, members, types)
+    detached: Problems = ()
     if cluster is not None and not faults and membership_inputs.may_attach(state):
         if next_step.conductor(state) and not state.formed:
             volumes |= await _made(port, spec, node, cluster, volumes)
-        await _attached(port, spec, node, volumes, progress)
+        detached = await _attached(port, state, volumes, progress)
     serials = tools.ports.disks.serials()
     visible = sorted(
         volume.volume_id
         for volume in volumes.values()
         if shared_disks.serial(volume.volume_id) in serials
     )
-    return DisksRead(spec, SharedDisks(True, volumes, faults, tuple(visible)))
+    return DisksRead(spec, SharedDisks(True, volumes, faults, tuple(visible), detached))
 
 
 DISKS = ActionSpec("disks", _disks_due, _provide_disks)
@@ -173,16 +178,24 @@ async def _made(
 
 
 async def _attached(
-    port: Provision,
-    spec: Spec,
-    node: Node,
-    volumes: Mapping[str, Volume],
-    progress: Progress,
-) -> None:
+    port: Provision, state: NodeState, volumes: Mapping[str, Volume], progress: Progress
+) -> Problems:
+    """Attach the volumes that this node lacks; on a member, return EC2's refusals."""
+    spec, node, refusals = queries.spec_of(state), required.node(state), list[Problem]()
     for index, disk in enumerate(spec.shared_disk):
         volume = volumes.get(shared_disks.key(disk))
         if volume is None or volume.state not in {"available", "in-use"}:
             continue
         if node.instance_id not in volume.attachments:
             progress(VOLUME_ATTACHED(volume=volume.volume_id).sentence)
-            await port.attach(volume.volume_id, node.instance_id, shared_disks.device(index))
+            own, device = node.instance_id, shared_disks.device(index)
+            try:
+                await port.attach(volume.volume_id, own, device)
+            except CloudError as error:
+                if not state.formed or error.kind is CloudErrorKind.THROTTLED:
+                    raise
+                why = error.problem.sentence
+                refusals.append(
+                    VOLUME_DETACHED(volume=volume.volume_id, instance=own, device=device, why=why)
+                )
+    return tuple(refusals)

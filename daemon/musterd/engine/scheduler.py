@@ -4,6 +4,7 @@ from collections.abc import Collection
 from math import inf
 
 from musterd.actions.action_spec import Action, Needs
+from musterd.actions.aws_checks import CHECK_AWS
 from musterd.actions.balancers import BALANCERS
 from musterd.actions.disk_space import DISK_SPACE
 from musterd.actions.fencing import FENCE, FENCED, START
@@ -36,7 +37,7 @@ ACTIONS = (
     TOKEN, INSTANCES, GREET, LIMITS, PREFLIGHT, ELASTICS, DISKS, ALLOCATION,
     REACH, HOLDERS, NAMES, APPLY, STEP, TAKE_SPEC, REBOOT, FENCE, FENCED, START, NOTICES,
     REPAIR, DISK_SPACE, BALANCERS,
-    RECHECK_FENCING,
+    CHECK_AWS, RECHECK_FENCING,
     SOURCE_CHECK, READ_GROUP, CALL_GROUP, SCALING_STEP,
 )  # fmt: skip
 BACK_OFF = (0.0, 1.0, 2.0, 4.0, 8.0, 15.0)  # seconds, by consecutive failures; the last repeats

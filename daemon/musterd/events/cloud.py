@@ -3,12 +3,12 @@
 from collections.abc import Mapping, Set
 from dataclasses import dataclass, field, replace
 
-from muster_common.model.cloud import Instance
+from muster_common.model.cloud import Instance, Tagged
 from muster_common.model.cluster import Read
 from muster_spec.spec.schema import Spec
 from musterd.events.event import Event
 from musterd.lifecycle import discovery, next_step
-from musterd.state import cluster_peers
+from musterd.state import aws_checks, cluster_peers
 from musterd.state.evolve import evolve
 from musterd.state.node_state import FloatingIp, Limits, NodeState, SharedDisks
 
@@ -108,16 +108,21 @@ class HoldersRead(Event):
         elastic_holders: elastic address -> instance or interface, "" for nobody.
         here: the floating addresses that this node's kernel has.
         missing_tables: overlay address -> its route tables that do not exist.
+        tagged: see `Cloud.last_tags`.
     """
 
     holders: Mapping[str, str]
     elastic_holders: Mapping[str, str]
     here: Set[str]
     missing_tables: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    tagged: Mapping[str, Tagged] = field(default_factory=dict)
 
     def _after(self, state: NodeState) -> NodeState:
+        state = evolve(state, tagged=self.tagged)
+        has_tags = state.has_tagged_interfaces or bool(aws_checks.sort_interfaces(state)[0])
         return evolve(
             state,
+            has_tagged_interfaces=has_tags,
             floating_ips={
                 address: replace(
                     known,

@@ -13,6 +13,7 @@ from pydantic_core import from_json
 from muster_api.models import Status
 from muster_common.model.cloud import Contact
 from muster_common.model.cluster import Phase
+from muster_spec.protocol.aws_fault import AwsFault
 from muster_spec.protocol.disk_space import DiskAlarm
 from muster_spec.protocol.fence_cause import FenceCause
 from muster_spec.protocol.helper_protocol import Digest, PcsdToken, SharedSpec, WireMember
@@ -105,6 +106,9 @@ class Hello:
     fence_causes: Many[FenceCause] = ()
     # starts whose record Pacemaker has lost: resource -> its node, and when it began
     starting: ByWord[tuple[Word, WallTime]] = field(default_factory=dict)
+    aws_faults: Many[AwsFault] = ()
+    # A digest of the nodes' instance profiles; "" from a node that takes no share of `aws_checks`.
+    profiles: Word = ""
 
 
 def differ(one: Hello, other: Hello, but: tuple[str, ...]) -> bool:

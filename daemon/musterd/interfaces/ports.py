@@ -13,6 +13,7 @@ from muster_common.model.cloud import (
     Instance,
     InstanceType,
     Node,
+    Tagged,
     Volume,
 )
 from muster_common.model.cluster import ClusterState
@@ -117,6 +118,15 @@ class Cloud(Protocol):
         That is an instance, an interface without one, a gateway, or `NO_TABLE`. `role` is the ARN
         of a role that reads the tables, "" for this node's own.
         """
+
+    def last_tags(self) -> Mapping[str, Tagged]:
+        """Return the resources that the three methods above have seen last, without a call.
+
+        The keys are an interface's primary address, an Elastic IP, and a route table's id.
+        """
+
+    def follow_profile(self, profile: str) -> None:
+        """Use new credentials if this node's instance profile differs from the previous one."""
 
     async def api_paths(self, subnet_ids: tuple[str, ...]) -> Mapping[str, ApiPath]:
         """Return subnet -> how its nodes reach EC2's API."""

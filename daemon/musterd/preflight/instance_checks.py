@@ -34,10 +34,19 @@ def limits(
         types: instance type -> its capabilities, as far as known.
         attributes: instance id -> its attributes, as far as known.
     """
-    found = list(unfenceable(instances, attributes) if fences(spec) else ())
-    for one in instances:
-        found.extend(_overfull(spec, one, types.get(one.kind, InstanceType())))
-    return (*found, *_public_ips(spec, instances))
+    found = unfenceable(instances, attributes) if fences(spec) else ()
+    return (*found, *find_overfull(spec, instances, types), *_public_ips(spec, instances))
+
+
+def find_overfull(
+    spec: Spec, instances: Collection[Instance], types: Mapping[str, InstanceType]
+) -> Problems:
+    """Return a problem for each instance that has no room for all floating addresses."""
+    return tuple(
+        problem
+        for one in instances
+        for problem in _overfull(spec, one, types.get(one.kind, InstanceType()))
+    )
 
 
 def unfenceable(instances: Collection[Instance], attributes: Mapping[str, Attributes]) -> Problems:

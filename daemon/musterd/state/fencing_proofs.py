@@ -89,7 +89,7 @@ def tries(state: NodeState) -> bool:
     IAM decides by role, so among the members with one instance profile only the first available one
     runs it. An account may make five such requests a second (EC2 API, request throttling).
     """
-    there = (one for one in _alike(state, state.own_id) if _is_there(state, one))
+    there = (one for one in find_alike(state, state.own_id) if _is_there(state, one))
     return next(there, "") == state.own_id
 
 
@@ -108,7 +108,7 @@ def _is_there(state: NodeState, member: str) -> bool:
 def tried(state: NodeState, member: str) -> frozenset[str]:
     """Return the members that a member's role may stop, by any DryRun with that role."""
     found: set[str] = set()
-    for one in _alike(state, member):
+    for one in find_alike(state, member):
         heard = state.hellos.get(one)
         proofs = heard.hello.proofs if heard is not None else {}
         if one == state.own_id:
@@ -118,7 +118,7 @@ def tried(state: NodeState, member: str) -> frozenset[str]:
     return frozenset(found)
 
 
-def _alike(state: NodeState, member: str) -> tuple[str, ...]:
+def find_alike(state: NodeState, member: str) -> tuple[str, ...]:
     """Return the members that are known to have the same instance profile, in roster order."""
     profiles = {one.instance_id: one.profile for one in state.candidates.known}
     own, cluster = profiles.get(member), state.membership

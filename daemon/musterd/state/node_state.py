@@ -22,12 +22,13 @@ from muster_common.messages import phases
 from muster_common.messages.aws import ROUTE_TABLE_MISSING
 from muster_common.messages.message import Problem, Problems, Severity, sentence
 from muster_common.model.balancer import Target, TargetGroup
-from muster_common.model.cloud import Node, Volume
+from muster_common.model.cloud import Node, Tagged, Volume
 from muster_common.model.cluster import Candidates, ClusterState, Phase, Read
 from muster_common.model.repair import RepairResult
 from muster_common.model.scaling_group import ScalingGroup
 from muster_common.model.steps import Step
 from muster_common.model.supervision import Supervision
+from muster_spec.protocol.aws_fault import AwsFault
 from muster_spec.protocol.disk_space import DiskAlarm
 from muster_spec.protocol.fence_cause import FenceCause
 from muster_spec.protocol.members import Member, Membership
@@ -268,6 +269,7 @@ class SharedDisks:
     volumes: Mapping[str, Volume] = field(default_factory=dict)  # by disk name
     faults: tuple[Problem, ...] = ()  # why disks must not be attached
     visible: tuple[str, ...] = ()  # volumes visible to this node's kernel
+    detached: tuple[Problem, ...] = ()  # why this member cannot attach a volume again
 
 
 @dataclass(frozen=True)
@@ -368,6 +370,9 @@ class NodeState:
     balancers: Mapping[str, BalancerView] = field(default_factory=dict)  # by label
     disks: SharedDisks = field(default_factory=SharedDisks)
     limits: Limits = field(default_factory=Limits)
+    tagged: Mapping[str, Tagged] = field(default_factory=dict)  # see `Cloud.last_tags`
+    has_tagged_interfaces: bool = False  # some node's has had the cluster's tag
+    aws_faults: Mapping[str, tuple[AwsFault, ...]] = field(default_factory=dict)  # by failed check
     scaling: GroupMemory = field(default_factory=GroupMemory)
 
     notices: Problems = ()  # EC2's scheduled events for this instance

@@ -11,12 +11,12 @@ from musterd.interfaces import peer_sizes
 from musterd.interfaces.peer_protocol import Hello, differ
 from musterd.lifecycle import next_step
 from musterd.operations import fence_verification
-from musterd.state import cluster_peers, fencing_proofs
+from musterd.state import aws_checks, cluster_peers, fencing_proofs
 from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState, once
 
 _CAN_WAIT = ("roster_age", "reason", "code", "online")  # these can wait for the next regular hello
-_STARTS = 8  # reported at most
+_STARTS = _FAULTS = 8  # reported at most
 
 
 @once
@@ -63,6 +63,8 @@ def hello_of(state: NodeState) -> Hello | None:
         code=state.outlook.code,
         tokens=state.token.names if state.token is not None else (),
         remotes=_wire_members(state.remotes) if is_member else (),
+        aws_faults=aws_checks.own_faults(state)[:_FAULTS],
+        profiles=aws_checks.digest_profiles(state),
     )
 
 

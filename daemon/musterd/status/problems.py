@@ -56,6 +56,7 @@ from musterd.state import (
 )
 from musterd.state.node_state import Moving, NodeState, Topic
 from musterd.status import (
+    aws_faults,
     disk_space,
     failed_actions,
     fallback,
@@ -218,6 +219,7 @@ def _of_cluster(state: NodeState, wall: float) -> Iterator[Problem]:
         yield from _unproven(state)
         yield from (fault for known in state.floating_ips.values() for fault in known.faults)
         yield from state.disks.faults
+        yield from aws_faults.findings(state)
         yield from disk_space.findings(state)
         yield from state.notices
         yield from _of_spec(state)

@@ -21,9 +21,9 @@ from muster_spec.tables.fencing import stonith
 from musterd.lifecycle import next_step
 from musterd.preflight.checks import loss_noticed
 from musterd.preflight.observations import Examination
-from musterd.state import activities, fencing_proofs, queries
+from musterd.state import activities, queries
 from musterd.state.node_state import NodeState
-from musterd.status import balancers
+from musterd.status import aws_faults, balancers
 from musterd.status.addresses import addresses, names
 from musterd.status.nodes import nodes
 from musterd.status.problems import findings, unseen
@@ -165,6 +165,6 @@ def _fencing(state: NodeState) -> FencingStatus:
         ),
         proved=tuple(
             ProofStatus(names.get(peer, peer), how, rfc3339(at))
-            for peer, (how, at) in sorted(fencing_proofs.latest(state).items())
+            for peer, (how, at) in sorted(aws_faults.valid_proofs(state).items())
         ),
     )

@@ -53,6 +53,8 @@ class Counts:
 class SimNode(Permissions):
     """One instance: its disk and record survive a restart, its daemon does not."""
 
+    profile = "arn:aws:iam::123456789012:instance-profile/muster"
+
     def __init__(self, region: "SimRegion", number: int, created: float) -> None:
         self.region = region
         self.number = number
@@ -262,7 +264,8 @@ class SimNode(Permissions):
             "vpc-1",
             started=self.launched,
             scaling_group=self.region.group_name,
-            profile="arn:aws:iam::123456789012:instance-profile/muster",
+            tags=frozenset({("muster:cluster", "web")} if self.tagged else ()),
+            profile=self.profile,
         )
 
     def settings(self, tags: Tags) -> Settings:

@@ -518,7 +518,7 @@ FENCING_RIGHT_LOST = Message(
     "fencing-right-lost",
     "the next fence would fail, and resources would not fail over",
     "{why}",
-    "{fix}; musterd checks again every five minutes",
+    "{fix}",
 )
 
 

@@ -29,7 +29,7 @@ SOURCE_DEST_CHECK_ON = Message(
     "EC2 drops traffic sent to {instance} for [[address]] {address}",
     "its source/destination check is on",
     "run `aws ec2 modify-network-interface-attribute --network-interface-id {interface}"
-    " --no-source-dest-check`; musterd reads EC2 again within seconds",
+    " --no-source-dest-check`; musterd rechecks automatically",
 )
 ROUTE_MISSING = Message(
     "spec-route-missing",

@@ -18,6 +18,7 @@ from muster_common.model.cloud import (
     Instance,
     InstanceState,
     InstanceType,
+    Tagged,
 )
 from muster_spec.spec.shared_disks import NewVolume
 from musterd.adapters.aws import api_paths, clock_skew, ec2_limits
@@ -32,6 +33,7 @@ if TYPE_CHECKING:
         InstanceTypeDef,
         IpPermissionOutputTypeDef,
         NetworkInterfaceTypeDef,
+        TagTypeDef,
     )
 
 _PAGE = 200
@@ -59,6 +61,8 @@ class Ec2(Cloud):
         self._aws = aws
         self._vpc_id = vpc_id
         self._types: dict[str, InstanceType] = {}  # a type's limits never change
+        self._tagged: dict[str, Tagged] = {}
+        self._profile = ""
 
     @override
     async def instances(self, tag: str, value: str) -> tuple[Instance, ...]:
@@ -138,10 +142,13 @@ class Ec2(Cloud):
                     PaginationConfig={"PageSize": _PAGE},
                 )
             )
+            interfaces = [each for page in pages for each in page["NetworkInterfaces"]]
+            for each in interfaces:
+                own = each.get("PrivateIpAddress", "")
+                self._note_tags(own, each.get("NetworkInterfaceId", ""), each.get("TagSet", []))
             return {
                 entry["PrivateIpAddress"]: _holder(interface)
-                for page in pages
-                for interface in page["NetworkInterfaces"]
+                for interface in interfaces
                 for entry in interface.get("PrivateIpAddresses", [])
                 if entry.get("PrivateIpAddress") in addresses
             }
@@ -157,6 +164,10 @@ class Ec2(Cloud):
             answer = self._aws.ec2().describe_addresses(
                 Filters=[{"Name": "public-ip", "Values": list(addresses)}]
             )
+            for each in answer["Addresses"]:
+                self._note_tags(
+                    each["PublicIp"], each.get("AllocationId", ""), each.get("Tags", [])
+                )
             return {
                 each["PublicIp"]: each.get("InstanceId", "") or each["NetworkInterfaceId"]
                 for each in answer["Addresses"]
@@ -184,6 +195,8 @@ class Ec2(Cloud):
                 if len(names) == 1:
                     return {(names[0], address): NO_TABLE for address in addresses}
                 return {key: to for name in names for key, to in describe((name,)).items()}
+            for each in answer["RouteTables"]:
+                self._note_tags(each["RouteTableId"], each["RouteTableId"], each.get("Tags", []))
             return {
                 (table["RouteTableId"], blocks[route["DestinationCidrBlock"]]): (
                     route.get("InstanceId")
@@ -198,6 +211,20 @@ class Ec2(Cloud):
         targets = await self._aws.run(describe, "ec2:DescribeRouteTables")
         owners = await self._attached(targets.values())
         return {route: owners.get(target, target) for route, target in targets.items()}
+
+    def _note_tags(self, name: str, resource_id: str, tags: Iterable["TagTypeDef"]) -> None:
+        pairs = {tag.get("Key", ""): tag.get("Value", "") for tag in tags}
+        self._tagged[name] = Tagged(resource_id, pairs)
+
+    @override
+    def last_tags(self) -> Mapping[str, Tagged]:
+        return dict(self._tagged)
+
+    @override
+    def follow_profile(self, profile: str) -> None:
+        if self._profile not in {"", profile} and profile:
+            self._aws.renew_credentials()
+        self._profile = profile or self._profile
 
     async def _attached(self, targets: Iterable[str]) -> Mapping[str, str]:
         """Return interface -> its instance, for the interfaces among the targets.
@@ -376,12 +403,14 @@ def parse_instance(described: "InstanceTypeDef") -> Instance:
         scaling_group=next(
             (tag["Value"] for tag in described.get("Tags", []) if tag["Key"] == _SCALING_GROUP), ""
         ),
+        tags=frozenset((tag["Key"], tag.get("Value", "")) for tag in described.get("Tags", [])),
         subnet_id=described.get("SubnetId", ""),
         vpc_id=described.get("VpcId", ""),
         started=0.0 if launched is None else clock_skew.to_local(launched.timestamp()),
         # An instance with several interfaces has no check of its own.
         source_dest_check=primary.get("SourceDestCheck", described.get("SourceDestCheck", True)),
         tokens_required=options.get("HttpTokens", "required") == "required",
+        has_metadata=options.get("HttpEndpoint") != "disabled",
         hop_limit=options.get("HttpPutResponseHopLimit", 1),
         profile=described.get("IamInstanceProfile", {}).get("Arn", ""),
         groups=tuple(each.get("GroupId", "") for each in described.get("SecurityGroups", [])),

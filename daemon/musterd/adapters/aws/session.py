@@ -62,6 +62,15 @@ class _LeanModels(JSONFileLoader):
         return from_json(plain.read_bytes())
 
 
+def _create_session() -> Session:
+    session = Session()
+    session.get_component("data_loader").file_loader = _LeanModels()
+    clock_skew.correct(session)
+    for name, value in imds.BOTOCORE_SETTINGS.items():
+        session.set_config_variable(name, value)
+    return session
+
+
 class Aws:
     """A session for one region. Calls run in worker threads and have a deadline.
 
@@ -75,14 +84,10 @@ class Aws:
         self._region = region
         self._deadline = deadline
         self._executor = ThreadPoolExecutor(max_workers=_THREADS, thread_name_prefix="aws")
-        self._session = Session()
-        self._session.get_component("data_loader").file_loader = _LeanModels()
-        clock_skew.correct(self._session)
+        self._session = _create_session()
         self._ec2: dict[str, tuple[EC2Client, float]] = {}  # by role; creation time (monotonic)
         self._kept: dict[str, BaseClient] = {}  # by service
         self._making = threading.Lock()  # botocore's clients are thread-safe, creating them is not
-        for name, value in imds.BOTOCORE_SETTINGS.items():
-            self._session.set_config_variable(name, value)
         self._config = Config(
             connect_timeout=3,
             read_timeout=8,
@@ -90,6 +95,10 @@ class Aws:
             max_pool_connections=_THREADS,
             user_agent_extra="muster",
         )
+
+    def renew_credentials(self) -> None:
+        """Have the next call fetch credentials. botocore keeps those of a former role for hours."""
+        self._session, self._ec2, self._kept = _create_session(), {}, {}
 
     def ec2(self, role: str = "") -> "EC2Client":
         """Return the EC2 client of a role. Call it in a thread: creation takes over 0.1 s.

@@ -1,0 +1,184 @@
+"""Shares the checks of what a failover needs from AWS among the members.
+
+Each member makes at most two calls per period, and tells the others what fails. No agreement is
+needed: while their views differ, a check is made twice or a period later.
+"""
+
+from collections.abc import Iterator
+from enum import StrEnum
+from typing import NamedTuple
+from zlib import crc32
+
+from muster_common import patience
+from muster_common.messages.cluster.aws_changes import TAG_MISSING
+from muster_common.messages.message import Problem
+from muster_spec.protocol.aws_fault import AwsFault, Need
+from muster_spec.spec.addresses import AddressKind
+from muster_spec.spec.schema import DiscoverySource
+from musterd.interfaces.peer_protocol import Hello
+from musterd.preflight import instance_checks
+from musterd.state import cluster_peers, fencing_proofs, queries
+from musterd.state.node_state import GREET_FORMED, NodeState, Topic, once
+
+SHARE = 2  # checks of one member in each period
+SURPLUS = 600.0  # seconds between two of its further checks
+_HEARD_WITHIN = 2 * GREET_FORMED
+
+
+class Question(StrEnum):
+    """What one call to EC2 asks."""
+
+    STOP = "stop"  # may this role stop every node?
+    PROTECTION = "protection"  # has this instance stop protection?
+    INSTANCES = "instances"  # have all a profile, metadata, and room for the addresses?
+    ROUTE = "route"  # may this role change this route table?
+    ELASTIC_IP = "elastic-ip"  # may this role associate this Elastic IP?
+
+    @property
+    def depends_on_role(self) -> bool:
+        """Return True if a member with another instance profile may get another answer."""
+        return self not in {Question.PROTECTION, Question.INSTANCES}
+
+
+class AwsCheck(NamedTuple):
+    """A question, its resource, and the role to assume for it."""
+
+    question: Question
+    resource: str = ""
+    role: str = ""
+    is_untagged: bool = False  # part of the key, so that a change is checked at once
+
+    @property
+    def key(self) -> str:
+        """Return its name in the state and as an action's target."""
+        parts = (self.question, self.resource, self.role, "untagged" if self.is_untagged else "")
+        return " ".join(filter(None, parts))
+
+
+def takes_part(state: NodeState) -> bool:
+    """Return True on a member of a formed cluster."""
+    is_member = state.formed and not state.removed and not cluster_peers.is_remote(state)
+    return is_member and state.settings is not None and state.node is not None
+
+
+def list_instances(state: NodeState) -> tuple[str, ...]:
+    """Return the nodes' instances that are not known to be terminated."""
+    nodes = {node.instance_id for node in cluster_peers.everybody(state)}
+    return tuple(sorted(nodes - state.candidates.gone - {""}))
+
+
+@once
+def all_checks(state: NodeState) -> dict[str, AwsCheck]:
+    """Return the cluster's checks by key, the most important first."""
+    return {check.key: check for check in _list_checks(state)} if takes_part(state) else {}
+
+
+def _list_checks(state: NodeState) -> Iterator[AwsCheck]:
+    spec = queries.spec_of(state)
+    if fences := instance_checks.fences(spec):
+        yield AwsCheck(Question.STOP)
+        yield from (AwsCheck(Question.PROTECTION, each) for each in list_instances(state))
+    if fences or spec.floating_ips:
+        yield AwsCheck(Question.INSTANCES)
+    for known in state.floating_ips.values():
+        role = known.address.route_table_role or ""
+        for table in known.address.route_tables:
+            if table not in known.missing_tables:
+                yield AwsCheck(Question.ROUTE, table, role, _lacks_tag(state, table))
+        if (name := known.elastic_ip) in state.tagged:
+            yield AwsCheck(Question.ELASTIC_IP, state.tagged[name].id, "", _lacks_tag(state, name))
+
+
+def own_share(state: NodeState) -> dict[str, float]:
+    """Return this member's checks by key, with the seconds between two runs."""
+    checks = all_checks(state)
+    if not checks:
+        return {}
+    checkers = sorted((state.own_id, *_heard_checkers(state)))
+    alike = [one for one in checkers if one in fencing_proofs.find_alike(state, state.own_id)]
+    share = []
+    for turn, check in enumerate(checks.values()):
+        able = alike if check.question.depends_on_role else checkers
+        if able[turn % len(able)] == state.own_id:
+            share.append(check)
+    surplus = share[SHARE:]
+    return {
+        **{check.key: patience.AWS_CHECK.seconds for check in share[:SHARE]},
+        **{check.key: SURPLUS * len(surplus) for check in surplus},
+        **{key: patience.AWS_RECHECK.seconds for key in state.aws_faults if key in checks},
+    }
+
+
+@once
+def _heard_checkers(state: NodeState) -> dict[str, Hello]:
+    """Return the hellos of the other members that take a share now."""
+    return {
+        member.instance_id: heard.hello
+        for member in state.members
+        if (heard := state.hellos.get(member.instance_id)) is not None
+        and heard.hello.profiles
+        and member.instance_id != state.own_id
+        and Topic("greet", member.instance_id) not in state.troubles
+        and not state.moment.passed(heard.at, _HEARD_WITHIN)
+    }
+
+
+@once
+def digest_profiles(state: NodeState) -> str:
+    """Return a digest of the members' instance profiles, "" if this node takes no part."""
+    if not takes_part(state):
+        return ""
+    known = {one.instance_id: one.profile for one in state.candidates.known}
+    profiles = sorted(known.get(member.instance_id, "") for member in state.members)
+    return f"{crc32(' '.join(profiles).encode()):08x}"
+
+
+def doubts_profiles(state: NodeState) -> bool:
+    """Return True if another member has read other profiles: this node's role may have changed."""
+    own = digest_profiles(state)
+    return bool(own) and any(hello.profiles != own for hello in _heard_checkers(state).values())
+
+
+def describe_missing_tag(state: NodeState, *resources: str) -> Problem:
+    """Return the problem of resources that lack the cluster's tag."""
+    spec = queries.spec_of(state)
+    return TAG_MISSING(
+        tag=spec.discovery.tag, value=spec.cluster.name, resources=" ".join(resources)
+    )
+
+
+def _lacks_tag(state: NodeState, name: str) -> bool:
+    spec, seen = queries.spec_of(state), state.tagged.get(name)
+    is_tagged = seen is None or seen.tags.get(spec.discovery.tag) == spec.cluster.name
+    return not is_tagged and spec.discovery.source is not DiscoverySource.STATIC
+
+
+def sort_interfaces(state: NodeState) -> tuple[list[str], list[str]]:
+    """Return the members' primary interfaces with the cluster's tag, and those without it."""
+    tagged, untagged = list[str](), list[str]()
+    if any(each.address.kind is AddressKind.SECONDARY_IP for each in state.floating_ips.values()):
+        for member in state.members:
+            if member.address in state.tagged and member.instance_id not in state.candidates.gone:
+                group = untagged if _lacks_tag(state, member.address) else tagged
+                group.append(state.tagged[member.address].id)
+    return tagged, untagged
+
+
+@once
+def own_faults(state: NodeState) -> tuple[AwsFault, ...]:
+    """Return what this node has found."""
+    if not takes_part(state):
+        return ()
+    failed = (key for key in state.aws_faults if key in all_checks(state))
+    faults = [fault for key in failed for fault in state.aws_faults[key]]
+    faults += (AwsFault.of(Need.DISK, problem) for problem in state.disks.detached)
+    # The assignment has no dry run. A policy that needs no tag shows in that no interface has it.
+    if state.has_tagged_interfaces and (untagged := sort_interfaces(state)[1]):
+        faults.append(AwsFault.of(Need.ADDRESS, describe_missing_tag(state, *untagged)))
+    return tuple(faults)
+
+
+def all_faults(state: NodeState) -> tuple[AwsFault, ...]:
+    """Return what any member has found."""
+    heard = (fault for hello in _heard_checkers(state).values() for fault in hello.aws_faults)
+    return (*own_faults(state), *heard)

@@ -1,0 +1,125 @@
+"""The checks of floating addresses, with the real adapter against the fake region."""
+
+from dataclasses import replace
+from ipaddress import IPv4Address
+from types import SimpleNamespace
+
+import pytest
+
+import samples
+from fake_ec2 import Fault, testing
+from muster_common.model.cluster import Candidates
+from muster_spec.protocol.members import Member, Membership
+from muster_spec.spec.addresses import Address, AddressKind
+from musterd.actions import aws_checks as actions
+from musterd.actions.floating_ips import HOLDERS
+from musterd.adapters.aws.ec2 import Ec2
+from musterd.state import aws_checks
+from musterd.state.node_state import FloatingIp
+from musterd.status import aws_faults
+
+TAG = [{"Key": "muster:cluster", "Value": "web"}]
+SECONDARY = Address(IPv4Address("127.10.0.100"))
+DENIED = {"code": "UnauthorizedOperation", "status": 403}
+
+
+class Cluster:
+    """Two members, of which the first makes all checks."""
+
+    def __init__(self, region, aws):
+        self.region, self.admin = region, testing.Aws(region)
+        self.cloud = Ec2(aws, vpc_id=region.estate.vpc_id)
+        clock = SimpleNamespace(sleep=lambda _seconds: self.cloud.types(()))
+        self.tools = SimpleNamespace(
+            cloud=lambda _node: self.cloud,
+            addresses_here=lambda _spec: frozenset(),
+            ports=SimpleNamespace(clock=clock),
+        )
+
+    async def found(self, address):
+        for each in await self.region.run_instances(2, tags={"muster:cluster": "web"}, profile="p"):
+            await self.region.settled(each.instance_id)
+        self.nodes = own, _ = await self.cloud.instances("muster:cluster", "web")
+        members = tuple(Member(one.instance_id, one.instance_id, one.address) for one in self.nodes)
+        state = samples.wanting(samples.founder(), address=(address,))
+        self.state = replace(
+            state,
+            node=replace(state.node, instance_id=own.instance_id, interface_id=own.interface_id),
+            membership=Membership("ab" * 16, members, ""),
+            candidates=Candidates(self.nodes),
+            floating_ips={str(address.private_ip): FloatingIp.of(address)},
+            formed=True,
+        )
+
+    async def errors(self):
+        """Run all checks once; return the text of the findings."""
+        self.state = (await HOLDERS.run(self.tools, self.state, "", print)).reduce(self.state, 0)
+        for key in aws_checks.all_checks(self.state):
+            result = await actions.CHECK_AWS.run(self.tools, self.state, key, print)
+            assert result.faults is not None, key
+            self.state = result.reduce(self.state, 0)
+        return " ".join(f"{one.code}: {one.sentence}" for one in aws_faults.findings(self.state))
+
+    async def tag(self, *resources, action="create_tags"):
+        await self.admin.ec2(action, Resources=list(resources), Tags=TAG)
+
+
+@pytest.fixture
+def cluster(region, aws):
+    return Cluster(region, aws)
+
+
+async def test_interface_needs_the_tag_once_any_has_had_it(cluster):
+    await cluster.found(SECONDARY)
+    interfaces = [one.interface_id for one in cluster.nodes]
+    await cluster.tag(*interfaces, action="delete_tags")
+    assert await cluster.errors() == ""
+    await cluster.tag(*interfaces)
+    assert await cluster.errors() == ""
+    await cluster.tag(*interfaces, action="delete_tags")
+    text = await cluster.errors()
+    assert all(word in text for word in ("address-cannot-move", "muster:cluster", *interfaces))
+
+
+async def test_overlay_needs_the_right_to_its_table_and_no_source_check(cluster):
+    [table, *_] = (await cluster.admin.ec2("describe_route_tables"))["RouteTables"]
+    name = table["RouteTableId"]
+    await cluster.found(
+        Address(IPv4Address("192.168.0.1"), kind=AddressKind.OVERLAY, route_tables=(name,))
+    )
+    for node in cluster.nodes:
+        assert node.instance_id in await cluster.errors()
+        off = {"InstanceId": node.instance_id, "SourceDestCheck": {"Value": False}}
+        await cluster.admin.ec2("modify_instance_attribute", **off)
+    await cluster.tag(name, action="delete_tags")
+    assert await cluster.errors() == ""  # this policy needs no tag
+    cluster.region.faults.add(Fault("ReplaceRoute", **DENIED))
+    assert f"muster:cluster=web is missing on {name}" in await cluster.errors()
+    await cluster.tag(name)
+    assert "ec2:ReplaceRoute" in await cluster.errors()
+
+
+async def test_elastic_ip_needs_the_right_to_associate_it(cluster):
+    elastic = await cluster.admin.ec2("allocate_address", Domain="vpc")
+    await cluster.found(replace(SECONDARY, elastic_ip=IPv4Address(elastic["PublicIp"])))
+    assert await cluster.errors() == ""
+    cluster.region.faults.add(Fault("AssociateAddress", **DENIED))
+    assert elastic["AllocationId"] in await cluster.errors()
+
+
+async def test_agents_need_the_metadata_service_and_to_describe_instances(cluster):
+    await cluster.found(SECONDARY)
+    other = cluster.nodes[1].instance_id
+    off = {"InstanceId": other, "HttpEndpoint": "disabled"}
+    await cluster.admin.ec2("modify_instance_metadata_options", **off)
+    assert f"metadata service of {other}" in await cluster.errors()
+    cluster.region.faults.add(Fault("DescribeInstances", **DENIED))
+    assert "ec2:DescribeInstances" in await cluster.errors()
+
+
+async def test_only_another_profile_renews_the_credentials(cluster, aws):
+    clients = []
+    for profile in ("first", "first", "", "second"):
+        cluster.cloud.follow_profile(profile)
+        clients.append(aws.ec2())
+    assert [client is clients[0] for client in clients] == [True, True, True, False]
