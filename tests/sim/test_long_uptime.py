@@ -37,4 +37,5 @@ async def test_instance_terminated_while_joining_is_forgotten(boot: Simulate) ->
     await asyncio.sleep(patience.INSTANCES_READ.seconds)
     before = [member.counts.reads for member in members]
     await asyncio.sleep(2 * patience.INSTANCES_READ.seconds)
-    assert all(one.counts.reads - reads <= 2 for one, reads in zip(members, before, strict=True))
+    most = 3 + 2 * patience.INSTANCES_READ.seconds / patience.AWS_CHECK.seconds  # with the checks
+    assert all(one.counts.reads - reads <= most for one, reads in zip(members, before, strict=True))
