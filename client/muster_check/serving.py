@@ -40,7 +40,14 @@ Found = Iterator[tuple[str, Problem]]  # dotted key and warning
 def warnings(spec: Spec) -> Problems:
     """Return all warnings."""
     layout = Layout(spec)
-    rules = (_without_address, _without_role, _address_stops_early, _checks_balancer, _empty_root)
+    rules = (
+        _without_address,
+        _without_role,
+        _address_stops_early,
+        _checks_balancer,
+        _find_unbalanced_database,
+        _empty_root,
+    )
     found = (each for rule in rules for each in rule(spec, layout))
     located = (replace(each, params={**each.params, "key": key}) for key, each in found)
     return (*located, *storage.warnings(spec), *known_services.warnings(spec))
@@ -138,6 +145,24 @@ def _checks_balancer(spec: Spec, layout: Layout) -> Found:
         if hosts and not asks_own_node and layout.place(each.id) in balanced:
             problem = messages.SERVING_CHECK_THROUGH_BALANCER(resource=each.id, host=hosts[0])
             yield f"resource.{index}.health", problem
+
+
+def _find_unbalanced_database(spec: Spec, layout: Layout) -> Found:
+    """Yield the balancers that follow nothing but PostgreSQL, and lead to another port."""
+    for database in spec.resource:
+        if database.agent != postgresql_options.AGENT:
+            continue
+        place = layout.place(database.id)
+        balancers = [each for each in spec.balancers if layout.place(each.group) == place]
+        has_pooler = any(
+            each is not database and (each.id in layout.cloned or layout.place(each.id) == place)
+            for each in spec.resource
+            if not _is(_AUXILIARY, each)
+        )
+        port = str(database.options.get("port") or postgresql_options.PORT)
+        if balancers and not has_pooler and all(str(each.port) != port for each in balancers):
+            problem = messages.SERVING_OTHER_PORT(resource=database.id, port=port)
+            yield f"address.{spec.address.index(balancers[0])}.port", problem
 
 
 def _empty_root(spec: Spec, _layout: Layout) -> Found:

@@ -68,11 +68,14 @@ resource "terraform_data" "applied_spec" {
     aws_iam_role_policy.node,
     aws_iam_role_policy.systems_manager,
     aws_launch_template.node,
+    aws_lb_listener.this,
     aws_route.overlay,
     aws_ssm_document.inspect,
     aws_ssm_document.operate,
     aws_vpc_security_group_ingress_rule.client,
+    aws_vpc_security_group_ingress_rule.from_load_balancer,
     aws_vpc_security_group_ingress_rule.peer,
+    aws_vpc_security_group_ingress_rule.target_port,
   ]
 
   # `command` is the interpreter's last argument: no shell is involved.

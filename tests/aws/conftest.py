@@ -160,6 +160,7 @@ async def _node(region: Region, _folder: Path) -> None:
     aws.close()
     await asyncio.to_thread(ec2_instance.describe_instance, one, region.estate.region)
     await asyncio.to_thread(ec2_instance.status_checks, [one], region.estate.region)
+    await asyncio.to_thread(ec2_instance.read_group_rules, [one], region.estate.region)
     await asyncio.to_thread(ec2_instance.owned, region.estate.region, addresses=True, volumes=True)
 
 

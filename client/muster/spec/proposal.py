@@ -25,6 +25,7 @@ from muster_common.pacemaker import live
 LOCK = f"{paths.HELPER_STATE}/proposal.lock"
 RECORD = paths.RECORD_FILE
 _TRIED = re.compile(r"resource (create|update) .*\b(settings|archive|extensions)=")
+_PORT = re.compile(r"resource update .*\bport=")
 
 
 @dataclass(frozen=True)
@@ -107,7 +108,10 @@ def with_trials(plan: Document, path: Path) -> tuple[Document, Document]:
     Raises:
         ClientError: PostgreSQL refuses them.
     """
-    if not any(_TRIED.search(text(each, "command")) for each in rows(plan, "commands")):
+    commands = [text(each, "command") for each in rows(plan, "commands")]
+    # Many agents have a port, and only root can tell whether it is a database's.
+    checks_port = not os.geteuid() and any(map(_PORT.search, commands))
+    if not (checks_port or any(map(_TRIED.search, commands))):
         return plan, {}
     if os.geteuid():
         why = "only `sudo muster plan` tries a database's settings"

@@ -141,6 +141,13 @@ SERVING_WITHOUT_ADDRESS = Message(
     "{fix}",
     Severity.WARNING,
 )
+SERVING_OTHER_PORT = Message(
+    "serving-other-port",
+    "no balancer address leads to port {port}, on which {resource} listens",
+    "`port` of a balancer address is the service's port on the node",
+    "give the [[address]] and the resource the same `port`",
+    Severity.WARNING,
+)
 SERVING_WITHOUT_ROLE = Message(
     "serving-without-role",
     "{resource} is colocated with the promotable clone {clone}, but with no role of it",

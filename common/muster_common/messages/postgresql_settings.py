@@ -22,6 +22,48 @@ PLAN_NEEDS_UPGRADE = Message(
     " words on one line, and use no new option",
 )
 
+# --- a new port ---
+
+_KEEPS_PORT = "{resource} cannot move to the new port; nothing was changed"
+PLAN_PORT_UNLABELLED = Message(
+    "postgresql-port-unlabelled",
+    _KEEPS_PORT,
+    "{why}",
+    "run that command on every node, and add it to the image",
+)
+PLAN_PORT_IN_USE = Message(
+    "postgresql-port-in-use",
+    _KEEPS_PORT,
+    "another program listens on TCP port {port} of {node}",
+    "choose another port, or stop that program",
+)
+PLAN_PORT_BLOCKED = Message(
+    "postgresql-port-blocked",
+    _KEEPS_PORT,
+    "{source} cannot reach TCP port {port} of {node}, so the standbys could not replicate",
+    "open the port between the nodes: in the security group, the network ACL and their firewalls",
+)
+PLAN_GROUP_SHUTS_OUT = Message(
+    "postgresql-port-shuts-out",
+    _KEEPS_PORT,
+    "the security groups of {instance} admit {sources} to TCP port {old}, but not to {port}",
+    "add the rules for port {port} (`service_ports` in the Terraform module), or delete those for"
+    " port {old} that nobody needs",
+)
+PLAN_BALANCER_KEEPS_PORT = Message(
+    "postgresql-port-not-balanced",
+    _KEEPS_PORT,
+    "the balancer address would still lead to port {old}",
+    "set `port = {port}` in that [[address]] too",
+)
+PLAN_NO_TARGET_GROUP = Message(
+    "postgresql-port-no-target-group",
+    _KEEPS_PORT,
+    "no load balancer forwards to a target group {group}, which the address for port {port} needs",
+    "create it as docs/clients.md shows, or name the present one in `target_group` and its port in"
+    " `target_port`",
+)
+
 # --- the effects in a plan ---
 
 EFFECT_IN_TURN = Message("postgresql-effect-in-turn", "{names}; one standby at a time")

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
-from muster_agent.postgresql import configuration, startup, trial
+from muster_agent.postgresql import configuration, selinux, startup, trial
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.server import Server
 from muster_common import postgresql_settings
@@ -19,7 +19,16 @@ def preview(server: Server, former: Options) -> dict[str, Any]:
 
     It has `refused` or `unchecked` with a reason. Or it has the names of the settings to `reload`
     and to `restart` for, whether that `lowers` a limit, and the options' `fingerprint`.
+    A new port adds the old and the new one as `ports`, or has only `port_refused` with a reason.
     """
+    if (port := server.options.port) == former.port:
+        return _try_settings(server, former)
+    if advice := selinux.check_port(server.program("pg_ctl"), port):
+        return {"port_refused": advice}
+    return _try_settings(server, former) | {"ports": [former.port, port]}
+
+
+def _try_settings(server: Server, former: Options) -> dict[str, Any]:
     old, new = dict(former.settings), dict(server.options.settings)
     changed = postgresql_settings.changed(old, new)
     fingerprint = startup.fingerprint(server.options)

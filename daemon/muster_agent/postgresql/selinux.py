@@ -11,12 +11,14 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from muster_agent.postgresql import programs
 from muster_agent.postgresql.programs import StepError
 from muster_common.postgresql_options import PORT
 
 ENFORCE = Path("/sys/fs/selinux/enforce")
 _ATTRIBUTE = "security.selinux"
 _PROGRAM, _DATA, _SCRATCH = "postgresql_exec_t", "postgresql_db_t", "postgresql_tmp_t"
+_PORT = "postgresql_port_t"
 
 
 def label_scratch(folder: Path) -> None:
@@ -37,9 +39,37 @@ def explained(program: Path, data: Path, port: int = PORT) -> Iterator[None]:
         raise
 
 
+def check_port(program: Path, port: int) -> str:
+    """Return what to type if the policy does not give the server this port."""
+    if port == PORT or not _is_confined(program):
+        return ""
+    if not (listed := programs.run(["semanage", "port", "--list"], 60).stdout):
+        return f"{_advise_port(port)}, and semanage does not run here"
+    labels = {
+        label: [[*map(int, each.split("-"))] for each in re.findall(r"\d+(?:-\d+)?", numbers)]
+        for label, numbers in re.findall(r"(?m)^(\w+) +tcp +(.*)", listed)
+    }
+    if any(each[0] <= port <= each[-1] for each in labels.get(_PORT, ())):
+        return ""
+    return _advise_port(port, is_taken=any([port] in ranges for ranges in labels.values()))
+
+
+def _is_confined(program: Path) -> bool:
+    with suppress(OSError, IndexError):
+        return ENFORCE.read_bytes() == b"1" and _context(program)[2] == _PROGRAM
+    return False
+
+
+def _advise_port(port: int, *, is_taken: bool = False) -> str:
+    verb = "-m" if is_taken else "-a"
+    return (
+        f"SELinux allows this port only after `sudo semanage port {verb} -t {_PORT} -p tcp {port}`"
+    )
+
+
 def _advice(program: Path, data: Path, port: int) -> str:
     with suppress(OSError, IndexError):
-        if ENFORCE.read_bytes() != b"1" or _context(program)[2] != _PROGRAM:
+        if not _is_confined(program):
             return ""
         if _context(data)[2] != _DATA:
             directory = str(data.parent)
@@ -49,10 +79,7 @@ def _advice(program: Path, data: Path, port: int) -> str:
                 f" sudo restorecon -R {shlex.quote(directory)}`"
             )
         if port != PORT:
-            return (
-                "SELinux allows this port only after"
-                f" `sudo semanage port -a -t postgresql_port_t -p tcp {port}`"
-            )
+            return _advise_port(port)
     return ""
 
 

@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from muster_common import postgresql_options, postgresql_settings
+from muster_common.errors import HelperError
 from muster_common.host.runner import require_success
 from muster_common.messages import postgresql_settings as messages
 from muster_common.messages.cluster.running import COMMAND_FAILED
@@ -20,9 +21,10 @@ from muster_common.pacemaker.transition import Action
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster.agent_metadata import OCF
+from muster_helper.maintenance import database_port
 from muster_spec.spec.schema import Spec
 
-_TRIED = {"settings", "archive", "extensions"}
+_TRIED = {"settings", "archive", "extensions", "port"}
 _TIMEOUT = 240.0  # seconds; typically 2
 
 
@@ -57,6 +59,10 @@ def with_trials(
         result = _ask_agent(found, resource.id, former, former | planned)
         if why := result.get("refused"):
             refuse(messages.PLAN_SETTINGS_REFUSED(resource=resource.id, why=why))
+        if why := result.get("port_refused"):
+            refuse(messages.PLAN_PORT_UNLABELLED(resource=resource.id, why=why))
+        if ports := result.get("ports") if instances.primary or instances.standbys else None:
+            plan = _check_port(found, spec, resource.id, ports, plan)
         if why := result.get("unchecked"):
             plan = replace(plan, effects_unknown=f"the settings could not be tried: {why}")
             continue
@@ -65,6 +71,20 @@ def with_trials(
         if result["restart"] and len(instances.standbys) == 1:
             consents[SETTINGS_CONSENT + resource.id] = result["fingerprint"]
     return plan, consents
+
+
+def _check_port(
+    found: Snapshot, spec: Spec, resource: str, ports: Sequence[int], plan: Comparison
+) -> Comparison:
+    """Refuse a change between these two ports, or say in the plan what stays unknown."""
+    try:
+        obstacle = next(database_port.find_obstacles(found, spec, resource, *ports), None)
+    except HelperError as unanswered:
+        why = f"{resource} restarts on all nodes, and its new port may be closed: {unanswered}"
+        return replace(plan, effects_unknown=why)
+    if obstacle is not None:
+        refuse(obstacle)
+    return plan
 
 
 def _merged(

@@ -2,14 +2,16 @@
 
 import os
 from collections.abc import Iterable, Iterator, Mapping
-from contextlib import closing, contextmanager
+from contextlib import AbstractContextManager, closing, contextmanager
 from dataclasses import dataclass, field
 from email.utils import parsedate_to_datetime
-from typing import TYPE_CHECKING, cast
+from typing import TYPE_CHECKING, Any
 
 from muster_common.aws import aws_errors, imds
 from muster_common.errors import HelperError
 from muster_common.messages.host import EC2_NOT_ANSWERING
+from muster_common.model.cloud import GroupRule
+from muster_common.model.security_groups import parse_rules
 from muster_helper.repair.facts import StatusCheck
 from muster_spec.tables import shared_disks
 
@@ -105,6 +107,47 @@ def tagged(key: str, value: str, region: str) -> dict[str, Described]:
         return {
             one["InstanceId"]: _parse_instance(one) for each in groups for one in each["Instances"]
         }
+
+
+def read_group_rules(instance_ids: Iterable[str], region: str) -> dict[str, tuple[GroupRule, ...]]:
+    """Return the rules of each instance's security groups, by instance id.
+
+    Raises:
+        HelperError: EC2 did not respond.
+    """
+    named: FilterTypeDef = {"Name": "instance-id", "Values": sorted(instance_ids)}
+    with _ec2_client(region, "the security groups") as client:
+        groups = {
+            instance["InstanceId"]: [each["GroupId"] for each in instance.get("SecurityGroups", [])]
+            for reservation in client.describe_instances(Filters=[named])["Reservations"]
+            for instance in reservation["Instances"]
+        }
+        if not (group_ids := sorted({name for names in groups.values() for name in names})):
+            return {}
+        described = client.describe_security_groups(GroupIds=group_ids)["SecurityGroups"]
+        rules = {each["GroupId"]: parse_rules(each) for each in described}
+        return {
+            instance: tuple(rule for name in names for rule in rules[name])
+            for instance, names in groups.items()
+        }
+
+
+def is_forwarded_to(target_group: str, region: str) -> bool:
+    """Return True if a target group of this name exists, and a load balancer uses it.
+
+    Raises:
+        HelperError: Elastic Load Balancing did not respond.
+    """
+    from botocore.exceptions import ClientError
+
+    with _client("elbv2", region, "the target group") as client:
+        try:
+            groups = client.describe_target_groups(Names=[target_group])["TargetGroups"]
+        except ClientError as error:
+            if error.response.get("Error", {}).get("Code") != "TargetGroupNotFound":
+                raise
+            return False
+    return any(group.get("LoadBalancerArns") for group in groups)
 
 
 def status_checks(instance_ids: Iterable[str], region: str) -> dict[str, StatusCheck]:
@@ -226,9 +269,13 @@ def attached_volume(instance_id: str, device: str, region: str) -> AttachedVolum
         return next(found, None)
 
 
+def _ec2_client(region: str, what: str) -> AbstractContextManager["EC2Client"]:
+    return _client("ec2", region, what)
+
+
 @contextmanager
-def _ec2_client(region: str, what: str) -> Iterator["EC2Client"]:
-    """Yield an EC2 client; convert its errors to a HelperError about reading `what`."""
+def _client(service: str, region: str, what: str) -> Iterator[Any]:
+    """Yield a service's client; convert its errors to a HelperError about reading `what`."""
     # Lazy import: it takes half a second, and few verbs need it.
     from botocore.config import Config
     from botocore.exceptions import BotoCoreError, ClientError
@@ -240,8 +287,8 @@ def _ec2_client(region: str, what: str) -> Iterator["EC2Client"]:
         session = Session()
         for name, value in imds.BOTOCORE_SETTINGS.items():
             session.set_config_variable(name, value)
-        client = session.create_client("ec2", region_name=region, config=config)
-        with closing(cast("EC2Client", client)) as asked:
+        client = session.create_client(service, region_name=region, config=config)
+        with closing(client) as asked:
             yield asked
     except (BotoCoreError, ClientError, ResponseParserError, LookupError, TypeError) as error:
         if not isinstance(error, ClientError) and (invalid := aws_errors.invalid_proxy(os.environ)):

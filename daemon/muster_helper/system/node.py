@@ -7,7 +7,7 @@ import pwd
 import re
 import socket
 import sys
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from functools import cache
@@ -22,6 +22,7 @@ from muster_common.host.paths import Paths
 from muster_common.host.runner import Runner
 from muster_common.messages.cluster.running import STATE_NOT_SHOWN
 from muster_common.messages.host import CLUSTER_USER_MISSING, SUBNET_UNKNOWN
+from muster_common.model.cloud import GroupRule
 from muster_common.pacemaker import live
 from muster_helper.repair.facts import StatusCheck
 from muster_helper.system import ec2_instance, imds, pcsd, pcsd_key, stored_edition
@@ -65,6 +66,12 @@ class Host:
         default=ec2_instance.status_checks
     )
     """Return EC2's status checks of several instance ids in a region."""
+    group_rules: Callable[[Iterable[str], str], Mapping[str, Sequence[GroupRule]]] = field(
+        default=ec2_instance.read_group_rules
+    )
+    """Return the rules of the security groups of several instance ids in a region."""
+    is_forwarded_to: Callable[[str, str], bool] = field(default=ec2_instance.is_forwarded_to)
+    """Return True if a load balancer uses the target group of this name in a region."""
     ebs_only: Callable[[Iterable[str], str], frozenset[str]] = field(default=ec2_instance.ebs_only)
     """Return those of several instance types in a region that have no instance store."""
     start_instance: Callable[[str, str], bool] = field(default=ec2_instance.start)

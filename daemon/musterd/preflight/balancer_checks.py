@@ -5,8 +5,8 @@ from collections.abc import Iterator
 from muster_common.messages import balancers as messages
 from muster_common.messages.message import Problem
 from muster_common.model.balancer import TRAFFIC_PORT, TargetGroup
+from muster_common.model.security_groups import covers
 from muster_spec.spec.addresses import Balancer
-from musterd.preflight import network_checks
 from musterd.preflight.observations import Observations
 
 _SLOWEST = 20  # seconds of checks; AWS's defaults take 150
@@ -51,7 +51,7 @@ def _reach(seen: Observations, address: Balancer, group: TargetGroup) -> Iterato
             yield messages.CROSS_ZONE_OFF(group=group.name, arn=group.arn)
     for one in seen.instances if seen.groups is None else ():
         rules = (rule for name in one.groups for rule in seen.rules.get(name, ()))
-        is_open = any(not r.egress and network_checks.covers(r, "tcp", port) for r in rules)
+        is_open = any(not r.egress and covers(r, "tcp", port) for r in rules)
         if one.groups and not is_open:
             yield messages.TARGET_PORT_CLOSED(
                 instance=one.instance_id, port=port, security_group=one.groups[0]

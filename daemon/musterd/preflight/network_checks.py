@@ -7,6 +7,7 @@ from muster_common.messages import peers as messages
 from muster_common.messages.message import Problem, Severity
 from muster_common.messages.tables.efs import EFS_NAME_UNRESOLVED, EFS_REACHED, EFS_UNREACHABLE
 from muster_common.model.cloud import Contact, GroupRule, Instance
+from muster_common.model.security_groups import covers
 from muster_spec.ports import REMOTE_PORT, TCP_PORTS, UDP_PORT
 from musterd.preflight import workload_checks
 from musterd.preflight.observations import (
@@ -120,13 +121,6 @@ def _passes(
     own, other = (source, target) if egress else (target, source)
     rules = (rule for group in own.groups for rule in seen.rules.get(group, ()))
     return any(rule.egress is egress and _lets(rule, other, protocol, port) for rule in rules)
-
-
-def covers(rule: GroupRule, protocol: str, port: int) -> bool:
-    """Return True if a rule is about this port, whatever the other side."""
-    if rule.protocol == "-1":
-        return True
-    return rule.protocol == protocol and rule.ports[0] <= port <= rule.ports[1]
 
 
 def _lets(rule: GroupRule, other: Instance, protocol: str, port: int) -> bool:

@@ -181,6 +181,17 @@ def test_rollout_waits_for_a_second_standby_and_stops_at_the_first_failure(clust
     assert db.primary() == primary
 
 
+def test_closed_port_is_refused_before_anything_stops(cluster, db):
+    options = f'archive = "{ARCHIVE}"\nport = 5544'
+    started = everywhere(db, "select pg_postmaster_start_time()")
+    assert not json.loads(muster(cluster, "plan --json", options=options)[1])["effects_unknown"]
+    sh(db, db.others(cluster.dc())[0], "iptables -A INPUT -p tcp --dport 5544 -j DROP")
+    code, output = muster(cluster, "apply", options=options)
+    assert code
+    assert messages.PLAN_PORT_BLOCKED.fix in " ".join(output.split())
+    assert everywhere(db, "select pg_postmaster_start_time()") == started
+
+
 @pytest.mark.soak
 def test_archive_and_port_reach_a_former_primary(cluster, db):
     cluster.run(db.primary(), f"muster move db {db.others(db.primary())[0].hostname}")

@@ -121,3 +121,17 @@ def test_database_with_local_data(agent, more):
 )
 def test_spec_that_can_serve_gets_no_warning(text):
     assert warnings(text) == []
+
+
+@pytest.mark.parametrize(
+    ("options", "more", "is_warned"),
+    [
+        ("", "", True),
+        ("options = { port = 5544 }\n", "", False),
+        ("", resource("pool", "systemd:pgbouncer", "clone = true\n"), False),
+    ],
+)
+def test_balancer_must_lead_to_the_port_of_the_database(options, more, is_warned):
+    balancer = f'[[address]]\nkind = "balancer"\nport = 5544\nwith = "db"\n{PROMOTED}'
+    text = resource("db", "ocf:muster:postgresql", PROMOTABLE + options) + more + balancer
+    assert (("serving-other-port", "address.0.port") in warnings(text)) == is_warned

@@ -20,6 +20,7 @@ from muster_common.model.cloud import (
     InstanceType,
     Tagged,
 )
+from muster_common.model.security_groups import parse_rules
 from muster_spec.spec.shared_disks import NewVolume
 from musterd.adapters.aws import api_paths, clock_skew, ec2_limits
 from musterd.adapters.aws.ec2_provisioning import tagged
@@ -31,7 +32,6 @@ if TYPE_CHECKING:
     from mypy_boto3_ec2.type_defs import (
         InstanceNetworkInterfaceTypeDef,
         InstanceTypeDef,
-        IpPermissionOutputTypeDef,
         NetworkInterfaceTypeDef,
         TagTypeDef,
     )
@@ -99,13 +99,7 @@ class Ec2(Cloud):
 
         def describe() -> dict[str, tuple[GroupRule, ...]]:
             answer = self._aws.ec2().describe_security_groups(GroupIds=list(group_ids))
-            return {
-                group["GroupId"]: (
-                    *(parse_rule(rule, egress=False) for rule in group.get("IpPermissions", [])),
-                    *(parse_rule(r, egress=True) for r in group.get("IpPermissionsEgress", [])),
-                )
-                for group in answer["SecurityGroups"]
-            }
+            return {group["GroupId"]: parse_rules(group) for group in answer["SecurityGroups"]}
 
         return await self._aws.run(describe, "ec2:DescribeSecurityGroups")
 
@@ -359,19 +353,6 @@ def _attempt(client: "EC2Client", action: str, about: str, where: str, volume: N
             )
         case "ec2:AttachVolume":
             client.attach_volume(VolumeId=about, InstanceId=where, Device="/dev/sdz", DryRun=True)
-
-
-def parse_rule(permission: "IpPermissionOutputTypeDef", *, egress: bool) -> GroupRule:
-    """Turn one IpPermission into a GroupRule; -1 for a port means every one."""
-    low, high = permission.get("FromPort", -1), permission.get("ToPort", -1)
-    return GroupRule(
-        egress=egress,
-        protocol=permission.get("IpProtocol", "-1"),
-        ports=(max(low, 0), high if high >= 0 else 65_535),
-        groups=tuple(pair.get("GroupId", "") for pair in permission.get("UserIdGroupPairs", [])),
-        ranges=tuple(entry.get("CidrIp", "") for entry in permission.get("IpRanges", [])),
-        lists=tuple(each.get("PrefixListId", "") for each in permission.get("PrefixListIds", [])),
-    )
 
 
 def parse_instance(described: "InstanceTypeDef") -> Instance:

@@ -8,7 +8,15 @@ from types import SimpleNamespace
 
 import pytest
 
-from muster_agent.postgresql import configuration, programs, selinux, startup, storage, trial
+from muster_agent.postgresql import (
+    configuration,
+    preview,
+    programs,
+    selinux,
+    startup,
+    storage,
+    trial,
+)
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.server import Server
 from muster_common.process import Result
@@ -82,3 +90,31 @@ def test_failed_start_names_selinux_only_where_it_may_be_the_cause(
         startup.start(server, reads_archive=False)
     assert advice in str(failed.value)
     assert ("SELinux" in str(failed.value)) == bool(advice)
+
+
+PORTS = """SELinux Port Type              Proto    Port Number
+
+postgresql_port_t              tcp      6000-6002, 5432, 9898
+postgresql_port_t              udp      5544
+ssh_port_t                     tcp      22
+unreserved_port_t              tcp      61000-65535, 1024-32767
+"""
+
+
+@pytest.mark.usefixtures("types")
+@pytest.mark.parametrize(
+    ("enforce", "port", "advice"),
+    [
+        ("1", 5544, "port -a"),
+        ("1", 22, "port -m"),
+        ("1", 9898, ""),
+        ("1", 6001, ""),
+        ("0", 5544, ""),
+    ],
+)
+def test_plan_refuses_a_port_without_the_label(node, monkeypatch, enforce, port, advice):
+    selinux.ENFORCE.write_text(enforce)
+    monkeypatch.setattr(programs, "run", lambda argv, *_, **__: Result(argv, 0, PORTS, ""))
+    monkeypatch.setattr(preview, "_try_settings", lambda *_: {})
+    result = preview.preview(Server("db", "", replace(node.options, port=port)), node.options)
+    assert advice in result["port_refused"] if advice else result == {"ports": [5432, port]}
