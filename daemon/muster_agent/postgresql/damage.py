@@ -1,6 +1,8 @@
 """Tells from the log whether a standby's server has failed on its own files."""
 
+import os
 import re
+from pathlib import Path
 
 from muster_agent.postgresql import programs
 from muster_agent.postgresql.server import Server
@@ -20,6 +22,7 @@ _DAMAGE = re.compile(
     r"|could not access status of transaction"
     r").*)"
 )
+_NO_LOCATION = re.compile(r'FATAL:  directory "(/.*)" does not exist')
 
 
 def in_log(text: str) -> str:
@@ -30,6 +33,16 @@ def in_log(text: str) -> str:
 
 def recent(server: Server) -> str:
     """Return such an error of the last minutes, unless the data is newer; else ""."""
+    return in_log(_read_log(server))
+
+
+def find_missing_location(server: Server) -> Path | None:
+    """Return the location of a new tablespace for whose lack the replay has just failed."""
+    locations = map(Path, _NO_LOCATION.findall(_read_log(server)))
+    return next((each for each in locations if not os.path.lexists(each)), None)
+
+
+def _read_log(server: Server) -> str:
     since = max(server.runtime.wall() - _RECENT, (server.data / "PG_VERSION").stat().st_ctime)
     query = ("--identifier=postgresql", f"--since=@{since:.0f}", "--output=cat", "--lines=1000")
-    return in_log(programs.run(["journalctl", *query], 10).stdout)
+    return programs.run(["journalctl", *query], 10).stdout

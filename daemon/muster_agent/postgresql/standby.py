@@ -233,7 +233,12 @@ class Standby:
         return self._replace(self._rebuild.rewind, record)
 
     def _fail(self, why: object, primary: State | None) -> str:
-        """End the job, unless the server has failed on damaged files and a copy is possible."""
+        """End the job, unless a new directory or a copy would cure the server's failure."""
+        # Without a primary, as in a restore, only the WAL knows of a new tablespace.
+        if (location := damage.find_missing_location(self._server)) is not None:
+            storage.prepare_locations(self._server, {"": location})
+            self._has_run = self._is_opening = False
+            return COPYING
         # After a copy by this job, Pacemaker's pauses come before the next one.
         if primary is None or self._has_copied or not (error := damage.recent(self._server)):
             raise _EndedError(why) from None

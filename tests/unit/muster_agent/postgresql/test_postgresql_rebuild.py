@@ -1,6 +1,7 @@
 """Copies and rewinds with real servers. Data is deleted only with proof that it is redundant."""
 
 import shutil
+from contextlib import suppress
 from dataclasses import replace
 from types import SimpleNamespace
 
@@ -11,6 +12,7 @@ from muster_agent.postgresql import (
     damage,
     rebuild,
     replaced,
+    standby,
     startup,
     storage,
     tablespaces,
@@ -392,3 +394,30 @@ def test_standby_with_damaged_files_is_copied_again(members, monkeypatch, lost):
         return
     wait_for(lambda: job.step() is None)
     assert len(kept(b)) == 1
+
+
+@pytest.mark.long
+def test_replay_without_a_primary_creates_the_locations_of_new_tablespaces(members, monkeypatch):
+    a, b = members.a, members.b
+    members.copy(b)
+    members.stop(b)
+    locations = [members.root / name for name in ("first", "second")]
+    for each in locations:
+        members.run("mkdir", each)
+        a.query(f"CREATE TABLESPACE {each.name} LOCATION '{each}'")
+    a.kill()
+    members.run("cp", "-aT", a.data / "pg_wal", b.data / "pg_wal")  # as if from the archive
+    members.run("rm", "-r", *locations)
+    members.online.remove("a")
+    monkeypatch.setattr(damage, "_read_log", lambda _: (members.root / "b.log").read_text())
+    monkeypatch.setattr(startup, "start", lambda *_, **__: members.start(b))
+    job = Standby(b)
+
+    def has_replayed():
+        with suppress(standby._EndedError):  # it may end between two questions of one step
+            job.step()
+        with suppress(StepError):
+            return b.query("SELECT count(*) FROM pg_tablespace") == [["4"]]
+        return False
+
+    wait_for(has_replayed)
