@@ -6,7 +6,16 @@ import pytest
 
 from faults import cells
 from muster_bench.commits import Row
-from muster_chaos.checker import WITNESSES, ChaosError, Event, History, Reading, Status, check
+from muster_chaos.checker import (
+    WITNESSES,
+    ChaosError,
+    Event,
+    History,
+    Reading,
+    Status,
+    check,
+    check_restore,
+)
 from muster_chaos.witnesses import lacks_shutdown
 
 ALL = frozenset(range(200))
@@ -38,6 +47,7 @@ BROKEN = [
     ("lost-write", {"reading": Reading(200, frozenset())}),
     ("lost-write", {"reading": Reading(200, ALL - {7}), "began": 50}),
     ("lost-write", {"reading": Reading(200, ALL, is_consistent=False)}),
+    ("lost-write", {"transactions": [Row(900, 50)]}),
     ("two-writers", {"events": events("overlap"), "planned": False}),
     ("two-mounts", {"events": events("two-mounts"), "planned": False}),
     ("no-mount", {"events": events("no-mount"), "planned": False}),
@@ -65,6 +75,7 @@ NEAR_MISSES = {
     "an unanswered write is there": {"writes": writes([7])},
     "an unanswered write is missing": {"writes": writes([7]), "reading": Reading(200, ALL - {7})},
     "a write follows the read": {"reading": Reading(198.5, ALL - {199})},
+    "a transaction is there": {"transactions": [Row(7, 50), Row(900, 201)]},
     "the writer moves": {"events": events("writer a", "writer b")},
     "a short outage": {"writes": writes(range(11, 40))},
     "an error after 30 s": {**OUTAGE, "statuses": statuses(range(41, 90))},
@@ -113,3 +124,23 @@ def test_the_benchmark_measures_the_outage_and_the_recovery():
     fenced = {"planned": False, "events": events("fence a"), "statuses": statuses(range(20, 113))}
     history = replace(GOOD, **OUTAGE, **fenced)
     assert cells(history, check(history)) == ["80.0", "12", "1", ""]
+
+
+@pytest.mark.parametrize(
+    ("reading", "expected"),
+    [
+        (Reading(300, frozenset(range(150))), []),  # later writes were not archived yet
+        (Reading(300, frozenset(range(149))), ["lost-in-archive"]),
+        (Reading(300, ALL - {7}), ["lost-in-archive"]),
+        (Reading(300, frozenset()), ["lost-in-archive"]),
+        (Reading(300, ALL, is_consistent=False), ["lost-in-archive"]),
+        (None, ["no-restore"]),
+    ],
+)
+def test_restore_must_have_every_archived_write(reading, expected):
+    assert [each.code for each in check_restore(writes(), 150, reading)] == expected
+
+
+def test_restore_without_earlier_writes_proves_nothing():
+    with pytest.raises(ChaosError):
+        check_restore(writes(), 0, Reading(300, ALL))

@@ -14,10 +14,10 @@ from pathlib import Path
 from muster_chaos import schedules
 from muster_chaos.actions import ACTIONS
 from muster_chaos.campaign import play_all, report_folders
-from muster_chaos.checker import ChaosError
+from muster_chaos.checker import RESTORE_CODES, ChaosError
 from muster_chaos.runner import RECOVERY
 from muster_chaos.schedules import Round, Setup
-from muster_chaos.workloads import WORKLOADS
+from muster_chaos.workloads import WORKLOADS, create_workload
 from muster_lab import recipe
 
 
@@ -53,9 +53,14 @@ def main() -> int:
     except (OSError, ValueError, TypeError, KeyError) as error:
         parser.error(f"cannot make a schedule: {error}")
     folders = report_folders("replay" if asked.replay else f"seed-{asked.seed}")
-    workload = WORKLOADS[setup.workload](setup, asked.upgrade or asked.package)
+    workload = create_workload(setup, asked.upgrade or asked.package)
     play = partial(
-        play_all, workload, folders=folders, package=asked.package, recovery=asked.recovery
+        play_all,
+        workload,
+        folders=folders,
+        package=asked.package,
+        recovery=asked.recovery,
+        restores=setup.archive and asked.shorten in {None, *RESTORE_CODES},
     )
     if asked.shorten:
         return _shorten(asked, setup, rounds, play)
@@ -77,7 +82,13 @@ def _schedule(asked: Namespace) -> tuple[Setup, Iterable[Round]]:
     if asked.shorten:
         raise ValueError("--shorten needs --replay")
     workload = asked.workload or ("postgresql" if asked.seed % 2 else "unit")
-    setup = Setup(workload, asked.fallback, recipe.suite(None).name, asked.address)
+    setup = Setup(
+        workload,
+        asked.fallback,
+        recipe.suite(None).name,
+        asked.address,
+        archive=workload == "postgresql",
+    )
     rounds = schedules.draw(asked.seed, schedules.select(setup, asked.only, asked.without))
     ends = time.monotonic() + 60 * asked.minutes
     return setup, itertools.takewhile(lambda _: time.monotonic() < ends, rounds)

@@ -5,6 +5,7 @@ import shutil
 import time
 from collections import Counter
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from pathlib import Path
 
 from clusters import found
@@ -30,27 +31,42 @@ def play_all(
     folders: Iterator[Path],
     package: Path | None = None,
     recovery: float = RECOVERY,
+    *,
+    restores: bool = False,
 ) -> Iterator[tuple[History, list[Violation]]]:
-    """Yield each round's result, and found a new cluster whenever one is spent."""
+    """Yield each round's result, and found a new cluster whenever one is spent.
+
+    With `restores`, the last result is that of a restore from the last cluster's archive.
+    """
     rounds = iter(rounds)
-    for first in rounds:
+    steps = next(rounds, None)
+    while steps is not None:
         with (
             found(workload.kind, package=package) as cluster,
             running(cluster.lab, workload, next(folders)) as run,
         ):
             print(f"{time.strftime('%T')} a new cluster; its report is in {run.folder}")
-            for steps in itertools.chain([first], rounds):
+            while steps is not None:
                 print(time.strftime("%T"), ", ".join(map(str, steps)))
                 violations = run.play(steps, recovery)
                 for text in dict.fromkeys(event.text for event in run.history.of("refused")):
                     print(f"  refused: {text}")
-                for each in violations:
-                    print(f"  VIOLATION {each.code}: {each.text}")
-                    if not (replay := run.folder / f"{each.code}.json").exists():
-                        shutil.copy(run.folder / "schedule.json", replay)
+                _report(run.folder, violations)
                 yield run.history, violations
+                steps = next(rounds, None)
                 if is_spent(violations, run.seen.events):
                     break
+            if restores and steps is None and not is_spent(violations, ()):
+                print(time.strftime("%T"), "the loss of all nodes, and a restore from the archive")
+                _report(run.folder, violations := run.restore(recovery))
+                yield replace(run.history, events=()), violations
+
+
+def _report(folder: Path, violations: Iterable[Violation]) -> None:
+    for each in violations:
+        print(f"  VIOLATION {each.code}: {each.text}")
+        if not (replay := folder / f"{each.code}.json").exists():
+            shutil.copy(folder / "schedule.json", replay)
 
 
 def is_spent(violations: Iterable[Violation], events: Iterable[Event]) -> bool:

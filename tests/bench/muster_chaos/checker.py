@@ -1,4 +1,4 @@
-"""The four rules, as pure functions of what was observed. Times are seconds since 1970."""
+"""The five rules, as pure functions of what was observed. Times are seconds since 1970."""
 
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
@@ -12,6 +12,7 @@ SILENCE = 30.0  # without an acknowledged write, after which no status may be he
 RECONNECT = 5.0  # for the client to find a service that has just returned
 STEADY = 6.0  # for which a recovered cluster is healthy
 WITNESSES = ("writer", "address", "boot")
+RESTORE_CODES = ("no-archiving", "no-restore", "lost-in-archive")
 # Events that are violations by themselves.
 _CODES = {
     "overlap": "two-writers",
@@ -71,6 +72,7 @@ class History:
         witnessed: those of `WITNESSES` that were seen on some node.
         unmonitored: the periods in which the administrator had monitoring turned off.
         takeover: the period in which the service had to return while a fault lasted.
+        transactions: like `writes`, but of clients that do not measure outages.
     """
 
     began: float
@@ -86,6 +88,7 @@ class History:
     events: Sequence[Event] = ()
     unmonitored: Sequence[tuple[float, float]] = ()
     takeover: tuple[float, float] | None = None
+    transactions: Sequence[Row] = ()
 
     def of(self, *kinds: str) -> list[Event]:
         """Return the events of these kinds."""
@@ -109,15 +112,30 @@ def check(history: History) -> list[Violation]:
     return list(first.values())
 
 
+def check_restore(
+    writes: Sequence[Row], archived: float, reading: Reading | None
+) -> list[Violation]:
+    """Judge a database that was restored from an archive with all WAL up to that time."""
+    if not any(row.at < archived for row in writes):
+        raise ChaosError("no write was acknowledged before the restore")
+    if reading is None:
+        return [Violation("no-restore", archived, "the new nodes serve no database")]
+    return [*_compare("lost-in-archive", writes, reading._replace(at=archived))][:1]
+
+
+def _compare(code: str, writes: Sequence[Row], reading: Reading) -> Iterator[Violation]:
+    # A write without an answer may be there or not, and so may one that overlaps the read.
+    due = (row for row in writes if row.at < reading.at)
+    if lost := [row for row in due if row.number not in reading.numbers]:
+        text = f"{len(lost)} acknowledged writes are missing, from number {lost[0].number}"
+        yield Violation(code, lost[0].at, text)
+    if not reading.is_consistent:
+        yield Violation(code, reading.at, "a transaction is only partly there")
+
+
 def _safe_data(history: History) -> Iterator[Violation]:
     if reading := history.reading:
-        # A write without an answer may be there or not, and so may one that overlaps the read.
-        due = (row for row in history.writes if row.at < reading.at)
-        if lost := [row for row in due if row.number not in reading.numbers]:
-            text = f"{len(lost)} acknowledged writes are missing, from number {lost[0].number}"
-            yield Violation("lost-write", lost[0].at, text)
-        if not reading.is_consistent:
-            yield Violation("lost-write", reading.at, "a transaction is only partly there")
+        yield from _compare("lost-write", [*history.writes, *history.transactions], reading)
     for event in history.of(*_CODES):
         yield Violation(_CODES[event.kind], event.at, event.text)
 

@@ -86,8 +86,35 @@ class Run:
             events=[event for event in self.seen.events if event.at > began],
             unmonitored=tuple(self._unmonitored),
             takeover=takeover,
+            transactions=self.workload.list_transactions(),
         )
-        violations = checker.check(self.history)
+        return self._note(checker.check(self.history))
+
+    def restore(self, recovery: float = RECOVERY) -> list[Violation]:
+        """Replace all nodes at once, and judge the database that they restore from the archive."""
+        lab, workload, archived = self.lab, self.workload, time.time()
+        self.seen.note("round", text="the loss of all nodes")
+        segment = workload.switch_segment(lab, self.node("holder").instance_id)
+        self.wait(lambda: workload.has_archived(lab, f"{segment}-"), recovery)
+        if not workload.has_archived(lab, f"{segment}-"):
+            return self._note([Violation("no-archiving", archived, f"the archive lacks {segment}")])
+        lab.save_logs(self.folder / "logs")
+        for node in existing(lab):
+            lab.terminate(node.instance_id)
+        lab.launch(workload.kind.size, **workload.kind.options)
+        self.over.wait(DETECTION)
+        ended, statuses = self.recover(2 * recovery)  # a founding, the restore, and two copies
+        writes, reading = self.commits.acknowledged(), None
+        if reasons := checker.unrecovered(ids(existing(lab)), writes, statuses, ended):
+            self.seen.note("unreadable", text="; ".join(reasons))
+        else:
+            reading = workload.read(lab, self.node("holder").instance_id)
+        writes += workload.list_transactions()
+        due = sum(row.at < archived for row in writes)
+        self.seen.note("restore", text=f"{due} writes to compare, after {ended - archived:.0f} s")
+        return self._note(checker.check_restore(writes, archived, reading))
+
+    def _note(self, violations: list[Violation]) -> list[Violation]:
         for each in violations:
             self.seen.note("VIOLATION", text=f"{each.code}: {each.text}", at=each.at)
         return violations

@@ -11,12 +11,16 @@ from muster_chaos.actions import ACTIONS, ROLES
 
 @dataclass(frozen=True)
 class Setup:
-    """The cluster of a run. `address` has further keys of its [[address]], as TOML."""
+    """The cluster of a run. `address` has further keys of its [[address]], as TOML.
+
+    With `archive`, PostgreSQL has one, and an application's transactions besides pgbench's.
+    """
 
     workload: str
     fallback: bool = False
     suite: str = "bookworm"
     address: str = ""
+    archive: bool = False
 
     def __post_init__(self) -> None:
         if self.fallback and self.workload == "mariadb":
@@ -29,6 +33,8 @@ class Setup:
         # The fallback allows no shared volume, so each node then has the only copy of its writes.
         if features != {"unit", "fallback"}:
             features.add("spare-copy")
+        if self.archive:
+            features.add("archive")
         return features if self.workload == "postgresql" else {*features, "systemd"}
 
 

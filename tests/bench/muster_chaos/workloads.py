@@ -8,26 +8,29 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+import archives
 import mariadb
 import postgresql
 from clusters import MODPROBE, Kind
 from muster_bench import fallback, tenures
-from muster_bench.commits import Commits, committing
+from muster_bench.commits import DRIVER, Commits, Row, committing
 from muster_chaos.checker import ChaosError, Reading
 from muster_common.pacemaker.data_request import FILE
 from muster_demo.cluster import PRIVATE
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.disks import DATA_DIRECTORY
-from muster_lab.image import newest_package
+from muster_lab.image import Image, newest_package
 from muster_lab.recipe import suite
 
 if TYPE_CHECKING:
     from muster_chaos.schedules import Setup
 
 _LEDGER = Path(__file__).with_name("ledger.py").read_text(encoding="utf-8")
+_TRANSACTIONS = Path(__file__).with_name("transactions.py").read_text(encoding="utf-8")
 _GROUP = "networking-group"
 _SPEC = f"""[cluster]
 name = "{{unit}}"
@@ -58,6 +61,16 @@ _TABLE = "create table if not exists committed (n bigint primary key) with (fill
 _BALANCES = """select sum(delta), (select sum(abalance) from pgbench_accounts),
     (select sum(tbalance) from pgbench_tellers), (select sum(bbalance) from pgbench_branches)
     from pgbench_history"""
+_ARCHIVE, _SPACE = f"s3://{archives.BUCKET}/db", f"{DATA_DIRECTORY}/chaos"
+_TABLES = """create table if not exists batches (n bigint, part int) tablespace chaos;
+    create table if not exists prepared (n bigint);
+    create table if not exists migrated (n bigint)"""
+_HAS_EACH_KIND = "select 1 from batches, prepared, migrated limit 1"
+# A prepared transaction that commits meanwhile is in the first answer or in the second.
+_NUMBERS = """select gid from pg_prepared_xacts; select n from prepared;
+    select distinct n from batches; select n from migrated"""
+_TORN = """select n from batches group by n having count(*) <> 90 or bool_or(part % 10 = 0)
+    union all select n from prepared where n < 0"""
 
 
 class Workload:
@@ -94,6 +107,10 @@ class Workload:
     def upgrade(self) -> Path:
         """The package that an upgrade installs."""
         return self._upgrade or newest_package(CHECKOUT, suite(self.setup.suite))
+
+    def list_transactions(self) -> list[Row]:
+        """Return the acknowledged writes of other clients than the one that measures outages."""
+        return []
 
     def log_of(self, pid: str) -> tuple[str, ...]:
         """Return journalctl's arguments for what a main process has logged."""
@@ -203,6 +220,7 @@ class PostgreSQL(Workload):
         self._database = login["dbname"]
         limits = {"connect_timeout": 2, "tcp_user_timeout": 2000, "keepalives_idle": 2}
         target = " ".join(f"{k}={v}" for k, v in {"host": PRIVATE, **limits, **login}.items())
+        self._target = target
         lab.outside("psql", "--command", _TABLE, target)
         lab.outside("pgbench", "--initialize", "--quiet", target)
         with (
@@ -229,15 +247,78 @@ class PostgreSQL(Workload):
         return bool(postgresql.psql(lab, holder, query, check=False))
 
 
+class BusyPostgreSQL(PostgreSQL):
+    """The same with an archive and a tablespace, and under transactions.py too."""
+
+    def _kind(self) -> Kind:
+        def launch(lab: Lab) -> None:
+            archives.create_bucket(lab)
+            lab.launch(self.kind.size, **self.kind.options)
+
+        settings = 'settings = "work_mem=4100kB max_prepared_transactions=10"'
+        spec = postgresql.spec(options=f'{settings}, archive = "{_ARCHIVE}"')
+        return replace(super()._kind(), spec=spec, launch=launch)
+
+    @contextmanager
+    def client(self, lab: Lab, folder: Path) -> Iterator[Commits]:
+        db = postgresql.Database(lab, None, self.kind.spec, nodes=lab.nodes())
+        # After the backup, so that a restore learns of the tablespace only from the WAL.
+        db.until(lambda: self.has_archived(lab, "backup.history"), "the first backup")
+        for node in db.nodes:
+            postgresql.sh(db, node, f"install -d -o postgres -m 700 {_SPACE}")
+        primary, log = db.primary(), folder / "transactions.log"
+        db.psql(primary, f"create tablespace chaos owner {db.login()['user']} location '{_SPACE}'")
+        self._transactions = Commits(log, folder / "transactions-errors.log")
+        with super().client(lab, folder) as commits:
+            lab.outside("psql", "--command", _TABLES, self._target)
+            program = ("python3", "-c", _TRANSACTIONS, self._target)
+            built = lab.prepare(package=None, extra=[DRIVER])
+            with _in_bastion(lab, program, log, folder / "transactions-errors.log", built):
+                has_each_kind = partial(db.psql, primary, _HAS_EACH_KIND, self._database)
+                db.until(has_each_kind, "each kind of transaction has committed")
+                yield commits
+
+    def list_transactions(self) -> list[Row]:
+        return self._transactions.acknowledged()
+
+    def read(self, lab: Lab, holder: str) -> Reading | None:
+        if (reading := super().read(lab, holder)) is None:
+            return None
+        numbers = postgresql.psql(lab, holder, _NUMBERS, self._database).split()
+        is_whole = not postgresql.psql(lab, holder, _TORN, self._database)
+        everything = reading.numbers | frozenset(map(int, numbers))
+        return Reading(reading.at, everything, reading.is_consistent and is_whole)
+
+    def switch_segment(self, lab: Lab, holder: str) -> str:
+        """Complete the WAL segment with the last commits, and return its name."""
+        return postgresql.psql(lab, holder, "select pg_walfile_name(pg_switch_wal())")
+
+    def has_archived(self, lab: Lab, name: str) -> bool:
+        return f"/{name}" in lab.aws("s3", "ls", "--recursive", _ARCHIVE, check=False).stdout
+
+
 WORKLOADS = {"unit": Unit, "mariadb": MariaDB, "postgresql": PostgreSQL}
 
 
+def create_workload(setup: "Setup", upgrade: Path | None = None) -> Workload:
+    """Return the workload of a setup."""
+    return (BusyPostgreSQL if setup.archive else WORKLOADS[setup.workload])(setup, upgrade)
+
+
 @contextmanager
-def _in_bastion(lab: Lab, command: Sequence[str], log: Path) -> Iterator[None]:
-    line = lab.place_command("bastion", command)
+def _in_bastion(
+    lab: Lab,
+    command: Sequence[str],
+    log: Path,
+    errors: Path | None = None,
+    built: Image | None = None,
+) -> Iterator[None]:
+    line = lab.place_command("bastion", command, built)
+    log.write_bytes(b"")
     with (
-        log.open("w") as file,
-        subprocess.Popen(line, stdout=file, stderr=file, process_group=0) as client,
+        log.open("a") as stdout,
+        (errors or log).open("a") as stderr,
+        subprocess.Popen(line, stdout=stdout, stderr=stderr, process_group=0) as client,
     ):
         try:
             yield
