@@ -14,7 +14,7 @@ from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.modes import Mode
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import LAG_STEPS, MAX_LAG
-from muster_agent.postgresql.server import SOCKETS, Server
+from muster_agent.postgresql.server import SOCKETS, Server, read_key_version
 from muster_common.errors import AgentError
 from muster_common.messages import postgresql as messages
 from muster_common.postgresql_options import OptionError
@@ -59,7 +59,9 @@ class Instance:
             SOCKETS.mkdir()
             os.chown(SOCKETS, *pwd.getpwnam(programs.USER)[2:4])
             SOCKETS.chmod(0o2775)
+        key_version = read_key_version()
         configuration.write_certificates(server)
+        self._markers.write_stamp(Task.FOLLOW_KEY, key_version, float("inf"))
         cluster.publish(pacemaker.REPLICA, pacemaker.report("copying"))
         self._joining.start(self._join)
         return ocf.SUCCESS
@@ -91,6 +93,8 @@ class Instance:
             return ocf.NOT_RUNNING
         if not is_probe:
             self._follow_port()
+        if not is_probe and is_started:  # a server that is closed, or still copying, needs it too
+            self._follow_key()
         if (vitals := self._ask_role()) is None:
             if not is_probe and is_started and self._is_closed_standby():
                 self._joining.start(self._join)
@@ -244,6 +248,19 @@ class Instance:
             self._stop_jobs()
             server.stop(self._left(0.3))
             self._joining.start(self._join)
+
+    def _follow_key(self) -> None:
+        """Start the job that renews the certificates, if Pacemaker's key may have changed."""
+
+        def renew() -> None:
+            from muster_agent.postgresql import authority
+
+            self._markers.write_stamp(Task.FOLLOW_KEY, key_version, authority.run(self._server))
+
+        key_version, stamp = read_key_version(), self._markers.read_stamps().get(Task.FOLLOW_KEY)
+        if key_version and jobs.is_due(stamp, key_version, self._runtime.monotonic()):
+            with suppress(OSError):
+                self._markers.job(Task.FOLLOW_KEY).start(renew)
 
     def _join(self) -> None:
         from muster_agent.postgresql.standby import Standby

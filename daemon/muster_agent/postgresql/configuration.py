@@ -1,5 +1,6 @@
 """Writes the server's configuration and certificates. They are in /run, apart from the data."""
 
+import base64
 import hmac
 import pwd
 from collections.abc import Collection, Mapping
@@ -10,14 +11,13 @@ from typing import TYPE_CHECKING, NamedTuple
 from muster_agent.postgresql import programs, sessions
 from muster_agent.postgresql.programs import as_postgres, output
 from muster_agent.postgresql.rules import Voters
-from muster_agent.postgresql.server import ROLE, SOCKETS, Server
+from muster_agent.postgresql.server import AUTHKEY, ROLE, SOCKETS, Server
 from muster_common import atomic_files
 from muster_common.postgresql_settings import RESERVED
 
 if TYPE_CHECKING:
     from muster_agent.postgresql.archive import Archive
 
-AUTHKEY = Path("/etc/pacemaker/authkey")
 DEFAULTS = {
     "listen_addresses": "*",
     "log_line_prefix": "[%p] %q%u@%d ",
@@ -190,13 +190,9 @@ def write_replication(server: Server, source: str = "", voters: Voters | None = 
 
 def write_certificates(server: Server) -> None:
     """Issue this node's certificate. Every member derives the same authority from the authkey."""
-    scalar = hmac.digest(AUTHKEY.read_bytes(), f"postgresql {server.resource}".encode(), "sha256")
-    # RFC 5915: an ECPrivateKey on the curve P-256.
-    der = bytes.fromhex("30310201010420") + scalar + bytes.fromhex("a00a06082a8648ce3d030107")
     with TemporaryDirectory(dir=server.run) as private:
         key, config, crt, own = (Path(private, name) for name in ("key", "config", "crt", "own"))
-        key.with_suffix(".der").write_bytes(der)
-        _openssl("ec", "-inform", "DER", "-in", key.with_suffix(".der"), "-out", key)
+        _openssl("ec", "-out", key, stdin=_derive_authority(server))
         config.write_text(_OPENSSL, "ascii")
         new, days = ("req", "-new", "-config", config, "-subj"), ("-days", "36500")
         _openssl(*new, "/CN=muster", "-x509", "-extensions", "ca", "-key", key, "-out", crt, *days)
@@ -205,9 +201,26 @@ def write_certificates(server: Server) -> None:
         signed = _openssl(
             "x509", "-req", "-CA", crt, "-CAkey", key, "-CAcreateserial", *days, stdin=request
         )
-        _write(server, "ca.crt", crt.read_text("ascii"))
         _write(server, "tls.crt", signed)
         _write(server, "tls.key", own.read_text("ascii"))
+        _write(server, "ca.crt", crt.read_text("ascii"))  # last, for `has_current_authority`
+
+
+def has_current_authority(server: Server) -> bool:
+    """Return True if the certificates derive from the present authkey. Raises StepError."""
+    wanted = _openssl("ec", "-pubout", stdin=_derive_authority(server))
+    return _openssl("x509", "-noout", "-pubkey", "-in", server.run / "ca.crt") == wanted
+
+
+def _derive_authority(server: Server) -> str:
+    """Return its private key, as PEM."""
+    if not (authkey := AUTHKEY.read_bytes()).strip():  # anybody could derive that one
+        raise programs.StepError(f"{AUTHKEY} is empty")
+    scalar = hmac.digest(authkey, f"postgresql {server.resource}".encode(), "sha256")
+    # RFC 5915: an ECPrivateKey on the curve P-256.
+    der = bytes.fromhex("30310201010420") + scalar + bytes.fromhex("a00a06082a8648ce3d030107")
+    label = "EC PRIVATE KEY-----\n"
+    return f"-----BEGIN {label}{base64.encodebytes(der).decode()}-----END {label}"
 
 
 def _openssl(*arguments: str | Path, stdin: str = "") -> str:

@@ -19,6 +19,7 @@ class Task(Enum):
     REPOINT = "repoint.lock", ""  # a notification starts it
     UPDATE_VOTERS = "balance.lock", "balanced"  # primary.py
     BACK_UP = "maintain.lock", "maintained"  # primary.py
+    FOLLOW_KEY = "authority.lock", "certified"  # authority.py
 
     def __init__(self, lock: str, stamp: str) -> None:
         self.lock, self.stamp = lock, stamp
@@ -57,7 +58,10 @@ def find_due(
     elif mode is not Mode.FOLLOWING or vitals.replication != "streaming":
         wanted[Task.JOIN] = ""
     return {
-        task: subject
-        for task, subject in wanted.items()
-        if (stamp := stamps.get(task)) is None or stamp.subject != subject or stamp.until <= now
+        task: subject for task, subject in wanted.items() if is_due(stamps.get(task), subject, now)
     }
+
+
+def is_due(stamp: Stamp | None, subject: str, now: float) -> bool:
+    """Return True if a periodic job with this stamp has something to do."""
+    return stamp is None or stamp.subject != subject or stamp.until <= now

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 
 RUN_ROOT, SOCKETS = Path("/run/muster-postgresql"), Path(postgresql_options.SOCKETS)
 ROLE = postgresql_options.ROLE
+AUTHKEY = Path("/etc/pacemaker/authkey")  # the certificates derive from it
 _BINARIES = ("usr/lib/postgresql/{}/bin", "usr/pgsql-{}/bin")  # Debian's and PGDG's; else /usr/bin
 _REACTION = 2.0  # seconds for the postmaster to act on a signal
 _OPENING = 5  # seconds after which a standby that admits no session counts as closed
@@ -278,6 +279,14 @@ def _lines(path: Path) -> list[str]:
         return path.read_text("utf-8", "replace").split("\n")
     except OSError:
         return [""]
+
+
+def read_key_version() -> str:
+    """Return a text that changes with `AUTHKEY`; "" while that is missing."""
+    with suppress(OSError):
+        status = AUTHKEY.stat()
+        return f"{status.st_ino} {status.st_ctime_ns} {status.st_size}"
+    return ""
 
 
 def system_id(data: Path) -> str:

@@ -49,6 +49,13 @@ ELSEWHERE = {
         "operations/test_backup_to_s3.py",
     ),
     "sudo sh -c '(echo pacemaker": "security/test_root_distrust.py, on every member",
+    **dict.fromkeys(
+        (
+            "aws secretsmanager get-secret-value --secret-id muster/postgres",
+            "sudo -u postgres psql",
+        ),
+        "postgresql/test_break_in.py",
+    ),
     "sudo muster token rotate": "operations/test_token_rotation.py",
     "sudo muster join --cluster web": "founding/test_user_data.py, with join.yaml",
 }
