@@ -181,6 +181,7 @@ def test_rollout_waits_for_a_second_standby_and_stops_at_the_first_failure(clust
     assert db.primary() == primary
 
 
+@pytest.mark.soak
 def test_closed_port_is_refused_before_anything_stops(cluster, db):
     options = f'archive = "{ARCHIVE}"\nport = 5544'
     started = everywhere(db, "select pg_postmaster_start_time()")
