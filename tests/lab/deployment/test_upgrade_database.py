@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from clusters import found
-from kinds.databases import EXAMPLE, database_kind
+from kinds.databases import ARCHIVE, EXAMPLE, database_kind
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
 from observe import bring
@@ -26,12 +26,20 @@ trap 'touch /run/installed; wait; rm /run/installed' EXIT
 dpkg --install /root/newer.deb >&2
 sync -f /usr/lib/muster
 """
+FILES = "md5sum /var/lib/dpkg/info/muster.md5sums"
+# Under a job's lock no run of the former release is left, so the new one writes the next stamp.
+RUN = "cd /run/muster-postgresql/db"
+FORGET_RUNS = (
+    f"{RUN}; flock --shared tune.lock rm -f tuned; flock --shared upkeep.lock rm -f upkept"
+)
+HAVE_RUN = f"{RUN}; test -e tuned && test -e upkept && echo yes || true"
 
 
 def test_upgrade_restarts_and_copies_nothing_and_mixed_releases_fail_over():
     older = os.environ.get("MUSTER_OLDER")
     assert older, "no older package is named. Run: make upgrade-from OLDER=FILE"
-    kind = database_kind("pgupgrade", EXAMPLE, suite="trixie" if "+deb13" in older else "bookworm")
+    spec = f'{EXAMPLE}options = {{ archive = "{ARCHIVE}" }}\n'
+    kind = database_kind("pgupgrade", spec, suite="trixie" if "+deb13" in older else "bookworm")
     with found(kind, extra=UPGRADE_PACKAGES, package=Path(older).resolve()) as cluster:
         db = Database.of(cluster)
         with db.client() as commits:
@@ -40,9 +48,12 @@ def test_upgrade_restarts_and_copies_nothing_and_mixed_releases_fail_over():
             db.psql(first, "create table old as select generate_series(1, 100000)", "app")
 
             upgrade(cluster, db, first)
+            await_archiving(db, first)  # the older release has elected it
             second = fail_over(db, commits)  # to the older release
             upgrade(cluster, db, db.others(first, second)[0])
-            fail_over(db, commits)  # from it
+            await_archiving(db, fail_over(db, commits))  # from it
+            switch_over(cluster, db, commits, second)  # to the older release
+            switch_over(cluster, db, commits, first)  # from it
             upgrade(cluster, db, second)
 
             await_slots(db)
@@ -55,13 +66,29 @@ def test_upgrade_restarts_and_copies_nothing_and_mixed_releases_fail_over():
 
 
 def upgrade(cluster, db, node):
-    """Install the package, and wait until its agent has set the bound of the slots."""
+    """Install the package, and wait until its agent has run its periodic jobs."""
     before = [db.psql(each, STARTED) for each in db.nodes]
+    files = cluster.run(node, FILES)
     bring(db.lab, node.instance_id, newest_package(CHECKOUT, db.lab.suite), "/root/newer.deb")
     assert cluster.run(node, INSTALL) == "", "a call of the agent failed during the installation"
-    db.until(lambda: db.psql(node, "show max_slot_wal_keep_size") != "-1", "the new agent works")
+    assert cluster.run(node, FILES) != files, "$MUSTER_OLDER is this checkout's package"
+    cluster.run(node, FORGET_RUNS)
+    db.until(lambda: cluster.run(node, HAVE_RUN), "the new agent works")
     db.healthy()
     assert [db.psql(each, STARTED) for each in db.nodes] == before
+
+
+def await_archiving(db, primary):
+    segment = db.psql(primary, "select pg_walfile_name(pg_switch_wal())")
+    last = "select last_archived_wal from pg_stat_archiver"
+    db.until(lambda: db.psql(primary, last) >= segment, "the segment is archived")
+
+
+def switch_over(cluster, db, commits, target):
+    cluster.run(target, f"muster move db {target.hostname}")
+    assert db.primary() == target
+    db.assert_recovers(commits)
+    print("pauses of commits up to this switchover:", commits.pauses())
 
 
 def fail_over(db, commits):
@@ -70,4 +97,5 @@ def fail_over(db, commits):
     db.lab.kill(lost.instance_id)
     db.until(lambda: db.promoted() in db.others(lost), "another primary")
     db.assert_recovers(commits)
+    print("pauses of commits up to this failover:", commits.pauses())
     return db.primary()
