@@ -10,7 +10,7 @@ from muster_common.messages.cluster.last_copy import (
 )
 from muster_common.pacemaker.placement import read_placement
 from muster_common.replicas.count import count
-from muster_common.replicas.model import Configuration
+from muster_common.replicas.model import Configuration, Copy, Replica, ReplicaSet, ReplicaState
 from muster_common.safety import last_copy
 from muster_common.safety.last_copy import Request
 from promotable import STATEFUL, crm_mon_xml
@@ -109,3 +109,30 @@ def test_only_a_current_replica_is_promoted(name):
     found = replicas("primary", "current", "behind", "unknown")
     codes = [code(last_copy.promotion_objection(found, name, node)) for node in "bcd"]
     assert codes == [None, COPY_NOT_CURRENT.code, COPY_NOT_CURRENT.code]
+
+
+def create_set(*copies):
+    primary = Replica("a", ReplicaState.PROMOTED, Copy.CURRENT, True, 10)
+    return [ReplicaSet("db", "db-clone", ("db",), (primary, *copies))]
+
+
+def test_diskless_node_may_be_promoted_but_excuses_no_other():
+    found = create_set(
+        Replica("b", ReplicaState.READY, Copy.NONE), Replica("c", ReplicaState.BEHIND, Copy.BEHIND)
+    )
+    codes = [code(last_copy.promotion_objection(found, "db", node)) for node in "bc"]
+    assert codes == [None, COPY_NOT_CURRENT.code]
+
+
+@pytest.mark.parametrize(
+    ("state", "score", "wanted"),
+    [
+        (ReplicaState.UNKNOWN, None, ONE_COPY_LEFT),
+        (ReplicaState.UNKNOWN, 5, None),
+        (ReplicaState.EXCLUDED, None, None),
+    ],
+)
+def test_replica_is_awaited_only_until_its_agent_has_judged_it(state, score, wanted):
+    ready = Replica("b", ReplicaState.READY, Copy.CURRENT, True, 5)
+    found = create_set(ready, Replica("c", state, score=score))
+    assert code(last_copy.objection(found, "a", Request.STANDBY)) == code(wanted)
