@@ -33,6 +33,7 @@ PAGES = (
     "upgrading",
     "security-peers",
 )
+OF_POSTGRESQL = ("SECRET=muster/postgres/db", "sudo -u postgres psql")  # these begin whole blocks
 # What is run elsewhere, by its first words.
 ELSEWHERE = {
     "make demo": "tooling/test_demo.py",
@@ -49,13 +50,7 @@ ELSEWHERE = {
         "operations/test_backup_to_s3.py",
     ),
     "sudo sh -c '(echo pacemaker": "security/test_root_distrust.py, on every member",
-    **dict.fromkeys(
-        (
-            "aws secretsmanager get-secret-value --secret-id muster/postgres",
-            "sudo -u postgres psql",
-        ),
-        "postgresql/test_break_in.py",
-    ),
+    **dict.fromkeys(OF_POSTGRESQL, "postgresql/test_break_in.py"),
     "sudo muster token rotate": "operations/test_token_rotation.py",
     "sudo muster join --cluster web": "founding/test_user_data.py, with join.yaml",
 }
@@ -197,7 +192,7 @@ def test_commands_of_the_guides_succeed(web: QuickStart) -> None:
         for name in PAGES
         for block in blocks(name, "sh")
         if block not in SETUP
-        for command in commands(block)
+        for command in ([block] if block.startswith(OF_POSTGRESQL) else commands(block))
     ]
     skipped = set()
     for name, command in typed:
