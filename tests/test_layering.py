@@ -83,7 +83,7 @@ LAYERS = {
     """,
     "muster_supervisor": """
         data
-        drill_files
+        drill_files grow_mount
         observation liveness own_fence successor rejoin_delay report announcer view_lag drill_token
         disks.selection disks.notes
         disks.health

@@ -11,6 +11,7 @@ MOUNT_AGENT = "ocf:heartbeat:Filesystem"
 MOUNTS = "/mnt/muster"  # each shared disk or EFS file system is mounted below it, by its name
 OWN_PREFIX = ".muster-"  # of muster's own files on a store
 FILE_SYSTEMS = ("ext4", "xfs")  # of a shared disk
+VOLUME_MARK = "x-muster.data-volume"  # the option in a data volume's entry of /etc/fstab
 
 _SYSTEM = (
     *("/bin", "/boot", "/dev", "/lib", "/lib64", "/proc", "/run", "/sbin", "/sys", "/tmp"),  # noqa: S108

@@ -13,6 +13,7 @@ from muster_supervisor.duties.disks import DiskWatch
 from muster_supervisor.duties.drill import DrillKill
 from muster_supervisor.duties.drill_data import DrillData
 from muster_supervisor.duties.expiry import ExpiryWatch
+from muster_supervisor.duties.growth import GrowthWatch
 from muster_supervisor.duties.logs import LogRequests
 from muster_supervisor.duties.readiness import ReadinessWatch
 from muster_supervisor.duties.retries import Retrier
@@ -39,6 +40,7 @@ DUTIES: Sequence[Callable[[Host], Duty]] = (
     AddressWatch,
     BackupWatch,
     DiskWatch,
+    GrowthWatch,
     CibFileWatch,
 )
 _SHORTEST_PAUSE = 0.2  # seconds; bounds the rate while the membership flaps

@@ -75,6 +75,7 @@ LAUNCHERS = {
         [APPLICATION, LIBRARIES],
     ),
     f"{STARTED}/muster-format-disk": ("muster_helper.data_volume.shared", [APPLICATION, LIBRARIES]),
+    f"{STARTED}/muster-grow": ("muster_supervisor.grow_mount", [APPLICATION]),
     f"{STARTED}/muster-helper": ("muster_helper.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-monitor": ("muster_monitor.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-operate": ("muster.jobs.__main__", [APPLICATION, LIBRARIES]),

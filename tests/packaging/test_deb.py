@@ -68,6 +68,7 @@ PROGRAMS = {
     "usr/libexec/muster/muster-balancer",
     "usr/libexec/muster/muster-data-volume",
     "usr/libexec/muster/muster-format-disk",
+    "usr/libexec/muster/muster-grow",
     "usr/libexec/muster/muster-helper",
     "usr/libexec/muster/muster-monitor",
     "usr/libexec/muster/muster-operate",

@@ -74,6 +74,13 @@ DISK_UNCHECKED = Message(
     " for an immutable flag with `sudo lsattr -d {mount}`, and for denials in the audit log",
     Severity.WARNING,
 )
+DISK_UNGROWN = Message(
+    "disk-not-grown",
+    "the file system {mount} of {node} cannot be grown to the size of its volume",
+    "the last attempt failed; muster repeats it every minute",
+    "run `sudo journalctl -u muster-grow` and `sudo journalctl -k -p warning` on {node} to see why",
+    Severity.WARNING,
+)
 DISK_STANDBY = Message(
     "disk-standby",
     "{node} has put itself on standby",

@@ -48,6 +48,7 @@ class Trouble(StrEnum):
     FAILING = "failing"  # writes end with an I/O error
     SLOW = "slow"  # the check waits, while the device completes other writes
     UNCHECKED = "unchecked"  # the check fails for a reason that says nothing about the disk
+    UNGROWN = "ungrown"  # it could not be grown to the size of its volume
 
 
 @dataclass(frozen=True)

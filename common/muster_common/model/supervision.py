@@ -108,6 +108,7 @@ class Supervision:
         is_view_outdated: after a crash of the stack, and while the node rejoins after a hang.
             musterd also sets it from `VERIFIED_FILE`.
         is_cib_unsaved: cib.xml is damaged, or stays behind Pacemaker's configuration.
+        ungrown: this node's mount points that could not be grown to their volumes.
     """
 
     running: bool = True
@@ -125,3 +126,4 @@ class Supervision:
     disks: tuple[NodeDisks, ...] = ()
     is_view_outdated: bool = False
     is_cib_unsaved: bool = False
+    ungrown: tuple[str, ...] = ()

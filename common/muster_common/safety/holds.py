@@ -28,6 +28,7 @@ class Action(StrEnum):
     ABANDON_LAUNCH = "give up a new instance that has failed"
     DRAIN_FOR_EVENT = "move resources off a node before EC2 interrupts it"
     REPORT_DATA = "record that a service's files would stay behind"
+    GROW = "grow a file system to the size of its volume"
 
     DRAIN = "move resources off a node for its reboot"
     REBOOT = "reboot a drained node"
@@ -73,6 +74,7 @@ REPAIRS: Mapping[Action, tuple[Kind, ...]] = {
     Action.ABANDON_LAUNCH: (Kind.MANUAL_MODE, Kind.MAINTENANCE, Kind.LAUNCH_PAUSE),
     Action.DRAIN_FOR_EVENT: _TURN_TAKEN,
     Action.REPORT_DATA: (Kind.NO_QUORUM, Kind.FENCE, Kind.HANG),  # it would restart a transition
+    Action.GROW: (Kind.MAINTENANCE,),  # a service that lacks space may keep the cluster busy
 }
 """What answers a fault. These rows never contain `activity.MARKED`."""
 

@@ -10,6 +10,7 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from muster_common import polling
+from muster_common.data_directories import FILE_SYSTEMS
 from muster_common.errors import HelperError
 from muster_common.host import pacemaker_environment
 from muster_common.host.paths import Paths
@@ -63,8 +64,11 @@ def main(arguments: list[str] | None = None) -> int:
     parser.add_argument(
         "--timeout", type=int, default=60, metavar="SECONDS", help="to wait for EC2 and the disk"
     )
+    parser.add_argument("--format", choices=FILE_SYSTEMS, default="ext4", help="of a new volume")
     options = parser.parse_args(arguments)
-    volume = DataVolume(options.device, options.path, Paths(), PcsRunner(), _describe)
+    volume = DataVolume(
+        options.device, options.path, Paths(), PcsRunner(), _describe, options.format
+    )
 
     def attempt() -> None:
         with open(os.open(_LOCK, os.O_WRONLY | os.O_CREAT, 0o600), "wb") as lock:

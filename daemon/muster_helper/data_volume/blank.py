@@ -8,6 +8,8 @@ from muster_helper.data_volume.contents import Contents
 from muster_helper.system.ec2_instance import AttachedVolume
 
 TIMEOUT = 900.0  # seconds; mkfs takes a minute on the largest volumes
+# Without discards, which EBS does not need, and without force.
+MKFS = {"ext4": ("mkfs.ext4", "-q", "-E", "nodiscard"), "xfs": ("mkfs.xfs", "-q", "-K")}
 # Seconds after its creation in which random contents count as unwritten. Later they are as likely
 # to be somebody's ciphertext.
 YOUNG = 3600.0

@@ -8,16 +8,16 @@ import os.path
 from pathlib import Path
 
 from muster_common import atomic_files, nvme
+from muster_common.data_directories import VOLUME_MARK
 
 PENDING = "pending"  # in place of a serial number
-_MARK = "x-muster.data-volume"
 # The order also unmounts the volume only after Pacemaker has stopped its resources.
 _OPTIONS = (
     "nofail",
     "x-systemd.device-timeout=30s",
     "x-systemd.before=pacemaker.service",
     "x-systemd.before=pacemaker_remote.service",
-    _MARK,
+    VOLUME_MARK,
 )
 
 
@@ -32,7 +32,7 @@ def _is_entry(line: str, path: str) -> bool:
 
 def has_other_entry(file: Path, path: str) -> bool:
     """Return True if somebody else's entry has this mount point."""
-    return any(_is_entry(line, path) and _MARK not in line for line in _lines(file))
+    return any(_is_entry(line, path) and VOLUME_MARK not in line for line in _lines(file))
 
 
 def serial(file: Path, path: str) -> str | None:

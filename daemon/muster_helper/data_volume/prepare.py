@@ -20,6 +20,7 @@ from pathlib import Path
 from muster_common import nvme
 from muster_common.data_directories import FILE_SYSTEMS
 from muster_common.errors import HelperError
+from muster_common.host import growth
 from muster_common.host.paths import Paths
 from muster_common.host.runner import Runner, require_success
 from muster_common.messages import data_volume as messages
@@ -34,6 +35,7 @@ class DataVolume:
 
     Attributes:
         describe: returns EC2's description of the volume that is attached under a name.
+        new_file_system: for an empty volume.
     """
 
     device: str
@@ -41,6 +43,7 @@ class DataVolume:
     paths: Paths
     run: Runner
     describe: Callable[[str], AttachedVolume | None]
+    new_file_system: str = "ext4"
 
     def prepare(self) -> None:
         """Mount the volume. One that was mounted here before needs no call to EC2.
@@ -57,6 +60,7 @@ class DataVolume:
             fstab.write(table, self.path, fstab.PENDING)
         elif disk := self._disk(known):
             self._mount(disk, known)
+            self._grow()
             return
         volume, disk = self._find()
         if nvme.serial(volume.id) == known:  # its disk has just appeared
@@ -70,11 +74,14 @@ class DataVolume:
         # systemd would unmount a file system whose unit still names another device.
         self._try("systemctl", "daemon-reload")
         self._mount(disk, volume.id)
-        directory = str(self._directory)
         if file_system is None:
-            self._try("restorecon", directory)
-        else:  # the volume may be larger than its snapshot
-            self._try(*(("xfs_growfs", directory) if file_system == "xfs" else ("resize2fs", disk)))
+            self._try("restorecon", self._directory)
+        self._grow()
+
+    def _grow(self) -> None:
+        """The volume may be larger than its snapshot, or than at the last boot."""
+        with suppress(OSError):  # the supervisor tries again, and reports it
+            growth.grow(self._directory, self.paths)
 
     @property
     def _directory(self) -> Path:
@@ -150,7 +157,8 @@ class DataVolume:
                 messages.DATA_VOLUME_NO_DISK(volume=volume.id, device=self.device, path=self.path),
                 refused=False,
             )
-        words = ["mkfs.ext4", "-q", "-L", "muster-data", "-E", "nodiscard", str(disk)]
+        blank.erase_chance_signature(self.run, disk)
+        words = [*blank.MKFS[self.new_file_system], "-L", "muster-data", str(disk)]
         failed = messages.DATA_VOLUME_COMMAND_FAILED(program=words[0], volume=volume.id, why="")
         require_success(self.run(words, timeout=blank.TIMEOUT), failed)
 

@@ -27,8 +27,6 @@ from muster_helper.system.node import Host
 from muster_spec.spec.schema import Spec
 from muster_spec.tables import shared_disks
 
-# Without discards, which EBS does not need, and without force.
-_MKFS = {"ext4": ("mkfs.ext4", "-q", "-E", "nodiscard"), "xfs": ("mkfs.xfs", "-q", "-K")}
 _ASK = 30.0  # seconds
 
 
@@ -75,8 +73,8 @@ def format_new(
     if name is None or host.paths.below(f"/dev/{name}").resolve() != disk:  # udev's link is stale
         raise refusal(messages.DISK_MISSING)
     blank.erase_chance_signature(host.run, disk)
-    failed = DATA_VOLUME_COMMAND_FAILED(program=_MKFS[kind][0], volume=volume.id, why="")
-    require_success(host.run([*_MKFS[kind], str(disk)], timeout=blank.TIMEOUT), failed)
+    failed = DATA_VOLUME_COMMAND_FAILED(program=blank.MKFS[kind][0], volume=volume.id, why="")
+    require_success(host.run([*blank.MKFS[kind], str(disk)], timeout=blank.TIMEOUT), failed)
     tools.run(live.set_attribute(tools.node_name(), mark, kind))
 
 

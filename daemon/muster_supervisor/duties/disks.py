@@ -13,7 +13,7 @@ from math import inf
 from muster_common.errors import HelperError
 from muster_common.host.systemd import COROSYNC
 from muster_common.model import supervision
-from muster_common.model.disks import DiskHold, NodeDisks
+from muster_common.model.disks import Alarm, DiskHold, NodeDisks, Trouble
 from muster_common.pacemaker import crm_mon, live
 from muster_common.pacemaker.attributes import DISK_STANDBY
 from muster_common.safety.holds import Action
@@ -96,8 +96,12 @@ class DiskWatch(Duty):
         request = self._check.request()
         answer = rules.agreed(self._channel.own_id, peers, now) if request else None
         is_due = request is not None and request == self._check.request(lost=True)
+        ungrown = (
+            Alarm(point, Trouble.UNGROWN, is_critical=False)
+            for point in self.host.report.current.ungrown
+        )
         note = Note(
-            alarms=self._check.alarms(),
+            alarms=(*self._check.alarms(), *ungrown),
             is_in_doubt=bool(in_doubt),
             is_steady=is_steady,
             request=request,

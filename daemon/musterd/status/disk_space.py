@@ -21,6 +21,7 @@ _MESSAGES = {
     (Trouble.FAILING.value, True): messages.DISK_FAILING,
     (Trouble.SLOW.value, True): messages.DISK_SLOW,
     (Trouble.UNCHECKED.value, False): messages.DISK_UNCHECKED,
+    (Trouble.UNGROWN.value, False): messages.DISK_UNGROWN,
 }
 _HOLDS = {
     DiskHold.OFF.value: messages.DISK_HELD_OFF,

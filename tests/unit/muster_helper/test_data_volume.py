@@ -1,15 +1,18 @@
 """`muster-data-volume` and `muster-format-disk` on loop devices: first what they must not do."""
 
 import os
+import re
 import struct
 import subprocess
 from dataclasses import replace
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 
 from muster_common import nvme, polling
 from muster_common.errors import HelperError
+from muster_common.host import growth
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
 from muster_common.messages import data as of_shared
@@ -20,6 +23,7 @@ from muster_helper.data_volume.prepare import DataVolume
 from muster_helper.system.ec2_instance import AttachedVolume
 from muster_helper.system.node import Host
 from muster_helper.system.pcs_runner import PcsRunner
+from muster_lab import space
 from muster_spec.spec.loader import of_tables
 
 pytestmark = [
@@ -303,7 +307,86 @@ def test_volume_from_a_snapshot_keeps_its_files(node, disk, tmp_path):
     node.volume = replace(NEW, snapshot="snap-1")
     node.prepare()
     assert (node.directory / "rows").read_text() == "1"
-    assert "resize2fs" in node.ran
+
+
+def test_new_volume_can_get_xfs_and_grows_at_the_next_boot(node, disk):
+    DataVolume("/dev/sdf", PATH, Paths(node.root), node.run, node.describe, "xfs").prepare()
+    node.unmount()
+    enlarge(node, disk)
+    node.prepare()
+    assert shell("findmnt", "--noheadings", "--output=FSTYPE", node.directory) == "xfs"
+    assert measure(node.directory) == 2
+
+
+# --- growing: first what it must not do ---
+
+
+def enlarge(node, disk, size=2 * GIB):
+    os.truncate(node.root / NEW.id, size)
+    shell("losetup", "--set-capacity", disk)
+
+
+def measure(directory):
+    usage = os.statvfs(directory)
+    return round(usage.f_blocks * usage.f_frsize / GIB)
+
+
+def mount_new(node, disk, kind):
+    shell(f"mkfs.{kind}", "-q", disk)
+    node.directory.mkdir(parents=True)
+    shell("mount", disk, node.directory)
+
+
+@pytest.mark.parametrize("kind", ["ext4", "xfs"])
+def test_only_a_mounted_file_system_on_a_whole_and_larger_volume_grows(
+    node, disk, kind, monkeypatch
+):
+    ioctl = growth.fcntl.ioctl
+
+    def only_read(descriptor, request, argument):
+        assert request >> 30 == 2, "this request changes the file system"
+        return ioctl(descriptor, request, argument)
+
+    def grows(path=node.directory):
+        return growth.grow(path, Paths(node.root))
+
+    monkeypatch.setattr(growth, "fcntl", SimpleNamespace(ioctl=only_read))
+    mount_new(node, disk, kind)
+    (node.directory / "below").mkdir()
+    assert not grows()
+    enlarge(node, disk, GIB // 2)
+    assert not grows()
+    enlarge(node, disk)
+    assert not grows(node.directory / "below")
+    serial = node.root / "sys/class/nvme/nvme1/serial"
+    serial.rename(node.root / "serial")  # like a partition, or a device of LVM or DRBD
+    assert not grows()
+    (node.root / "serial").rename(serial)
+    node.unmount()  # another node may have it now
+    assert not grows()
+
+
+def test_full_xfs_grows_under_an_open_file(node, disk):
+    mount_new(node, disk, "xfs")
+    with (node.directory / "rows").open("wb", buffering=0) as rows:
+        space.fill(node.directory / "filler", 0)
+        enlarge(node, disk)
+        assert growth.grow(node.directory, Paths(node.root))
+        os.posix_fallocate(rows.fileno(), 0, GIB // 2)
+    assert measure(node.directory) == 2
+    assert not growth.grow(node.directory, Paths(node.root))
+
+
+def test_ext4_grows_where_the_kernel_allows_it(node, disk):
+    mount_new(node, disk, "ext4")
+    enlarge(node, disk)
+    capabilities = re.search(r"CapEff:\s*(\w+)", Path("/proc/self/status").read_text())[1]
+    if int(capabilities, 16) >> 24 & 1:  # CAP_SYS_RESOURCE, which some containers lack
+        assert growth.grow(node.directory, Paths(node.root))
+        assert measure(node.directory) == 2
+    else:
+        with pytest.raises(PermissionError):
+            growth.grow(node.directory, Paths(node.root))
 
 
 @pytest.mark.usefixtures("disk")

@@ -58,6 +58,7 @@ from muster_supervisor.duties.cib_file import CibFileWatch
 from muster_supervisor.duties.data import DataWatch
 from muster_supervisor.duties.drill import DrillKill
 from muster_supervisor.duties.drill_data import DrillData
+from muster_supervisor.duties.growth import GrowthWatch, MountedVolume
 from muster_supervisor.retry import failures
 from musterd.lifecycle.scaling_rules import Act
 from musterd.operations import fence_verification, maintenance, reboots
@@ -173,7 +174,16 @@ def report_data(kind):
     return duty._tools.run.called
 
 
+def grow(kind):
+    run = Mock(return_value=RunResult(0, "", ""))
+    duty = GrowthWatch(ScriptedHost(run))
+    duty.seen, duty._list_volumes = observation(kind), lambda: [MountedVolume("/d", 1, "8", "")]
+    duty.work(duty.seen)
+    return run.called
+
+
 SUPERVISOR = {
+    Action.GROW: grow,
     Action.REPORT_DATA: report_data,
     Action.SAVE_CIB: save_cib,
     Action.USE_BAD_DISK: use_bad_disk,
