@@ -64,6 +64,7 @@ _DESCRIBED: dict[str, Callable[[Spec], bool]] = {
     ),
     "SecurityGroups": lambda _: True,
     "Volumes": lambda spec: _fences(spec) or bool(spec.shared_disk),
+    "VolumesModifications": lambda spec: any(each.create for each in spec.shared_disk),
     "InstanceTypes": lambda spec: _fences(spec) or bool(spec.floating_ips or spec.shared_disk),
     "InstanceStatus": _fences,
     "SpotInstanceRequests": _fences,
@@ -111,6 +112,7 @@ def _provisioning(spec: Spec, scope: Scope) -> Iterator[Statement]:
     if new:
         size, iops = max(each.size for each in new), max(each.iops for each in new)
         yield statements.create_volumes(scope, (each.kind for each in new), size, iops)
+        yield statements.modify_volumes(scope)
     if new or _allocates(spec):
         yield statements.tag_on_creation(scope, addresses=_allocates(spec), volumes=bool(new))
 
@@ -231,6 +233,7 @@ def generic() -> dict[str, list[Statement]]:
             statements.attach_volumes(scope),
             statements.allocate_address(scope),
             statements.create_volumes(scope, ("io1", "io2"), size=1024, iops=10_000),
+            statements.modify_volumes(scope),
             statements.tag_on_creation(scope, addresses=True, volumes=True),
             statements.token(scope),
             statements.only_imds_v2(),
@@ -266,6 +269,7 @@ def module_template() -> str:
         statements.attach_volumes(scope),
         statements.allocate_address(scope),
         statements.create_volumes(scope, [], size=0, iops=0),
+        statements.modify_volumes(scope),
         statements.tag_on_creation(scope, addresses=False, volumes=False),
         statements.token(scope),
         statements.publish_alerts([]),

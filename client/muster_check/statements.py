@@ -160,6 +160,12 @@ def create_volumes(scope: Scope, kinds: Iterable[str], size: int, iops: int) -> 
     return allow(sid, ["ec2:CreateVolume"], scope.ec2("volume/*"), condition)
 
 
+def modify_volumes(scope: Scope) -> Statement:
+    """Allow growing the cluster's shared disks, but not the nodes' other volumes."""
+    condition: Conditions = {**scope.tagged, "StringLike": {"aws:ResourceTag/muster:disk": "*"}}
+    return allow("GrowSharedDisk", ["ec2:ModifyVolume"], scope.ec2("volume/*"), condition)
+
+
 def tag_on_creation(scope: Scope, *, addresses: bool, volumes: bool) -> Statement:
     """Allow tagging during creation only: a node that could tag anything could add members."""
     made = {

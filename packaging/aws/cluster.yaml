@@ -309,6 +309,7 @@ Resources:
                   - "ec2:DescribeRouteTables"
                   - "ec2:DescribeSecurityGroups"
                   - "ec2:DescribeVolumes"
+                  - "ec2:DescribeVolumesModifications"
                   - "ec2:DescribeInstanceTypes"
                   - "ec2:DescribeInstanceStatus"
                   - "ec2:DescribeSpotInstanceRequests"
@@ -396,6 +397,15 @@ Resources:
                   NumericLessThanEquals:
                     "ec2:VolumeSize": "1024"
                     "ec2:VolumeIops": "10000"
+              - Sid: "GrowSharedDisk"
+                Effect: "Allow"
+                Action: "ec2:ModifyVolume"
+                Resource: !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:volume/*"
+                Condition:
+                  StringEquals:
+                    "aws:ResourceTag/muster:cluster": !Sub "${ClusterName}"
+                  StringLike:
+                    "aws:ResourceTag/muster:disk": "*"
               - Sid: "TagOnlyWhatIsBeingMade"
                 Effect: "Allow"
                 Action: "ec2:CreateTags"

@@ -42,6 +42,7 @@ locals {
     "ec2:DescribeRouteTables"          = length(local.overlays) > 0 || !local.uses.secondary
     "ec2:DescribeSpotInstanceRequests" = local.uses.fencing
     "ec2:DescribeVolumes"              = local.uses.fencing || local.uses.disks || length(local.data_volumes) > 0
+    "ec2:DescribeVolumesModifications" = local.uses.new_disks
   }
   basic_created = merge(local.uses.allocate ? { AllocateAddress = "elastic-ip" } : {}, local.uses.new_disks ? { CreateVolume = "volume" } : {})
 
@@ -94,6 +95,7 @@ locals {
     ClusterToken                         = local.basic_settings.secret.source == "secretsmanager"
     CreateBoundedDisksForThisClusterOnly = local.uses.new_disks
     FencePeers                           = local.uses.fencing
+    GrowSharedDisk                       = local.uses.new_disks
     MoveElasticAddress                   = local.uses.elastic
     MoveFloatingAddress                  = local.uses.secondary
     MoveThisNameOnly                     = false # one for each zone instead

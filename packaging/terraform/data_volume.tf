@@ -10,7 +10,11 @@ locals {
   # of EC2 at the first one.
   mounts = {
     for stage, seconds in { bootcmd = 60, runcmd = 3000 } : stage => [
-      for each in local.data_volumes : ["/usr/libexec/muster/muster-data-volume", "--timeout=${seconds}", local.data_device, each.path]
+      for each in local.data_volumes : concat(
+        ["/usr/libexec/muster/muster-data-volume", "--timeout=${seconds}"],
+        each.format == "ext4" ? [] : ["--format=${each.format}"],
+        [local.data_device, each.path],
+      )
     ]
   }
 

@@ -123,13 +123,14 @@ variable "root_volume_gib" {
 }
 
 variable "data_volume" {
-  description = "Gives each new node an encrypted volume at `path`, empty or from `snapshot_id`, which outlives its instance. `snapshots` are taken `every_hours`, counted from `at` (UTC); `keep = 0` turns them off."
+  description = "Gives each new node an encrypted volume at `path`, empty or from `snapshot_id`, which outlives its instance. A larger `size_gib`, or another `type`, `iops` or `throughput`, also changes the existing volumes. `snapshots` are taken `every_hours`, counted from `at` (UTC); `keep = 0` turns them off."
   type = object({
     size_gib              = number
     path                  = optional(string, "/var/lib/muster-data")
     type                  = optional(string, "gp3")
     iops                  = optional(number)
     throughput            = optional(number)
+    format                = optional(string, "ext4")
     snapshot_id           = optional(string)
     delete_on_termination = optional(bool, false)
     snapshots = optional(object({
@@ -143,6 +144,11 @@ variable "data_volume" {
   validation {
     condition     = var.data_volume == null || can(regex("^[1-9][0-9]*$", var.data_volume.size_gib))
     error_message = "size_gib must be a whole number of GiB."
+  }
+
+  validation {
+    condition     = var.data_volume == null ? true : contains(["ext4", "xfs"], var.data_volume.format)
+    error_message = "format must be ext4 or xfs."
   }
 
   validation {

@@ -18,6 +18,7 @@ from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.image import import_snapshot, launch, remote
 from muster.image import roll as replace_instances
+from muster_common.aws.volume_changes import VolumeChange
 from muster_common.errors import CloudError
 from muster_common.model.balancer import Target
 from muster_helper.system import ec2_instance
@@ -162,6 +163,8 @@ async def _node(region: Region, _folder: Path) -> None:
     await asyncio.to_thread(ec2_instance.status_checks, [one], region.estate.region)
     await asyncio.to_thread(ec2_instance.read_group_rules, [one], region.estate.region)
     await asyncio.to_thread(ec2_instance.owned, region.estate.region, addresses=True, volumes=True)
+    larger = VolumeChange(volume.volume_id, {"Size": 8, "Iops": 200})
+    await asyncio.to_thread(ec2_instance.modify_volume, larger, region.estate.region, lambda: None)
 
 
 async def muster(*words: object) -> None:

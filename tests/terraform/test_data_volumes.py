@@ -40,6 +40,14 @@ async def test_no_change_deletes_or_detaches_a_data_volume(region, aws, tmp_path
     await asyncio.to_thread(tofu.apply, "-replace=aws_instance.node[0]")
     [new] = volumes() - first
     assert (volumes(), region.estate.volumes[new].size) == ({*first, new}, 60)
+    assert {region.estate.volumes[each].size for each in first} == {60}
+
+    for size in (40, 55):  # when planning, and by muster
+        tofu.variables["data_volume"] = {"size_gib": size}
+        with pytest.raises(AssertionError, match=r"cannot\s+shrink"):
+            await asyncio.to_thread(tofu.apply)
+    [template] = region.estate.launch_templates.values()
+    assert len(template.versions) == 2
 
     tofu.variables["data_volume"] = None
     assert not [each for each in await asyncio.to_thread(tofu.changes) if "aws_instance" in each]

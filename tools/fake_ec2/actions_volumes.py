@@ -129,6 +129,7 @@ async def describe_volumes(request: Request) -> Answer:
     params, estate = request.params, request.seen
     named = [estate.volume(i) for i in params.get("VolumeIds", [])]
     fields: dict[str, Values[Volume]] = {
+        "attachment.device": lambda one: [each.device for each in one.attachments.values()],
         "attachment.instance-id": lambda one: list(one.attachments),
         "attachment.status": lambda one: ["attached" for _ in one.attachments],
         "availability-zone": lambda one: [one.zone],

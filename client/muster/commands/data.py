@@ -51,6 +51,19 @@ def configure(parser: argparse.ArgumentParser) -> None:
             mode("--dry-run", action="store_true", help="only show what would happen")
             mode("--yes", action="store_true", help="do not ask")
         remote_options.declare_any_node(verb)
+    summary = "grow each node's data volume; for a shared disk, use `muster apply`"
+    _declare_grow(verbs.add_parser("grow", help=summary, description=f"G{summary[1:]}."))
+
+
+def _declare_grow(parser: argparse.ArgumentParser) -> None:
+    add = parser.add_argument
+    add("--cluster", required=True, metavar="NAME", help="the cluster's name")
+    add("--region", metavar="NAME", help="default: the AWS CLI's")
+    add("--size", type=int, metavar="GIB", help="the new size; it cannot be undone")
+    add("--iops", type=int, metavar="N", help="the new IOPS")
+    add("--throughput", type=int, metavar="MIB", help="the new MiB/s, for gp3")
+    add("--type", choices=("gp3", "io1", "io2"), help="the new volume type")
+    add("--device", metavar="NAME", help="default: /dev/sdf or /dev/sdz, as in the module")
 
 
 def run(options: argparse.Namespace, context: Context) -> int:
@@ -59,6 +72,10 @@ def run(options: argparse.Namespace, context: Context) -> int:
         return sites.serve_step(options.step, context)
     if options.verb is None:
         raise UsageError(f"name a verb: {', '.join(_VERBS)}", fix="muster data --help")
+    if options.verb == "grow":
+        from muster.data import grow  # lazy import: only this verb needs it
+
+        return grow.run(options, context)
     request = _parse_request(options, context.wall()) if options.verb == "restore" else None
     site: Site
     if remote_options.is_forwarded(options):

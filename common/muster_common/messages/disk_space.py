@@ -4,7 +4,11 @@ from muster_common.messages.cluster.last_copy import BEFORE_TERMINATING
 from muster_common.messages.message import Message, Severity
 
 _HARM = "Services, Corosync and Pacemaker fail when they cannot write"
-_FREE_SPACE = "free some space on {node}, or grow the volume; `sudo du -xh -d 2 {mount} | sort -h`"
+_FREE_SPACE = (
+    "to grow a shared disk, raise `size` in its [[shared_disk]] and run `muster apply`; for a data"
+    " volume, raise `size_gib` in `data_volume`. With the module, run `tofu apply` for both"
+    " (docs/growing.md). Or free some space on {node}; `sudo du -xh -d 2 {mount} | sort -h`"
+)
 _FREE_INODES = "remove unneeded files on {node}; `sudo du -x --inodes -d 3 {mount} | sort -n`"
 
 DISK_FILLING = Message(

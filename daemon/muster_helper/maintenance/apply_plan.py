@@ -1,8 +1,10 @@
 """`apply`: run exactly the commands that `muster plan` has shown, or none of them."""
 
 import time
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from xml.etree import ElementTree
 
 from muster_common import data_directories
@@ -27,7 +29,7 @@ from muster_helper.checks import preconditions
 from muster_helper.checks.guards import own_spec, refuse
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_swap, offline, pcs_tokens
-from muster_helper.maintenance import prediction
+from muster_helper.maintenance import grow_disks, prediction
 from muster_helper.maintenance.diff_config import compared
 from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import ApplyParams, Done
@@ -80,7 +82,8 @@ def _apply(found: Snapshot, params: ApplyParams) -> Done:
         device = own_spec(host, inputs.identity, inputs.tags, inputs.spec_digest).quorum.device
         if device is not None:
             pcs_tokens.authorize_device(host, device)
-    while_running = [command for command in plan.commands if not command.restart]
+    commands = _modify_volumes(host, plan.commands)
+    while_running = [command for command in commands if not command.restart]
     in_cib = [*filter(prediction.changes_cib, while_running)]
     # A new store must not start before its constraints exist, nor a mount before its agent's check.
     mounts = {
@@ -98,15 +101,26 @@ def _apply(found: Snapshot, params: ApplyParams) -> Done:
     for command in while_running:
         if command not in as_one:
             _run(host, command, after)
-    while_stopped = plan.commands[len(while_running) : -1]  # the last one starts it again
+    while_stopped = commands[len(while_running) : -1]  # the last one starts it again
     if while_stopped:
         with full_restart.around(found.again()) as deaf:
             for command in while_stopped:
                 _run(deaf, command, after)
-    left = compared(found.again(), params.compare)[0].commands if plan.commands else ()
-    if left:
+    again = compared(found.again(), params.compare)[0].commands if commands else ()
+    # EC2 has confirmed the volumes, but this process keeps its first answer about them.
+    if left := [command for command in again if command.program != grow_disks.PROGRAM]:
         raise HelperError(PLAN_INCOMPLETE(why="; ".join(each.why for each in left)), refused=False)
     return Done(tuple(command_line(command.line) for command in plan.commands))
+
+
+def _modify_volumes(host: Host, commands: Sequence[PlannedCommand]) -> list[PlannedCommand]:
+    """Run the commands for EC2, which is the most likely to refuse; return the others."""
+    for command in commands:
+        if command.program == grow_disks.PROGRAM:
+            report = partial(host.say, command_line(command.line))  # it also renews the mark
+            host.modify_volume(grow_disks.read_change(command), host.region(), report)
+            host.reach("apply:middle")
+    return [command for command in commands if command.program != grow_disks.PROGRAM]
 
 
 def _run_as_one(found: Snapshot, commands: list[PlannedCommand]) -> None:

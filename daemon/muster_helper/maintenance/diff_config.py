@@ -14,7 +14,7 @@ from muster_helper.checks import data, members, requirements, services
 from muster_helper.checks.guards import refuse, unless_of_cluster, unless_running
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_swap, cib, stonith_device
-from muster_helper.maintenance import fresh_starts, pcs_dialect, prediction
+from muster_helper.maintenance import fresh_starts, grow_disks, pcs_dialect, prediction
 from muster_helper.system import spec_history
 from muster_helper.system.node import Host
 from muster_spec.plan import build, diff, read
@@ -78,6 +78,8 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     if host.proposed_spec is None:  # previews would displace the applied version
         spec_history.remember(host, settings)
     former, known = spec_history.former(host, given, dict(params.applied))
+    is_known = grow_disks.KEY in known or grow_disks.KEY not in params.changed
+    volumes = grow_disks.plan(host, spec, facts, former if is_known else None)
     if known:
         with suppress(HelperError):  # it may need an agent or an Elastic IP that is gone
             change = replace(change, former=values_of(former), known=known)
@@ -86,9 +88,11 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     of_data = fresh_starts.Review()
     if fresh_starts.KEYS.intersection(params.changed):
         of_data = fresh_starts.review(found, spec, whole, rest.differences)
-    everything = pcs_dialect.respell(host, (*of_data.commands, *swap.commands, *rest.commands))
-    unfollowed = tuple(sorted({*swap.keys, *rest.unfollowed, *of_data.keys}))
-    differences = (*swap.differences, *rest.differences, *of_data.differences)
+    of_cib = pcs_dialect.respell(host, (*of_data.commands, *swap.commands, *rest.commands))
+    everything = (*volumes.commands, *of_cib)
+    of_volumes = {grow_disks.KEY}.intersection(params.changed if volumes.commands else ())
+    unfollowed = tuple(sorted({*swap.keys, *rest.unfollowed, *of_data.keys, *of_volumes}))
+    differences = (*swap.differences, *rest.differences, *of_data.differences, *volumes.differences)
     plan = Comparison(diff.digest(everything), everything, differences, unfollowed)
     return plan, of_data.add_input(swap.after)
 

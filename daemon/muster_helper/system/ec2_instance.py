@@ -1,15 +1,17 @@
 """Root's own EC2 queries for instances, addresses and volumes."""
 
 import os
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import AbstractContextManager, closing, contextmanager
 from dataclasses import dataclass, field
 from email.utils import parsedate_to_datetime
 from typing import TYPE_CHECKING, Any
 
-from muster_common.aws import aws_errors, imds
-from muster_common.errors import HelperError
+from muster_common.aws import aws_errors, imds, volume_changes
+from muster_common.aws.volume_changes import ModificationRefusedError, Shape, VolumeChange
+from muster_common.errors import HelperError, MusterError
 from muster_common.messages.host import EC2_NOT_ANSWERING
+from muster_common.messages.volume_changes import VOLUME_CHANGE_DENIED
 from muster_common.model.cloud import GroupRule
 from muster_common.model.security_groups import parse_rules
 from muster_helper.repair.facts import StatusCheck
@@ -44,6 +46,9 @@ class Owned:
     id: str  # allocation id or volume id
     tags: Mapping[str, str]
     address: str = ""  # the elastic address itself
+    size: int = 0  # of a volume, in GiB
+    iops: int = 0
+    kind: str = ""
 
 
 @dataclass(frozen=True)
@@ -231,7 +236,13 @@ def owned(region: str, *, addresses: bool, volumes: bool) -> tuple[Owned, ...]:
             marked: FilterTypeDef = {"Name": "tag-key", "Values": [shared_disks.TAG]}
             for page in client.get_paginator("describe_volumes").paginate(Filters=[marked]):
                 found += [
-                    Owned(each["VolumeId"], _tags(each.get("Tags")))
+                    Owned(
+                        each["VolumeId"],
+                        _tags(each.get("Tags")),
+                        size=each["Size"],
+                        iops=each.get("Iops", 0),
+                        kind=each["VolumeType"],
+                    )
                     for each in page["Volumes"]
                     if each["State"] not in shared_disks.GONE
                 ]
@@ -267,6 +278,56 @@ def attached_volume(instance_id: str, device: str, region: str) -> AttachedVolum
             if device in {each["Device"], volume["VolumeId"]}
         )
         return next(found, None)
+
+
+class _NodeCalls:
+    """`VolumeCalls` with the node's role."""
+
+    def __init__(self, client: "EC2Client") -> None:
+        self._client = client
+
+    def modify(self, change: VolumeChange) -> Shape:
+        from botocore.exceptions import ClientError
+
+        values: dict[str, Any] = {**change.values}
+        try:
+            answer = self._client.modify_volume(VolumeId=change.volume_id, **values)
+        except ClientError as error:
+            code, said = (str(error.response["Error"].get(key)) for key in ("Code", "Message"))
+            if code in aws_errors.DENIED or code in aws_errors.THROTTLED:
+                raise
+            raise ModificationRefusedError(code, said) from None
+        return answer["VolumeModification"]
+
+    def read_modification(self, volume_id: str) -> Shape:
+        named: FilterTypeDef = {"Name": "volume-id", "Values": [volume_id]}
+        answer = self._client.describe_volumes_modifications(Filters=[named])
+        return next(iter(answer["VolumesModifications"]), {})
+
+    def read_volume(self, volume_id: str) -> Shape:
+        return self._client.describe_volumes(VolumeIds=[volume_id])["Volumes"][0]
+
+
+def modify_volume(change: VolumeChange, region: str, tick: Callable[[], None]) -> None:
+    """Modify a volume, and call `tick` until that has taken effect. Raises HelperError."""
+    from botocore.exceptions import ClientError
+
+    with _ec2_client(region, f"the modification of {change.volume_id}") as client:
+        calls = _NodeCalls(client)
+        try:
+            volume_changes.await_effect(calls, change, volume_changes.request(calls, change), tick)
+        except MusterError as error:
+            raise HelperError(error.problem, refused=True) from None
+        except ClientError as error:
+            code, said = (str(error.response["Error"].get(key)) for key in ("Code", "Message"))
+            if code not in aws_errors.DENIED:
+                raise
+            denied = VOLUME_CHANGE_DENIED(
+                volume=change.volume_id,
+                command=" ".join(("aws", *change.argv, "--region", region)),
+                why=aws_errors.refused(f"ec2:{error.operation_name}", code, said, 403).problem.why,
+            )
+            raise HelperError(denied, refused=True) from None
 
 
 def _ec2_client(region: str, what: str) -> AbstractContextManager["EC2Client"]:

@@ -82,6 +82,8 @@ class Host:
         default_factory=lambda: cache(ec2_instance.owned)
     )
     """Return a region's elastic addresses and volumes: see `ec2_instance.owned`."""
+    modify_volume: Callable[..., None] = field(default=ec2_instance.modify_volume)
+    """Change a volume's size or IOPS: see `ec2_instance.modify_volume`."""
 
     resolve: Callable[[str], str] = field(default_factory=lambda: _resolved)
     """Resolve a host name to an IPv4 address; an address is returned unchanged."""
