@@ -214,12 +214,14 @@ class Region:
         instance_type: str = DEFAULT_TYPE,
         metadata: MetadataOptions | None = None,
         client_token: str | None = None,
+        volume_gib: int = 0,
     ) -> list[Instance]:
         """Call RunInstances in process; the instances are `pending` when this returns.
 
         Raises:
             AwsError: the same errors as the API.
         """
+        volume = {"DeviceName": "/dev/sdf", "Ebs": {"VolumeSize": volume_gib, "VolumeType": "gp3"}}
         launch = Launch(
             image_id=image_id,
             minimum=count,
@@ -234,6 +236,8 @@ class Region:
             profile=profile,
             metadata=copy.copy(metadata) if metadata else MetadataOptions(tags=True),
             client_token=client_token,
+            devices=(volume,) if volume_gib else (),
+            volume_tags=tuple((tags or {}).items()),
         )
         made, new = self.estate.launch(launch)
         if new:

@@ -203,12 +203,14 @@ class Lab:
         subnet_id: str | None = None,
         instance_type: str | None = None,
         data_disk: bool = False,
+        volume_gib: int = 0,
         files: Mapping[str, str] | None = None,
     ) -> list[Node]:
         """RunInstances; returns when the guests' first processes run.
 
         `data_disk` adds a disk at /var/lib/muster-data, and `files` (path -> text) are on the root
         disk before the first boot. Instances that the API launches afterwards get both too.
+        `volume_gib` adds an empty EBS volume as /dev/sdf.
         Their role is authorized for the user data first.
         """
         named = tags or {}
@@ -224,6 +226,7 @@ class Lab:
             "subnet_id": subnet_id,
             "instance_type": instance_type,
             "data_disk": data_disk,
+            "volume_gib": volume_gib,
             "files": dict(files or {}),
         }
         return [Node.from_json(each) for each in self._ask("POST", "/v1/nodes", body)]

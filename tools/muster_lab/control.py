@@ -124,6 +124,7 @@ class Control:
             profile=body.get("profile", PROFILE),
             subnet_id=body.get("subnet_id"),
             instance_type=body.get("instance_type") or DEFAULT_TYPE,
+            volume_gib=body["volume_gib"],
             metadata=MetadataOptions(enabled=body["imds"], tags=body["metadata_tags"]),
         )
         for each in made:

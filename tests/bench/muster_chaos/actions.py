@@ -105,6 +105,9 @@ def _free_data(t: Target) -> None:
     if t.workload.is_shared:  # the volume may have moved, and may not be mounted at the moment
         t.until(lambda: t.workload.mounted(t.lab), "a node mounts the volume")
         t.lab.repair_disks(*t.workload.mounted(t.lab))
+    elif t.workload.setup.volumes and t.now.state != "terminated":
+        t.run(f"mountpoint {t.workload.data}")  # only a running node's volume can be repaired
+        t.lab.repair_disks(t.id)
 
 
 def _reset_if_failed(t: Target) -> None:
@@ -201,15 +204,39 @@ def _upgrade(t: Target) -> None:
         t.run(f"dpkg --install {WITNESS}/muster.deb")
 
 
+def _grow(t: Target) -> None:
+    t.workload.size = max(t.workload.size, t.larger_size)
+    if t.workload.is_shared:
+        _apply(t)
+    else:
+        _on_workstation(
+            t, "data", "grow", "--cluster", t.workload.cluster, f"--size={t.larger_size}"
+        )
+
+
+def _require_growth(t: Target) -> None:
+    """Refuse until the service's file system has the size of its volume."""
+    script = f"""disk=$(findmnt -no MAJ:MIN -M {t.workload.data} | tr -d ' ')
+        cat /sys/dev/block/$disk/size; stat --file-system --format='%b %S' {t.workload.data}"""
+    sectors, blocks, size = map(int, t.run(script, node=t.lab.node(t.witnesses.holder)).split())
+    if sectors * 512 - blocks * size > 2**29:
+        raise RefusedError("the file system is smaller than its volume")
+
+
 def _roll(t: Target) -> None:
-    words = ("image", "roll", "--canary", "--cluster", t.workload.cluster, "--image", t.image)
-    with TemporaryDirectory() as home, Workstation(t.lab, Path(home)).start(*words) as roll:
+    _on_workstation(
+        t, "image", "roll", "--canary", "--cluster", t.workload.cluster, "--image", t.image
+    )
+
+
+def _on_workstation(t: Target, *words: str) -> None:
+    with TemporaryDirectory() as home, Workstation(t.lab, Path(home)).start(*words) as command:
         try:
-            output, _ = roll.communicate(timeout=LONGEST)
+            output, _ = command.communicate(timeout=LONGEST)
         except subprocess.TimeoutExpired:
-            roll.kill()
-            output = "the roll did not end"
-    judge_exit(roll.returncode, output)
+            command.kill()
+            output = "the command did not end"
+    judge_exit(command.returncode, output)
 
 
 def _drill(t: Target, steps: str = "") -> None:
@@ -310,6 +337,7 @@ ACTIONS = {
     ),
     "reboot": _work(_reboot, claims="vote"),
     "apply": _work(_apply, roles=("dc",), insists=True),
+    "grow": _work(_grow, _require_growth, roles=("dc",), needs="growth", insists=True),
     "maintenance": _work(
         _ask("muster maintenance on"),
         _ask("muster maintenance off"),

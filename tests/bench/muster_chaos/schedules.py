@@ -21,6 +21,7 @@ class Setup:
     suite: str = "bookworm"
     address: str = ""
     archive: bool = False
+    volumes: bool = False  # PostgreSQL is on EBS volumes instead of the lab's data disks
 
     def __post_init__(self) -> None:
         if self.fallback and self.workload == "mariadb":
@@ -35,6 +36,9 @@ class Setup:
             features.add("spare-copy")
         if self.archive:
             features.add("archive")
+        # Growing ext4 needs CAP_SYS_RESOURCE, which the lab's host may lack. These have XFS.
+        if self.workload == "mariadb" or (self.workload == "postgresql" and self.volumes):
+            features.add("growth")
         return features if self.workload == "postgresql" else {*features, "systemd"}
 
 

@@ -46,6 +46,11 @@ class Target:
         """A new image, with no broken unit. A repeated roll must name the same one."""
         return self.lab.broken_image()
 
+    @cached_property
+    def larger_size(self) -> int:
+        """A GiB more, also for a repetition, until EC2's four modifications of a day are used."""
+        return min(self.workload.size + 1, type(self.workload).size + 4)
+
     def run(self, script: str, stdin: str = "", node: Node | None = None) -> str:
         """Return a script's output; it may use $NODE, $SERVICE, $UNIT, $PROCESS and $LENGTH."""
         node = node or self.now

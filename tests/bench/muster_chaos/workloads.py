@@ -46,6 +46,8 @@ agent = "systemd:{{unit}}"
 group = "{_GROUP}"
 health = "{{health}}"
 """
+_SIZE = 4  # GiB
+_MOUNT = f"/usr/libexec/muster/muster-data-volume --format=xfs /dev/sdf {DATA_DIRECTORY}"
 _DATA = """data = {{ directory = "{}", on = "data" }}
 
 [[shared_disk]]
@@ -90,6 +92,7 @@ class Workload:
     writer: str
     data = DATA_DIRECTORY
     is_shared = False
+    size = _SIZE  # GiB of a volume, as last requested
 
     def __init__(self, setup: "Setup", upgrade: Path | None = None) -> None:
         self.setup, self._upgrade = setup, upgrade
@@ -124,7 +127,8 @@ class _Systemd(Workload):
 
     def changed_spec(self) -> str:
         stickiness = next(self._changes)
-        return f"{self.kind.spec}\n[resource-defaults]\nresource-stickiness = {stickiness}\n"
+        spec = self.kind.spec.replace(f"size = {_SIZE}, iops", f"size = {self.size}, iops")
+        return f"{spec}\n[resource-defaults]\nresource-stickiness = {stickiness}\n"
 
     def mounted(self, lab: Lab) -> list[str]:
         """Return the nodes that have data mounted."""
@@ -209,7 +213,11 @@ class PostgreSQL(Workload):
 
     def _kind(self) -> Kind:
         spec = postgresql.spec(options='settings = "work_mem=4100kB"')
-        return Kind("chaos-postgresql", spec, packages=postgresql.UPGRADE_PACKAGES, data_disk=True)
+        kind = Kind("chaos-postgresql", spec, packages=postgresql.UPGRADE_PACKAGES, data_disk=True)
+        if not self.setup.volumes:
+            return kind
+        packages = (*kind.packages, "xfsprogs")
+        return replace(kind, packages=packages, data_disk=False, volume_gib=_SIZE, boot=_MOUNT)
 
     def changed_spec(self) -> str:
         return self.kind.spec.replace("4100kB", f"4{next(self._changes)}kB")

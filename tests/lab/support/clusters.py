@@ -51,6 +51,7 @@ class Kind:
     files: Mapping[str, str] = field(default_factory=dict, repr=False)
     boot: str = ""
     data_disk: bool = False
+    volume_gib: int = 0
     pace: str = "quick"
     scaled: bool = True
     address: str | None = PRIVATE
@@ -67,6 +68,7 @@ class Kind:
             "tags": tags(name, self.size),
             "user_data": (with_spec(self.spec, self.files) + boot).encode(),
             "data_disk": self.data_disk,
+            "volume_gib": self.volume_gib,
             "files": SCALED if self.scaled else {},
         }
 

@@ -72,7 +72,10 @@ async def cluster(region, aws, tmp_path, monkeypatch):
     monkeypatch.setattr(volume_changes, "PAUSE", 0.02)
     made = await aws.ec2(
         "create_volume",
-        AvailabilityZone="eu-west-1a", Size=10, Iops=200, VolumeType="io2",
+        AvailabilityZone="eu-west-1a",
+        Size=10,
+        Iops=200,
+        VolumeType="io2",
         MultiAttachEnabled=True,
         TagSpecifications=[{"ResourceType": "volume", "Tags": TAGS}],
     )
