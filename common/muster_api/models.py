@@ -453,6 +453,7 @@ class Plan:
     schema: int = SCHEMA
     effects: tuple[PlanAction, ...] = ()
     effects_unknown: str = ""  # why the effects could not be predicted; empty if they were
+    unapplied: tuple[str, ...] = ()  # changed keys of the spec that the cluster does not follow yet
 
 
 @dataclass(frozen=True)
@@ -523,3 +524,4 @@ class Operation:
     at: str
     detail: str = ""
     member: str = ""  # the name of the member that leaves
+    code: str = ""  # of the message in `detail`, for an apply

@@ -14,8 +14,8 @@ from muster.commands import plan, wait
 from muster.errors import ClientError, UsageError
 from muster.spec import proposal
 from muster_api.constants import Exit
-from muster_api.json_fields import Document, flag, rows, text
-from muster_common.messages.cluster.running import NOT_DC
+from muster_api.json_fields import Document, flag, rows, text, texts
+from muster_common.messages.cluster.running import NOT_DC, SPEC_NOT_APPLIED
 from muster_common.safety.holds import Action
 
 POLL = 1.0  # seconds between progress requests
@@ -24,6 +24,12 @@ FLAGS = ("plan", "allow_restart", "wait", "timeout", "prune")
 EXAMPLE = """examples; a plan that is no longer the reviewed one is refused:
   sudo muster apply                     # on the conductor, with its spec
   muster apply --cluster web --plan 5f1c09a7d2e4 muster.toml"""
+
+
+class _NotAppliedError(ClientError):
+    """All commands have run, but a change of the spec needs a manual step."""
+
+    exit = Exit.FAILED
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
@@ -57,15 +63,25 @@ def run(options: argparse.Namespace, context: Context) -> int:
     file = _take_file(options)
     if remote_options.is_forwarded(options):
         return _forward(options, file, context)
+    try:
+        code = _apply(options, file, context)
+        if code == Exit.OK and options.prune is not None:
+            code = prune.run(options.prune, context)
+    except _NotAppliedError:
+        if options.prune is None:
+            raise
+        code = prune.run(options.prune, context)  # that may be the missing step
+        if code == Exit.OK:
+            _require_applied(context.client.plan())
+    return _wait(options.timeout, context) if code == Exit.OK and options.wait else code
+
+
+def _apply(options: argparse.Namespace, file: str | None, context: Context) -> int:
     if file is None:
         require_root("change the cluster")
-        code = _apply_spec(options, context)
-    else:
-        with proposing.propose(file, context) as proposed:
-            code = _apply_file(options, proposed, context)
-    if code == Exit.OK and options.prune is not None:
-        code = prune.run(options.prune, context)
-    return _wait(options.timeout, context) if code == Exit.OK and options.wait else code
+        return _apply_spec(options, context)
+    with proposing.propose(file, context) as proposed:
+        return _apply_file(options, proposed, context)
 
 
 def _take_file(options: argparse.Namespace) -> str | None:
@@ -108,6 +124,7 @@ def _apply_spec(options: argparse.Namespace, context: Context) -> int:
     if not name:
         context.say(*plan.draw(document, context.screen()))
         if not rows(document, "commands"):
+            _require_applied(document)
             return Exit.OK
         if _lacks_permission(document, options, context):
             return Exit.ERROR
@@ -143,6 +160,12 @@ def _apply_file(options: argparse.Namespace, proposed: proposal.Proposal, contex
     return _run_plan(proposed.commands, options, context, shown=name)
 
 
+def _require_applied(document: Document) -> None:
+    if keys := texts(document, "unapplied"):
+        problem = SPEC_NOT_APPLIED(keys=", ".join(keys))
+        raise _NotAppliedError(problem.what, why=problem.why, fix=problem.fix)
+
+
 def _refuse_stale(name: str, context: Context) -> Exit:
     context.complain(
         f"muster apply: plan {name[:12]} is stale; nothing was changed",
@@ -171,6 +194,8 @@ def _run_plan(name: str, options: argparse.Namespace, context: Context, shown: s
         operation = context.client.operation(text(operation, "id"))
     done = text(operation, "state") == "done"
     detail = text(operation, "detail").replace(name[:12], (shown or name)[:12])
+    if text(operation, "code") == SPEC_NOT_APPLIED.code:
+        raise _NotAppliedError(detail)
     (context.say if done else context.complain)(detail)
     return Exit.OK if done else Exit.FAILED
 

@@ -10,7 +10,7 @@ from muster_common.errors import HelperError
 from muster_common.model.config_diff import Comparison, Scope, Values
 from muster_helper.bootstrap import node_attributes
 from muster_helper.bootstrap.build_cib import built, facts_for, made_of, wanted
-from muster_helper.checks import data, members, requirements, services
+from muster_helper.checks import data, founding_keys, members, requirements, services
 from muster_helper.checks.guards import refuse, unless_of_cluster, unless_running
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_swap, cib, stonith_device
@@ -78,6 +78,12 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     if host.proposed_spec is None:  # previews would displace the applied version
         spec_history.remember(host, settings)
     former, known = spec_history.former(host, given, dict(params.applied))
+    for problem in chain(
+        founding_keys.find_in_corosync(spec, params.changed, found.conf),
+        founding_keys.find_in_cib(given, former, params.changed, facts, found.cib),
+        founding_keys.find_in_disks(given, former),
+    ):
+        refuse(problem)
     is_known = grow_disks.KEY in known or grow_disks.KEY not in params.changed
     volumes = grow_disks.plan(host, spec, facts, former if is_known else None)
     if known:

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from muster_common.aws.volume_changes import VolumeChange
 from muster_common.messages import volume_changes as messages
+from muster_common.messages.tables.founding import DISK_PROPERTY_FIXED
 from muster_common.model.config_diff import Difference, PlannedCommand
 from muster_helper.checks.guards import refuse
 from muster_helper.system.ec2_instance import Owned
@@ -43,6 +44,12 @@ def plan(host: Host, spec: Spec, facts: Facts, former: Spec | None) -> VolumePla
             if was != disk.create:
                 refuse(messages.VOLUME_NOT_CREATED(disk=disk.name))
             continue
+        if disk.create.kind not in {volume.kind, was.kind if was else ""}:
+            refuse(
+                DISK_PROPERTY_FIXED(
+                    disk=disk.name, key="kind", old=volume.kind, new=disk.create.kind
+                )
+            )
         values: dict[str, int] = {}
         for name, difference in _compare(f"shared disk {disk.name}", volume, disk.create, was):
             differences.append(difference)

@@ -71,6 +71,7 @@ def preview(host: Host, folder: Path) -> dict[str, Any]:
         ],
         "effects": [asdict(each) for each in plan.effects],
         "effects_unknown": plan.effects_unknown,
+        "unapplied": plan.unfollowed,
         "consents": consents,
         "changed": edited,
         "kept": _kept_keys(proposed, file),

@@ -59,6 +59,9 @@ async def _apply(tools: Tools, state: NodeState, _target: str, progress: Progres
         return ApplyChanged(replace(asked, state="failed", result=error.problem))
     applied_plan = messages.PLAN_APPLIED(plan=asked.plan[:12])
     done = replace(asked, state="done", result=applied_plan)
+    if left.unfollowed:
+        unapplied = messages.SPEC_NOT_APPLIED(keys=", ".join(left.unfollowed))
+        done = replace(asked, state="failed", result=unapplied)
     return _compared(tools, settings, left, done)
 
 
@@ -102,4 +105,11 @@ def _public(found: Comparison) -> Plan:
     )
     effects = tuple(PlanAction(**vars(each)) for each in found.effects)
     unknown = found.effects_unknown
-    return Plan(found.digest, commands, differences, effects=effects, effects_unknown=unknown)
+    return Plan(
+        found.digest,
+        commands,
+        differences,
+        effects=effects,
+        effects_unknown=unknown,
+        unapplied=found.unfollowed,
+    )

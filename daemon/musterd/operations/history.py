@@ -41,8 +41,8 @@ class Operations:
         wanted = ("running", "leave")
         return tuple(one for one in self._all if (one.state, one.verb) == wanted)
 
-    def advance(self, operation_id: str, state: str, detail: str) -> None:
+    def advance(self, operation_id: str, state: str, detail: str, code: str = "") -> None:
         """Record the progress of a running operation."""
         for number, one in enumerate(self._all):
             if one.id == operation_id and one.state == "running":
-                self._all[number] = replace(one, state=state, detail=detail)
+                self._all[number] = replace(one, state=state, detail=detail, code=code)

@@ -110,7 +110,7 @@ class Requests:
         if applying is not None and applying.result is not None:
             result = applying.result
             detail = f"{result.sentence}; {result.fix}" if result.fix else result.sentence
-            self.operations.advance(applying.operation, applying.state, detail)
+            self.operations.advance(applying.operation, applying.state, detail, result.code)
         for operation, asked in tuple(self._maintenance.items()):
             request = self._maintenance[operation] = maintenance.noticed(state, asked)
             stands, problems = maintenance.progress(state, request)

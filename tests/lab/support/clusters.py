@@ -14,6 +14,7 @@ from xml.etree import ElementTree
 import spec_changes
 from muster.cluster.cluster_change import deletion
 from muster_bench.visits import Visits, visited
+from muster_common.messages.cluster.running import SPEC_NOT_APPLIED
 from muster_demo.cluster import PRIVATE, with_spec
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.image import newest_package
@@ -127,7 +128,9 @@ class Cluster:
         assert '"commands"' in shown.stdout, shown.stdout + shown.stderr
         plan = json.loads(shown.stdout)
         if plan["commands"]:
-            self.run(dc, f"muster apply --allow-restart --plan {plan['plan']}")
+            done = self._try(dc, "muster", "apply", "--allow-restart", "--plan", plan["plan"])
+            # The deletions below may be the missing step.
+            assert not done.returncode or SPEC_NOT_APPLIED(keys="").why in done.stderr, done.stderr
         # As `--prune` would, without its second comparison of several seconds.
         for kind, name in dict.fromkeys((one["kind"], one["id"]) for one in plan["differences"]):
             if (command := deletion(kind, name)) and (done := self._try(dc, *command)).returncode:

@@ -218,6 +218,13 @@ PLAN_INCOMPLETE = Message(
     "{why}",
     "run `muster plan` to see the remaining changes",
 )
+SPEC_NOT_APPLIED = Message(
+    "plan-needs-manual-step",
+    "the change of {keys} is not completely applied",
+    "a part of it cannot be made in place",
+    "run the commands that `muster plan` shows with its differences, and apply again; or undo that"
+    " change of the spec",
+)
 RESTART_WITHOUT_MEMBER = Message(
     "cluster-restart-without-member",
     "the whole cluster cannot be restarted while a member is missing",

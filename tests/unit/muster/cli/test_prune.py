@@ -77,3 +77,11 @@ def test_without_a_terminal_names_are_needed(context: Context, ran: list[str]) -
 def test_drbds_fencing_constraint_is_never_deleted():
     assert cluster_change.deletion("constraint", "drbd-fence-by-handler-r0-mirror-clone") is None
     assert cluster_change.deletion("constraint", "drbd-first") is not None
+
+
+def test_change_that_needs_a_manual_step_fails_but_allows_the_prune(musterd, context, ran):
+    document = {"plan": "0" * 64, "differences": LEFT, "unapplied": ["resource"], "schema": 1}
+    musterd.raw["/v1/plan"] = counted(document, "200 OK")
+    assert cli.main(["apply"], context) == 4
+    assert cli.main(["apply", "--prune", "old"], context) == 4
+    assert ran == ["pcs resource delete old"]

@@ -7,7 +7,7 @@ import pytest
 
 from muster_common.messages.data import DIRECTORY_IS_MOUNTED
 from muster_common.messages.tables.data import DATA_MOVES, DEVICE_TAKEN, DISK_NOT_ATTACHED
-from muster_helper.checks import data, requirements
+from muster_helper.checks import data, founding_keys, requirements
 from muster_helper.system.ec2_instance import Owned
 from muster_spec.spec.loader import of_tables
 
@@ -71,3 +71,9 @@ def test_a_running_service_is_not_stopped_for_a_disk_that_is_not_there(node):
     (controller / "nvme1n1").mkdir(parents=True)
     (controller / "serial").write_text("vol0a")
     assert codes([volume]) == []
+
+
+def test_a_disk_keeps_its_format():
+    [disk] = SPEC.shared_disk
+    other = replace(SPEC, shared_disk=(replace(disk, create=replace(disk.create, format="ext4")),))
+    assert [len([*founding_keys.find_in_disks(each, SPEC)]) for each in (SPEC, other)] == [0, 1]

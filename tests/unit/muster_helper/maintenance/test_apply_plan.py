@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from fake_member import DEVICE, FakeMember
-from fake_node import IDENTITY, LAY
+from fake_node import IDENTITY, LAY, MEMBERS
 from muster_common.host.runner import RunResult
 from muster_common.messages.cluster.files import CLUSTER_DIFFERS, SPEC_CHANGED
 from muster_common.messages.cluster.running import (
@@ -14,6 +14,7 @@ from muster_common.messages.cluster.running import (
     PLAN_OUTDATED,
     RESTART_NOT_ALLOWED,
 )
+from muster_common.messages.tables import founding
 from muster_common.model.config_diff import Place
 from muster_common.pacemaker.transition import Action
 from muster_helper.bootstrap.build_cib import build
@@ -151,3 +152,22 @@ def test_command_without_effect_fails_the_apply(member: FakeMember, monkeypatch)
     monkeypatch.setattr(member, "_update_device", lambda _: None)
     with failed(PLAN_INCOMPLETE):
         apply(member.host(), ApplyParams(asked, found.digest, restart=False))
+
+
+@pytest.mark.parametrize(
+    ("key", "text", "message"),
+    [
+        ("corosync.links", "[corosync]\nlinks = 2", founding.LINKS_FIXED),
+        (
+            "corosync.transport.type",
+            '[corosync.transport]\ntype = "udpu"',
+            founding.TRANSPORT_FIXED,
+        ),
+        ("founding.maintenance", "[founding]\nmaintenance = true", founding.MAINTENANCE_FIXED),
+        ("node", f'[[node]]\nname = "{MEMBERS[0].name}"\nstandby = true', founding.STANDBY_FIXED),
+    ],
+)
+def test_change_that_counts_only_at_the_founding_is_refused(member, key, text, message):
+    change_spec(member, text)
+    with refused(message):
+        compare(member.host(), replace(params(member, key), applied=(("node", ""),)))

@@ -20,6 +20,7 @@ from muster_check import policy
 from muster_common.aws import volume_changes
 from muster_common.errors import HelperError
 from muster_common.messages import volume_changes as messages
+from muster_common.messages.tables.founding import DISK_PROPERTY_FIXED
 from muster_helper.maintenance.apply_plan import apply
 from muster_helper.maintenance.diff_config import compare
 from muster_helper.system import ec2_instance, spec_history
@@ -105,6 +106,7 @@ async def test_impossible_changes_are_refused_when_planning(cluster):
         ("io2", "size = 10", "size = 9", messages.VOLUME_SHRINKS),
         ("io1", "size = 10", "size = 11", messages.VOLUME_NOT_MODIFIABLE),
         ("io2", '"data"', '"other"', messages.VOLUME_NOT_CREATED),
+        ("io2", "iops = 200", 'iops = 200, kind = "io1"', DISK_PROPERTY_FIXED),
     ):
         cluster.volume.kind = kind
         cluster.edit(old, new)

@@ -122,6 +122,20 @@ async def test_exactly_the_named_plan_is_applied(tmp_path: Path) -> None:
     assert (after.apply_request.state, after.applied) == ("done", now.keys)
 
 
+async def test_change_that_the_cluster_does_not_follow_is_not_reported_as_applied(tmp_path):
+    before, helper = formed(written(tmp_path)), Asked()
+    helper.answer = Comparison(PLAN, unfollowed=("corosync.token_ms",))
+    now = tools(helper, written(tmp_path, "[corosync]\ntoken_ms = 20000"))
+    state = replace(before, apply_request=ApplyRequest("1", PLAN, restart=True))
+    after = (await plan_apply.APPLY.run(now, state, "", lambda _: None)).reduce(state, 0.0)
+    request = after.apply_request
+    assert (request.state, request.result.code) == (
+        "failed",
+        plan_apply.messages.SPEC_NOT_APPLIED.code,
+    )
+    assert after.applied == before.applied
+
+
 async def test_comparison_needs_quorum_and_the_same_cluster_name(
     tmp_path: Path,
 ) -> None:
