@@ -6,7 +6,7 @@
 # See also: https://github.com/scop/bash-completion/blob/main/doc/configuration.md
 
 _shtab_muster_spec_subparsers=(edit push)
-_shtab_muster_data_subparsers=(list snapshot restore undo cleanup)
+_shtab_muster_data_subparsers=(list snapshot restore undo cleanup grow)
 _shtab_muster_image_subparsers=(blueprint prepare import launch roll cleanup)
 _shtab_muster_subparsers=(status wait join plan apply export adopt spec standby unstandby move reboot maintenance leave doctor fence-test drill logs events history timeline report data backup restore metrics config init check policy derive image seal token)
 
@@ -39,6 +39,7 @@ _shtab_muster_data_snapshot_option_strings=(-h --help --label --json --cluster -
 _shtab_muster_data_restore_option_strings=(-h --help --point --time --beside --dry-run --yes --cluster --region)
 _shtab_muster_data_undo_option_strings=(-h --help --dry-run --yes --cluster --region)
 _shtab_muster_data_cleanup_option_strings=(-h --help --dry-run --yes --cluster --region)
+_shtab_muster_data_grow_option_strings=(-h --help --cluster --region --size --iops --throughput --type --device)
 _shtab_muster_data_option_strings=(-h --help)
 _shtab_muster_backup_option_strings=(-h --help --output --s3 --if-changed --list --bucket-owner --json --cluster --region)
 _shtab_muster_restore_option_strings=(-h --help --dry-run --bucket-owner)
@@ -82,7 +83,8 @@ _shtab_muster_seal___root_COMPGEN=_shtab_compgen_files
 _shtab_muster_wait___for_choices=(formed healthy)
 _shtab_muster_spec_pos_0_choices=(edit push)
 _shtab_muster_maintenance_pos_0_choices=(on off)
-_shtab_muster_data_pos_0_choices=(list snapshot restore undo cleanup)
+_shtab_muster_data_grow___type_choices=(gp3 io1 io2)
+_shtab_muster_data_pos_0_choices=(list snapshot restore undo cleanup grow)
 _shtab_muster_image_import___architecture_choices=(x86_64 arm64)
 _shtab_muster_image_import___boot_mode_choices=(legacy-bios uefi uefi-preferred)
 _shtab_muster_image_launch___count_choices=(1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16)
@@ -200,6 +202,8 @@ _shtab_muster_data_cleanup__h_nargs=0
 _shtab_muster_data_cleanup___help_nargs=0
 _shtab_muster_data_cleanup___dry_run_nargs=0
 _shtab_muster_data_cleanup___yes_nargs=0
+_shtab_muster_data_grow__h_nargs=0
+_shtab_muster_data_grow___help_nargs=0
 _shtab_muster_data_pos_0_nargs=A...
 _shtab_muster_data__h_nargs=0
 _shtab_muster_data___help_nargs=0

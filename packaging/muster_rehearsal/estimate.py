@@ -3,8 +3,9 @@
 import math
 from dataclasses import dataclass
 
+from muster.init.cost import INSTANCE_HOUR
+
 # On-demand list prices of us-east-1 in USD.
-_TYPES = {"t3.small": 0.0208, "t4g.small": 0.0168}  # per hour
 _EXTRAS = 0.04  # per instance and hour: RHEL's licence, the volume and a public address
 _BALANCER = 0.03  # per hour begun, with one capacity unit
 _DOWNLOAD = 0.03  # per instance that installs packages through a NAT gateway
@@ -27,9 +28,13 @@ class Estimate:
     def lines(self, instance_type: str) -> list[str]:
         """Return the duration and the cost as sentences."""
         hours = self.instances * self.minutes / 60
-        cost = hours * (_TYPES.get(instance_type, 0.0) + _EXTRAS) + self.instances * _DOWNLOAD
+        cost = (
+            hours * (INSTANCE_HOUR.get(instance_type, 0.0) + _EXTRAS) + self.instances * _DOWNLOAD
+        )
         cost = math.ceil(10 * (cost + self.has_balancer * _BALANCER)) / 10
-        rest = "" if instance_type in _TYPES else f", plus {hours:.1f} hours of {instance_type}"
+        rest = (
+            "" if instance_type in INSTANCE_HOUR else f", plus {hours:.1f} hours of {instance_type}"
+        )
         return [
             f"duration  about {self.minutes} minutes",
             f"cost      about {cost:.2f} USD at the list prices of us-east-1{rest}",

@@ -12,7 +12,17 @@ from muster.aws import Aws
 from muster.cli import checking
 from muster.cli.context import Context
 from muster.errors import ClientError, UsageError
-from muster.init import contents, folder, network, package, ports, quota, service_options, services
+from muster.init import (
+    contents,
+    cost,
+    folder,
+    network,
+    package,
+    ports,
+    quota,
+    service_options,
+    services,
+)
 from muster.init.network import Network
 from muster.workstation import instances
 from muster_api.constants import Exit
@@ -115,6 +125,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
         *[f"  data     {directories}, on {'EFS' if survives else 'a shared disk'}"]
         * service.has_data,
         f"  network  {place.vpc}{f' in {region}' * bool(region)}: {', '.join(place.subnets)}",
+        *cost.describe(project),
         *(f"  note: {each}" for each in notes if each),
         f"  next: tofu {chdir} init",
         f"        tofu {chdir} apply",

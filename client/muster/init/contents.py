@@ -42,11 +42,14 @@ kind = "balancer" # the module creates the load balancer
 port = {port}
 """
 
+# IOPS are most of its price. 300 are more than InnoDB's default background rate of 200.
+DISK_GIB, DISK_IOPS = 20, 300
 _SHARED_DISK = f"""
 # An io2 volume, billed by its GiB and IOPS. It outlives `destroy`.
+# You can raise both while the service runs.
 [[shared_disk]]
 name = "{STORAGE}"
-create = {{ size = 20, iops = 1000, format = "xfs" }}
+create = {{ size = {DISK_GIB}, iops = {DISK_IOPS}, format = "xfs" }}
 """
 
 _EFS = f"""
@@ -146,6 +149,11 @@ class Project:
         return self.package.architecture if self.package else "x86_64"
 
     @property
+    def instance_type(self) -> str:
+        """The type of its nodes."""
+        return "t4g.small" if self.architecture == "arm64" else "t3.small"
+
+    @property
     def needs_label(self) -> bool:
         """Whether SELinux will find the service's files on EFS, which stores no labels."""
         return self.base.startswith("rhel") and self.service.has_data and not self.address
@@ -221,7 +229,7 @@ def _main(project: Project) -> str:
         provider=f'\nprovider "aws" {{\n  region = "{project.region}"\n}}\n' * bool(project.region),
         vpc=project.network.vpc,
         subnets=json.dumps(project.network.subnets),
-        instance_type="t4g.small" if project.architecture == "arm64" else "t3.small",
+        instance_type=project.instance_type,
         image=image,
         inputs=project.service.inputs,
         ports=[each.first for each in opened if each.is_one_tcp_port],

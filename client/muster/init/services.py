@@ -38,6 +38,7 @@ class Service:
         inputs: further lines of the module's call.
         has_data: whether `spec` refers to `STORAGE`.
         label: the SELinux label that its files need, if that is known.
+        has_volumes: whether `inputs` gives each node a data volume.
     """
 
     ports: tuple[Ports, ...]
@@ -48,6 +49,7 @@ class Service:
     inputs: str = ""
     has_data: bool = False
     label: str = ""
+    has_volumes: bool = False
 
 
 _UNIT = """
@@ -69,9 +71,11 @@ clone = { promotable = true, notify = true }
 # options = { archive = "s3://BUCKET/PREFIX", settings = "shared_buffers=512MB" }
 """
 
-_DATA_VOLUME = """
+VOLUME_GIB = 20
+_DATA_VOLUME = f"""
   # These volumes and their snapshots outlive `destroy`, and are billed until you delete them.
-  data_volume = { size_gib = 20 }
+  # To grow them while the database runs, raise size_gib.
+  data_volume = {{ format = "xfs", size_gib = {VOLUME_GIB} }}
 """
 
 _POSTGRESQL_ON_RHEL = b"""\
@@ -107,10 +111,11 @@ def postgresql(cluster: str) -> Service:
     return Service(
         (Ports(5432, 5432, TCP),),
         _POSTGRESQL.replace("CLUSTER", cluster),
-        debian=Setup(packages=("postgresql", "pgbackrest")),
+        debian=Setup(packages=("postgresql", "pgbackrest", "xfsprogs")),
         rhel=Setup(script=_POSTGRESQL_ON_RHEL),
         placement=_WITH_PRIMARY,
         inputs=_DATA_VOLUME,
+        has_volumes=True,
     )
 
 

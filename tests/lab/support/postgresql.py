@@ -16,7 +16,7 @@ from muster_lab.image import Image
 from muster_lab.views import Node
 from observe import PATIENCE, ids, own_lab, spec_as_user_data, tags, wait_for, wait_until
 
-PACKAGES = ("postgresql", "pgbackrest")
+PACKAGES = ("postgresql", "pgbackrest", "xfsprogs")
 UPGRADE_PACKAGES = ("postgresql", "resource-agents-paf", "pgbackrest")  # 0.3.0 calls PAF
 CLUSTER, RESOURCE = "postgres", "db"
 ADDRESS, OVERLAY = "10.0.0.100", "192.168.10.10"

@@ -18,7 +18,7 @@ from fake_ec2.testing import region as region
 from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.commands import init as command
-from muster.init import bundle
+from muster.init import bundle, cost
 from muster_common import atomic_files
 from named_packages import ARM_RPM, DEB, package_in
 
@@ -169,3 +169,19 @@ def test_abbreviations_of_the_last_release_still_work():
     command.configure(parser := argparse.ArgumentParser())
     options = parser.parse_args(["nginx", "--pack", "m.deb", "--su", "subnet-1", "--s", "subnet-2"])
     assert (options.package.name, options.subnets) == ("m.deb", ["subnet-1", "subnet-2"])
+
+
+@pytest.mark.parametrize(
+    ("options", "total", "is_kept"),
+    [
+        ("nginx", 52, False),
+        ("nginx --data /srv", 74, True),
+        ("nginx --data /srv --survive-zone-loss", 68, True),
+        ("postgresql", 57, True),
+    ],
+)
+def test_estimate_follows_what_is_written(capsys, options, total, is_kept):
+    assert muster("init", *options.split()) == 0
+    output = capsys.readouterr().out
+    assert all(str(each) in output for each in (f" {total} USD", cost.REGION, cost.DATE))
+    assert ("\n  kept " in output) == is_kept
