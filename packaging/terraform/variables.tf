@@ -179,7 +179,7 @@ variable "data_volume" {
 }
 
 variable "volume_key_arn" {
-  description = "A customer managed KMS key for the root and data volumes, and for new EFS file systems. Also set it if it is the account's default key: nodes need it to start a fenced peer."
+  description = "A customer managed KMS key for the root and data volumes, and for new shared disks and EFS file systems. Also set it if it is the account's default key: nodes need it to start a fenced peer."
   type        = string
   default     = null
 

@@ -62,7 +62,10 @@ async def test_only_a_new_machine_rolls_the_nodes(region, tofu, group):
 
     tofu.variables["spec"]["property"] = {"batch-limit": "7"}
     tofu.variables["tags"] = {"team": "shop"}
+    tofu.variables["data_volume"] = {"size_gib": 60, "iops": 4000}
     await asyncio.to_thread(tofu.apply)
+    grown = [(each.size, each.iops) for each in region.estate.volumes.values() if each.size >= 50]
+    assert grown == [(60, 4000)] * 3
     assert group.refreshes == []
     assert b"batch-limit" in region.auto_scaling.launch_request(group, "").user_data
 

@@ -40,7 +40,8 @@ async def test_no_change_deletes_or_detaches_a_data_volume(region, aws, tmp_path
     await asyncio.to_thread(tofu.apply, "-replace=aws_instance.node[0]")
     [new] = volumes() - first
     assert (volumes(), region.estate.volumes[new].size) == ({*first, new}, 60)
-    assert {region.estate.volumes[each].size for each in first} == {60}
+    in_use = [each for each in map(region.estate.volumes.get, volumes()) if each.attachments]
+    assert [each.size for each in in_use] == [60, 60]
 
     for size in (40, 55):  # when planning, and by muster
         tofu.variables["data_volume"] = {"size_gib": size}

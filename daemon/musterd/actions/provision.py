@@ -1,14 +1,14 @@
 """Actions that create the EC2 resources of the spec, once, and attach disks to this node."""
 
 import hashlib
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 
 from muster_common.errors import CloudError, CloudErrorKind, MusterError
 from muster_common.messages.cluster.aws_changes import VOLUME_DETACHED
 from muster_common.messages.cluster.running import EC2_RESOURCE_AMBIGUOUS
 from muster_common.messages.message import Problem, Problems
 from muster_common.messages.phases import ELASTIC_IP_ALLOCATED, VOLUME_ATTACHED
-from muster_common.model.cloud import Node, Volume
+from muster_common.model.cloud import Instance, Node, Volume
 from muster_spec.protocol.members import Membership
 from muster_spec.spec.addresses import Address
 from muster_spec.spec.schema import Spec
@@ -28,6 +28,7 @@ LOOK_BEFORE = 15.0  # seconds between polls of the volumes before founding
 LOOK_MAKING = 3.0  # while one is still to be created, attached or seen
 LOOK_AFTER = 60.0
 SETTLED = 2.5  # seconds between two empty EC2 lookups before an address is allocated
+_INHERITING_EDITION = 5
 
 
 # --- elastic addresses ------------------------------------------------------------------------
@@ -114,7 +115,7 @@ async def _provide_disks(
     detached: Problems = ()
     if cluster is not None and not faults and membership_inputs.may_attach(state):
         if next_step.conductor(state) and not state.formed:
-            volumes |= await _made(port, spec, node, cluster, volumes)
+            volumes |= await _made(port, spec, node, cluster, volumes, members=members)
         detached = await _attached(port, state, volumes, progress)
     serials = tools.ports.disks.serials()
     visible = sorted(
@@ -160,17 +161,24 @@ async def _made(
     node: Node,
     cluster: Membership,
     volumes: Mapping[str, Volume],
+    *,
+    members: Iterable[Instance],
 ) -> dict[str, Volume]:
     """Create the missing volumes; the client token makes the request idempotent.
 
     The token also covers the parameters: EC2 rejects a known token with different parameters.
+    The founders' own volumes show which key and tags their launch template has.
     """
+    own = {each for member in members for each in member.volumes}
+    own -= {volume.volume_id for volume in volumes.values()}
+    like = tuple(sorted(own)) if spec.edition >= _INHERITING_EDITION else ()
     return {
         shared_disks.key(disk): await port.create_volume(
             disk.create,
             node.zone,
             shared_disks.tags(spec, disk),
             hashlib.sha256(f"{cluster.uuid}/{disk.name}/{disk.create}".encode()).hexdigest(),
+            like,
         )
         for disk in spec.shared_disk
         if disk.create is not None and shared_disks.key(disk) not in volumes

@@ -198,9 +198,17 @@ class Provision(Protocol):
         """Return the volumes with all these tags."""
 
     async def create_volume(
-        self, wanted: NewVolume, zone: str, tags: Mapping[str, str], token: str
+        self,
+        wanted: NewVolume,
+        zone: str,
+        tags: Mapping[str, str],
+        token: str,
+        like: tuple[str, ...] = (),
     ) -> Volume:
-        """Create a Multi-Attach volume. EC2 creates only one for each token."""
+        """Create a Multi-Attach volume. EC2 creates only one for each token.
+
+        It also gets the key and the tags that the volumes `like` have in common.
+        """
 
     async def attach(self, volume_id: str, instance_id: str, device: str) -> None:
         """Attach a volume to an instance; nothing happens if it is attached already."""

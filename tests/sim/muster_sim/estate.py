@@ -90,10 +90,16 @@ class Estate:
         return tuple(self.made[each] for each in found)
 
     async def create_volume(
-        self, wanted: NewVolume, zone: str, tags: Mapping[str, str], token: str
+        self,
+        wanted: NewVolume,
+        zone: str,
+        tags: Mapping[str, str],
+        token: str,
+        like: tuple[str, ...] = (),
     ) -> Volume:
         """Create one volume per client token."""
         await self.called("CreateVolume")
+        del like
         if token not in self.tokens:
             volume_id = f"vol-{len(self.made) + 1:017x}"
             self.tokens[token] = volume_id

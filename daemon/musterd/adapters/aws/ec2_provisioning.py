@@ -75,10 +75,18 @@ class Ec2Provision(Provision):
 
     @override
     async def create_volume(
-        self, wanted: NewVolume, zone: str, tags: Mapping[str, str], token: str
+        self,
+        wanted: NewVolume,
+        zone: str,
+        tags: Mapping[str, str],
+        token: str,
+        like: tuple[str, ...] = (),
     ) -> Volume:
         # Other volumes follow the account's default, as those of earlier releases did.
         encryption: dict[str, Any] = {"Encrypted": True} if wanted.format else {}
+        key, inherited = await self._read_common(like) if like else ("", {})
+        if key:
+            encryption = {"Encrypted": True, "KmsKeyId": key}
 
         def create(attempt: int = 0) -> Volume:
             try:
@@ -91,7 +99,7 @@ class Ec2Provision(Provision):
                         MultiAttachEnabled=True,
                         **encryption,
                         ClientToken=_nth(token, attempt),
-                        TagSpecifications=[tagged("volume", tags)],
+                        TagSpecifications=[tagged("volume", {**inherited, **tags})],
                     )
                 )
             except ClientError as error:
@@ -101,6 +109,23 @@ class Ec2Provision(Provision):
             return create(attempt + 1)
 
         return await self._aws.run(create, "ec2:CreateVolume")
+
+    async def _read_common(self, volume_ids: tuple[str, ...]) -> tuple[str, dict[str, str]]:
+        """Return the key ("" for none) and the user's tags that all these volumes have."""
+
+        def describe() -> tuple[str, dict[str, str]]:
+            volumes = self._aws.ec2().describe_volumes(VolumeIds=volume_ids)["Volumes"]
+            keys = {each.get("KmsKeyId", "") for each in volumes}
+            pairs = [
+                {(tag["Key"], tag["Value"]) for tag in each.get("Tags", ())} for each in volumes
+            ]
+            common = sorted(set.intersection(*pairs))
+            own = {
+                name: value for name, value in common if not name.startswith(("aws:", "muster:"))
+            }
+            return keys.pop() if len(keys) == 1 else "", own
+
+        return await self._aws.run(describe, "ec2:DescribeVolumes")
 
     @override
     async def attach(self, volume_id: str, instance_id: str, device: str) -> None:

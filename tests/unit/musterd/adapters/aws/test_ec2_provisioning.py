@@ -10,7 +10,7 @@ from fake_ec2.policy import fill
 from muster_common.messages import aws as messages
 from muster_spec.spec.shared_disks import NewVolume
 from musterd.adapters.aws.ec2 import Ec2
-from musterd.adapters.aws.ec2_provisioning import Ec2Provision
+from musterd.adapters.aws.ec2_provisioning import Ec2Provision, tagged
 from musterd.adapters.aws.session import Aws
 from musterd.adapters.node.nvme import SysfsDisks
 from refused import refused
@@ -43,6 +43,27 @@ async def test_a_volume_is_created_again_after_its_deletion(
     again = await provision.create_volume(WANTED, "eu-west-1a", TAGS, "token")
     assert again.volume_id == made[-1].volume_id
     assert len({each.volume_id for each in made}) == 3
+
+
+async def test_a_volume_gets_the_key_and_the_tags_that_the_nodes_volumes_share(provision, region):
+    async def create_own(name, key):
+        tags = {"Name": name, "Cost Center": "7", "muster:size": "3"}
+        made = await testing.Aws(region).ec2(
+            "create_volume",
+            AvailabilityZone="eu-west-1a", Size=8, Encrypted=True, KmsKeyId=key,
+            TagSpecifications=[tagged("volume", tags)],
+        )
+        return made["VolumeId"]
+
+    own = (
+        await create_own("a", "key"),
+        await create_own("b", "key"),
+        await create_own("c", "other"),
+    )
+    for like, key in ((own[:2], "key"), (own, None)):
+        made = await provision.create_volume(WANTED, "eu-west-1a", TAGS, str(key), like)
+        volume = region.estate.volumes[made.volume_id]
+        assert (volume.key, volume.tags) == (key, {**TAGS, "Cost Center": "7"})
 
 
 async def test_an_allocated_address_is_found_by_all_its_tags(provision: Ec2Provision) -> None:
