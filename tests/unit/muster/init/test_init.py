@@ -180,8 +180,9 @@ def test_abbreviations_of_the_last_release_still_work():
         ("postgresql", 57, True),
     ],
 )
-def test_estimate_follows_what_is_written(capsys, options, total, is_kept):
-    assert muster("init", *options.split()) == 0
-    output = capsys.readouterr().out
+def test_estimate_follows_what_is_written(options, total, is_kept):
+    context = Context(out=io.StringIO(), err=io.StringIO())
+    assert cli.main(["init", *options.split()], context) == 0
+    output = context.out.getvalue()
     assert all(str(each) in output for each in (f" {total} USD", cost.REGION, cost.DATE))
     assert ("\n  kept " in output) == is_kept

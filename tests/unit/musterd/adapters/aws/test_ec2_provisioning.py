@@ -47,10 +47,13 @@ async def test_a_volume_is_created_again_after_its_deletion(
 
 async def test_a_volume_gets_the_key_and_the_tags_that_the_nodes_volumes_share(provision, region):
     async def create_own(name, key):
-        tags = {"Name": name, "Cost Center": "7", "muster:size": "3"}
+        tags = {"Name": name, "CostCenter": "7", "muster:size": "3"}
         made = await testing.Aws(region).ec2(
             "create_volume",
-            AvailabilityZone="eu-west-1a", Size=8, Encrypted=True, KmsKeyId=key,
+            AvailabilityZone="eu-west-1a",
+            Size=8,
+            Encrypted=True,
+            KmsKeyId=key,
             TagSpecifications=[tagged("volume", tags)],
         )
         return made["VolumeId"]
@@ -63,7 +66,7 @@ async def test_a_volume_gets_the_key_and_the_tags_that_the_nodes_volumes_share(p
     for like, key in ((own[:2], "key"), (own, None)):
         made = await provision.create_volume(WANTED, "eu-west-1a", TAGS, str(key), like)
         volume = region.estate.volumes[made.volume_id]
-        assert (volume.key, volume.tags) == (key, {**TAGS, "Cost Center": "7"})
+        assert (volume.key, volume.tags) == (key, {**TAGS, "CostCenter": "7"})
 
 
 async def test_an_allocated_address_is_found_by_all_its_tags(provision: Ec2Provision) -> None:
