@@ -43,8 +43,8 @@ MAY_FOLLOW_A_FAILED_STOP = (
 )
 # Commands that fail, or show nothing, for a user who is only in the group muster.
 NEEDS_ROOT = (
-    r"muster (?:adopt|apply|backup|export|fence-test|join|leave|maintenance|move|reboot|restore"
-    r"|logs(?! --cluster)"
+    r"muster (?:adopt|backup|export|fence-test|join|leave|maintenance|move|reboot|restore"
+    r"|(?:apply|logs)(?! --cluster)"
     r"|drill|seal|spec|standby|unstandby|token rotate|history --acknowledge)|pcs(?! --version)"
     r"|crm_\w+|cibadmin|stonith_admin|corosync-\w+tool|journalctl|hostnamectl set-hostname"
     r"|systemctl (?:daemon-reload|disable|edit|enable|mask|reboot|restart|start|stop|unmask)"
