@@ -26,7 +26,7 @@ from muster_common.messages.message import Problem
 
 _Keys = tuple[str, str, str]
 _VERSION = "2016-11-15"
-_FIRST_TIMEOUT, _LAST_TIMEOUT = 4.0, 30.0  # response timeouts in seconds; most take under one
+_FIRST_TIMEOUT, _LAST_TIMEOUT = 4.0, 30.0  # seconds for each step; most take under one
 _MIN_TIMEOUT = 1.0  # even if the deadline is nearer
 _FIRST_PAUSE, _LAST_PAUSE = 0.2, 5.0  # seconds between attempts
 _RENEWED = 8.0  # seconds to wait for instance metadata to provide keys that EC2 accepts
@@ -69,15 +69,17 @@ class Ec2:
         region: instead of the one that instance metadata names.
 
     Attributes:
+        until: that deadline.
         date: the time of the last response by EC2's clock, in whole seconds since 1970.
     """
 
     def __init__(self, metadata: Metadata, until: float, region: str = "") -> None:
         self._metadata = metadata
-        self._until = until
+        self.until = until
         self._keys: _Keys | None = None
         self._connection: HTTPConnection | None = None
         self._url, self._region = "", region
+        self._is_lazy = True  # see `request.connection`
         self.date: float | None = None
         self._dated = 0.0  # when that response arrived, on the monotonic clock
 
@@ -111,11 +113,11 @@ class Ec2:
         """
         body = urlencode({"Action": action, "Version": _VERSION, **parameters}).encode()
         began, pause, timeout = time.monotonic(), _FIRST_PAUSE, _FIRST_TIMEOUT
-        until = min(self._until, began + within)
+        until = min(self.until, began + within)
         while True:
-            remaining = max(until - time.monotonic(), _MIN_TIMEOUT)
+            last = max(until, time.monotonic() + _MIN_TIMEOUT)
             try:
-                return self._send_request(body, min(timeout, remaining))
+                return self._send_request(body, timeout, last)
             except _RefusedError as refused:
                 code = refused.code
                 error = aws_errors.refused(f"ec2:{action}", code, refused.text, refused.status)
@@ -135,6 +137,13 @@ class Ec2:
                 raise Ec2Error(error.problem, code)
             time.sleep(wait)
 
+    def connect(self) -> None:
+        """Open a new connection ahead of a call, and fetch the keys once. Raises OSError."""
+        self.__exit__()
+        if self._keys is None:
+            self._fetch_keys(_FIRST_TIMEOUT, math.inf)
+        self._connection = self._open(_FIRST_TIMEOUT, math.inf)
+
     def __enter__(self) -> Self:
         return self
 
@@ -143,30 +152,46 @@ class Ec2:
             self._connection.close()
             self._connection = None
 
-    def _send_request(self, body: bytes, timeout: float) -> ElementTree.Element:
-        """Try once. Each step has its own thread, so a late one never goes on to send a request."""
-        until = time.monotonic() + timeout
-        if self._keys is None:
-            try:
-                self._region, self._url, self._keys = deadline.within(timeout, self._identify)
-            except OSError as failed:
-                raise OSError(f"no credentials from instance metadata: {failed}") from None
+    def _send_request(self, body: bytes, timeout: float, until: float) -> ElementTree.Element:
+        """Try once. Each step has its own thread, so a late one never goes on to send a request.
+
+        Each also has its own timeout: on a busy node they add up, and another attempt is no faster.
+        """
+        keys = self._keys or self._fetch_keys(timeout, until)
         connection, self._connection = self._connection, None  # reused only after a response
         if connection is None or connection.sock is None:
-            opening = partial(_opened, self._url, timeout)
-            connection = deadline.within(until - time.monotonic(), opening)
-        connection.sock.settimeout(timeout)
+            connection = self._open(timeout, until)
         host = urlsplit(self._url).netloc
         now = datetime.fromtimestamp(self.now(), UTC)
-        signed = request.headers(self._keys, host, self._region, body, now)
-        exchange = partial(_exchange, connection, body, signed)
-        status, date, text = deadline.within(until - time.monotonic(), exchange)
+        signed = request.headers(keys, host, self._region, body, now)
+        with _closed_on_error(connection):
+            seconds = _limit(timeout, until)
+        connection.sock.settimeout(seconds)
+        status, date, text = deadline.within(seconds, partial(_exchange, connection, body, signed))
         if parsed := parsedate_tz(date):
             self.date, self._dated = mktime_tz(parsed), time.monotonic()
         self._connection = connection
         if status != 200:
             raise _refused(status, text)
         return _parse_response(text)
+
+    def _fetch_keys(self, timeout: float, until: float) -> _Keys:
+        try:
+            identity = deadline.within(_limit(timeout, until), self._identify)
+        except OSError as failed:
+            raise OSError(f"no credentials from instance metadata: {failed}") from None
+        self._region, self._url, self._keys = identity
+        return self._keys
+
+    def _open(self, timeout: float, until: float) -> HTTPConnection:
+        connection = request.connection(self._url, timeout, is_lazy=self._is_lazy)
+        try:
+            return deadline.within(_limit(timeout, until), partial(_connect, connection))
+        except OSError as failed:  # a proxy's tunnel keeps only the text of the error
+            if not self._is_lazy or "CERTIFICATE_VERIFY_FAILED" not in str(failed):
+                raise
+        self._is_lazy = False
+        return self._open(timeout, until)
 
     def _identify(self) -> tuple[str, str, _Keys]:
         """Return the region, EC2's URL there, and the role's current credentials."""
@@ -175,8 +200,14 @@ class Ec2:
         return region, url, self._metadata.keys()
 
 
-def _opened(url: str, timeout: float) -> HTTPConnection:
-    connection = request.connection(url, timeout)
+def _limit(timeout: float, until: float) -> float:
+    """Return the seconds for one step. Raises TimeoutError if none are left."""
+    if (remaining := until - time.monotonic()) <= 0:
+        raise TimeoutError("timed out")
+    return min(timeout, remaining)
+
+
+def _connect(connection: HTTPConnection) -> HTTPConnection:
     with _closed_on_error(connection):
         connection.connect()
     return connection

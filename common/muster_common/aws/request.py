@@ -9,6 +9,7 @@ import hmac
 import os
 import ssl
 from collections.abc import Mapping
+from contextlib import suppress
 from datetime import datetime
 from functools import cache, partial
 from http.client import HTTPConnection, HTTPSConnection
@@ -45,12 +46,14 @@ def url(region: str, domain: str, service: str = "ec2") -> str:
     return f"https://{name}.{region}.{domain}"
 
 
-def connection(address: str, timeout: float = 10.0) -> HTTPConnection:
+def connection(address: str, timeout: float = 10.0, *, is_lazy: bool = False) -> HTTPConnection:
     """Return a connection, not yet opened, through the proxy that the environment names.
 
     Args:
         address: a URL.
         timeout: seconds for connecting to any of the host's addresses, and for each read.
+        is_lazy: read certificate authorities on demand, if the system has a folder of them. It may
+            lack some of the system's bundle, so repeat a failed verification without this.
 
     Raises:
         OSError: the proxy's URL or the certificate authorities are unusable.
@@ -60,7 +63,7 @@ def connection(address: str, timeout: float = 10.0) -> HTTPConnection:
     if target.scheme == "http":
         opened = HTTPConnection(host, target.port or 80, timeout=timeout)
     else:
-        trusted = _trust(os.environ.get("AWS_CA_BUNDLE") or None)
+        trusted = _trust(os.environ.get("AWS_CA_BUNDLE") or None, is_lazy=is_lazy)
         opened = HTTPSConnection(host, target.port or 443, timeout=timeout, context=trusted)
         if proxy := _proxy(target):
             from muster_common.aws import tunnel
@@ -115,15 +118,25 @@ def headers(
 
 
 @cache
-def _trust(bundle: str | None) -> ssl.SSLContext:
+def _trust(bundle: str | None, *, is_lazy: bool) -> ssl.SSLContext:
     """Load the certificate authorities once: that costs more CPU than all the rest of a call."""
+    folder = _find_hashed_folder() if is_lazy and not bundle else None
     try:
-        context = ssl.create_default_context(cafile=bundle)
+        context = ssl.create_default_context(cafile=bundle, capath=folder)
     except OSError as failed:
         raise OSError(f"cannot load {bundle}, which AWS_CA_BUNDLE names: {failed}") from None
     # Python 3.13 sets this; botocore does not, and many an inspecting proxy's CA would fail it.
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     return context
+
+
+def _find_hashed_folder() -> str | None:
+    """Return OpenSSL's default folder, unless it has no authority by its hash, as on RHEL 9."""
+    folder = ssl.get_default_verify_paths().capath
+    with suppress(OSError):
+        if folder and any(name.endswith(".0") for name in os.listdir(folder)):
+            return folder
+    return None
 
 
 def _proxy(target: SplitResult) -> SplitResult | None:

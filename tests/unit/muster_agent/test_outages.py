@@ -1,13 +1,22 @@
-"""Both agents while DNS is down or the clock is wrong, and their explanations of EC2's errors."""
+"""Both agents while DNS is down, the clock is wrong or the node is slow, and their errors."""
 
+import asyncio
+import math
+import os
 import socket
+import ssl
+import subprocess
 import threading
+import time
+from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from fake_ec2.faults import Fault
 from fake_ec2.model import State
-from muster_common.aws import resolver
+from muster_agent import ec2
+from muster_common.aws import imds, request, resolver
 from muster_common.messages import aws
 
 NAME = "ec2.eu-west-1.amazonaws.com"
@@ -100,3 +109,56 @@ async def test_an_untrusted_certificate_is_not_blamed_on_routes(pair, monkeypatc
     monkeypatch.setenv("AWS_CA_BUNDLE", bundle)
     assert await pair.run("monitor", api_timeout=1) == 1
     assert aws.CERTIFICATE_UNTRUSTED.code in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("step", ["_trust", "headers"])
+async def test_a_slow_node_does_not_begin_its_call_again(nodes, monkeypatch, step):
+    """Each step is in time, and their sum is not."""
+    done = []
+
+    def slowly(work, seconds):
+        def run(*arguments, **options):
+            done.append(work.__name__)
+            time.sleep(seconds)
+            return work(*arguments, **options)
+
+        return run
+
+    nodes[0].region.faults.add(Fault(action="none", hang=True))  # for the real timeouts
+    monkeypatch.setattr(ec2, "_FIRST_TIMEOUT", 1.0)
+    monkeypatch.setattr(imds.Metadata, "keys", slowly(imds.Metadata.keys, 0.3))
+    monkeypatch.setattr(request, step, slowly(getattr(request, step), 1.0))
+    assert await nodes[0].run("start") == 0
+    assert done == ["keys", step]
+    assert nodes[0].calls() == ["AssignPrivateIpAddresses"]
+
+
+async def test_a_slow_node_sends_no_request_after_the_deadline_of_its_call(pair, monkeypatch):
+    sign = request.headers
+    monkeypatch.setattr(request, "headers", lambda *given: time.sleep(1.1) or sign(*given))
+    with ec2.Ec2(imds.Metadata(), math.inf) as region, pytest.raises(ec2.Ec2Error):
+        await asyncio.to_thread(region.call, "DescribeInstances", {}, within=1, once=True)
+    await asyncio.sleep(0.2)
+    assert pair.region.calls.list(service="ec2") == []
+
+
+@pytest.mark.parametrize("place", ["folder", "file", None])
+async def test_the_bundle_is_loaded_only_if_the_folder_lacks_the_authority(
+    pair, tmp_path, monkeypatch, capsys, place
+):
+    authority, folder = Path(os.environ["AWS_CA_BUNDLE"]), tmp_path / "certs"
+    folder.mkdir()
+    (folder / "00000000.0").touch()
+    if place == "folder":
+        command = ["openssl", "x509", "-noout", "-subject_hash", "-in", authority]
+        name = subprocess.check_output(command, text=True).strip()
+        (folder / f"{name}.0").symlink_to(authority)
+    monkeypatch.delenv("AWS_CA_BUNDLE")
+    monkeypatch.setenv("SSL_CERT_DIR", str(folder))
+    monkeypatch.setenv("SSL_CERT_FILE", str(authority) if place == "file" else os.devnull)
+    loads = Mock(wraps=ssl.create_default_context)
+    monkeypatch.setattr(ssl, "create_default_context", loads)
+    monkeypatch.setattr(request, "_trust", request._trust.__wrapped__)
+    assert await pair.run("monitor", api_timeout=1) == (0 if place else 1)
+    assert any(not call.kwargs["capath"] for call in loads.mock_calls) == (place != "folder")
+    assert (aws.CERTIFICATE_UNTRUSTED.code in capsys.readouterr().err) == (place is None)
