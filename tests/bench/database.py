@@ -13,10 +13,33 @@ from collections.abc import Iterator
 from contextlib import ExitStack
 
 from fake_ec2.ports import MachineError
-from muster_bench import database_table, mustered_database, options, patroni, pgbench, tables
+from muster_bench import (
+    database_table,
+    mustered_database,
+    options,
+    patroni,
+    pauses,
+    pgbench,
+    switchover_steps,
+    tables,
+)
 from muster_bench.commits import Commits, committing, longest_pause
-from muster_bench.database_table import CONDITIONS, EVENTS, IDLE, LOADED, SIDES, SLOW, Result
-from muster_bench.failures import recovery_parts
+from muster_bench.database_table import (
+    CONDITIONS,
+    DELAY,
+    DELAYED,
+    EVENTS,
+    IDLE,
+    LOADED,
+    OF_EC2,
+    OPTIONAL,
+    SATURATED,
+    SIDES,
+    SLOW,
+    USUAL,
+    Result,
+)
+from muster_bench.failures import read_journals, recovery_parts
 from muster_bench.rounds import LIMIT, load
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.image import newest_package
@@ -60,9 +83,18 @@ def _arguments() -> Namespace:
     parser.add_argument("--slow-rounds", type=int, default=1, help=f"of {SLOW} (default 1)")
     parser.add_argument("--side", choices=SIDES, help="only this one")
     parser.add_argument("--events", nargs="+", choices=EVENTS, default=EVENTS)
-    parser.add_argument("--conditions", nargs="+", choices=CONDITIONS, default=CONDITIONS)
+    parser.add_argument(
+        "--conditions",
+        nargs="+",
+        choices=CONDITIONS,
+        default=USUAL,
+        help=f"default: {' '.join(USUAL)}",
+    )
+    parser.add_argument(
+        "--optional-rounds", type=int, default=3, help=f"of {' and '.join(OPTIONAL)} (default 3)"
+    )
     asked = parser.parse_args()
-    if min(asked.rounds, asked.slow_rounds) < 1:
+    if min(asked.rounds, asked.slow_rounds, asked.optional_rounds) < 1:
         parser.error("the number of rounds must be at least 1")
     return asked
 
@@ -77,9 +109,11 @@ class Series:
     def run(self, asked: Namespace) -> Iterator[Result]:
         """Yield the results of the scenarios that were asked for."""
         for condition in (each for each in CONDITIONS if each in asked.conditions):
-            if condition == SLOW and self._side != "muster":
-                continue  # Patroni does not wait for EC2
+            if condition in OF_EC2 and self._side != "muster":
+                continue
             rounds = asked.slow_rounds if condition == SLOW else asked.rounds
+            if condition in OPTIONAL:
+                rounds = asked.optional_rounds
             with ExitStack() as stack:
                 if condition == LOADED:
                     self._settle(IDLE)
@@ -88,7 +122,7 @@ class Series:
                 for number in range(rounds):
                     if "switchover" in asked.events and condition != SLOW:
                         yield self._switch_over(condition)
-                    if "crash" in asked.events:
+                    if "crash" in asked.events and condition not in OPTIONAL:
                         yield self._crash(condition, (number + random.random()) / rounds)
 
     def _settle(self, condition: str) -> tuple[Node, Node]:
@@ -104,13 +138,23 @@ class Series:
 
     def _switch_over(self, condition: str) -> Result:
         first, second = self._settle(condition)
-        busy, commanded = load(), time.time()
-        self._cluster.switch_over(first, second)
-        self._commits.wait_for_commits(timeout=LIMIT)
+        with ExitStack() as stack:
+            if condition == DELAYED:
+                self._lab.fault("*", delay=DELAY)
+                stack.callback(self._lab.clear_faults)
+            if condition == SATURATED:
+                stack.enter_context(pauses.saturated(self._lab, self._lab.nodes()))
+                self._commits.wait_for_commits(timeout=LIMIT)  # the load has begun by then
+            busy, commanded = load(), time.time()
+            self._cluster.switch_over(first, second)
+            self._commits.wait_for_commits(timeout=LIMIT)
         stopped, resumed = longest_pause(self._commits.acknowledged(), commanded)
         if self._cluster.successor(first) != second:
             raise MachineError(f"{self._side} did not switch over to {second.hostname}")
         seconds = {"pause": resumed - stopped, "switchover": resumed - commanded}
+        if self._side == "muster":
+            journal = read_journals(self._lab, self._lab.nodes(), commanded)
+            seconds |= switchover_steps.divide(journal, stopped, resumed)
         return self._result(condition, seconds, second, busy)
 
     def _crash(self, condition: str, phase: float) -> Result:

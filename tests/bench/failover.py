@@ -3,7 +3,8 @@
 Compares three clusters in turn, in the same lab: muster with its defaults, muster with the
 distribution's agents, and the guide's. Results are saved to a file, so a run resumes where the last
 one ended; `--minutes` limits its duration. With `--older`, it compares muster's defaults with an
-older package's instead, and uses no results of earlier runs unless `--kept` names them.
+older package's instead, and uses no results of earlier runs unless `--kept` names them. It
+then fails if a ratio exceeds `--limit`.
 
 On the side `mariadb`, the same service starts only after MariaDB on a shared disk, to which a
 client commits. Its difference from `muster` is the cost of the disk and the database. The printed
@@ -39,6 +40,7 @@ from observe import PACES
 
 KEPT = CHECKOUT / "build" / "failover.json"
 MARIADB = "mariadb"
+_NOISE = 1.3  # the ratio by which two runs of one package differ
 # What each side adds to its spec, after `[[address]]`.
 AGENTS = {
     "muster": "",
@@ -65,8 +67,12 @@ def parse(arguments: list[str]) -> Namespace:
     parser.add_argument("--sides", help=f"of {', '.join(SIDES)}")
     parser.add_argument("--minutes", type=float, default=inf, help="begin no cluster after these")
     parser.add_argument("--kept", type=Path, help=f"what was measured ({KEPT})")
+    parser.add_argument("--reuse", type=int, default=1, help="rounds on one cluster (default 1)")
+    parser.add_argument("--limit", type=float, default=_NOISE, help=f"default {_NOISE}")
     side_by_side.add_option(parser)
     asked = parser.parse_args(arguments)
+    if asked.reuse < 1 or (asked.reuse > 1 and "terminate" in asked.cases.split(",")):
+        parser.error("--reuse must be at least 1, and the case terminate needs a new cluster")
     sides = (asked.sides or ("muster" if asked.older else "muster,distribution,guide")).split(",")
     if (asked.older or OLDER in sides) and not (asked.older and asked.older.is_file()):
         parser.error("the older package is missing. Run: make bench-failover OLDER=FILE")
@@ -104,7 +110,12 @@ def main() -> int:
     print(text)
     if asked.write:
         tables.write("failover", text)
-    return 0
+    if slower := failover_table.find_slower(found, asked.limit):
+        print(
+            f"failover: above {asked.limit} of the older package: {'; '.join(slower)}",
+            file=sys.stderr,
+        )
+    return 1 if slower else 0
 
 
 def package(asked: Namespace, side: str) -> Path | None:
@@ -117,12 +128,13 @@ def package(asked: Namespace, side: str) -> Path | None:
 def _missing(asked: Namespace, found: list[Outage]) -> Iterator[tuple[str, str, list[str]]]:
     """Yield a side, a pace and the cases that one more cluster has to go through, in turn."""
     cases = [case for case in CASES if case in asked.cases.split(",")]
-    for number in range(asked.rounds):
+    for first in range(0, asked.rounds, asked.reuse):
+        numbers = range(first, min(first + asked.reuse, asked.rounds))
         for pace in asked.paces.split(","):
             for side in asked.sides:
                 had = [one.case for one in found if (one.side, one.pace) == (side, pace)]
                 paced = [case for case in cases if pace == "quick" or case not in UNFENCED]
-                left = [case for case in paced if had.count(case) <= number]
+                left = [case for number in numbers for case in paced if had.count(case) <= number]
                 if left:
                     yield side, pace, left
 
@@ -143,7 +155,7 @@ def _measure(lab: Lab, built: Image, side: str, pace: str, cases: list[str]) -> 
         visited(lab, PRIVATE) as visits,
         mariadb.committing(lab, PRIVATE) if side == MARIADB else nullcontext() as commits,
     ):
-        for case in cases:
+        for number, case in enumerate(cases, 1):
             if commits:
                 commits.wait_for_commits(100)
             busy = load()
@@ -151,7 +163,7 @@ def _measure(lab: Lab, built: Image, side: str, pace: str, cases: list[str]) -> 
             if commits and parts:
                 parts[MARIADB] = _start_of_mariadb(lab, visits.answers()[-1][1])
             yield Outage(side, pace, case, round(seconds, 2), parts, busy)
-            if case != cases[-1]:
+            if number < len(cases):
                 mend(lab, nodes, case)
 
 

@@ -30,3 +30,14 @@ def test_default_run_compares_with_the_guide_and_resumes():
 def test_missing_older_package_is_refused(option):
     with pytest.raises(SystemExit):
         failover.parse([option])
+
+
+def test_a_cluster_can_serve_several_rounds():
+    given = "--rounds=3 --reuse=2 --cases=move,crash --paces=quick --sides=muster"
+    done, planned = [], []
+    for side, pace, cases in failover._missing(failover.parse(given.split()), done):
+        planned.append(cases)
+        done += [failover.Outage(side, pace, case, 1.0) for case in cases]
+    assert planned == [["move", "crash"] * 2, ["move", "crash"]]
+    with pytest.raises(SystemExit):
+        failover.parse(["--reuse=2"])

@@ -54,6 +54,20 @@ def test_older_package_is_the_baseline_if_it_was_measured() -> None:
     assert "| crashes (1x) | 9.0: **0.90** | 10.0 |" in failover_table.table(found)
 
 
+def test_limit_applies_to_the_share_of_a_crash_that_the_agents_cause() -> None:
+    found = [
+        Outage("muster", "quick", "crash", 9.5, {"detection": 6.0, "fence": 3.0, "agents": 0.5}),
+        Outage("older", "quick", "crash", 11.0, {"detection": 6.0, "fence": 4.0, "agents": 1.0}),
+        Outage("muster", "quick", "move", 1.5),
+        Outage("older", "quick", "move", 2.0),
+    ]
+    assert f"| {failover_table.OWN_SHARE} | 1.5: **0.50** | 3.0 |" in failover_table.table(found)
+    assert failover_table.find_slower(found, 0.8) == []
+    assert failover_table.find_slower(found, 0.6) == ["move, quick"]
+    lasting = [*found, Outage("muster", "quick", "crash", inf)]
+    assert failover_table.find_slower(lasting, 0.8) == ["crash, quick"]
+
+
 def test_lasting_outage_has_no_ratio() -> None:
     found = [
         Outage("muster", "quick", "terminate", 11.0),

@@ -3,11 +3,16 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from muster_bench.switchover_steps import STEPS
 from muster_bench.tables import ratio, spread
 
 SIDES = {"muster": "muster", "patroni": "Patroni"}
 EVENTS = ("switchover", "crash")
-CONDITIONS = IDLE, LOADED, SLOW = ("idle", "pgbench", "slow-stop")
+USUAL = IDLE, LOADED, SLOW = ("idle", "pgbench", "slow-stop")
+OPTIONAL = DELAYED, SATURATED = ("slow-ec2", "saturated")  # of switchovers only
+CONDITIONS = (*USUAL, *OPTIONAL)
+OF_EC2 = (SLOW, DELAYED)  # Patroni does not call EC2, so its idle results stand for these
+DELAY = 1.0  # seconds
 _PARTS = ("detection", "fence", "agents")
 # A condition, a key of `Result.seconds`, its row, and the highest ratio that meets the goal.
 ROWS = (
@@ -16,6 +21,8 @@ ROWS = (
     (SLOW, "crash", "the same, idle, if EC2 takes 20 s to stop the instance", None),
     (IDLE, "pause", "switchover: the pause between commits", 1.0),
     (LOADED, "pause", "the same under pgbench", 1.0),
+    (DELAYED, "pause", f"the same, idle, if each call to EC2 takes {DELAY:.0f} s longer", None),
+    (SATURATED, "pause", "the same with saturated processors", None),
     (IDLE, "switchover", "switchover: from the command to the end of that pause", 1.0),
     (LOADED, "switchover", "the same under pgbench", 1.0),
 )
@@ -26,7 +33,7 @@ class Result:
     """One switchover or crash.
 
     Attributes:
-        seconds: the times of `ROWS`; for a crash under Pacemaker, also its parts.
+        seconds: the times of `ROWS`; under Pacemaker, also their parts.
         acknowledged: the rows that the client has committed since the cluster's founding.
         lost: those of them that the new primary does not have.
         load: the load average before the event.
@@ -64,7 +71,19 @@ def table(found: Sequence[Result]) -> str:
     if all(parts.values()):
         listed = ", ".join(f"{name} {spread(each)}" for name, each in parts.items())
         lines += ["", f"muster's seconds after an idle primary's crash: {listed}."]
-    return "\n".join(lines)
+    return "\n".join([*lines, *_format_steps(found)])
+
+
+def _format_steps(found: Sequence[Result]) -> list[str]:
+    conditions = [each for each in CONDITIONS if _seconds(found, each, STEPS[0])[0]]
+    if not conditions:
+        return []
+    head = f"| muster's pause, step by step | {' | '.join(conditions)} |"
+    lines = ["", head, "|---" * (len(conditions) + 1) + "|"]
+    for step in STEPS:
+        cells = (spread(_seconds(found, each, step)[0], 2) for each in conditions)
+        lines.append(f"| {step} | {' | '.join(cells)} |")
+    return lines
 
 
 def missed(found: Sequence[Result]) -> list[str]:
@@ -78,8 +97,7 @@ def missed(found: Sequence[Result]) -> list[str]:
 
 
 def _seconds(found: Sequence[Result], condition: str, name: str) -> list[list[float]]:
-    # Patroni does not wait for EC2, so its idle crash stands for the one with a slow stop.
-    wanted = {"muster": condition, "patroni": IDLE if condition == SLOW else condition}
+    wanted = {"muster": condition, "patroni": IDLE if condition in OF_EC2 else condition}
     return [
         [
             one.seconds[name]

@@ -1,6 +1,7 @@
 """Formats the results of `make bench-failover` as Markdown."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 from math import inf
 from typing import TYPE_CHECKING
 
@@ -30,6 +31,9 @@ PACES = {
     "own": "EC2 stops an instance in 20 s and starts it in 10 s",
 }
 
+_QUICK_STOP = 2.0  # seconds
+OWN_SHARE = "crashes, without Corosync's detection and EC2's stop"
+
 
 def table(found: Sequence["Outage"]) -> str:
     """Return the outage durations and their breakdown, for each EC2 pace."""
@@ -37,6 +41,37 @@ def table(found: Sequence["Outage"]) -> str:
         _pace(words, [one for one in found if one.pace == pace]) for pace, words in PACES.items()
     ]
     return "\n\n".join(filter(None, parts))
+
+
+def find_slower(found: Sequence["Outage"], limit: float) -> list[str]:
+    """Return the measurements that exceed a ratio to the older package's.
+
+    Of a crash at the quick pace, only the share counts that muster can change.
+    """
+    slower = []
+    for pace in PACES:
+        for case in WORDS:
+            ours, older = (
+                [each for each in found if (each.side, each.pace, each.case) == (side, pace, case)]
+                for side in ("muster", "older")
+            )
+            if (pace, case) == ("quick", "crash"):
+                ours, older = _without_waits(ours), _without_waits(older)
+            seconds = [[each.seconds for each in side] for side in (ours, older)]
+            if all(seconds) and (inf in seconds[0] or ratio(*seconds) > limit):
+                slower.append(f"{case}, {pace}")
+    return slower
+
+
+def _without_waits(found: Sequence["Outage"]) -> list["Outage"]:
+    """Return crashes at the quick pace without detection and stop; a lasting one as it is."""
+    return [
+        replace(each, seconds=each.parts["fence"] - _QUICK_STOP + each.parts["agents"])
+        if each.parts
+        else each
+        for each in found
+        if each.parts or each.seconds == inf
+    ]
 
 
 def _pace(words: str, found: Sequence["Outage"]) -> str:
@@ -54,6 +89,10 @@ def _pace(words: str, found: Sequence["Outage"]) -> str:
         shown = [_shown(seen[side], seen.get(baseline, [])) for side in sides]
         rounds = min(len(each) for each in seen.values() if each)
         outages.append(f"| {happened} ({rounds}x) | {' | '.join(shown)} |")
+        if case == "crash" and found[0].pace == "quick" and baseline == "older":
+            own = {side: _without_waits(seen[side]) for side in sides}
+            shown = [_shown(own[side], own[baseline]) for side in sides]
+            outages.append(f"| {OWN_SHARE} | {' | '.join(shown)} |")
         if any(one.parts for each in seen.values() for one in each):
             parts.append(f"| {happened} | {' | '.join(_parts(seen[side]) for side in sides)} |")
     columns = f"{' | '.join(SIDES[side] for side in sides)} |\n|{'---|' * (len(sides) + 1)}"

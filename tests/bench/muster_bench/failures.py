@@ -153,7 +153,7 @@ def recovery_parts(
     lab: Lab, others: Sequence[Node], holder: Node, began: float, answered: float
 ) -> dict[str, float]:
     """Return how long each part took, by the others' Pacemaker."""
-    said = "\n".join(_journal(lab, each, began) for each in others)
+    said = read_journals(lab, others, began)
     lost = _earliest(said, rf"Node {holder.hostname} state is now lost")
     fenced = _fence_end(said, holder)
     if lost is None or fenced is None:
@@ -163,16 +163,17 @@ def recovery_parts(
 
 def fenced_at(lab: Lab, others: Sequence[Node], holder: Node, since: float) -> float | None:
     """Return when the others' Pacemaker first called the holder's fence done, if it has."""
-    return _fence_end("\n".join(_journal(lab, each, since) for each in others), holder)
+    return _fence_end(read_journals(lab, others, since), holder)
 
 
 def _fence_end(said: str, holder: Node) -> float | None:
     return _earliest(said, rf"targeting {holder.hostname} by .*: OK|{holder.hostname} .*a human")
 
 
-def _journal(lab: Lab, node: Node, since: float) -> str:
-    command = ("journalctl", "-u", "pacemaker", "-o", "short-unix", f"--since=@{since:.0f}")
-    return lab.run(node.instance_id, *command).stdout
+def read_journals(lab: Lab, nodes: Sequence[Node], since: float) -> str:
+    """Return Pacemaker's lines on these nodes, each after its Unix time."""
+    command = ("journalctl", "-u", "pacemaker", "-o", "short-unix", f"--since=@{int(since)}")
+    return "\n".join(lab.run(each.instance_id, *command).stdout for each in nodes)
 
 
 def _earliest(said: str, pattern: str) -> float | None:
