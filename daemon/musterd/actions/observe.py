@@ -55,6 +55,7 @@ GREET_FAILED = 2.0  # minimum after an unanswered hello, while forming
 READ_ENDING = 2.0  # while resources wait for an instance to finish terminating
 SPEC_RETRY = 15.0  # seconds between reads of a spec that cannot be used
 SURVEY_EVERY = 30.0  # seconds between surveys of this node while forming
+_MOVE_BEGUN = 2.0  # seconds from a standby or a constraint until the move that it causes shows
 TOKEN_EVERY = 3600.0  # seconds between reads of the token's source
 LIMITS_EVERY = 15.0  # seconds between checks of the founders' EC2 limits
 LIMITS_WELL = 300.0  # the same if there are none
@@ -139,6 +140,9 @@ def _survey_due(state: NodeState) -> Due:
         yield "", 0.0
     elif fences.is_moving(state):
         return
+    elif state.move_seen is not None:
+        if state.moment.passed(state.move_seen, _MOVE_BEGUN):
+            yield "", 0.0
     elif not (queries.founding(state) and next_step.of(state).step):  # a slow node needs no delay
         # Without Pacemaker only the files show whether this node still is a member, and whether an
         # offline one has been marked as leaving.

@@ -118,6 +118,10 @@ class ClusterSeen(Event):
     clock_offset: float = 0.0
 
     def _after(self, state: NodeState) -> NodeState:
+        held, was_held = queries.held(self.cluster), queries.held(state.cluster)
+        causes = {each for each in held - was_held if each[0] in {"standby", "move"}}
+        if state.formed and state.move_seen is None and (causes or self._was_moved(state)):
+            state = evolve(state, move_seen=state.now)
         after = evolve(
             state,
             cluster=self.cluster,
@@ -130,9 +134,8 @@ class ClusterSeen(Event):
                 state.formed
                 and (
                     self._differs_from(state)
-                    or self._was_moved(state)
                     or _damaged_files(self.cluster, state) != _damaged_files(state.cluster, state)
-                    or queries.held(self.cluster) != queries.held(state.cluster)
+                    or held - causes != was_held
                 )
             ),
             quorate_since=self._quorate_since(state),

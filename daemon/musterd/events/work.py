@@ -90,7 +90,7 @@ def step_begun(state: NodeState) -> NodeState:
 
 def survey_begun(state: NodeState) -> NodeState:
     """Return the state in which the node is surveyed: later changes are for the next survey."""
-    return evolve(state, facts_stale=False, facts_assumed=False, surveying=True)
+    return evolve(state, facts_stale=False, facts_assumed=False, move_seen=None, surveying=True)
 
 
 def helper_failed(state: NodeState) -> NodeState:

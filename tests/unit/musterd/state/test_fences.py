@@ -20,8 +20,9 @@ from muster_common.model.placement import (
 )
 from muster_spec.spec.fencing import Fallback, Fencing
 from musterd.actions.fencing import START
+from musterd.actions.observe import SURVEY
 from musterd.events.peers import ClusterSeen
-from musterd.events.work import FencedSeen
+from musterd.events.work import FencedSeen, survey_begun
 from musterd.state import fences, repairs, restart_pause
 from musterd.state.node_state import Fence, NodeState
 from musterd.status.problems import absence
@@ -95,6 +96,25 @@ class TestRecovery:
         for after in (later, seen(state, cluster(*NAMES))):
             assert repairs.interval(after) == repairs.CHANGED
         assert not fences.is_moving(seen(state, replace(moving, quorate=False)))
+
+    def test_survey_for_a_standby_follows_the_move_that_it_causes(self, member: NodeState) -> None:
+        def view(address: ResourceState, node: str) -> ClusterState:
+            nodes = (ClusterNode(NAMES[0], NodeCondition.ONLINE, standby=True),)
+            resources = (replace(SHARED_IP, state=address, node=node),)
+            return replace(cluster(*NAMES[:3]), nodes=nodes, resources=resources)
+
+        def is_due(state: NodeState, later: float) -> bool:
+            return ("", 0.0) in SURVEY.when_due(state.at(state.now + later))
+
+        state = replace(seen(member, cluster(*NAMES[:3])), facts_stale=False)
+        state = seen(state, view(ResourceState.STARTED, NAMES[0]))
+        assert [is_due(state, later) for later in (0, 5)] == [False, True]
+        state = seen(state, view(ResourceState.PENDING, NAMES[1]))
+        assert [is_due(state, later) for later in (5, fences.MOVING)] == [False, True]
+        state = seen(state, view(ResourceState.STARTED, NAMES[1]))
+        assert is_due(state, 5)
+        assert not is_due(survey_begun(state), 5)
+        assert is_due(seen(survey_begun(state), cluster(*NAMES[:3])), 0)  # the standby has ended
 
 
 class TestStartOfFencedNode:
