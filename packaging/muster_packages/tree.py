@@ -60,6 +60,25 @@ from {module} import main
 
 sys.exit(main())
 """
+# For the agents that an outage waits for, and that leave no job behind. Collecting garbage during
+# the imports, and taking the interpreter apart at the end, cost a quarter of their time.
+BRIEF_LAUNCHER = """\
+#!{python} {options}
+# Starts {module} from muster's private folders.
+import gc
+import posix
+import sys
+
+gc.set_threshold(100_000)
+sys.path[:0] = {path}
+from {module} import main
+
+status = main()
+for stream in filter(None, (sys.stdout, sys.stderr)):
+    stream.flush()
+posix._exit(status)
+"""
+_BRIEF = {f"muster_agent.{name}.__main__" for name in ("address", "balancer", "fence", "service")}
 
 USER_DATA = f"{STARTED}/muster-user-data"
 
@@ -129,7 +148,7 @@ def stage(checkout: Checkout, target: Path, wanted: Target) -> None:
     for path, (module, folders) in LAUNCHERS.items():
         _program(
             _at(target, path),
-            LAUNCHER.format(
+            (BRIEF_LAUNCHER if module in _BRIEF else LAUNCHER).format(
                 python=distribution.python,
                 options="-I" if path == USER_DATA else "-IS",
                 module=module,
