@@ -1,12 +1,12 @@
 """Entry point of the resource agent: the action is the argument, the rest is in the environment.
 
-Slow modules are imported lazily, because a monitor seldom needs them.
+Slow modules are imported lazily, because a monitor seldom needs them. `claim` is not of OCF.
 """
 
 import sys
 
 from muster_agent import ocf
-from muster_agent.address import monitor
+from muster_agent.address import claimed, monitor
 
 _ACTIONS = ("start", "stop", "monitor", "validate-all", "meta-data", "usage")
 
@@ -18,6 +18,14 @@ def main() -> int:
         running = monitor.running()
         if running is not None:
             return ocf.SUCCESS if running else ocf.NOT_RUNNING
+    is_claimed = action == "start" and claimed.adopt()
+    if is_claimed and not ocf.parameter("allocation_id") and not ocf.parameter("elastic_ip"):
+        return ocf.SUCCESS
+    if action == "claim":
+        from muster_agent.address import claim
+
+        claim.run(sys.stdin.fileno())
+        return ocf.SUCCESS
     if action == "meta-data":
         from muster_agent.address.description import METADATA
 
@@ -26,10 +34,10 @@ def main() -> int:
     if action not in _ACTIONS or action == "usage":
         print(f"usage: {sys.argv[0]} {{{'|'.join(_ACTIONS)}}}", file=sys.stderr)
         return ocf.SUCCESS if action == "usage" else ocf.ERR_UNIMPLEMENTED
-    return _perform(action)
+    return _perform(action, is_claimed=is_claimed)
 
 
-def _perform(action: str) -> int:
+def _perform(action: str, *, is_claimed: bool) -> int:
     from muster_agent.address import actions, readiness
     from muster_common.errors import AgentError
 
@@ -39,7 +47,7 @@ def _perform(action: str) -> int:
             actions.check(address)
         match action:
             case "start":
-                actions.start(address)
+                actions.start(address, is_claimed=is_claimed)
             case "stop":
                 actions.stop(address)
             case "validate-all":

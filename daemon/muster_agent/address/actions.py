@@ -45,18 +45,18 @@ def check(address: Address) -> None:
         raise _wrong(parameter, why)
 
 
-def start(address: Address) -> None:
+def start(address: Address, *, is_claimed: bool = False) -> None:
     """Have EC2 route the address's traffic to this node, and add the address to the kernel.
 
     A node that cannot use EC2 fails early, so that Pacemaker tries the next one. The last one keeps
-    trying until Pacemaker's timeout.
+    trying until Pacemaker's timeout. A claimed address lacks only its Elastic IP.
 
     Raises:
         AgentError: EC2, instance metadata or the kernel failed.
     """
     until = time.monotonic() + ocf.seconds("timeout", _TIMEOUT) - _MARGIN
     try:
-        _take(address, min(until, time.monotonic() + _QUICK))
+        _take(address, min(until, time.monotonic() + _QUICK), is_claimed=is_claimed)
     except AgentError as failed:
         if failed.code == messages.AGENT_KERNEL_REFUSED.code:
             raise
@@ -90,7 +90,7 @@ def stop(address: Address) -> None:
         return
     try:
         metadata, until = Metadata(), time.monotonic() + _RELEASE
-        _, eni = _own_interface(metadata, address, until)
+        _, eni = find_interface(metadata, address, until)
         with Ec2(metadata, until) as ec2:
             if address.ip in _addresses(ec2, eni):  # its Elastic IP is disassociated with it
                 ours = {"NetworkInterfaceId": eni, "PrivateIpAddress.1": address.ip}
@@ -122,14 +122,20 @@ def running(address: Address) -> bool:
     return True
 
 
-def _take(address: Address, until: float) -> None:
+def direct_traffic(ec2: Ec2, address: Address, eni: str) -> None:
+    """Have EC2 send the private address's traffic to an interface. Raises AgentError."""
+    if address.route_tables:
+        _route(ec2, address, eni)
+    else:
+        _assign(ec2, address.ip, eni)
+
+
+def _take(address: Address, until: float, *, is_claimed: bool = False) -> None:
     metadata = Metadata()
-    interface, eni = _own_interface(metadata, address, until)
+    interface, eni = find_interface(metadata, address, until)
     with Ec2(metadata, until) as ec2:
-        if address.route_tables:
-            _route(ec2, address, eni)
-        else:
-            _assign(ec2, address.ip, eni)
+        if not is_claimed:
+            direct_traffic(ec2, address, eni)
         _answer(address, interface)
         if address.allocation_id:
             target = {"NetworkInterfaceId": eni, "PrivateIpAddress": address.ip}
@@ -168,7 +174,7 @@ def _wait_until_listed(address: Address) -> bool | None:
     """Return whether EC2 shows the address here within a few seconds; None if that is unknown."""
     until, metadata = time.monotonic() + _SEEN, Metadata()
     try:
-        _, eni = _own_interface(metadata, address, until)
+        _, eni = find_interface(metadata, address, until)
         with Ec2(metadata, until) as ec2:
             for _ in polling.attempts(until, _POLL):
                 if (shown := _is_listed(ec2, address, eni)) is not False:
@@ -266,7 +272,7 @@ def _addresses(ec2: Ec2, eni: str) -> dict[str, str]:
     }
 
 
-def _own_interface(metadata: Metadata, address: Address, until: float) -> tuple[str, str]:
+def find_interface(metadata: Metadata, address: Address, until: float) -> tuple[str, str]:
     """Return the interface that gets the address: its name in the kernel, its id in EC2."""
 
     def query() -> tuple[str, str]:

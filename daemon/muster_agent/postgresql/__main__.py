@@ -1,10 +1,10 @@
 """Entry point: `postgresql ACTION`."""
 
 import sys
-from typing import TYPE_CHECKING
 
 from muster_agent import ocf
 
+TYPE_CHECKING = False  # typing's own constant would delay a prepared action
 if TYPE_CHECKING:
     from muster_common.postgresql_options import OptionError, Options
 
@@ -21,10 +21,35 @@ def main() -> int:
         return ocf.SUCCESS
     if action == "preview":
         return _preview()
+    if action == "prepare":
+        return _prepare()
     if action not in {*_ACTIONS, "validate-all"}:
         print(f"usage: {sys.argv[0]} {{{'|'.join(_ACTIONS)}}}", file=sys.stderr)
         return ocf.SUCCESS if action == "usage" else ocf.ERR_UNIMPLEMENTED
+    if action in {"demote", "promote", "notify"}:
+        from muster_agent.postgresql import prepared
+
+        if (status := prepared.delegate(_get_resource(), action)) is not None:
+            return status
     return _perform(action)
+
+
+def _get_resource() -> str:
+    return ocf.resource().partition(":")[0]
+
+
+def _prepare() -> int:
+    from importlib import import_module
+
+    from muster_agent.postgresql import prepared
+
+    def load() -> None:
+        for name in ("actions", "demotion", "election"):
+            import_module(f"muster_agent.postgresql.{name}")
+        import_module("concurrent.futures.thread")
+
+    prepared.serve(_get_resource(), load, _perform)
+    return ocf.SUCCESS
 
 
 def _perform(action: str) -> int:
@@ -35,7 +60,7 @@ def _perform(action: str) -> int:
     from muster_common.errors import AgentError
     from muster_common.messages import postgresql as messages
 
-    resource = ocf.resource().partition(":")[0]
+    resource = _get_resource()
     given = {name: ocf.parameter(name) for name in postgresql_options.NAMES}
     options, invalid, is_guessed = usable_options(given, resource)
     if invalid is not None and (action == "validate-all" or (action == "start" and is_guessed)):
@@ -47,11 +72,14 @@ def _perform(action: str) -> int:
         return ocf.SUCCESS
     server = Server(resource, ocf.parameter("CRM_meta_on_node"), options)
     instance = Instance(server, ocf.seconds("timeout", 60), given, invalid)
+    candidate = ocf.parameter("CRM_meta_notify_promote_uname")
     try:
         if action == "monitor":
             return instance.monitor(is_probe=not ocf.seconds("interval", 0))
         if action == "notify":
-            return instance.notify(ocf.parameter("CRM_meta_notify_promote_uname"))
+            return instance.notify(candidate)
+        if action == "demote":
+            return instance.demote(candidate)
         status: int = getattr(instance, action)()
     except AgentError as failed:
         ocf.report(failed.sentence, failed.code, failed.fix)

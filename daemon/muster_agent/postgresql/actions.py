@@ -127,13 +127,15 @@ class Instance:
             cluster.publish(pacemaker.REPLICA, None)
         return ocf.SUCCESS
 
-    def demote(self) -> int:
+    def demote(self, candidate: str = "") -> int:
         """Shut down, and restart as a standby in the background. A failed server is killed."""
         from muster_agent.postgresql import demotion
 
         server = self._server
 
-        def restart() -> None:
+        def restart(*, yields: bool) -> None:
+            if yields:
+                demotion.await_successor(server)
             server.stop(_LAST_SEGMENTS)
             self._join()
 
@@ -141,8 +143,11 @@ class Instance:
         self._markers.mark_demoted()
         with suppress(StepError, OSError):
             if not self._mode.has_failed:
-                demotion.shut_down(server, self._left(0.7))
-                self._joining.start(restart)
+                is_dispensable = demotion.shut_down(server, self._left(0.7))
+                if yields := is_dispensable and candidate not in {"", server.node}:
+                    with suppress(OSError):
+                        self._markers.mark_yielding()
+                self._joining.start(partial(restart, yields=yields))
                 return ocf.SUCCESS
         server.kill()
         with suppress(StepError):  # so that Pacemaker promotes a standby, not this one again

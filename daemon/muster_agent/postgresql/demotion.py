@@ -19,14 +19,21 @@ FROM pg_stat_replication"""  # noqa: S608 - a constant
 _LINGERING = 0.1  # an idle server has ended by then
 _GRACE = 1.0  # for the slower receivers
 _DISPENSABLE = 15.0  # for the whole shutdown, if two standbys can go on without this server
+_YIELD = 3.0  # for the promotion; well below the time for which an election waits for a member
+_ADDRESS = 0.5  # for the address and the first logins afterwards
 
 
-def shut_down(server: Server, patience: float) -> None:
-    """Return once the server can write no more. Raises StepError if it does not react."""
+def shut_down(server: Server, patience: float) -> bool:
+    """Return once the server can write no more. Raises StepError if it does not react.
+
+    Returns:
+        True if it has shut down in order while two standbys streamed, so that neither the
+        promotion nor the first commits should need it.
+    """
     senders = _senders(server)
     standbys = [pid for pid, state in senders.items() if state in {"streaming", "catchup"}]
     others = senders.keys() - standbys
-    if [*senders.values()].count("streaming") > 1:
+    if is_dispensable := [*senders.values()].count("streaming") > 1:
         patience = min(patience, _DISPENSABLE)
     if not server.begin_shutdown():
         raise StepError("the server does not react")
@@ -35,6 +42,7 @@ def shut_down(server: Server, patience: float) -> None:
         waited = server.runtime.monotonic() - began
         if waited > patience:
             log(f"{server.resource}: killing the server, which has not shut down in {waited:.0f} s")
+            is_dispensable = False
             break
         if waited > _GRACE:  # a logical receiver that confirms nothing prevents the checkpoint
             _terminate(server, others)
@@ -46,9 +54,18 @@ def shut_down(server: Server, patience: float) -> None:
             is_delivered = len(left) < len(standbys) or not standbys
             if (standbys and not left) or (is_delivered and waited > written + _GRACE):
                 _terminate(server, [*left, *others])
-                return
+                return is_dispensable and not left
         server.runtime.sleep(0.01 if waited < _LINGERING else 0.05)
     server.kill()
+    return is_dispensable
+
+
+def await_successor(server: Server) -> None:
+    """Keep this node's restart, and its writes to the CIB, out of the pause between commits."""
+    for _ in server.runtime.attempts(server.runtime.monotonic() + _YIELD, 0.05):
+        if not server.markers.is_yielding:
+            server.runtime.sleep(_ADDRESS)
+            return
 
 
 def _senders(server: Server) -> dict[int, str]:

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from enum import Enum
 from typing import NamedTuple
 
+from muster_agent.postgresql import prepared
 from muster_agent.postgresql.modes import Mode
 
 
@@ -17,6 +18,7 @@ class Task(Enum):
     KEEP_WAL = "upkeep.lock", "upkept"  # upkeep.py
     JOIN = "standby.lock", ""  # standby.py
     REPOINT = "repoint.lock", ""  # a notification starts it
+    PREPARE = prepared.LOCK, ""  # prepared.py; a notification starts it
     UPDATE_VOTERS = "balance.lock", "balanced"  # primary.py
     BACK_UP = "maintain.lock", "maintained"  # primary.py
     FOLLOW_KEY = "authority.lock", "certified"  # authority.py

@@ -17,7 +17,7 @@ from muster_agent.postgresql.programs import Job
 from muster_agent.postgresql.runtime import Runtime
 
 _PROMOTED, _ELECTED, _FOLLOWING = "promoted", "elected", "following"
-_CHANGING, _UNRESPONSIVE = "changing", "unresponsive"
+_CHANGING, _UNRESPONSIVE, _YIELDING = "changing", "unresponsive", "yielding"
 _HEAD_START = 2.0  # seconds for which a primary is new
 _IN_PLACE = 300.0  # seconds for which a primary may be silent while it restarts for its settings
 
@@ -127,6 +127,15 @@ class Markers:
     def forbid_archiving(self) -> None:
         """Undo `allow_archiving`."""
         (self.folder / _ELECTED).unlink(missing_ok=True)
+
+    def mark_yielding(self) -> None:
+        """Let a demoted server wait for its successor's promotion; a notification ends that."""
+        (self.folder / _YIELDING).touch()
+
+    @property
+    def is_yielding(self) -> bool:
+        """Whether that notification is still to come."""
+        return (self.folder / _YIELDING).exists()
 
     # --- jobs ---
 

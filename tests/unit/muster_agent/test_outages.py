@@ -151,7 +151,7 @@ async def test_the_bundle_is_loaded_only_if_the_folder_lacks_the_authority(
     (folder / "00000000.0").touch()
     if place == "folder":
         command = ["openssl", "x509", "-noout", "-subject_hash", "-in", authority]
-        name = subprocess.check_output(command, text=True).strip()
+        name = (await asyncio.to_thread(subprocess.check_output, command, text=True)).strip()
         (folder / f"{name}.0").symlink_to(authority)
     monkeypatch.delenv("AWS_CA_BUNDLE")
     monkeypatch.setenv("SSL_CERT_DIR", str(folder))

@@ -8,7 +8,11 @@ from pathlib import Path
 
 import pytest
 
+from muster_agent.postgresql.jobs import Task
+from muster_agent.postgresql.markers import Markers
 from muster_agent.postgresql.programs import Job
+from muster_agent.postgresql.runtime import Runtime
+from postgresql_wrapper import Wrapper
 
 pytestmark = pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
 
@@ -61,56 +65,86 @@ def test_programs_of_a_killed_job_end_before_the_next_one(started):
     wait_for(lambda: has_ended(program))
 
 
+@pytest.fixture
+def wrapper(tmp_path):
+    """Its jobs run until they are stopped, and a claim until the file `called` exists."""
+    with Wrapper(tmp_path) as made:
+        jobs = "case $1 in notify | prepare) exec sleep 600 ;; esac"
+        made.install(made.agent, f"#!/bin/sh\n{jobs}\necho $1 >>{tmp_path}/performed\n")
+        made.install(
+            made.address, f"#!/bin/sh\nuntil [ -e {tmp_path}/called ]; do sleep 0.01; done"
+        )
+        yield made
+        (tmp_path / "called").touch()
+
+
 @pytest.mark.parametrize(
-    ("kind", "operation", "node", "is_promoted", "acts"),
+    ("notification", "is_promoted", "jobs"),
     [
-        ("pre", "promote", "c", False, True),
-        ("post", "promote", "c", False, True),
-        ("post", "promote", "c", True, False),
-        ("pre", "promote", "candidate", False, False),
-        ("post", "promote", "former", False, False),
-        ("post", "demote", "c", False, False),
+        (("pre", "promote", "c"), False, {"repoint"}),
+        (("post", "promote", "c"), False, {"repoint"}),
+        (("post", "promote", "c"), True, set()),
+        (("pre", "promote", "candidate"), False, {"claim"}),
+        (("post", "promote", "candidate"), True, set()),
+        (("post", "promote", "former"), False, set()),
+        (("post", "demote", "c"), False, set()),
+        (("pre", "demote", "former"), True, {"prepared"}),
+        (("pre", "demote", "c"), False, {"prepared"}),
+        (("pre", "demote", "candidate"), False, {"prepared", "claim"}),
+        (("pre", "demote", "former", "former"), True, {"prepared"}),
+        (("pre", "demote", "former", ""), True, set()),
     ],
 )
-def test_notification_returns_at_once_and_leaves_a_job(
-    tmp_path, kind, operation, node, is_promoted, acts
-):
-    agent, run = tmp_path / "muster-postgresql", tmp_path / "run/db"
-    agent.write_text("#!/bin/sh\nexec sleep 600\n")
-    agent.chmod(0o755)
-    run.mkdir(parents=True)
+def test_notification_returns_at_once_and_leaves_its_jobs(wrapper, notification, is_promoted, jobs):
     if is_promoted:
-        (run / "promoted").touch()
-    script = (Path(__file__).parents[4] / "packaging/ocf/postgresql").read_text()
-    script = script.replace("/usr/libexec/muster", str(tmp_path))
-    script = script.replace("/run/muster-postgresql", str(run.parent))
-    environment = {
-        "PATH": os.defpath,
-        "OCF_RESOURCE_INSTANCE": "db:1",
-        "OCF_RESKEY_CRM_meta_notify_type": kind,
-        "OCF_RESKEY_CRM_meta_notify_operation": operation,
-        "OCF_RESKEY_CRM_meta_notify_promote_uname": "candidate ",
-        "OCF_RESKEY_CRM_meta_notify_demote_uname": "former ",
-        "OCF_RESKEY_CRM_meta_on_node": node,
-    }
-    command = ["sh", "-c", script, "postgresql", "notify"]
-    subprocess.run(command, env=environment, capture_output=True, check=True)
-    job = Job(run / "repoint.lock")
-    assert job.is_running == acts
-    job.stop()
-    assert not job.is_running
+        (wrapper.run / "promoted").touch()
+    wrapper.notify(*notification)
+    assert {each.stem for each in wrapper.run.glob("*.lock") if Job(each).is_running} == jobs
+    for task in Task:
+        Job(wrapper.run / task.lock).stop()
+    assert {each.stem for each in wrapper.run.glob("*.lock")} <= {"claim"}
 
 
-def test_reload_only_makes_the_jobs_due(tmp_path):
-    (run := tmp_path / "db").mkdir()
+@pytest.mark.parametrize("action", ["demote", "stop"])
+def test_claim_begins_with_the_promotion_and_ends_before_the_role_does(wrapper, action):
+    lock, log = wrapper.run / "claim.lock", wrapper.root / "performed"
+    lock.write_text("of an earlier promotion")
+    for operation in ("demote", "promote"):
+        wrapper.notify("pre", operation, "candidate")
+        assert not lock.read_text()
+    wrapper.act("promote")
+    assert lock.read_text()
+    with wrapper.begin(action):
+        wait_for(lambda: not lock.exists())
+        time.sleep(0.2)
+        assert log.read_text().split() == ["promote"]
+        (wrapper.root / "called").touch()
+    assert log.read_text().split() == ["promote", action]
+
+
+@pytest.mark.parametrize(
+    ("notification", "yields"),
+    [
+        (("pre", "promote", "former"), True),
+        (("post", "promote", "former"), False),
+        (("pre", "promote", "former", "former"), False),
+    ],
+)
+def test_former_primary_yields_until_the_promotion_is_over_or_its_own(
+    wrapper, notification, yields
+):
+    markers = Markers(wrapper.run, Runtime())
+    markers.mark_yielding()
+    wrapper.notify(*notification)
+    assert markers.is_yielding == yields
+
+
+def test_reload_only_makes_the_jobs_due(wrapper):
     for name in ("balanced", "maintained", "tuned", "promoted"):
-        (run / name).touch()
-    script = (Path(__file__).parents[4] / "packaging/ocf/postgresql").read_text()
-    script = script.replace("/usr/libexec/muster", "/nonexistent")
-    script = script.replace("/run/muster-postgresql", str(tmp_path))
-    environment = {"PATH": os.defpath, "OCF_RESOURCE_INSTANCE": "db:1"}
-    subprocess.run(["sh", "-c", script, "postgresql", "reload-agent"], env=environment, check=True)
-    assert [each.name for each in run.iterdir()] == ["promoted"]
+        (wrapper.run / name).touch()
+    assert wrapper.act("reload-agent").returncode == 0
+    assert [each.name for each in wrapper.run.iterdir()] == ["promoted"]
+    assert not (wrapper.root / "performed").exists()
 
 
 def test_job_is_stopped_although_it_has_no_group_yet(tmp_path):

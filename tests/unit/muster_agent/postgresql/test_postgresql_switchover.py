@@ -97,7 +97,7 @@ def test_demotion_waits_for_one_standby_but_not_for_a_frozen_one_or_the_archive(
     os.kill(pid_of(trio.c, "backend_type = 'walreceiver'"), signal.SIGSTOP)
     sender = pid_of(primary, "application_name = 'c'")
     primary.query("SET synchronous_commit = off; INSERT INTO public.t DEFAULT VALUES")
-    demotion.shut_down(primary, PATIENCE)
+    assert not demotion.shut_down(primary, PATIENCE)  # the next commits may need it
     assert primary.is_shut_down()
     assert primary.is_running  # its archiver
     wait_for(lambda: not primary.has_process(sender))
@@ -108,8 +108,26 @@ def test_slow_shutdown_is_cut_short_if_two_standbys_can_go_on(trio, monkeypatch)
     monkeypatch.setattr(demotion, "_DISPENSABLE", 0.2)
     checkpointer = pid_of(trio.a, "backend_type = 'checkpointer'")
     os.kill(checkpointer, signal.SIGSTOP)
-    demotion.shut_down(trio.a, PATIENCE)
+    assert not demotion.shut_down(trio.a, PATIENCE)
     assert not trio.a.has_process(checkpointer)
+
+
+def test_former_primary_returns_unasked_for_an_election_that_needs_it(agents):
+    agents.commit(agents.a, 1)
+    assert Instance(agents.a, 120).demote("b") == 0
+    assert agents.a.markers.is_yielding
+    agents.crash(agents.c)
+    assert agents.act(agents.b, "promote") == 0
+    agents.commit(agents.b, 2)
+    assert agents.rows(agents.b) == [1, 2]
+
+
+@pytest.mark.parametrize("candidate", ["", "a", "b"])
+def test_former_primary_restarts_at_once_unless_two_standbys_take_over(agents, candidate):
+    if candidate == "b":
+        agents.disconnect(agents.c)
+    assert Instance(agents.a, 120).demote(candidate) == 0
+    assert not agents.a.markers.is_yielding
 
 
 @pytest.mark.parametrize(
