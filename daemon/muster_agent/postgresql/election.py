@@ -15,6 +15,7 @@ from muster_agent.postgresql.server import Server, State
 
 _PATIENCE = 10.0  # seconds for a holder that is online to answer
 _INQUIRY = 90.0  # seconds if a server has to read its position from its WAL
+_UNHINDERED = 0.3  # seconds in which a server leaves recovery, unless its replay waits
 
 
 def new_generation(server: Server) -> str:
@@ -92,13 +93,15 @@ def _leave_recovery(
     server.request_promotion()
     with suppress(StepError):  # the primary's job sets them again
         scores.rate_members(pacemaker, view, record, {})
+    expected = server.runtime.monotonic() + _UNHINDERED
     for _ in server.runtime.attempts(deadline, 0.02):
         if not server.is_running:
             raise StepError("the server has ended")
         with suppress(StepError):  # the promotion goes on, whether or not the server answers
             if server.query("SELECT pg_is_in_recovery()") == [["f"]]:
                 return
-            replay.unblock(server)
+            if server.runtime.monotonic() > expected:
+                replay.unblock(server)
     raise StepError("it did not finish replaying its WAL")
 
 

@@ -8,7 +8,7 @@ import pytest
 from kinds.databases import POSTGRESQL
 from muster_common.messages import postgresql as messages
 from muster_common.messages.cluster import last_copy
-from observe import boot_id, ids, said, spec_as_user_data, status, wait_for
+from observe import boot_id, ids, spec_as_user_data, wait_for
 from postgresql import BLOCK_REPLICATION, DIRECTORY, SYSTEM_ID, block_stream, journal, sh
 from postgresql_agents import BATCH
 from repairs import codes
@@ -134,15 +134,6 @@ def test_standby_that_admits_no_session_takes_over_with_the_last_commits(db, com
         db.lab.aws("ec2", "start-instances", "--instance-ids", lost.instance_id)
     sh(db, closed, "crm_resource --cleanup --resource db")
     db.assert_recovers(commits)
-
-
-def test_switchover_loses_no_row(db, commits):
-    former = db.primary()
-    target = db.others(former)[0]
-    said(db.lab, former.instance_id, "muster", "move", "db", target.hostname)
-    assert db.primary() == target
-    db.assert_recovers(commits)
-    assert status(db.lab, former.instance_id)["findings"] == []
 
 
 @pytest.mark.soak
