@@ -512,11 +512,11 @@ lab-deps packaging-deps test-deps cockpit-deps softdog-deps:
 # unless this file exists during its installation.
 NO_DEFAULT_SERVER := /etc/postgresql-common/createcluster.d/muster-tests.conf
 # A recipe that names $(MAKE) itself would also run with --dry-run.
-INSTALL_POSTGRESQL = $(MAKE) --no-print-directory lab-deps WANTED=postgresql
+INSTALL_POSTGRESQL = $(MAKE) --no-print-directory lab-deps WANTED="postgresql pgbackrest"
 
 .PHONY: postgresql-deps
 postgresql-deps:
-	@ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 && exit 0; \
+	@ls /usr/lib/postgresql/*/bin/initdb /usr/bin/pgbackrest >/dev/null 2>&1 && exit 0; \
 	set -e; trap 'rm -f $(NO_DEFAULT_SERVER)' EXIT; trap 'exit 1' HUP INT TERM; \
 	mkdir -p $(dir $(NO_DEFAULT_SERVER)); \
 	echo 'create_main_cluster = false' > $(NO_DEFAULT_SERVER); \

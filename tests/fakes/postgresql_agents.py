@@ -55,7 +55,7 @@ class Agents:
 
     @property
     def record(self):
-        return Record.loads(self.get("record"))
+        return Record.loads(text) if (text := self.get("record")) else None
 
     def attribute(self, member, prefix):
         return self.get(f"{member.node}.{prefix}")

@@ -8,14 +8,19 @@ import os
 import re
 import shlex
 import time
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 from subprocess import CompletedProcess
 from typing import Any
 from urllib.parse import urlsplit
 
+from muster_agent.postgresql import timelines
+from muster_agent.postgresql.catalog import Backup, Catalog, number_segment
+from muster_agent.postgresql.rules import Position, parse_lsn, segment_suffix
+from muster_agent.postgresql.timelines import HISTORY_FILE, History, name_history, parse_timeline
 from muster_common import atomic_files
 from muster_common.aws import imds, request
 from muster_common.postgresql_options import parse_archive
@@ -26,8 +31,9 @@ _STANZA = "muster"
 _DAY = 86_400  # seconds
 _TIMEOUT = 120.0  # seconds for a command that copies no database
 _OVERDUE = 240.0  # seconds that a finished segment may wait for the archiver
-_SEGMENT_BYTES, _SEGMENTS_PER_LOG = 16 << 20, 256
-_SEGMENT, _HISTORY = re.compile(r"[0-9A-F]{24}"), re.compile(r"[0-9A-F]{8}\.history")
+_SEGMENT_SIZES = (16 << 20, *(1 << bits for bits in range(20, 31)))  # the usual one first
+_LOG = re.compile(r"[0-9A-F]{16}")  # a folder of segments
+_ABANDONED = ".abandoned"  # after a history's name in pg_wal: recovery must not fetch it
 # Text in pgBackRest's error, and its likely cause. The first match counts.
 _CAUSES = {
     imds.SERVICE[0]: "user postgres cannot reach instance metadata, which muster-imds-guard blocks",
@@ -84,14 +90,16 @@ class Contents:
     Attributes:
         system_id: its system identifier.
         has_backup: whether it can be restored.
-        timeline: of its newest WAL segment; 0 if it has none.
-        lsn: where that segment begins. Replay has read the segment once it is beyond this.
+        timeline: the one that a restore follows; 0 without any WAL.
+        lsn: where its newest segment begins. Replay has read the segment once it is beyond this.
+        highest: the highest number of any timeline there.
     """
 
     system_id: str
     has_backup: bool
     timeline: int
     lsn: int
+    highest: int = 0
 
 
 class Archive:
@@ -129,19 +137,8 @@ class Archive:
         """Write the files that `settings` and the other methods need. Raises OSError."""
         # First, so that the disk is protected even if instance metadata is down.
         atomic_files.replace(self._script, _PUSH.encode(), 0o644)
-        metadata = imds.Metadata()
-        region = metadata.need("placement/region")
-        endpoint = urlsplit(request.url(region, metadata.need("services/domain"), "s3"))
         options = {
-            "repo1-type": "s3",
-            "repo1-path": f"/{self._prefix}",
-            "repo1-s3-bucket": self._bucket,
-            "repo1-s3-region": region,
-            "repo1-s3-endpoint": endpoint.hostname,
-            "repo1-s3-uri-style": "host" if endpoint.netloc.startswith("s3") else "path",
-            "repo1-s3-key-type": "auto",
-            "repo1-storage-port": endpoint.port,
-            "repo1-storage-ca-file": os.environ.get("AWS_CA_BUNDLE"),
+            **self._locate(),
             "repo1-retention-full": self._retention,
             "repo1-bundle": "y",
             "compress-type": "zst",
@@ -162,6 +159,22 @@ class Archive:
         ]
         atomic_files.replace(self._config, "\n".join([*lines, ""]).encode(), 0o644)
 
+    def _locate(self) -> dict[str, object]:
+        metadata = imds.Metadata()
+        region = metadata.need("placement/region")
+        endpoint = urlsplit(request.url(region, metadata.need("services/domain"), "s3"))
+        return {
+            "repo1-type": "s3",
+            "repo1-path": f"/{self._prefix}",
+            "repo1-s3-bucket": self._bucket,
+            "repo1-s3-region": region,
+            "repo1-s3-endpoint": endpoint.hostname,
+            "repo1-s3-uri-style": "host" if endpoint.netloc.startswith("s3") else "path",
+            "repo1-s3-key-type": "auto",
+            "repo1-storage-port": endpoint.port,
+            "repo1-storage-ca-file": os.environ.get("AWS_CA_BUNDLE"),
+        }
+
     def settings(self) -> dict[str, str]:
         """Return the server's settings.
 
@@ -173,22 +186,59 @@ class Archive:
             "archive_mode": "on",
             "archive_command": f"sh {script} {command} archive-push %p",
             "archive_timeout": "60",
-            "restore_command": f"{command} archive-get %f %p",
+            "restore_command": f"test ! -e pg_wal/%f{_ABANDONED} && {command} archive-get %f %p",
         }
 
-    def inspect(self) -> Contents | None:
+    def read_catalog(self) -> Catalog | None:
         """Return the archived database, or None if S3 has listed none. Raises ArchiveError."""
         stanza = self._info()
         if stanza is None:
             return None
-        newest = stanza["archive"][-1]["max"] or "0" * 24
-        system_id, lsn = str(stanza["db"][-1]["system-id"]), _number(newest) * _SEGMENT_BYTES
-        return Contents(system_id, bool(_backups(stanza)), _timeline(newest), lsn)
+        folder = f"archive/{_STANZA}/{stanza['archive'][-1]['id']}"
+        entries, database = self._list(folder), stanza["db"][-1]
+        logs = sorted(name for name in entries if _LOG.fullmatch(name))
+        histories = {parse_timeline(name) for name in entries if HISTORY_FILE.fullmatch(name)}
+        # Those of the current major version.
+        backups = [each for each in stanza["backup"] if each["database"]["id"] == database["id"]]
+        size = _find_segment_size(backups[-1]) if backups else _SEGMENT_SIZES[0]
 
-    def tablespaces(self) -> dict[str, Path]:
-        """Return the locations in the newest backup, by OID. Raises ArchiveError."""
-        label = _backups(self._json("info")[0])[-1]["label"]
-        [backup] = self._json("info", f"--set={label}")[0]["backup"]
+        @cache
+        def read_history(timeline: int) -> History:
+            if timeline not in histories:
+                return History(timeline)
+            path = f"{folder}/{name_history(timeline)}"
+            return History(timeline, self._pgbackrest("repo-get", path))
+
+        def list_segments(timeline: int, first: int | None) -> set[str]:
+            own = [log for log in logs if parse_timeline(log) == timeline]
+            if first is None:
+                own = own[-1:]
+            wanted = (log for log in own if log[8:] >= segment_suffix(first or 0, size)[:8])
+            files = (name for log in wanted for name in self._list(f"{folder}/{log}"))
+            return {name[:24] for name in files if name[24:25] == "-"}  # SEGMENT-CHECKSUM.zst
+
+        return Catalog(
+            str(database["system-id"]),
+            [*map(_parse_backup, backups)],
+            {*map(parse_timeline, logs)},
+            histories,
+            size,
+            read_history,
+            list_segments,
+        )
+
+    def inspect(self) -> Contents | None:
+        """Return what a restore would find, or None if S3 has listed none. Raises ArchiveError."""
+        if (catalog := self.read_catalog()) is None:
+            return None
+        history = catalog.find_current()
+        has_backup = catalog.find_backup(history) is not None
+        lsn = catalog.find_last_segment(history.timeline)
+        return Contents(catalog.system_id, has_backup, history.timeline, lsn, catalog.highest)
+
+    def tablespaces(self, label: str = "") -> dict[str, Path]:
+        """Return a backup's locations by OID, by default for `restore`. Raises ArchiveError."""
+        [backup] = self._json("info", f"--set={label or self._choose()[2].label}")[0]["backup"]
         return {str(one["oid"]): Path(one["destination"]) for one in backup.get("tablespace") or ()}
 
     def fetch(self, segment: str) -> bool:
@@ -211,62 +261,94 @@ class Archive:
         return True
 
     def restore(self, target: Path, tablespaces: Mapping[str, Path] | None = None) -> None:
-        """Restore the newest backup as a standby, into empty directories. Raises ArchiveError."""
+        """Restore a standby of the current history, into empty directories. Raises ArchiveError."""
+        catalog, history, backup = self._choose()
+        self.unpack(backup.label, target, tablespaces)
+        wal, later = target / "pg_wal", range(history.timeline + 1, catalog.highest + 1)
+        abandoned = (f"{wal / name_history(timeline)}{_ABANDONED}" for timeline in later)
+        self._check(["touch", str(target / "standby.signal"), *abandoned], _TIMEOUT)
+        if history.timeline > backup.end.timeline:  # the server's search ends at the first gap
+            name = name_history(history.timeline)
+            self._pgbackrest("archive-get", f"--pg1-path={target}", name, str(wal / name))
+            skipped = range(backup.end.timeline + 1, history.timeline)
+            timelines.reserve(target, (each for each in skipped if each not in catalog.histories))
+
+    def unpack(
+        self, label: str, target: Path, tablespaces: Mapping[str, Path] | None = None
+    ) -> None:
+        """Put a backup's files into empty directories. Raises ArchiveError."""
         mapped = (f"--tablespace-map={oid}={path}" for oid, path in (tablespaces or {}).items())
         # Other types leave a restore_command in postgresql.auto.conf, which every copy inherits.
-        self._pgbackrest("restore", f"--pg1-path={target}", "--type=none", *mapped, timeout=None)
-        self._check(["touch", str(target / "standby.signal")], _TIMEOUT)
+        options = (f"--set={label}", f"--pg1-path={target}", "--type=none", *mapped)
+        self._pgbackrest("restore", *options, timeout=None)
 
-    def maintain(self) -> None:
+    def _choose(self) -> tuple[Catalog, History, Backup]:
+        if catalog := self.read_catalog():
+            history = catalog.find_current()
+            if backup := catalog.find_backup(history):
+                return catalog, history, backup
+        raise ArchiveError("the archive has no backup")
+
+    def maintain(self, observe: Callable[[Catalog], object] = lambda _: None) -> None:
         """On the primary: create the repository, fill its gaps, and take the backup that is due.
+
+        Args:
+            observe: gets the catalog at the start, and again after a backup.
 
         Raises:
             ArchiveError: that failed, or WAL is not being archived.
         """
-        if (stanza := self._info()) is not None:
-            self._check_timeline(stanza)
+        catalog = self.read_catalog()
         self._pgbackrest("stanza-create")  # refuses the repository of another database
-        if kind := "full" if stanza is None else self._backup_due(stanza):
+        if catalog is not None:
+            observe(catalog)
+        if kind := "full" if catalog is None else self._find_due_backup(catalog):
             self._pgbackrest("backup", f"--type={kind}", timeout=None)  # then expires old ones
+            if catalog := self.read_catalog():
+                observe(catalog)
         waiting = _marked(self._wal, ".ready")
         if any(time.time() - since > _OVERDUE for since in waiting.values()):
             # The server only logs why it fails; the same push names the reason.
             self._push(min(waiting))
             raise ArchiveError(f"archiving is behind by {len(waiting)} WAL files")
 
-    def _check_timeline(self, stanza: dict[str, Any]) -> None:
-        """Refuse to back up, and so to expire, where a restored clone has moved ahead."""
-        archived = _timeline(stanza["archive"][-1]["max"] or "0")
-        own = max((_timeline(each.name) for each in self._wal.glob("*.history")), default=1)
-        if archived > own:
-            raise ArchiveError(
-                f"another server writes to this archive: it has timeline {archived}, and this"
-                f" database {own}"
-            )
-
-    def _backup_due(self, stanza: dict[str, Any]) -> str | None:
-        backups, now = _backups(stanza), time.time()
-        full = [each for each in backups if each["type"] == "full"]
-        if not full or now - full[-1]["timestamp"]["stop"] >= 7 * _DAY:
+    def _find_due_backup(self, catalog: Catalog) -> str | None:
+        """Fill the archive's gaps, and return the type of the backup that it needs."""
+        if not catalog.backups:
             return "full"
-        folder = f"archive/{_STANZA}/{stanza['archive'][-1]['id']}"
-        first = backups[-1]["archive"]["stop"]
-        archived = self._archived(folder, first)
-        if missing := _unarchived(self._wal, archived, first):
-            for name in missing:
-                self._push(name)
-            archived = self._archived(folder, first)
-        is_old = now - backups[-1]["timestamp"]["stop"] >= _DAY
-        return "diff" if is_old or not is_continuous(archived, first) else None
+        own, current = timelines.read_newest(self._data), catalog.find_current()
+        newest = catalog.backups[-1]
+        if current.timeline > own.timeline:
+            if own.contains(newest.end) and current.contains(newest.end):
+                return "diff"  # from then on, no restore follows that timeline
+            raise ArchiveError(  # a backup would expire that server's
+                f"another server writes to this archive: it has timeline {current.timeline}, and"
+                f" this database {own.timeline}"
+            )
+        has_gap = not self.fill_gaps(catalog, own)
+        last_full = max((each.time for each in catalog.backups if each.is_full), default=0)
+        if time.time() - last_full >= 7 * _DAY:
+            return "full"
+        is_old = time.time() - newest.time >= _DAY
+        return "diff" if has_gap or is_old or not own.contains(newest.end) else None
 
-    def _archived(self, folder: str, first: str) -> set[str]:
-        """Return the archived timeline histories, and at least the segments from `first` on."""
-        entries = self._list(folder)
-        names = {each for each in entries if _HISTORY.fullmatch(each)}
-        for log in (each for each in entries if len(each) == 16 and each[8:] >= first[8:16]):
-            files = self._list(f"{folder}/{log}")  # SEGMENT-CHECKSUM.zst
-            names |= {each[:24] for each in files if each[24:25] == "-"}
-        return names
+    def fill_gaps(self, catalog: Catalog, own: History) -> bool:
+        """Push what the archive lacks since the last backup. Return False if that is not here.
+
+        A standby never archives what it has received, even if its primary failed to.
+        """
+        if (backup := catalog.find_backup(own)) is None:
+            return False
+        # Also those that only reserve a number: pgBackRest's own restore would stop at the gap.
+        numbers = range(backup.end.timeline + 1, own.timeline + 1)
+        wanted = {name_history(each) for each in numbers if each not in catalog.histories}
+        missing = catalog.find_missing(own, backup.end)
+        present = {name for name in {*wanted, *missing} if (self._wal / name).exists()}
+        finished = {*_marked(self._wal, ".done"), *_marked(self._wal, ".ready")}
+        pushed = [name for name in sorted(present) if name in finished or name in wanted]
+        for name in pushed:
+            self._push(name)
+        return not {*missing} - {*pushed}
 
     def _push(self, name: str) -> None:
         path = self._wal / name
@@ -308,18 +390,6 @@ class Archive:
         return done.stdout
 
 
-def _unarchived(wal: Path, archived: set[str], first: str) -> list[str]:
-    """Return the finished WAL files after the segment `first` that the archive lacks.
-
-    A standby never archives what it has received, even if its primary failed to.
-    """
-    present = {each.name for each in wal.glob("0*")}
-    # The last segment of a timeline is marked as done too, although it is partial.
-    wanted = {each for at, each in _by_number(present | archived).items() if at > _number(first)}
-    wanted |= {each for each in present if _HISTORY.fullmatch(each) and each[:8] >= first[:8]}
-    return sorted(wanted.intersection(_marked(wal, ".done")) - archived)
-
-
 def _marked(wal: Path, state: str) -> dict[str, float]:
     """Return the WAL files that are `.ready` or `.done`, and since when."""
     found = {}
@@ -329,33 +399,17 @@ def _marked(wal: Path, state: str) -> dict[str, float]:
     return found
 
 
-def is_continuous(archived: set[str], first: str) -> bool:
-    """Return True if replay leads from the segment `first` to the newest one."""
-    segments = _by_number(archived)
-    newest = max(segments.values(), default=first)
-    path = [segments.get(each, "") for each in range(_number(first), _number(newest) + 1)]
-    if path[:1] != [first] or not all(path) or path != sorted(path):
-        return False
-    timelines = range(_timeline(first) + 1, _timeline(newest) + 1)
-    return all(f"{each:08X}.history" in archived for each in timelines)
+def _parse_backup(listed: dict[str, Any]) -> Backup:
+    end = Position(parse_timeline(listed["archive"]["stop"]), parse_lsn(listed["lsn"]["stop"]))
+    is_full, size = listed["type"] == "full", listed["info"]["size"]
+    return Backup(listed["label"], is_full, listed["timestamp"]["stop"], end, size)
 
 
-def _by_number(names: Iterable[str]) -> dict[int, str]:
-    """Return the segments by position; where timelines overlap, that of the newest."""
-    return {_number(each): each for each in sorted(names) if _SEGMENT.fullmatch(each)}
-
-
-def _number(segment: str) -> int:
-    return int(segment[8:16], 16) * _SEGMENTS_PER_LOG + int(segment[16:], 16)
-
-
-def _timeline(name: str) -> int:
-    return int(name[:8], 16)
-
-
-def _backups(stanza: dict[str, Any]) -> list[dict[str, Any]]:
-    """Return the backups of the current major version, oldest first."""
-    return [each for each in stanza["backup"] if each["database"]["id"] == stanza["db"][-1]["id"]]
+def _find_segment_size(listed: dict[str, Any]) -> int:
+    """Return the size for which a backup's first position is in its first segment."""
+    lsn, name = parse_lsn(listed["lsn"]["start"]), listed["archive"]["start"]
+    fitting = (size for size in _SEGMENT_SIZES if number_segment(name, size) == lsn // size)
+    return next(fitting, _SEGMENT_SIZES[0])
 
 
 def _reason(output: str) -> str:

@@ -2,8 +2,18 @@
 
 import re
 from contextlib import closing, suppress
+from pathlib import Path
 
-from muster_agent.postgresql import configuration, inquiry, replay, rules, scores, storage, wal_end
+from muster_agent.postgresql import (
+    configuration,
+    inquiry,
+    replay,
+    rules,
+    scores,
+    storage,
+    timelines,
+    wal_end,
+)
 from muster_agent.postgresql.pacemaker import (
     OVERRIDE,
     Pacemaker,
@@ -74,8 +84,14 @@ def promote(server: Server, deadline: float) -> None:
 
 def _find_newest_timeline(server: Server) -> str:
     """Return the newest one in pg_wal, where a server creates its own before any commit."""
-    names = (each.name for each in (server.data / "pg_wal").iterdir())
+    names = (each.name for each in (server.data / "pg_wal").iterdir() if _has_content(each))
     return max((name[:8] for name in names if re.match("[0-9A-F]{8}", name)), default="")
+
+
+def _has_content(path: Path) -> bool:
+    with suppress(FileNotFoundError):
+        return path.stat().st_size > 0  # an empty history only reserves its number
+    return False
 
 
 def _return_record(pacemaker: Pacemaker, record: Record, former: Record) -> None:
@@ -90,6 +106,7 @@ def _leave_recovery(
 ) -> None:
     configuration.write_replication(server, voters=record.voters)
     server.markers.allow_archiving()
+    timelines.reserve(server.data, range(record.floor.timeline + 1, record.timeline))
     server.request_promotion()
     with suppress(StepError):  # the primary's job sets them again
         scores.rate_members(pacemaker, view, record, {})

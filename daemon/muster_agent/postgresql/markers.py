@@ -28,6 +28,7 @@ class Memo(StrEnum):
     FAILURE = "failure"  # why the standby's job has ended
     PROBLEM = "problem"  # the report on the last backup or login
     BLOCKED = "blocked"  # when commits were first and last seen waiting
+    ARCHIVED = "archived"  # the archive's highest timeline
     LOGIN = "login"  # the digest of the login that was applied
 
 

@@ -5,6 +5,7 @@ import math
 import secrets
 from collections.abc import Mapping
 from dataclasses import replace
+from functools import partial
 
 from muster_agent.postgresql import (
     application,
@@ -16,6 +17,7 @@ from muster_agent.postgresql import (
     storage,
 )
 from muster_agent.postgresql.archive import ArchiveError
+from muster_agent.postgresql.catalog import Catalog
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import REPLICA, Pacemaker, View, report
 from muster_agent.postgresql.programs import USER, StepError, log
@@ -56,6 +58,8 @@ def update_voters(server: Server) -> bool:
     if not view.is_settled():
         return False
     record = _own_record(server, pacemaker, view)
+    if (archived := int(server.markers.read_memo(Memo.ARCHIVED) or 0)) > record.last_timeline:
+        pacemaker.write(record := replace(record, archived=archived))
     standbys = _standbys(server, view)
     try:
         server.query(REPLICATION_ROLE)
@@ -161,11 +165,15 @@ def back_up(server: Server) -> bool:
     try:
         if (archive := configuration.archive(server)) is not None:
             archive.configure()
-            archive.maintain()
+            archive.maintain(partial(_observe_archive, server))
     except (ArchiveError, OSError) as failed:
         problem = report("current", messages.ARCHIVE_FAILED, failed)
     server.markers.write_memo(Memo.PROBLEM, problem)
     return not problem
+
+
+def _observe_archive(server: Server, catalog: Catalog) -> None:
+    server.markers.write_memo(Memo.ARCHIVED, str(catalog.highest))
 
 
 def provide_login(server: Server, view: View, record: Record) -> None:

@@ -54,6 +54,7 @@ class Record:
         floor: no node is promoted before it has this position.
         timeline: at most the primary's; 0 until the first promotion in this cluster.
         is_new: the database was created or restored here, and has acknowledged no commit since.
+        archived: the highest timeline that the archive is known to have, if it is not this one's.
     """
 
     system_id: str
@@ -63,15 +64,24 @@ class Record:
     floor: Position = Position(0, 0)  # noqa: RUF009 - a tuple
     timeline: int = 0
     is_new: bool = False
+    archived: int = 0
 
     @property
     def holders(self) -> frozenset[str]:
         """The nodes whose data belongs to the current history."""
         return frozenset(filter(None, (self.primary, *self.voters.names)))
 
+    @property
+    def last_timeline(self) -> int:
+        """The highest number that a server may have used. An archive takes each one only once."""
+        return max(self.timeline, self.floor.timeline, self.archived)
+
     def dumps(self) -> str:
         """Return the text in the CIB."""
-        return json.dumps(asdict(self), separators=(",", ":"))
+        fields = asdict(self)
+        if not self.archived:
+            del fields["archived"]
+        return json.dumps(fields, separators=(",", ":"))
 
     @classmethod
     def loads(cls, text: str) -> "Record":
@@ -86,6 +96,7 @@ class Record:
                 Position(*map(int, given["floor"])),
                 int(given["timeline"]),
                 bool(given["is_new"]),
+                int(given.get("archived", 0)),
             )
         except (KeyError, TypeError) as invalid:
             raise ValueError(f"the record has no valid {invalid}") from None
@@ -164,7 +175,8 @@ def promoted(
         primary=node,
         voters=Voters((), 0) if is_alone else Voters.of(others),
         floor=own,
-        timeline=own.timeline + 1,
+        timeline=max(own.timeline, record.last_timeline) + 1,
+        archived=0,
     )
 
 

@@ -198,8 +198,11 @@ class Server:
         As a standby it recovers from a crash without writing WAL, however long that takes. Only
         a primary that has shut down cleanly, and is still the promoted one, may start as such.
         """
+        from muster_agent.postgresql import timelines  # a monitor does not need it
+
         self.kill()
         self._remove_locks()
+        timelines.release(self.data)
         if not as_primary:
             self.markers.forbid_archiving()
             output(as_postgres(["touch", self.data / "standby.signal"], 30))

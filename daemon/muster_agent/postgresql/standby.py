@@ -5,6 +5,7 @@ Each pass reads the cluster and takes one step, so the job can be killed and sta
 
 from collections.abc import Callable, Collection
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 
 from muster_agent.postgresql import (
@@ -392,10 +393,8 @@ class Standby:
             names = tuple(sorted(name for name, each in held.items() if each == own))
             contents = self._archived()
             is_archived = contents is not None and contents.system_id == own
-            floor = _floor(contents if is_archived else None)
-            record = Record(
-                own, election.new_generation(self._server), voters=Voters(names), floor=floor
-            )
+            record = Record(own, election.new_generation(self._server), voters=Voters(names))
+            record = _continue_archive(record, contents if is_archived else None)
             self._pacemaker.claim(record, None)
             log(f"imported the database {own} from {', '.join(names)}")
         return COPYING
@@ -428,9 +427,9 @@ class Standby:
             system_id(staging),
             election.new_generation(self._server),
             server.node,
-            floor=_floor(contents),
             is_new=True,
         )
+        record = _continue_archive(record, contents)
         # A member may have arrived with data during a long restore.
         now = self._pacemaker.read()
         held = {name: self._pacemaker.attribute(now, name, HOLDING) for name in now.members}
@@ -449,6 +448,9 @@ class Standby:
         return archive.inspect()
 
 
-def _floor(contents: Contents | None) -> Position:
-    """Return a position in the archive's last segment: a failed download looks like its end."""
-    return Position(contents.timeline, contents.lsn + 1) if contents else Position(0, 0)
+def _continue_archive(record: Record, contents: Contents | None) -> Record:
+    """Require the replay of the archive's last segment: a failed download looks like its end."""
+    if contents is None:
+        return record
+    floor = Position(contents.timeline, contents.lsn + 1)
+    return replace(record, floor=floor, archived=contents.highest)

@@ -8,11 +8,12 @@ import shutil
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from muster_agent.postgresql import configuration, rules
+from muster_agent.postgresql import configuration
 from muster_agent.postgresql.archive import ArchiveError
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.rules import Position, parse_lsn
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.timelines import History
 
 _SOURCE = """SELECT setting FROM pg_settings WHERE name = 'wal_segment_size';
 SELECT string_agg(substr(name, 9), ' ') FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{{24}}$';
@@ -44,10 +45,8 @@ class Source:
         return [each for each in numbers if each not in self.kept]
 
     def name(self, number: int) -> str:
-        """Return a segment's file name: that of the newest timeline that it has a part of."""
-        ends = rules.timeline_ends(self.history)
-        later = (each for each, end in ends.items() if end // self.size > number)
-        return f"{next(later, self.end.timeline):08X}{rules.segment_suffix(number, self.size)}"
+        """Return a segment's file name."""
+        return History(self.end.timeline, self.history).name_segment(number, self.size)
 
 
 def fetch(server: Server, source: Source, numbers: Iterable[int]) -> bool:

@@ -11,16 +11,6 @@ from muster_common.aws import imds
 ENDS_ARCHIVER = 126
 
 
-def segments(*names):
-    """Expand `TIMELINE:NUMBER` to a segment's name, and `TIMELINE` to its history's."""
-    return [
-        "{:08X}{:08X}{:08X}".format(int(timeline), *divmod(int(number), 256))
-        if number
-        else f"{int(timeline):08X}.history"
-        for timeline, _, number in (each.partition(":") for each in names)
-    ]
-
-
 @pytest.mark.parametrize(
     ("url", "expected"),
     [
@@ -40,26 +30,6 @@ def test_url_is_split(url, expected):
 def test_malformed_url_is_refused(url):
     with pytest.raises(ValueError, match=r"\w"):
         archive.parse_archive(url)
-
-
-@pytest.mark.parametrize(
-    ("archived", "expected"),
-    [
-        ("1:255", True),
-        ("1:3 1:255 1:256", True),
-        ("1:255 1:257", False),
-        ("1:256", False),
-        ("1:255 2 2:256", True),
-        ("1:255 1:256 1:257 2 2:256", True),
-        ("1:255 2:256", False),
-        ("1:255 2 2:257", False),
-        ("1:255 1:257 2 2:256 2:258", False),
-        ("1:255 2 2:200", False),
-        ("1:255 2 2:255 2:256", False),
-    ],
-)
-def test_continuity_since_a_backup(archived, expected):
-    assert archive.is_continuous(set(segments(*archived.split())), *segments("1:255")) is expected
 
 
 class Server:

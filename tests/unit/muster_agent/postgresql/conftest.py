@@ -7,6 +7,7 @@ import sys
 import pytest
 
 import postgresql_agents
+import postgresql_archive
 import postgresql_servers
 from muster_agent.postgresql import processes, programs, server, storage
 from muster_common.postgresql_options import Options
@@ -54,3 +55,9 @@ def agents(members, monkeypatch):
     """Return the agents of three real servers."""
     with postgresql_agents.agents(members, monkeypatch) as made:
         yield made
+
+
+@pytest.fixture
+def repository(agents, monkeypatch):
+    """Give the agents an archive with one backup, and return its directory."""
+    return postgresql_archive.add_archive(agents, monkeypatch)

@@ -1,0 +1,74 @@
+"""The real pgBackRest for the servers without nodes. Its repository is a directory."""
+
+from dataclasses import replace
+
+import pytest
+
+from muster_agent.postgresql import configuration, primary, programs, startup
+from muster_agent.postgresql.archive import Archive
+from muster_agent.postgresql.pacemaker import Pacemaker
+from postgresql_servers import wait_for
+
+
+def add_archive(agents, monkeypatch):
+    """Restart the members with an archive, which then has one backup."""
+    if programs.as_postgres(["pgbackrest", "version"], 30).returncode:
+        pytest.skip("needs Debian's pgbackrest")
+    members = agents.members
+    members.run("mkdir", repository := members.root / "repository")
+
+    def configure(member, *, reads_archive=False, plain=members.configure):
+        plain(member)
+        archive = configuration.archive(member)
+        archive.configure()
+        settings = archive.settings() | ({} if reads_archive else {"restore_command": ""})
+        with (member.run / "postgresql.conf").open("a") as file:
+            file.write(configuration.lines(settings))
+
+    def start(member, *, reads_archive, as_primary=False):
+        configure(member, reads_archive=reads_archive)
+        member.start(as_primary=as_primary)
+
+    def log(_priority, text):
+        with (members.root / "j.log").open("a") as file:  # shown after a failure
+            print(text, file=file)
+
+    monkeypatch.setattr(programs.syslog, "syslog", log)
+    monkeypatch.setattr(Archive, "_locate", lambda _: {"repo1-path": repository})
+    monkeypatch.setattr(Pacemaker, "claim", lambda pacemaker, new, _: pacemaker.write(new))
+    monkeypatch.setattr(configuration, "SOCKETS", members.root)
+    monkeypatch.setattr(members, "configure", configure)
+    monkeypatch.setattr(startup, "start", start)
+    for each in (agents.b, agents.c, agents.a):
+        members.stop(each)
+        object.__setattr__(each, "options", replace(each.options, archive="s3://data/db"))
+    members.start(agents.a, standby=False)
+    for each in (agents.b, agents.c):
+        members.follow(each, agents.a)
+    assert primary.back_up(agents.a)
+    return repository
+
+
+def await_archive(member):
+    """Return once all of a primary's commits are archived."""
+    [[name]] = member.query("SELECT pg_walfile_name(pg_switch_wal())")
+    wait_for((member.data / f"pg_wal/archive_status/{name}.done").exists)
+
+
+def elect(agents, *members):
+    """Play Pacemaker until one of these members is promoted, and return it."""
+    agents.monitor_until(lambda: any(map(agents.is_candidate, members)), *members)
+    chosen = next(filter(agents.is_candidate, members))
+    assert agents.act(chosen, "promote") == 0
+    return chosen
+
+
+def replace_all_nodes(agents):
+    """Lose the members with their volumes and the CIB, and return the primary of new ones."""
+    members = (agents.a, agents.b, agents.c)
+    agents.crash(*members)
+    for each in members:
+        each.directory.rename(each.directory.with_name(f"lost-{each.node}"))
+    agents.set("record", None)
+    agents.boot(*members)
+    return elect(agents, *members)
