@@ -84,7 +84,8 @@ def drilled(tmp_path, page, service, extra=()):
 
         type_in(shell, typed[1].replace(" init", " destroy"))
         assert {node.state for node in lab.nodes()} == {"terminated"}
-        assert aws(lab, "s3api list-buckets", "Buckets[].Name") == [AGENT_BUCKET]
+        left = {*aws(lab, "s3api list-buckets", "Buckets[].Name")} - {AGENT_BUCKET}
+        assert len(left) == (service == "postgresql")  # its archive
 
 
 def test_readme_ends_in_a_passed_drill_and_a_new_image_rolls_with_one_move(tmp_path):

@@ -1,6 +1,6 @@
 """EFS: file systems and their mount targets, without the files. Source: EFS API reference.
 
-The Resource Groups Tagging API is here too, because it lists nothing but file systems.
+The Resource Groups Tagging API is here too, because file systems are what it mostly lists.
 """
 
 import json
@@ -132,12 +132,16 @@ class Efs:
         shapes = (self._shape(each) for each in self._estate.file_systems.values() if each.tags)
         return [{"ResourceARN": each["FileSystemArn"], "Tags": each["Tags"]} for each in shapes]
 
-    def tagged(self, body: bytes) -> web.Response:
+    def tagged(self, body: bytes, list_buckets: Callable[[], list[Json]]) -> web.Response:
         """GetResources of the tagging API: a filter without values matches any value."""
         params = json.loads(body)
         kinds = params.get("ResourceTypeFilters", [])
-        if not kinds or not set(kinds) <= {SERVICE, f"{SERVICE}:file-system"}:
-            raise AwsError("InvalidParameterException", "The lab lists only file systems")
+        if kinds == ["s3"]:
+            index = list_buckets()
+        elif kinds and set(kinds) <= {SERVICE, f"{SERVICE}:file-system"}:
+            index = self._index() if self._late_index is None else self._late_index
+        else:
+            raise AwsError("InvalidParameterException", "The lab lists file systems or buckets")
 
         def matches(tags: list[Json], wanted: Json) -> bool:
             value = next((each["Value"] for each in tags if each["Key"] == wanted["Key"]), None)
@@ -145,7 +149,7 @@ class Efs:
 
         found = [
             each
-            for each in (self._index() if self._late_index is None else self._late_index)
+            for each in index
             if all(matches(each["Tags"], one) for one in params.get("TagFilters", []))
         ]
         answer = {"PaginationToken": "", "ResourceTagMappingList": found}

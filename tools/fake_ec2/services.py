@@ -120,10 +120,10 @@ class Services:
         if service == "elasticfilesystem":
             return self._efs.answer(request, body)
         if (service, action) == ("tagging", "GetResources"):
-            return self._efs.tagged(body)
+            return self._efs.tagged(body, self._list_tagged_buckets)
         if service == "cloudformation":
             return self._stacks.answer(
-                action, dict(parse_qsl(body.decode(), keep_blank_values=True))
+                action, dict(parse_qsl(body.decode(), keep_blank_values=True)), self._create_bucket
             )
         return await self._from_moto(service, action, request, body, caller)
 
@@ -159,6 +159,24 @@ class Services:
                 self._enforce_roles()
             self._has_rules |= (service, action) == ("events", "PutRule")
             return response
+
+    def _create_bucket(self, region: str, properties: dict[str, Any]) -> None:
+        """Create a stack's bucket. Raises AwsError."""
+        backend, name = self._backend("s3"), properties["BucketName"]
+        if name in backend.buckets:
+            raise AwsError("ValidationError", f"{name} already exists")
+        backend.create_bucket(name, region)
+        backend.put_bucket_tagging(name, {x["Key"]: x["Value"] for x in properties.get("Tags", [])})
+        if versioning := properties.get("VersioningConfiguration"):
+            backend.put_bucket_versioning(name, versioning["Status"])
+
+    def _list_tagged_buckets(self) -> list[dict[str, Any]]:
+        backend = self._backend("s3")
+        return [
+            {"ResourceARN": f"arn:aws:s3:::{name}", "Tags": tags}
+            for name in backend.buckets
+            if (tags := backend.get_bucket_tagging(name)["Tags"])
+        ]
 
     def _tag_new_bucket(self, request: web.Request, body: bytes) -> None:
         if tags := s3.initial_tags(request, body):

@@ -1,4 +1,4 @@
-"""CloudFormation, for stacks of EFS file systems: the Terraform module keeps its data that way.
+"""CloudFormation, for stacks of EFS file systems and buckets: that is how data outlives `destroy`.
 
 Sources: CloudFormation API reference; its user guide, "DeletionPolicy attribute".
 """
@@ -6,6 +6,7 @@ Sources: CloudFormation API reference; its user guide, "DeletionPolicy attribute
 import json
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any
 from uuid import uuid4
 
@@ -19,8 +20,11 @@ from .model import ACCOUNT
 from .query import Answer, Params
 
 SERVICE = "cloudformation"
+_FILE_SYSTEM, _BUCKET = "AWS::EFS::FileSystem", "AWS::S3::Bucket"
 _DELETED = "DELETE_COMPLETE"
 _SAME_AS_IN_API = {"Encrypted", "KmsKeyId", "ThroughputMode"}
+
+CreateBucket = Callable[[str, dict[str, Any]], None]  # given the region and the properties
 
 
 @dataclass
@@ -57,17 +61,19 @@ class Stacks:
         self._efs = efs
         self._stacks: dict[str, _Stack] = {}
         self._actions: dict[str, Callable[[Params], Answer]] = {
-            "CreateStack": self._create,
             "DeleteStack": self._delete,
             "DescribeStacks": lambda params: {"Stacks": [self._stack(params).described]},
             "GetTemplate": lambda params: {"TemplateBody": self._stack(params).body},
         }
 
-    def answer(self, action: str, form: Mapping[str, str]) -> web.Response:
+    def answer(
+        self, action: str, form: Mapping[str, str], create_bucket: CreateBucket
+    ) -> web.Response:
         """Handle one request. Raises AwsError."""
-        if action not in self._actions:
+        actions = {**self._actions, "CreateStack": partial(self._create, create_bucket)}
+        if action not in actions:
             raise AwsError("InvalidAction", f"The lab's CloudFormation has no {action}")
-        found = self._actions[action](query.parse(action, form, SERVICE))
+        found = actions[action](query.parse(action, form, SERVICE))
         return web.Response(body=query.render(action, found, SERVICE), content_type="text/xml")
 
     def _find(self, wanted: str) -> _Stack | None:
@@ -82,7 +88,7 @@ class Stacks:
             raise AwsError("ValidationError", f"Stack with id {wanted} does not exist")
         return found
 
-    def _create(self, params: Params) -> Answer:
+    def _create(self, create_bucket: CreateBucket, params: Params) -> Answer:
         name, given = params["StackName"], params.get("Parameters", [])
         if self._find(name):
             raise AwsError("AlreadyExistsException", f"Stack [{name}] already exists")
@@ -99,6 +105,9 @@ class Stacks:
         stack = _Stack(params.get("TemplateBody", ""), described, values)
         for logical, resource in _resources(stack).items():
             properties = resource.get("Properties", {})
+            if resource["Type"] == _BUCKET:
+                create_bucket(self._estate.region, properties)
+                continue
             wanted = {key: properties[key] for key in properties.keys() & _SAME_AS_IN_API} | {
                 "Backup": properties.get("BackupPolicy") == {"Status": "ENABLED"},
                 "CreationToken": f"{logical}-{uuid4()}",
@@ -128,6 +137,8 @@ def _resources(stack: _Stack) -> dict[str, Any]:
         declared = stack.template["Resources"]
     except (ValueError, KeyError) as error:
         raise AwsError("ValidationError", "The lab reads only templates in JSON") from error
-    if {each["Type"] for each in declared.values()} != {"AWS::EFS::FileSystem"}:
-        raise AwsError("ValidationError", "The lab's stacks have only EFS file systems")
+    for each in declared.values():
+        is_kept_bucket = each["Type"] == _BUCKET and each.get("DeletionPolicy") == "Retain"
+        if each["Type"] != _FILE_SYSTEM and not is_kept_bucket:
+            raise AwsError("ValidationError", "The lab's stacks have file systems and kept buckets")
     return {name: each for name, each in declared.items() if stack.holds(each.get("Condition"))}

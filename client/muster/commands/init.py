@@ -3,6 +3,7 @@
 import argparse
 import re
 import shlex
+import uuid
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from importlib.metadata import version
@@ -15,6 +16,8 @@ from muster.errors import ClientError, UsageError
 from muster.init import (
     contents,
     cost,
+    archive,
+    contents,
     folder,
     network,
     package,
@@ -108,14 +111,19 @@ def run(options: argparse.Namespace, context: Context) -> int:
     place, region, shortage = _network(options, name, zones)
     _require_zones(place, zones, survives=survives)
     address = "" if survives else network.free_address(place)
-    project = replace(draft, network=place, address=address, region=region)
+    # A bucket's name is global, and the placeholder is everybody's VPC.
+    seed = f"{uuid.getnode()} {target.resolve()}" if place.vpc == _PLACEHOLDERS.vpc else place.vpc
+    project = replace(draft, network=place, address=address, region=region, seed=seed)
     private = [contents.SCRIPT] * service_options.has_private_script(options)
     folder.write(target, contents.files(project), private)
     chdir = shlex.quote(f"-chdir={target}")
     script = f"{contents.SCRIPT}, " * bool(project.setup.script)
+    if project.bucket:
+        script += f"{archive.FILE}, "
     opened = ",".join(map(str, service.ports))
     where = f"{address}:{opened}" if address else f"port {opened} of a load balancer"
-    notes = (*_notes(options, place, zones), *_zone_notes(options, project), shortage)
+    notes = (*_notes(options, place, zones), _archive_note(options, project))
+    notes += (*_zone_notes(options, project), shortage)
     directories = ", ".join(service_options.directories(options) or ())
     _warn(options, project, context)
     context.say(
@@ -233,6 +241,15 @@ def _notes(options: argparse.Namespace, place: Network, zones: int) -> Iterator[
         yield "over UDP, the service must answer from the floating address (docs/clients.md#udp)"
     if not options.data and options.service not in {services.NGINX, services.POSTGRESQL}:
         yield f"{options.service} leaves its files behind when it moves, unless --data names them"
+
+
+def _archive_note(options: argparse.Namespace, project: contents.Project) -> str:
+    if not project.service.has_archive:
+        return ""
+    if not project.bucket:
+        return "no archive, so no restore to a point in time: see docs/postgresql.md for RHEL"
+    needs = "; the image needs pgbackrest" if options.image and not options.package else ""
+    return f"the bucket {project.bucket} gets backups and WAL, and outlives `destroy`{needs}"
 
 
 def _warn(options: argparse.Namespace, project: contents.Project, context: Context) -> None:

@@ -4,7 +4,7 @@ import json
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from muster.init import bundle, ports
+from muster.init import archive, bundle, ports
 from muster.init.network import Network
 from muster.init.package import Package
 from muster.init.services import STORAGE, Service, Setup
@@ -55,6 +55,16 @@ create = {{ size = {DISK_GIB}, iops = {DISK_IOPS}, format = "xfs" }}
 _EFS = f"""
 [[efs]]
 name = "{STORAGE}" # the module creates it; to use an existing one, add file_system = "fs-..."
+"""
+
+_ARCHIVE = """
+[resource.options]
+archive = "s3://{bucket}/db" # see archive.tf
+# settings = "shared_buffers=512MB"
+"""
+
+_NO_ARCHIVE = """\
+# options = { archive = "s3://BUCKET/PREFIX", settings = "shared_buffers=512MB" }
 """
 
 _MAIN = """\
@@ -128,6 +138,7 @@ class Project:
 
     Attributes:
         address: the overlay address; "" for a cluster that survives the loss of a zone.
+        seed: what makes the name of its bucket unique.
     """
 
     name: str
@@ -137,6 +148,7 @@ class Project:
     package: Package | None
     image: str
     region: str
+    seed: str = ""
 
     @property
     def base(self) -> str:
@@ -159,6 +171,12 @@ class Project:
         return self.base.startswith("rhel") and self.service.has_data and not self.address
 
     @property
+    def bucket(self) -> str:
+        """The bucket of its database's archive; "" for none. RHEL has no pgBackRest."""
+        is_wanted = self.service.has_archive and not self.base.startswith("rhel")
+        return archive.name_bucket(self.name, self.seed) if is_wanted else ""
+
+    @property
     def setup(self) -> Setup:
         """What the image needs for the service."""
         is_rhel = self.base.startswith("rhel")
@@ -176,6 +194,8 @@ def files(project: Project) -> dict[str, bytes]:
         "image.pkrvars.hcl": _packer_variables(project),
         ".gitignore": _IGNORED,
     }
+    if project.bucket:
+        texts[archive.FILE] = archive.format_file(project.name, project.bucket)
     found = {name: text.encode() for name, text in texts.items()}
     if project.setup.script:
         found[SCRIPT] = project.setup.script
@@ -194,8 +214,11 @@ def spec(project: Project) -> str:
         storage, address = _EFS, _ACROSS_ZONES + _balancers(service)
     if project.needs_label and service.label:
         storage += f'context = "{service.label}" # for SELinux; EFS stores no labels\n'
+    resources = service.spec
+    if service.has_archive:
+        resources += _ARCHIVE.format(bucket=project.bucket) if project.bucket else _NO_ARCHIVE
     return _SPEC.format(
-        name=project.name, storage=storage * service.has_data, address=address, service=service.spec
+        name=project.name, storage=storage * service.has_data, address=address, service=resources
     )
 
 
@@ -231,7 +254,7 @@ def _main(project: Project) -> str:
         subnets=json.dumps(project.network.subnets),
         instance_type=project.instance_type,
         image=image,
-        inputs=project.service.inputs,
+        inputs=project.service.inputs + (f"\n{archive.INPUT}" if project.bucket else ""),
         ports=[each.first for each in opened if each.is_one_tcp_port],
         ranges=_port_ranges(opened),
     )

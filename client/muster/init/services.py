@@ -37,6 +37,7 @@ class Service:
         placement: further lines of each `[[address]]`.
         inputs: further lines of the module's call.
         has_data: whether `spec` refers to `STORAGE`.
+        has_archive: whether `spec` ends with a database, which can have an archive.
         label: the SELinux label that its files need, if that is known.
         has_volumes: whether `inputs` gives each node a data volume.
     """
@@ -48,6 +49,7 @@ class Service:
     placement: str = ""
     inputs: str = ""
     has_data: bool = False
+    has_archive: bool = False
     label: str = ""
     has_volumes: bool = False
 
@@ -68,7 +70,6 @@ _POSTGRESQL = """
 id = "db"
 agent = "ocf:muster:postgresql"
 clone = { promotable = true, notify = true }
-# options = { archive = "s3://BUCKET/PREFIX", settings = "shared_buffers=512MB" }
 """
 
 VOLUME_GIB = 20
@@ -116,6 +117,7 @@ def postgresql(cluster: str) -> Service:
         placement=_WITH_PRIMARY,
         inputs=_DATA_VOLUME,
         has_volumes=True,
+        has_archive=True,
     )
 
 

@@ -20,6 +20,7 @@ from muster.cli.context import Context
 from muster.commands import init as command
 from muster.init import bundle, cost
 from muster_common import atomic_files
+from muster_common.postgresql_options import parse_archive
 from named_packages import ARM_RPM, DEB, package_in
 
 PACKAGING = Path(__file__).resolve().parents[4] / "packaging"
@@ -69,6 +70,20 @@ def test_folder_is_self_contained(tmp_path):
     for name in (ARM_RPM, "setup.sh", "muster.toml"):
         assert f'"${{path.module}}/{name}"' in main
         assert (folder / name).is_file()
+
+
+def test_database_gets_an_archive_where_the_distribution_has_pgbackrest(tmp_path):
+    def read_archive(folder, package, *network):
+        words = ("--name=My_DB", "--package", package_in(tmp_path, package), *network)
+        assert muster("init", "postgresql", folder, *words) == 0
+        return spec(folder)["resource"][0].get("options", {}).get("archive")
+
+    url = read_archive("debian", DEB, *GIVEN)
+    assert f'"{parse_archive(url)[0]}"' in Path("debian/archive.tf").read_text()
+    assert read_archive("same-vpc", DEB, *GIVEN) == url
+    assert len({url, read_archive("no-vpc", DEB), read_archive("neither", DEB)}) == 3
+    assert read_archive("rhel", ARM_RPM, *GIVEN) is None
+    assert "archive" not in Path("rhel/main.tf").read_text()
 
 
 def test_bundle_has_the_module_without_its_tests_and_examples():
