@@ -38,7 +38,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
         add = verb.add_argument
         add("store", nargs="?", default="", metavar="STORE", help="if the cluster has several")
         if name == "snapshot":
-            add("--label", type=_parse_label, default="", metavar="WORD", help="shown by `list`")
+            add("--label", type=_parse_label, metavar="WORD", help="shown by `list`")
         if name == "restore":
             target = verb.add_mutually_exclusive_group().add_argument
             target("--point", metavar="ID", help="its id or label; default: the newest")
@@ -151,7 +151,7 @@ def _snapshot(site: Site, options: argparse.Namespace, context: Context) -> int:
     documents = []
 
     def take(store: DataStore) -> None:
-        point = kinds.load(store.kind).take_point(site, store, options.label)
+        point = kinds.load(store.kind).take_point(site, store, options.label or "")
         documents.append({"store": store.name, **text.point_to_json(point)})
         if not options.json:
             command = site.format_command("restore", store.name, "--point", point.id)
