@@ -70,7 +70,8 @@ class Stacks:
         self, action: str, form: Mapping[str, str], create_bucket: CreateBucket
     ) -> web.Response:
         """Handle one request. Raises AwsError."""
-        actions = {**self._actions, "CreateStack": partial(self._create, create_bucket)}
+        actions = dict(self._actions)
+        actions["CreateStack"] = partial(self._create, create_bucket)
         if action not in actions:
             raise AwsError("InvalidAction", f"The lab's CloudFormation has no {action}")
         found = actions[action](query.parse(action, form, SERVICE))

@@ -11,6 +11,7 @@ from muster_api.json_fields import Document, rows, text, texts
 
 MODULES: dict[str, str] = {
     # kind: its module, which is a `StoreKind`
+    "postgresql": "muster.data.postgresql",
 }
 _ALL, _FIND = "all", "find"  # the step that belongs to no kind
 

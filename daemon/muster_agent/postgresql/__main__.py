@@ -23,6 +23,8 @@ def main() -> int:
         return _preview()
     if action == "prepare":
         return _prepare()
+    if action == "data":
+        return _run_data_step()
     if action not in {*_ACTIONS, "validate-all"}:
         print(f"usage: {sys.argv[0]} {{{'|'.join(_ACTIONS)}}}", file=sys.stderr)
         return ocf.SUCCESS if action == "usage" else ocf.ERR_UNIMPLEMENTED
@@ -118,6 +120,20 @@ def usable_options(
             is_guessed |= not is_known and name not in {"settings", "extensions"}
         else:
             return options, first, is_guessed
+
+
+def _run_data_step() -> int:
+    """Read a `resource`, its `node` and `options`, and a `step` with its `arguments`; JSON."""
+    import json
+
+    from muster_agent.postgresql import data_steps
+    from muster_agent.postgresql.server import Server
+
+    request = json.load(sys.stdin)
+    options = usable_options(request["options"], request["resource"])[0]
+    server = Server(request["resource"], request["node"], options)
+    print(json.dumps(data_steps.perform(server, request["step"], request["arguments"])))
+    return ocf.SUCCESS
 
 
 def _preview() -> int:

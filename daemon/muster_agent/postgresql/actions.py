@@ -208,6 +208,9 @@ class Instance:
         return None
 
     def _start_due_jobs(self, vitals: Vitals) -> None:
+        if self._mode.is_serving and (request := self._markers.read_memo(Memo.RESTORE)):
+            self._start_restore(request)
+            return
         stamps, now = self._markers.read_stamps(), self._runtime.monotonic()
         due = jobs.find_due(self._mode, vitals, ascii(self._given), stamps, now)
         for task, subject in due.items():
@@ -216,6 +219,18 @@ class Instance:
                 continue
             with suppress(OSError):  # a full /run is no failure of the database
                 self._markers.job(task).start(partial(self._run_periodic, task, subject, vitals))
+
+    def _start_restore(self, request: str) -> None:
+        """Switch to a restored copy, as the one job that may restart the server."""
+
+        def switch() -> None:
+            from muster_agent.postgresql import restoration
+
+            restoration.switch_primary(self._server, request)
+
+        self._stop_jobs()
+        self._markers.write_memo(Memo.RESTORE, "")
+        self._markers.job(Task.APPLY_SETTINGS).start(switch)
 
     def _run_periodic(self, task: Task, subject: str, vitals: Vitals) -> None:
         server = self._server

@@ -30,6 +30,10 @@ Run = Callable[[Sequence[str], float | None], CompletedProcess[str]]
 _STANZA = "muster"
 _DAY = 86_400  # seconds
 _TIMEOUT = 120.0  # seconds for a command that copies no database
+_BRIEF = 30.0  # seconds for a segment, while the database is down
+_DIFF = ("backup", "--type=diff")  # the first one becomes a full backup
+_LOCKED = 50  # pgBackRest's exit status while another backup runs
+_NOTE = "label"  # the annotation with a user's name for a backup
 _OVERDUE = 240.0  # seconds that a finished segment may wait for the archiver
 _SEGMENT_SIZES = (16 << 20, *(1 << bits for bits in range(20, 31)))  # the usual one first
 _LOG = re.compile(r"[0-9A-F]{16}")  # a folder of segments
@@ -74,6 +78,8 @@ push=$!
     done
 ) >/dev/null 2>&1 &
 wait $push && exit 0
+# 45: an abandoned promotion has archived another version. Recovery reads neither.
+case "$? $*" in "45 "*.partial) exit 0 ;; esac
 is_stopping && exit 126
 exit 1
 """
@@ -158,6 +164,16 @@ class Archive:
             f"pg1-port={self._port}",
         ]
         atomic_files.replace(self._config, "\n".join([*lines, ""]).encode(), 0o644)
+
+    def configure_like(self, live: "Archive") -> None:
+        """Take over the live server's configuration, which depends on Pacemaker's environment."""
+        try:
+            text = live._config.read_text("utf-8")
+        except FileNotFoundError:
+            self.configure()
+            return
+        text = text.replace(f"pg1-path={live._data}\n", f"pg1-path={self._data}\n")
+        atomic_files.replace(self._config, text.encode(), 0o644)
 
     def _locate(self) -> dict[str, object]:
         metadata = imds.Metadata()
@@ -274,13 +290,33 @@ class Archive:
             timelines.reserve(target, (each for each in skipped if each not in catalog.histories))
 
     def unpack(
-        self, label: str, target: Path, tablespaces: Mapping[str, Path] | None = None
+        self,
+        label: str,
+        target: Path,
+        tablespaces: Mapping[str, Path] | None = None,
+        run: Run | None = None,
     ) -> None:
-        """Put a backup's files into empty directories. Raises ArchiveError."""
+        """Put a backup's files into empty directories, perhaps by another `run`."""
         mapped = (f"--tablespace-map={oid}={path}" for oid, path in (tablespaces or {}).items())
         # Other types leave a restore_command in postgresql.auto.conf, which every copy inherits.
         options = (f"--set={label}", f"--pg1-path={target}", "--type=none", *mapped)
-        self._pgbackrest("restore", *options, timeout=None)
+        self._check([*self._command, "restore", *options], None, run)
+
+    def take_backup(self, note: str) -> None:
+        """On the primary: take a backup now, or after the one that runs. Raises ArchiveError."""
+        annotation = [f"--annotation={_NOTE}={note}"] if note else []
+        while (
+            done := self._run([*self._command, *_DIFF, *annotation], None)
+        ).returncode == _LOCKED:
+            time.sleep(3)
+        if done.returncode:
+            raise ArchiveError(_reason(done.stderr) or f"pgbackrest exited {done.returncode}")
+
+    def push_waiting(self) -> None:
+        """Archive what a stopped primary has left. Raises ArchiveError."""
+        for name in sorted(_marked(self._wal, ".ready")):
+            if not name.endswith(".partial"):
+                self._pgbackrest("archive-push", str(self._wal / name), timeout=_BRIEF)
 
     def _choose(self) -> tuple[Catalog, History, Backup]:
         if catalog := self.read_catalog():
@@ -383,8 +419,8 @@ class Archive:
     def _pgbackrest(self, *arguments: str, timeout: float | None = _TIMEOUT) -> str:
         return self._check([*self._command, *arguments], timeout)
 
-    def _check(self, command: Sequence[str], timeout: float | None) -> str:
-        done = self._run(command, timeout)
+    def _check(self, command: Sequence[str], timeout: float | None, run: Run | None = None) -> str:
+        done = (run or self._run)(command, timeout)
         if done.returncode:
             raise ArchiveError(_reason(done.stderr) or f"{command[0]} exited {done.returncode}")
         return done.stdout
@@ -402,7 +438,8 @@ def _marked(wal: Path, state: str) -> dict[str, float]:
 def _parse_backup(listed: dict[str, Any]) -> Backup:
     end = Position(parse_timeline(listed["archive"]["stop"]), parse_lsn(listed["lsn"]["stop"]))
     is_full, size = listed["type"] == "full", listed["info"]["size"]
-    return Backup(listed["label"], is_full, listed["timestamp"]["stop"], end, size)
+    note = (listed.get("annotation") or {}).get(_NOTE, "")
+    return Backup(listed["label"], is_full, listed["timestamp"]["stop"], end, size, note)
 
 
 def _find_segment_size(listed: dict[str, Any]) -> int:

@@ -16,6 +16,7 @@ class Backup:
         time: when it ended, in whole seconds since 1970.
         end: the position from which it is consistent.
         size: of the database, in bytes.
+        note: the user's name for it.
     """
 
     label: str
@@ -23,6 +24,7 @@ class Backup:
     time: int
     end: Position
     size: int = 0
+    note: str = ""
 
 
 @dataclass(frozen=True)

@@ -144,8 +144,8 @@ def write_settings(server: Server, settings: Mapping[str, str]) -> bool:
     """Write postgresql.conf with the `effective` settings. Return True if that is a change."""
     first = lines({"include_if_exists": f"{server.data}/postgresql.conf"})  # initdb's choices
     first += "include_if_exists 'slots.conf'\n"
-    _write(server, "pg_ident.conf", "")
-    return _write(
+    write_file(server, "pg_ident.conf", "")
+    return write_file(
         server, "postgresql.conf", first + lines(settings) + "include 'replication.conf'\n"
     )
 
@@ -168,7 +168,7 @@ def write_access(server: Server) -> bool:
         f"host all {ROLE} all reject",
         *(f"host all all {each} scram-sha-256" for each in server.options.clients or ("all",)),
     )
-    return _write(server, "pg_hba.conf", "".join(f"{rule}\n" for rule in rules))
+    return write_file(server, "pg_hba.conf", "".join(f"{rule}\n" for rule in rules))
 
 
 def write_replication(server: Server, source: str = "", voters: Voters | None = None) -> bool:
@@ -182,7 +182,7 @@ def write_replication(server: Server, source: str = "", voters: Voters | None = 
             "synchronous_standby_names": (voters or Voters()).setting,
         }
     )
-    if not _write(server, "replication.conf", text):
+    if not write_file(server, "replication.conf", text):
         return False
     server.reload()
     return True
@@ -201,9 +201,9 @@ def write_certificates(server: Server) -> None:
         signed = _openssl(
             "x509", "-req", "-CA", crt, "-CAkey", key, "-CAcreateserial", *days, stdin=request
         )
-        _write(server, "tls.crt", signed)
-        _write(server, "tls.key", own.read_text("ascii"))
-        _write(server, "ca.crt", crt.read_text("ascii"))  # last, for `has_current_authority`
+        write_file(server, "tls.crt", signed)
+        write_file(server, "tls.key", own.read_text("ascii"))
+        write_file(server, "ca.crt", crt.read_text("ascii"))  # last, for `has_current_authority`
 
 
 def has_current_authority(server: Server) -> bool:
@@ -235,7 +235,8 @@ def lines(settings: Mapping[str, str]) -> str:
     return "".join(f"{name} = '{value}'\n" for name, value in quoted.items())
 
 
-def _write(server: Server, name: str, text: str) -> bool:
+def write_file(server: Server, name: str, text: str) -> bool:
+    """Write a file that the server can read. Return True if that is a change."""
     path = server.run / name
     if path.exists() and path.read_text("utf-8") == text:
         return False

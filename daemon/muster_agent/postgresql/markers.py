@@ -29,6 +29,8 @@ class Memo(StrEnum):
     PROBLEM = "problem"  # the report on the last backup or login
     BLOCKED = "blocked"  # when commits were first and last seen waiting
     ARCHIVED = "archived"  # the archive's highest timeline
+    RESTORE = "restore"  # a command's request for the switch to a restored copy
+    RESTORE_FAILURE = "restore-failure"  # why that switch has failed
     LOGIN = "login"  # the digest of the login that was applied
 
 
@@ -98,6 +100,11 @@ class Markers:
                 self.allow_archiving()
         stamps = (Task.UPDATE_VOTERS.stamp, Task.BACK_UP.stamp, Task.APPLY_SETTINGS.stamp)
         for name in (_PROMOTED, *stamps, Memo.PROBLEM, Memo.BLOCKED, Memo.LOGIN):
+            (self.folder / name).unlink(missing_ok=True)
+
+    def forget_database(self) -> None:
+        """Have every job apply its work again, because a restore has replaced the data."""
+        for name in (*(task.stamp for task in Task if task.stamp), Memo.LOGIN, "roles"):
             (self.folder / name).unlink(missing_ok=True)
 
     def mark_failed(self) -> None:

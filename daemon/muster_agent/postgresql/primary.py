@@ -4,6 +4,7 @@ import hashlib
 import math
 import secrets
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
@@ -24,7 +25,7 @@ from muster_agent.postgresql.programs import USER, StepError, log
 from muster_agent.postgresql.rules import Record, Standby, Voters
 from muster_agent.postgresql.server import ROLE, Server
 from muster_common.messages import postgresql as messages
-from muster_common.postgresql_options import secret_name
+from muster_common.postgresql_options import BACKUP_CODE, BACKUP_TOPIC, secret_name
 
 _RELOAD = 1.0  # seconds for every server process to read a changed setting
 _BLOCKED = 10.0  # seconds without a standby after which blocked commits are reported
@@ -105,10 +106,10 @@ def _has_lasted(server: Server, *, is_blocked: bool) -> bool:
 
 def _own_record(server: Server, pacemaker: Pacemaker, view: View) -> Record:
     """Return the record; rebuild one that was deleted, or reverted by a returning node's CIB."""
-    if view.record is not None and view.record.primary == server.node:
-        return view.record
+    record, generation = view.record, storage.generation(server)
+    if record is not None and record.primary == server.node and storage.is_usable(server, record):
+        return record
     state = server.state()
-    generation = storage.generation(server)
     record = Record(state.system_id, generation, server.node, Voters((), 0), state.replayed)
     record = replace(record, timeline=state.replayed.timeline)
     pacemaker.write(record)
@@ -174,6 +175,10 @@ def back_up(server: Server) -> bool:
 
 def _observe_archive(server: Server, catalog: Catalog) -> None:
     server.markers.write_memo(Memo.ARCHIVED, str(catalog.highest))
+    newest = catalog.backups[-1] if catalog.backups else None
+    with suppress(StepError):
+        value = f"current;{BACKUP_CODE};{newest.time} {newest.label}" if newest else None
+        server.pacemaker.note(None, BACKUP_TOPIC, value)
 
 
 def provide_login(server: Server, view: View, record: Record) -> None:

@@ -39,16 +39,19 @@ def create(server: Server) -> Path:
 
 def set_aside(server: Server, generation: str) -> Path:
     """Move the stopped server's data, which is of this generation. It can be started there."""
-    aside = new_path(server)
+    # An interrupted call may have moved tablespaces under the name that it has labelled.
+    labelled = (server.directory / label.name for label in server.directory.glob("generations/*"))
+    pending = (path for path in labelled if path.name.startswith(_PREFIX) and not path.exists())
+    aside = max(pending, default=None) or new_path(server)
     log(f"keeping the former data in {aside}")
+    _label(aside).parent.mkdir(exist_ok=True)
+    atomic_files.replace(_label(aside), generation.encode(), 0o644)
     for oid, location in tablespaces.of_directory(server.data).items():
         if location.is_relative_to(server.data):
             tablespaces.link(server.data, oid, aside / location.relative_to(server.data))
         elif not location.name.startswith(_PREFIX) and location.exists():
             tablespaces.move(tablespaces.contents(server.data, location), location / aside.name)
             tablespaces.link(server.data, oid, location / aside.name)
-    _label(aside).parent.mkdir(exist_ok=True)
-    atomic_files.replace(_label(aside), generation.encode(), 0o644)
     server.data.rename(aside)
     atomic_files.sync_folder(server.directory)
     return aside

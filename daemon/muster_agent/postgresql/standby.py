@@ -15,6 +15,7 @@ from muster_agent.postgresql import (
     inquiry,
     readiness,
     replay,
+    restoration,
     rules,
     scores,
     secret,
@@ -114,6 +115,8 @@ class Standby:
         server, record = self._server, view.record
         if view.is_in_maintenance:
             return self._reported or COPYING
+        if record is not None and restoration.complete(server, record):
+            self._has_run = server.is_running
         held = storage.holding(server)
         if self._pacemaker.attribute(view, server.node, HOLDING) != held:
             self._pacemaker.publish(HOLDING, held)

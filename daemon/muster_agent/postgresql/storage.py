@@ -103,7 +103,22 @@ def last_generation(server: Server) -> str:
 def is_usable(server: Server, record: Record) -> bool:
     """Return True if the data may be started, and rewound if need be."""
     own = generation(server)
-    return own == record.generation or (server.node in record.holders and own != REWINDING)
+    if own == record.generation:
+        return True
+    is_holder = server.node in record.holders and own != REWINDING
+    return is_holder and record.generation not in _list_superseded(server)
+
+
+def mark_superseded(server: Server, former: str) -> None:
+    """Remember that a restore has left a generation: a power cut may bring its record back."""
+    text = "\n".join(sorted({*_list_superseded(server), former}))
+    atomic_files.replace(server.directory / "superseded", text.encode(), 0o644)
+
+
+def _list_superseded(server: Server) -> list[str]:
+    with suppress(FileNotFoundError):
+        return (server.directory / "superseded").read_text("ascii", "replace").split()
+    return []
 
 
 def free_port(server: Server) -> None:
@@ -131,7 +146,7 @@ def prepare_locations(server: Server, locations: Locations) -> None:
         if point := _unmounted(location):
             raise LocationError(f"{location} is on {point}, which is not mounted")
         if not os.path.lexists(location) and _is_for_data(server, location):
-            _make_directory(location)
+            make_directory(location)
         for argv in (("mkdir", "--parents", "--mode=700", location), ("test", "-O", location)):
             if as_postgres(argv, 30).returncode:
                 raise LocationError(f"{location} is not a directory of user {programs.USER}")
@@ -144,10 +159,10 @@ def stage(
     staging, locations = server.directory / "staging", locations or {}
     prepare_locations(server, locations)
     clear_staging(server, locations)
-    _make_directory(staging)
+    make_directory(staging)
     for oid, location in locations.items():
         if location.is_relative_to(server.data):
-            _make_directory(tablespaces.workspace(server, oid, location).parent)
+            make_directory(tablespaces.workspace(server, oid, location).parent)
     fill(staging)
     return staging
 
@@ -171,20 +186,25 @@ def set_aside(server: Server) -> Path:
 
 
 def install(
-    server: Server, staging: Path, record: Record, locations: Locations | None = None
+    server: Server,
+    staging: Path,
+    record: Record,
+    locations: Locations | None = None,
+    workspaces: Locations | None = None,
 ) -> None:
-    """Make the staged database the node's."""
+    """Make the staged database the node's. After an interruption, this can be repeated."""
     if own_system_id(server) is not None:
         set_aside(server)
     for oid, location in (locations or {}).items():
-        built, target = tablespaces.workspace(server, oid, location), location
+        built = workspaces[oid] if workspaces else tablespaces.workspace(server, oid, location)
+        files, target = [*built.glob("*")], location
         if location.is_relative_to(server.data):
             target = staging / location.relative_to(server.data)
-        elif left := tablespaces.contents(staging, location):
+        elif files and (left := tablespaces.contents(staging, location)):
             _keep_unowned(server, oid, location, left)
-        tablespaces.move([*built.iterdir()], target)
+        tablespaces.move(files, target)
         tablespaces.link(staging, oid, location)
-        tablespaces.run("rmdir", built)
+        tablespaces.run("rm", "-df", "--", built)
     set_generation(server, record.generation)
     staging.rename(server.data)
     atomic_files.sync_folder(server.directory)
@@ -231,7 +251,7 @@ def _is_for_data(server: Server, location: Path) -> bool:
     )
 
 
-def _make_directory(path: Path) -> None:
+def make_directory(path: Path) -> None:
     """Create a directory of user postgres."""
     parents = [each for each in reversed(path.parents) if not each.exists()]
     for each in parents:

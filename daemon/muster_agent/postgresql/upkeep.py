@@ -3,11 +3,12 @@
 import os
 from contextlib import suppress
 
-from muster_agent.postgresql import readiness, replaced, slots
+from muster_agent.postgresql import readiness, replaced, restoration, slots
 from muster_agent.postgresql.pacemaker import REPLICA, Pacemaker, View, report
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.server import Server
 from muster_common.messages import postgresql as messages
+from muster_common.postgresql_options import BACKUP_TOPIC
 
 _IDLE, _BUSY = 20.0, 3.0  # seconds until the next run
 _BUSY_BYTES = 16 << 20  # of WAL since the last run
@@ -28,6 +29,9 @@ def run(server: Server, *, is_primary: bool) -> float:
         (server.run / "slots-failed").unlink(missing_ok=True)
     pacemaker.note(view, "slots", note)
     pacemaker.note(view, "replaced", replaced.describe(server))
+    restoration.publish_copies(server, view)
+    if not server.options.archive:
+        pacemaker.note(view, BACKUP_TOPIC, None)
     refusal = None if is_primary else readiness.check(server, pacemaker, view)
     pacemaker.note(view, "failover", refusal)
     return _BUSY if is_busy or refusal else _IDLE

@@ -1,0 +1,197 @@
+"""Puts a restored copy in the place of the database (docs/postgresql.md).
+
+One write of the record commits it: a new generation, whose only holder is this node. Before that,
+the present data is untouched. After it, `complete` finishes the work, as often as it is cut short.
+The other nodes set their data aside and copy this one's, as after any change of generation.
+"""
+
+import json
+from contextlib import suppress
+from dataclasses import replace
+
+from muster_agent.postgresql import (
+    configuration,
+    demotion,
+    election,
+    startup,
+    storage,
+    tablespaces,
+    timelines,
+)
+from muster_agent.postgresql.archive import ArchiveError
+from muster_agent.postgresql.copies import BESIDE, INCOMING, RestoredCopy
+from muster_agent.postgresql.jobs import Task
+from muster_agent.postgresql.markers import Memo
+from muster_agent.postgresql.pacemaker import NEVER, PRIMARY, SCORE, View
+from muster_agent.postgresql.programs import StepError, as_postgres, log, output
+from muster_agent.postgresql.rules import Position, Record, parse_lsn
+from muster_agent.postgresql.server import Server, system_id
+from muster_agent.postgresql.timelines import Replacement
+from muster_common import atomic_files
+from muster_common.postgresql_options import COPIES_TOPIC
+
+_PLAN = "plan.json"  # in the copy's folder, once that is complete
+_SHUTDOWN = 120.0  # seconds
+
+
+class Plan:
+    """A complete copy, and the record that would make it the database."""
+
+    def __init__(self, server: Server) -> None:
+        """Raise FileNotFoundError if there is none."""
+        self.copy = RestoredCopy(server, INCOMING)
+        stored = json.loads((self.copy.folder / _PLAN).read_bytes())
+        self.former, self.record = Record.loads(stored["former"]), Record.loads(stored["record"])
+        self.replaced_timeline = int(stored["replaced_timeline"])
+
+
+def store_plan(server: Server, former: Record, replaced_timeline: int) -> Record:
+    """Declare the copy complete, and return its record. `former` is from before it was built."""
+    copy = RestoredCopy(server, INCOMING)
+    timeline = timelines.read_newest(copy.server.data).timeline
+    end = Position(timeline, parse_lsn(copy.server.control()["Latest checkpoint location"]))
+    generation = election.new_generation(server)
+    record = Record(system_id(copy.server.data), generation, server.node, floor=end)
+    record = replace(record, timeline=timeline)
+    plan = {"former": former.dumps(), "record": record.dumps()}
+    text = json.dumps({**plan, "replaced_timeline": replaced_timeline})
+    atomic_files.sync_folder(server.directory)
+    atomic_files.replace(copy.folder / _PLAN, text.encode(), 0o644)
+    return record
+
+
+def switch_primary(server: Server, request: str) -> None:
+    """As the job that may restart the promoted server: stop it, commit, and start it again.
+
+    Args:
+        server: the promoted instance.
+        request: the plan's generation, and until when its command waits for this job.
+    """
+    generation, until = request.split()
+    try:
+        with server.markers.restarting(), RestoredCopy(server, INCOMING).lock():
+            _switch(server, generation, float(until))
+    except (StepError, ArchiveError, OSError) as failed:
+        log(f"{server.resource}: the restore has failed: {failed}")
+        server.markers.write_memo(Memo.RESTORE_FAILURE, str(failed))
+
+
+def _switch(server: Server, generation: str, until: float) -> None:
+    plan = Plan(server)
+    if plan.record.generation != generation or server.runtime.monotonic() > until:
+        raise StepError("the request has expired")
+    _stop_other_jobs(server)
+    # If a power cut reverts the commit, no promotion may take this timeline.
+    record = _require_unchanged(server, plan)[1]
+    server.pacemaker.write(replace(record, archived=plan.record.timeline))
+    try:
+        _retire(server)
+        _commit(server, plan)
+    finally:
+        _resume(server)
+
+
+def switch_without_primary(server: Server) -> None:
+    """Commit while no node is promoted. This node's job completes that, and wins the election."""
+    plan = Plan(server)
+    view, record = _require_unchanged(server, plan)
+    if find_primary(server, view) or election.positions(server, view, record) is None:
+        raise StepError("a node has become the primary meanwhile")
+    _commit(server, plan)
+
+
+def find_primary(server: Server, view: View) -> str | None:
+    """Return the node that serves. If it cannot be asked from here, its score tells."""
+    if (record := view.record) is None or record.primary not in view.online:
+        return None
+    try:
+        return record.primary if server.state(record.primary).is_primary else None
+    except StepError:
+        is_leading = server.pacemaker.attribute(view, record.primary, SCORE) == PRIMARY
+        return record.primary if is_leading else None
+
+
+def complete(server: Server, record: Record) -> bool:
+    """Install the copy if the record has committed it. Return True if there was such a copy."""
+    if not is_committed(server, record):
+        return False
+    plan = Plan(server)
+    if (staged := plan.copy.server.data).exists():
+        storage.mark_superseded(server, plan.former.generation)
+        locations = tablespaces.of_directory(staged)
+        built = {oid: plan.copy.locate(location) for oid, location in locations.items()}
+        storage.install(server, staged, record, locations, built)
+        log(f"{server.resource}: the restored data is in place")
+    plan.copy.discard()
+    return True
+
+
+def is_committed(server: Server, record: Record | None) -> bool:
+    """Return True if the record names a copy that this node has not finished installing."""
+    with suppress(FileNotFoundError):
+        return record is not None and Plan(server).record.generation == record.generation
+    return False
+
+
+def publish_copies(server: Server, view: View | None) -> None:
+    """Tell status and `muster data` which restored copies take up space here."""
+    names = [name for name in (BESIDE, INCOMING) if (server.directory / name).exists()]
+    note = f"current;;a restored copy in {' and '.join(names)}" if names else None
+    server.pacemaker.note(view, COPIES_TOPIC, note)
+
+
+def _require_unchanged(server: Server, plan: Plan) -> tuple[View, Record]:
+    view = server.pacemaker.read()
+    record, former = view.record, plan.former
+    if view.is_in_maintenance or not view.is_settled():
+        raise StepError("the resource is unmanaged, or a member is missing and not yet fenced")
+    if record is None or (record.generation, record.primary, record.timeline) != (
+        (former.generation, former.primary, former.timeline)
+    ):
+        raise StepError("the primary has changed meanwhile")
+    return view, record
+
+
+def _stop_other_jobs(server: Server) -> None:
+    for task in Task:
+        if task is not Task.APPLY_SETTINGS:
+            server.markers.job(task).stop()
+
+
+def _retire(server: Server) -> None:
+    """Shut down, and return once the archive has every commit: that is the way back."""
+    demotion.shut_down(server, _SHUTDOWN)
+    server.stop(_SHUTDOWN)
+    _stop_other_jobs(server)  # a monitor may have started one a moment ago
+    if not server.is_shut_down():
+        raise StepError("the server has not shut down cleanly")
+    if (archive := configuration.archive(server)) is None:
+        raise StepError("the archive was removed")
+    archive.push_waiting()
+
+
+def _commit(server: Server, plan: Plan) -> None:
+    copy, timeline = plan.copy.server, plan.record.timeline
+    wal, history = copy.data / "pg_wal", timelines.name_history(timeline)
+    note = Replacement(plan.replaced_timeline, int(server.runtime.wall()) + 1)
+    output(as_postgres(["tee", "--append", wal / history], 30, note.format()))
+    # The sandbox archives nothing, so it has marked nothing for the archiver.
+    current = copy.control()["Latest checkpoint's REDO WAL file"]
+    written = (path.name for path in wal.glob(f"{timeline:08X}" + "?" * 16) if path.name < current)
+    tablespaces.run("touch", *(wal / f"archive_status/{x}.ready" for x in (history, *written)))
+    tablespaces.run("sync", wal / history, wal / "archive_status")
+    view = _require_unchanged(server, plan)[0]
+    log(f"{server.resource}: replacing timeline {note.timeline} by the restored {timeline}")
+    server.pacemaker.write(plan.record)
+    with suppress(StepError):  # their promotion would be refused anyway
+        for name in sorted(view.members.keys() - {server.node}):
+            server.pacemaker.set_score(name, NEVER, view)
+
+
+def _resume(server: Server) -> None:
+    """Start the data that the record names. If that fails, Pacemaker recovers the instance."""
+    record = server.pacemaker.read().record  # even a write that has failed may have arrived
+    if record is not None and complete(server, record):
+        configuration.write_replication(server, voters=record.voters)
+        server.markers.forget_database()
+    startup.start(server, reads_archive=False, as_primary=True)

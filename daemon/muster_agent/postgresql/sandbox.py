@@ -1,0 +1,69 @@
+"""Runs a restored server, and its tools, where they cannot write to live files.
+
+Its WAL names the locations of the live tablespaces, so mapping those of the backup is not enough.
+In the sandbox, all files but its own are read-only, and each location is a private directory.
+"""
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from muster_agent.postgresql import programs
+from muster_common.process import Result
+
+_PROPERTIES = (
+    *("ProtectSystem=strict", "ProtectHome=read-only", "PrivateTmp=yes"),
+    *("Nice=10", "OOMScoreAdjust=500"),  # the live server comes first
+    "KillSignal=SIGQUIT",
+    "Environment=LC_ALL=C PGBACKREST_LOCK_PATH=/tmp",
+)
+_OFFLINE = ("IPAddressDeny=any", "IPAddressAllow=localhost")
+
+
+@dataclass(frozen=True)
+class Sandbox:
+    """A transient unit of user postgres.
+
+    Attributes:
+        name: unique on this node.
+        data: the one directory that it can write to.
+        locations: for each path that it may use for a tablespace, the directory that it gets.
+    """
+
+    name: str
+    data: Path
+    locations: Mapping[Path, Path]
+
+    @property
+    def unit(self) -> str:
+        """The unit's name."""
+        return f"muster-postgresql-{re.sub(r'[^A-Za-z0-9_.-]', '-', self.name)}.service"
+
+    def run(self, argv: Sequence[str | Path], timeout: float | None = None) -> Result:
+        """Run a program to its end."""
+        return programs.run([*self._build_command(), "--wait", "--pipe", "--", *argv], timeout)
+
+    def launch(self, argv: Sequence[str | Path], hidden: Sequence[Path]) -> None:
+        """Start a program that reaches neither these paths nor the network. Raises StepError."""
+        unreachable = (f"InaccessiblePaths={_quote(path)}" for path in hidden if path.exists())
+        programs.output(
+            programs.run([*self._build_command(*_OFFLINE, *unreachable), "--", *argv], 60)
+        )
+
+    def stop(self) -> None:
+        """End what runs there, if anything does."""
+        programs.run(["systemctl", "stop", self.unit], 120)
+
+    def _build_command(self, *further: str) -> list[str]:
+        binds = (f"BindPaths={_quote(own)}:{_quote(at)}" for at, own in self.locations.items())
+        properties = (*_PROPERTIES, f"ReadWritePaths={_quote(self.data)}", *binds, *further)
+        return [
+            *("systemd-run", "--quiet", "--collect", f"--unit={self.unit}"),
+            f"--uid={programs.USER}",
+            *(f"--property={each}" for each in properties),
+        ]
+
+
+def _quote(path: Path) -> str:
+    return '"{}"'.format(str(path).replace("\\", "\\\\").replace('"', '\\"'))
