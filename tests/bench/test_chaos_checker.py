@@ -13,6 +13,7 @@ from muster_chaos.checker import (
     History,
     Reading,
     Status,
+    allow_for_restore,
     check,
     check_restore,
 )
@@ -144,3 +145,18 @@ def test_restore_must_have_every_archived_write(reading, expected):
 def test_restore_without_earlier_writes_proves_nothing():
     with pytest.raises(ChaosError):
         check_restore(writes(), 0, Reading(300, ALL))
+
+
+@pytest.mark.parametrize(
+    ("gone", "codes"),
+    [
+        (range(51, 80), []),
+        (range(52, 79), []),
+        (range(50, 80), ["lost-write"]),
+        (range(51, 82), ["lost-write"]),
+        (range(60, 80), ["lost-write"]),  # the data is neither the old nor the new
+    ],
+)
+def test_restore_discards_exactly_the_writes_after_its_time(gone, codes):
+    reading = allow_for_restore(Reading(200, ALL - {*gone}), 50, 80, writes(), [])
+    assert [each.code for each in check(replace(GOOD, reading=reading))] == codes

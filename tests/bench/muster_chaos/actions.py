@@ -4,6 +4,7 @@ import itertools
 import json
 import shutil
 import subprocess
+import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import partial
@@ -239,6 +240,18 @@ def _on_workstation(t: Target, *words: str) -> None:
     judge_exit(command.returncode, output)
 
 
+def _restore_database(t: Target, *, undo: bool = False) -> None:
+    """Go back some seconds. The checker then requires the loss of exactly the later writes."""
+    since = int(time.time()) - 3
+    t.workload.attempts.append((time.time(), since))
+    t.run(f"muster data restore --yes --time @{since}")
+    if undo:
+        if not (switches := t.workload.list_switches(t.lab, t.id, check=False)):
+            raise RefusedError("the restored database does not answer")
+        t.workload.attempts.append((time.time(), switches[-1]))
+        t.run("muster data undo --yes")
+
+
 def _drill(t: Target, steps: str = "") -> None:
     """Run a drill, and hold its report against what is known of the workload."""
     output = t.run(f"{_DRILL} --json {steps} || [ $? = {Exit.FAILED:d} ]")
@@ -276,6 +289,8 @@ _BULK = "create table bulk as select generate_series(1, 1000000); drop table bul
 # `vote`: two absent nodes cost the quorum, and one that leaves in maintenance mode is fenced.
 # `member`: a round destroys at most one copy of the data.
 _REPLACES = {"claims": "member vote", "needs": "spare-copy"}
+# Until a standby has copied the restored data, the primary has the only copy.
+_RESTORES = {"roles": HOLDER, "claims": "member", "needs": "archive"}
 
 ACTIONS = {
     "power-cut": Action("power", _cut_power, _power_on, survivable=True),
@@ -345,6 +360,8 @@ ACTIONS = {
         unmonitored=True,
     ),
     "roll": _work(_roll, insists=True, **_REPLACES),
+    "restore-database": _work(_restore_database, **_RESTORES),
+    "restore-and-undo": _work(partial(_restore_database, undo=True), **_RESTORES),
     "upgrade": _work(_upgrade, insists=True),
     "systemctl-reboot": _work(_reboot_by_hand, claims="vote"),
     "systemctl-reexec": _work("systemctl daemon-reload; systemctl daemon-reexec"),

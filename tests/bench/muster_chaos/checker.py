@@ -123,6 +123,27 @@ def check_restore(
     return [*_compare("lost-in-archive", writes, reading._replace(at=archived))][:1]
 
 
+def allow_for_restore(
+    reading: Reading, since: float, switched: float, writes: Sequence[Row], slow: Sequence[Row]
+) -> Reading:
+    """Return a reading with the writes that a restore has discarded. They must all be gone.
+
+    Args:
+        reading: after the restore.
+        since: the time that it has returned to.
+        switched: when it took effect, rounded up to a second.
+        writes: of the client that commits one row at a time.
+        slow: of others, whose transactions may have been prepared before `since`.
+    """
+    discarded = [row for row in writes if since < row.at < switched - 1]
+    # The first answer may be to an earlier commit.
+    is_whole = reading.numbers.isdisjoint(row.number for row in discarded[1:])
+    excused = (row.number for row in (*writes, *slow) if since < row.at < switched + 1)
+    return reading._replace(
+        numbers=reading.numbers.union(excused), is_consistent=reading.is_consistent and is_whole
+    )
+
+
 def _compare(code: str, writes: Sequence[Row], reading: Reading) -> Iterator[Violation]:
     # A write without an answer may be there or not, and so may one that overlaps the read.
     due = (row for row in writes if row.at < reading.at)

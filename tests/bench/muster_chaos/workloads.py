@@ -2,6 +2,7 @@
 
 import itertools
 import os
+import re
 import signal
 import subprocess
 import time
@@ -18,7 +19,7 @@ import postgresql
 from clusters import MODPROBE, Kind
 from muster_bench import fallback, tenures
 from muster_bench.commits import DRIVER, Commits, Row, committing
-from muster_chaos.checker import ChaosError, Reading
+from muster_chaos.checker import ChaosError, Reading, allow_for_restore
 from muster_common.pacemaker.data_request import FILE
 from muster_demo.cluster import PRIVATE
 from muster_lab.client import CHECKOUT, Lab
@@ -71,6 +72,8 @@ _HAS_EACH_KIND = "select 1 from batches, prepared, migrated limit 1"
 # A prepared transaction that commits meanwhile is in the first answer or in the second.
 _NUMBERS = """select gid from pg_prepared_xacts; select n from prepared;
     select distinct n from batches; select n from migrated"""
+_HISTORY = """select pg_read_file('pg_wal/' || max(name)) from pg_ls_waldir()
+    where name like '%.history' and size > 0"""
 _TORN = """select n from batches group by n having count(*) <> 90 or bool_or(part % 10 = 0)
     union all select n from prepared where n < 0"""
 
@@ -208,8 +211,8 @@ class PostgreSQL(Workload):
 
     cluster, resource, process = postgresql.CLUSTER, postgresql.RESOURCE, "postgres"
     server = r"/usr/lib/postgresql/\d+/bin/postgres -D /run/"
-    # A standby has no WAL writer. Debian's server and the scratch server have other data.
-    writer = r"postgres: (?!\d+/main|muster-trial).*walwriter"
+    # A standby has no WAL writer. Debian's, the scratch and the restored server have other data.
+    writer = r"postgres: (?!\d+/main|muster-trial|muster-copy).*walwriter"
 
     def _kind(self) -> Kind:
         spec = postgresql.spec(options='settings = "work_mem=4100kB"')
@@ -256,7 +259,11 @@ class PostgreSQL(Workload):
 
 
 class BusyPostgreSQL(PostgreSQL):
-    """The same with an archive and a tablespace, and under transactions.py too."""
+    """The same with an archive and a tablespace, and under transactions.py too.
+
+    Attributes:
+        attempts: for each restore that was tried, when it began and the time that it returns to.
+    """
 
     def _kind(self) -> Kind:
         def launch(lab: Lab) -> None:
@@ -276,8 +283,10 @@ class BusyPostgreSQL(PostgreSQL):
             postgresql.sh(db, node, f"install -d -o postgres -m 700 {_SPACE}")
         primary, log = db.primary(), folder / "transactions.log"
         db.psql(primary, f"create tablespace chaos owner {db.login()['user']} location '{_SPACE}'")
+        self.attempts: list[tuple[float, float]] = []
         self._transactions = Commits(log, folder / "transactions-errors.log")
         with super().client(lab, folder) as commits:
+            self._commits = commits
             lab.outside("psql", "--command", _TABLES, self._target)
             program = ("python3", "-c", _TRANSACTIONS, self._target)
             built = lab.prepare(package=None, extra=[DRIVER])
@@ -295,7 +304,17 @@ class BusyPostgreSQL(PostgreSQL):
         numbers = postgresql.psql(lab, holder, _NUMBERS, self._database).split()
         is_whole = not postgresql.psql(lab, holder, _TORN, self._database)
         everything = reading.numbers | frozenset(map(int, numbers))
-        return Reading(reading.at, everything, reading.is_consistent and is_whole)
+        reading = Reading(reading.at, everything, reading.is_consistent and is_whole)
+        for switched in self.list_switches(lab, holder):
+            _, since = max(each for each in self.attempts if each[0] < switched)
+            rows = (self._commits.acknowledged(), self.list_transactions())
+            reading = allow_for_restore(reading, since, switched, *rows)
+        return reading
+
+    def list_switches(self, lab: Lab, holder: str, *, check: bool = True) -> list[int]:
+        """Return the times of the restores that led to the data, whatever their commands said."""
+        history = postgresql.psql(lab, holder, _HISTORY, check=check)
+        return [*map(int, re.findall(r"replaced timeline \d+ at (\d+)", history))]
 
     def switch_segment(self, lab: Lab, holder: str) -> str:
         """Complete the WAL segment with the last commits, and return its name."""

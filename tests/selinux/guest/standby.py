@@ -15,7 +15,7 @@ record = pacemaker.Pacemaker("db", "guest").read().record
 server = Server("copy", "second", options)
 server.run.mkdir(0o755)
 for name in ("ca.crt", "tls.crt", "tls.key"):
-    configuration._write(server, name, (server.run.with_name("db") / name).read_text())
+    configuration.write_file(server, name, (server.run.with_name("db") / name).read_text())
 print(rebuild.Rebuild(server, print).copy(record))
 configuration.write_replication(server, "guest")
 startup.start(Server("copy", "second", replace(options, port=5432)), reads_archive=False)
