@@ -15,7 +15,7 @@ from muster_chaos.target import judge_exit
 
 DATABASE = Setup("postgresql")
 SETUPS = [Setup(name, fallback) for name in ("unit", "postgresql") for fallback in (False, True)]
-SETUPS.append(Setup("mariadb"))
+SETUPS += [Setup("mariadb"), Setup("postgresql", archive=True)]
 
 
 def rounds(seed, count=100, setup=DATABASE, **selection):

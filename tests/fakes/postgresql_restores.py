@@ -17,9 +17,10 @@ from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.data import hold, kinds, sites
 from muster.data import postgresql as kind
-from muster_agent.postgresql import copies, data_steps, processes, programs
+from muster_agent.postgresql import processes, programs
+from muster_agent.postgresql.restore import copies, data_steps
+from muster_agent.postgresql.restore.sandbox import Sandbox
 from muster_agent.postgresql.runtime import Runtime
-from muster_agent.postgresql.sandbox import Sandbox
 
 CIB = """<cib><configuration><resources><clone>
 <primitive id="db" class="ocf" provider="muster" type="postgresql"><instance_attributes>

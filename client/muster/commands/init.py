@@ -14,10 +14,9 @@ from muster.cli import checking
 from muster.cli.context import Context
 from muster.errors import ClientError, UsageError
 from muster.init import (
-    contents,
-    cost,
     archive,
     contents,
+    cost,
     folder,
     network,
     package,
@@ -249,7 +248,7 @@ def _archive_note(options: argparse.Namespace, project: contents.Project) -> str
     if not project.bucket:
         return "no archive, so no restore to a point in time: see docs/postgresql.md for RHEL"
     needs = "; the image needs pgbackrest" if options.image and not options.package else ""
-    return f"the bucket {project.bucket} gets backups and WAL, and outlives `destroy`{needs}"
+    return f"the bucket {project.bucket} gets the backups and the WAL{needs}"
 
 
 def _warn(options: argparse.Namespace, project: contents.Project, context: Context) -> None:

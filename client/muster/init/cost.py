@@ -68,3 +68,5 @@ def _list_kept(project: contents.Project, items: dict[str, float]) -> Iterator[s
         yield "the EFS file system, its backups"
     if project.service.has_volumes:
         yield "the login's secret"
+    if project.bucket:
+        yield "the archive's bucket"

@@ -126,7 +126,7 @@ def _run_data_step() -> int:
     """Read a `resource`, its `node` and `options`, and a `step` with its `arguments`; JSON."""
     import json
 
-    from muster_agent.postgresql import data_steps
+    from muster_agent.postgresql.restore import data_steps
     from muster_agent.postgresql.server import Server
 
     request = json.load(sys.stdin)

@@ -224,7 +224,7 @@ class Instance:
         """Switch to a restored copy, as the one job that may restart the server."""
 
         def switch() -> None:
-            from muster_agent.postgresql import restoration
+            from muster_agent.postgresql.restore import restoration
 
             restoration.switch_primary(self._server, request)
 

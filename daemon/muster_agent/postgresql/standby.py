@@ -15,7 +15,6 @@ from muster_agent.postgresql import (
     inquiry,
     readiness,
     replay,
-    restoration,
     rules,
     scores,
     secret,
@@ -38,6 +37,7 @@ from muster_agent.postgresql.pacemaker import (
 )
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.rebuild import Rebuild, progress
+from muster_agent.postgresql.restore import restoration
 from muster_agent.postgresql.rules import Origin, Position, Record, Voters
 from muster_agent.postgresql.scores import Fitness
 from muster_agent.postgresql.server import Server, State, system_id

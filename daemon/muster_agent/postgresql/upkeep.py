@@ -3,9 +3,10 @@
 import os
 from contextlib import suppress
 
-from muster_agent.postgresql import readiness, replaced, restoration, slots
+from muster_agent.postgresql import readiness, replaced, slots
 from muster_agent.postgresql.pacemaker import REPLICA, Pacemaker, View, report
 from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.restore import restoration
 from muster_agent.postgresql.server import Server
 from muster_common.messages import postgresql as messages
 from muster_common.postgresql_options import BACKUP_TOPIC

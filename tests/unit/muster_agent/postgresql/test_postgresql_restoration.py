@@ -9,13 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from muster_agent.postgresql import data_steps, replaced, restoration, storage, tablespaces
-from muster_agent.postgresql.copies import INCOMING, RestoredCopy
+from muster_agent.postgresql import replaced, storage, tablespaces
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import PRIMARY, SCORE, Member, Pacemaker, View
 from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.restore import data_steps, restoration
+from muster_agent.postgresql.restore.copies import INCOMING, RestoredCopy
+from muster_agent.postgresql.restore.sandbox import Sandbox
 from muster_agent.postgresql.rules import Record, Voters
-from muster_agent.postgresql.sandbox import Sandbox
 from muster_agent.postgresql.server import Server
 from muster_common import atomic_files
 

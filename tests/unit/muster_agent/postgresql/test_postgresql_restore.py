@@ -9,9 +9,10 @@ from datetime import UTC, datetime
 
 import pytest
 
-from muster_agent.postgresql import copies, data_steps, demotion, restoration, startup, storage
+from muster_agent.postgresql import demotion, startup, storage
 from muster_agent.postgresql.archive import Archive, ArchiveError
 from muster_agent.postgresql.pacemaker import Pacemaker
+from muster_agent.postgresql.restore import copies, data_steps, restoration
 from muster_api.constants import Exit
 from postgresql_archive import await_archive, elect, replace_all_nodes
 from postgresql_restores import Monitoring, Operator

@@ -15,11 +15,11 @@ from pathlib import Path
 from muster_agent.postgresql import configuration, startup, storage, tablespaces, timelines
 from muster_agent.postgresql.archive import Archive
 from muster_agent.postgresql.catalog import Catalog
-from muster_agent.postgresql.points import Target
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.replaced import format_size
+from muster_agent.postgresql.restore.points import Target
+from muster_agent.postgresql.restore.sandbox import Sandbox
 from muster_agent.postgresql.runtime import Outcome
-from muster_agent.postgresql.sandbox import Sandbox
 from muster_agent.postgresql.server import SOCKETS, Server
 from muster_common import atomic_files
 from muster_common.process import Result, describe_failure

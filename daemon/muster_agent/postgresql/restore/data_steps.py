@@ -5,15 +5,16 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from typing import Any
 
-from muster_agent.postgresql import configuration, points, restoration, storage, timelines
+from muster_agent.postgresql import configuration, storage, timelines
 from muster_agent.postgresql.archive import Archive, ArchiveError
 from muster_agent.postgresql.catalog import Catalog
-from muster_agent.postgresql.copies import BESIDE, INCOMING, RestoredCopy
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import REPLICA
-from muster_agent.postgresql.points import Target
 from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.restore import points, restoration
+from muster_agent.postgresql.restore.copies import BESIDE, INCOMING, RestoredCopy
+from muster_agent.postgresql.restore.points import Target
 from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.timelines import History

@@ -19,11 +19,11 @@ from muster_agent.postgresql import (
     timelines,
 )
 from muster_agent.postgresql.archive import ArchiveError
-from muster_agent.postgresql.copies import BESIDE, INCOMING, RestoredCopy
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import NEVER, PRIMARY, SCORE, View
 from muster_agent.postgresql.programs import StepError, as_postgres, log, output
+from muster_agent.postgresql.restore.copies import BESIDE, INCOMING, RestoredCopy
 from muster_agent.postgresql.rules import Position, Record, parse_lsn
 from muster_agent.postgresql.server import Server, system_id
 from muster_agent.postgresql.timelines import Replacement

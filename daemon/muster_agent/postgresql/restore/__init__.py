@@ -1,0 +1,1 @@
+"""Restores from the archive into a running cluster, or beside it."""
