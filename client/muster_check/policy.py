@@ -65,6 +65,7 @@ _DESCRIBED: dict[str, Callable[[Spec], bool]] = {
     "SecurityGroups": lambda _: True,
     "Volumes": lambda spec: _fences(spec) or bool(spec.shared_disk),
     "VolumesModifications": lambda spec: any(each.create for each in spec.shared_disk),
+    "Snapshots": lambda spec: bool(spec.shared_disk),
     "InstanceTypes": lambda spec: _fences(spec) or bool(spec.floating_ips or spec.shared_disk),
     "InstanceStatus": _fences,
     "SpotInstanceRequests": _fences,

@@ -269,11 +269,25 @@ class ActivityStatus:
     """Work that is under way in the cluster, and that other actions may wait for."""
 
     kind: str
-    """maintenance, fence, join, leave, reboot, event, roll, drill or apply. More may be added."""
+    """maintenance, fence, join, leave, reboot, event, roll, drill, apply, restore, or a new one."""
     node: str
     """The node that it concerns or runs on; empty for the whole cluster."""
     what: str
     """The same in words."""
+
+
+@dataclass(frozen=True)
+class RestorePointStatus:
+    """The newest restore point of a store."""
+
+    store: str
+    """The name of the shared disk or the database."""
+    id: str
+    """The snapshot or the backup; empty if there is none yet."""
+    time: str
+    """When it was taken; empty if there is none yet."""
+    overdue: bool = False
+    """Whether a newer one should exist."""
 
 
 @dataclass(frozen=True)
@@ -320,6 +334,8 @@ class Status:
     """The replicas of the promotable resources."""
     activities: tuple[ActivityStatus, ...] = ()
     """What is under way."""
+    restore_points: tuple[RestorePointStatus, ...] = ()
+    """The newest restore point of each store."""
 
 
 @dataclass(frozen=True)

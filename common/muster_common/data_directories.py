@@ -10,6 +10,7 @@ AGENT = "ocf:muster:data"
 MOUNT_AGENT = "ocf:heartbeat:Filesystem"
 MOUNTS = "/mnt/muster"  # each shared disk or EFS file system is mounted below it, by its name
 OWN_PREFIX = ".muster-"  # of muster's own files on a store
+RESTORES = "aws-backup-restore_*"  # AWS Backup restores an EFS file system below such a name
 FILE_SYSTEMS = ("ext4", "xfs")  # of a shared disk
 VOLUME_MARK = "x-muster.data-volume"  # the option in a data volume's entry of /etc/fstab
 

@@ -29,6 +29,7 @@ from muster_helper.system.ec2_instance import Described
 from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import CompareParams
 from muster_spec.spec.schema import INSTANCE_ID, Tags
+from muster_spec.tables import shared_disks
 
 _TIMEOUT = 10.0  # seconds
 
@@ -48,10 +49,8 @@ def answer(host: Host, question: Sequence[str]) -> dict[str, Any]:
                 "temporary": [asdict(each) for each in exported.unsupported if each.temporary],
                 "obstacles": obstacles,
             }
-        case ["backup"]:
-            return backup_settings.read(host)
-        case ["local-directories"]:
-            return {"resources": _list_local_directories(host)}
+        case ["backup" | "local-directories" | "shared-disks" as subject]:
+            return _read_spec(host, subject)
         case ["surplus"]:
             return {"surplus": _surplus(host)}
         case ["release", *deleted]:
@@ -74,14 +73,22 @@ def answer(host: Host, question: Sequence[str]) -> dict[str, Any]:
             return {}
     raise malformed(
         "the questions are export, adoption, backup, surplus, addresses, local-directories,"
-        " preview FOLDER, release ID..., nodes INSTANCE-ID,"
+        " shared-disks, preview FOLDER, release ID..., nodes INSTANCE-ID,"
         " copies COMMAND NODE... and roll goes-on|ends"
     )
 
 
 def needs_lock(question: Sequence[str]) -> bool:
     """Return False for a question that must not wait for a verb, such as a long drain."""
-    return question[0] not in {"copies", "local-directories", "roll"}
+    return question[0] not in {"copies", "local-directories", "roll", "shared-disks"}
+
+
+def _read_spec(host: Host, subject: str) -> dict[str, Any]:
+    if subject == "local-directories":
+        return {"resources": _list_local_directories(host)}
+    if subject == "shared-disks":
+        return {"disks": _describe_shared_disks(host)}
+    return backup_settings.read(host)
 
 
 def _mark_roll(host: Host, *, has_ended: bool) -> None:
@@ -99,6 +106,16 @@ def _list_local_directories(host: Host) -> dict[str, list[str]]:
     return {
         each.id: ["/"] if each.data is False else [x.rstrip("/") for x in each.local_directories]
         for each in spec.resource
+    }
+
+
+def _describe_shared_disks(host: Host) -> dict[str, Any]:
+    """Return disk -> its entry in root's spec, and the tags of its volume."""
+    spec = host.settings(Tags(Snapshot(host).conf.get("totem", "cluster_name"), 2)).spec
+    return {
+        each.name: {**asdict(each), "tags": shared_disks.tags(spec, each)}
+        for each in spec.shared_disk
+        if each.name
     }
 
 

@@ -310,6 +310,7 @@ Resources:
                   - "ec2:DescribeSecurityGroups"
                   - "ec2:DescribeVolumes"
                   - "ec2:DescribeVolumesModifications"
+                  - "ec2:DescribeSnapshots"
                   - "ec2:DescribeInstanceTypes"
                   - "ec2:DescribeInstanceStatus"
                   - "ec2:DescribeSpotInstanceRequests"

@@ -48,12 +48,19 @@ resource "aws_iam_policy" "operator" {
   description = "Changes muster cluster ${var.name}. Equals root on its nodes."
   tags        = local.tags
 
-  policy = replace(replace(replace(replace(
+  # A restored volume gets the key of the present one.
+  policy = jsonencode(merge(local.operator_policy, {
+    Statement = concat(local.operator_policy.Statement, local.volume_key_statements)
+  }))
+}
+
+locals {
+  operator_policy = jsondecode(replace(replace(replace(replace(
     file("${path.module}/files/operate-policy.json"),
     "arn:aws:", "arn:${data.aws_partition.this.partition}:"),
     "REGION", data.aws_region.this.region),
     "ACCOUNT", data.aws_caller_identity.this.account_id),
-  "NAME", var.name)
+  "NAME", var.name))
 }
 
 # A failure taints this resource, so the next `apply` tries again. muster itself waits for instances.

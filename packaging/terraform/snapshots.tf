@@ -95,7 +95,9 @@ resource "aws_dlm_lifecycle_policy" "snapshots" {
 
   description        = "Data volumes of muster cluster ${var.name}"
   execution_role_arn = aws_iam_role.snapshots[0].arn
-  tags               = local.tags
+
+  # Data Lifecycle Manager takes fewer characters in a key than other services.
+  tags = { for key, value in local.tags : key => value if can(regex("^[a-zA-Z+-=._:/]+$", key)) }
 
   policy_details {
     resource_types = ["INSTANCE"]
@@ -109,6 +111,8 @@ resource "aws_dlm_lifecycle_policy" "snapshots" {
       name      = "data"
       copy_tags = true
 
+      # By this, status knows when the next one is overdue.
+      tags_to_add   = { "muster:every-hours" = local.snapshots[0].every_hours }
       variable_tags = { instance-id = "$(instance-id)" }
 
       create_rule {

@@ -130,6 +130,7 @@ async def _node(region: Region, _folder: Path) -> None:
     volume = await provision.create_volume(NewVolume(4, 100), "eu-west-1a", TAGS, "a" * 64)
     await provision.volumes((volume.volume_id,))
     await provision.tagged_volumes(TAGS)
+    await provision.snapshots(volume)
     await cloud.types(("t3.small",))
     await _name(region, Route53(aws))
     await _balancer(region, LoadBalancing(aws))

@@ -11,7 +11,12 @@ from botocore.retries.standard import ThrottledRetryableChecker
 from aws_contract import model
 
 ROOT = Path(__file__).resolve().parents[2]
-FOLDERS = ("client/muster/image", "daemon/musterd/adapters/aws", "daemon/muster_helper/system")
+FOLDERS = (
+    "client/muster/data/disk",
+    "client/muster/image",
+    "daemon/musterd/adapters/aws",
+    "daemon/muster_helper/system",
+)
 
 # Codes that no service model of botocore has -> where AWS documents them.
 COMMON = "EC2 API reference, Error codes, Common client error codes"
@@ -23,20 +28,25 @@ DOCUMENTED = {
     "DryRunOperation": COMMON,
     "ExpiredToken": "STS API reference, Common error types",
     "IdempotentInstanceTerminated": ACTIONS,
+    "IncorrectState": ACTIONS,
     "InstanceLimitExceeded": ACTIONS,
     "InsufficientInstanceCapacity": "EC2 API reference, Error codes, Server error codes",
     "InvalidAccessKeyId": S3,
+    "InvalidAttachment.NotFound": ACTIONS,
     "InvalidClientTokenId": "STS API reference, Common error types",
     "InvalidInstanceID.NotFound": ACTIONS,
     "InvalidParameter": COMMON,
+    "InvalidParameterValue": COMMON,
     "InvalidPlacementGroup.Duplicate": ACTIONS,
     "InvalidRouteTableID.NotFound": ACTIONS,
     "InvalidSignatureException": "Secrets Manager API reference, Common error types",
+    "InvalidVolume.NotFound": ACTIONS,
     "NoSuchLifecycleConfiguration": S3,
     "PermanentRedirect": S3,
     "RequestExpired": COMMON,
     "RequestTimeTooSkewed": S3,
     "SignatureDoesNotMatch": S3,
+    "SnapshotCreationPerVolumeRateExceeded": ACTIONS,
     "TokenRefreshRequired": S3,
     "UnauthorizedOperation": COMMON,
     "UnrecognizedClientException": "Secrets Manager API reference, Common error types",

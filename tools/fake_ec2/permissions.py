@@ -16,7 +16,7 @@ from .policy import EVERYTHING, Context, Policy, Resource
 from .query import Params
 
 # The type of the created resource, as named in tag specifications and ARNs.
-_MADE = {"AllocateAddress": "elastic-ip", "CreateVolume": "volume"}
+_MADE = {"AllocateAddress": "elastic-ip", "CreateSnapshot": "snapshot", "CreateVolume": "volume"}
 # Condition keys of a new volume, and their corresponding parameters.
 _OF_VOLUME = {"ec2:VolumeType": "VolumeType", "ec2:VolumeSize": "Size", "ec2:VolumeIops": "Iops"}
 
@@ -62,10 +62,13 @@ class Permissions:
         made = {f"aws:RequestTag/{key}": value for key, value in tags.items()}
         if action == "CreateVolume":
             made |= {key: str(params[name]) for key, name in _OF_VOLUME.items() if name in params}
-        allowed = policy.allows(f"ec2:{action}", resources, {**context, **made})
+        keys = [{"aws:TagKeys": tag["Key"]} for tag in params.get("Tags", [])] or [{}]
+        allowed = all(
+            policy.allows(f"ec2:{action}", resources, {**context, **made, **key}) for key in keys
+        )
         if allowed and tags:  # tagging on creation also needs CreateTags
             tagging = {**context, **made, "ec2:CreateAction": action}
-            allowed = policy.allows("ec2:CreateTags", resources, tagging)
+            allowed = policy.allows("ec2:CreateTags", resources[:1], tagging)
         if not allowed:
             why = f"because no identity-based policy allows the ec2:{action} action"
             raise self._unauthorized(caller, f"ec2:{action}", resources, why)
@@ -229,7 +232,8 @@ class Permissions:
         }
 
     def _arn(self, kind: str, service: str = "ec2") -> str:
-        return f"arn:aws:{service}:{self._estate.region}:{ACCOUNT}:{kind}"
+        account = "" if kind == "snapshot" else ACCOUNT
+        return f"arn:aws:{service}:{self._estate.region}:{account}:{kind}"
 
     def _ec2_resources(self, action: str, params: Params) -> Iterator[Resource]:
         """The resources of a call. Reads name none, except that of an instance's attribute."""
@@ -237,6 +241,11 @@ class Permissions:
             return
         if action in _MADE:
             yield Resource(f"{self._arn(_MADE[action])}/*", {})
+            # A new volume's snapshot: AWS Storage Blog, "Enhancing resource-level permission for
+            # creating an Amazon EBS volume from a snapshot".
+            yield from (
+                self._any(params[key]) for key in ("SnapshotId", "VolumeId") if key in params
+            )
             return
         if "RouteTableId" in params:  # a route's target is not a resource of the call
             table = self._estate.route_table
@@ -265,11 +274,14 @@ class Permissions:
         """An instance, or whatever else a tag may be put on."""
         if resource_id.startswith("eni-"):
             return self._interface(resource_id)
+        for kind, known in (("volume", self._estate.volumes), ("snapshot", self._estate.snapshots)):
+            if resource_id in known:
+                return Resource(f"{self._arn(kind)}/{resource_id}", known[resource_id].tags)
         if resource_id in self._estate.elastic:
             tags = self._estate.elastic[resource_id].tags
             return Resource(f"{self._arn('elastic-ip')}/{resource_id}", tags)
-        known = self._estate.instances.get(resource_id)
-        return Resource(f"{self._arn('instance')}/{resource_id}", known.tags if known else {})
+        instance = self._estate.instances.get(resource_id)
+        return Resource(f"{self._arn('instance')}/{resource_id}", instance.tags if instance else {})
 
     def _interface(self, interface_id: str) -> Resource:
         tags = {i.interface_id: i.tags for _, i in self._estate.interfaces()}

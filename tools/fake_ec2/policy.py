@@ -72,6 +72,7 @@ _OPERATORS: dict[str, Test] = {
     "StringNotLike": lambda value, wanted: not like(value, wanted),
     "ArnEquals": like,
     "ArnLike": like,
+    "Null": lambda _value, wanted: wanted.lower() == "false",
     "Bool": lambda value, wanted: value.lower() == wanted.lower(),
     "NumericEquals": _number(lambda value, wanted: value == wanted),
     "NumericLessThan": _number(lambda value, wanted: value < wanted),
@@ -145,7 +146,7 @@ def _applies(statement: Mapping[str, Any], action: str, arn: str, context: Conte
 def _holds(operator: str, value: str | None, wanted: Sequence[str]) -> bool:
     """Whether a condition on one key holds. A missing key differs from everything."""
     if value is None:
-        return operator in {*_NEGATED, _OF_ALL_VALUES}
+        return operator in {*_NEGATED, _OF_ALL_VALUES} or (operator, *wanted) == ("Null", "true")
     combine = all if operator in _NEGATED else any
     return combine(_OPERATORS[operator](value, one) for one in wanted)
 

@@ -6,7 +6,8 @@ addresses: it keeps its configuration, and only missing elements are added. `lef
 rest.
 
 The agents' state, such as which replica may be promoted, always stays as it is: an old value could
-get an outdated copy promoted.
+get an outdated copy promoted. So does the volume of a shared disk, which a restore of the data may
+have replaced.
 """
 
 from collections.abc import Iterator
@@ -16,7 +17,7 @@ from xml.etree.ElementTree import Element, SubElement
 from muster.backup import differences as diff
 from muster.errors import ClientError
 from muster_common.messages.data import RESTORE_ABANDONS
-from muster_common.pacemaker import data_ledger, lasting, runtime
+from muster_common.pacemaker import data_ledger, lasting, runtime, volume_switches
 from muster_common.redaction import redact_value
 
 SECTIONS = (
@@ -53,6 +54,8 @@ def merged(running: Element, kept: Element) -> Element:
         after = list(new) if new is not None else []
         section[:] = _with_own_options(list(section), after) if name == "crm_config" else after
     _keep_state(here, live)
+    for disk, volume in volume_switches.read_volumes(running).items():
+        volume_switches.set_volume(wanted, disk, volume)
     joined = _keep_nodes_and_devices(here, live)
     _keep_references(here, live, joined | (_node_names(live) - _node_names(there)))
     _drop_dangling(here, set())

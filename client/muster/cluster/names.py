@@ -147,6 +147,14 @@ def _mapped(configuration: Element, instance_id: str) -> set[str]:
     return {name for each in maps for name, port in each.items() if port == instance_id}
 
 
+def map_instances(cib: Element) -> dict[str, str]:
+    """Return member -> instance id, as far as the fence devices map them."""
+    members = {each.get("uname") for each in cib.iterfind("configuration/nodes/node")}
+    maps = (parse_host_map(x.get("value", "")) for x in cib.iterfind(f"configuration/{_MAPS}"))
+    pairs = (pair for each in maps for pair in each.items())
+    return {name: port for name, port in pairs if name in members and _INSTANCE_ID.fullmatch(port)}
+
+
 def cib() -> Element:
     """Return the running CIB. Raises ClientError."""
     return pacemaker().cib()

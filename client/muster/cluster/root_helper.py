@@ -78,6 +78,11 @@ def backup_settings() -> Document:
     return _ask("backup")
 
 
+def describe_shared_disks() -> Document:
+    """Return disk -> its keys in root's spec, and `tags`. Raises ClientError."""
+    return part(_ask("shared-disks"), "disks")
+
+
 def check_copies(request: Trusted, words: Sequence[Trusted]) -> None:
     """Raise ClientError if a request would take away a copy of data that is still needed."""
     _ask("copies", request, *words, shows_code=True)

@@ -12,6 +12,8 @@ from muster_api.json_fields import Document, rows, text, texts
 MODULES: dict[str, str] = {
     # kind: its module, which is a `StoreKind`
     "postgresql": "muster.data.postgresql",
+    "shared-disk": "muster.data.disk.kind",
+    "efs": "muster.data.efs",
 }
 _ALL, _FIND = "all", "find"  # the step that belongs to no kind
 

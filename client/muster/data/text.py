@@ -33,7 +33,7 @@ def listing_to_json(store: DataStore, listing: Listing) -> Document:
 def draw_listing(store: DataStore, listing: Listing, screen: Screen) -> None:
     """Add a store's points to a screen, the newest first."""
     points = _sort(listing)
-    screen.line("Store", f"{store.name} ({store.kind})", plain="" if points else ": no points")
+    screen.line("Store", f"{store.name} ({store.kind})", plain="" if points else ": none listed")
     paints = {READY: "", FAILED: BAD}
     if points:
         screen.table(

@@ -112,6 +112,7 @@ def _head(document: Document, screen: Screen, unreachable: str, most: int) -> No
         words += ["conductor"] if flag(own, "conductor") else []
         screen.line("This node", GAP.join(word for word in words if word))
     _fencing(document, screen)
+    _restore_points(document, screen)
 
 
 def _outdated(document: Document, screen: Screen, unreachable: str) -> None:
@@ -282,6 +283,18 @@ def _fencing(document: Document, screen: Screen) -> None:
         armed = sum(flag(node, "armed") for node in rows(document, "nodes"))
         words.append(f"watchdog armed on {armed} of {len(targets)}")
     screen.line("Fencing", "; ".join(words))
+
+
+def _restore_points(document: Document, screen: Screen) -> None:
+    """Add the age of each store's newest restore point."""
+    points = rows(document, "restore_points")
+    ages = (
+        f"{text(each, 'store')}: {screen.ago(text(each, 'time')) if text(each, 'time') else 'none'}"
+        for each in points
+    )
+    if points:
+        is_overdue = any(flag(each, "overdue") for each in points)
+        screen.line("Backed up", "; ".join(ages), ODD if is_overdue else "")
 
 
 def _addresses(document: Document, screen: Screen, folded: bool) -> None:

@@ -115,6 +115,19 @@ class Volume:
     state: str  # creating, available, in-use, error, ...
     multi_attach: bool
     attachments: dict[str, str] = field(default_factory=dict)
+    created: float = 0.0  # seconds since 1970
+    snapshot_id: str = ""  # the one that it was created from
+
+
+@dataclass(frozen=True)
+class VolumeSnapshot:
+    """One EBS snapshot, from DescribeSnapshots."""
+
+    snapshot_id: str
+    started: float  # seconds since 1970
+    state: str  # pending, completed, error, ...
+    error: str = ""
+    every_hours: int = 0  # the interval of the schedule that took it, if known
 
 
 @dataclass(frozen=True)

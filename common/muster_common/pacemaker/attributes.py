@@ -11,6 +11,7 @@ FALLBACK         default       helper             watchdog, supervisor, helper  
 MOVE_SWITCH      meta          administrator      supervisor                    by its writer
 BAN_PREFIX       constraint    supervisor         supervisor, musterd, helper   by its writer
 DATA_LEDGER      property      data agent, helper all                           never
+VOLUME_SWITCHES  property      client             client, helper                after 20 more
 REPLICATION      property      database           database                      never
 
 ACCEPTS_LOSS     permanent     client             helper, musterd               after the request
@@ -140,6 +141,9 @@ DATA_LEDGER = REPLICATION + ".directories"
 
 Release 0.4.0 leaves a set with this prefix alone too. No resource's id begins with a dot.
 """
+
+VOLUME_SWITCHES = REPLICATION + ".volumes"
+"""The property set with the restores of shared disks (`volume_switches`)."""
 
 STORE_QUERY, STORE_REPLY = "muster-store-query", "muster-store-reply"
 """A plan's `data_query` on its own node, and the private answer of the node with the store."""

@@ -31,6 +31,10 @@ def main() -> int:
         from muster_agent.data import preview
 
         return preview.answer(sys.argv[2])
+    if action == "examine" and len(sys.argv) == 4:
+        from muster_agent.data import preview
+
+        return preview.print_objections(sys.argv[2], sys.argv[3])
     if action not in _ACTIONS or action == "usage":
         print(f"usage: {sys.argv[0]} {{{'|'.join(_ACTIONS)}}}", file=sys.stderr)
         return ocf.SUCCESS if action == "usage" else ocf.ERR_UNIMPLEMENTED

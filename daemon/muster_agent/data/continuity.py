@@ -11,7 +11,7 @@ from pathlib import Path
 from muster_agent.data import likeness, record
 from muster_agent.data.likeness import Names
 from muster_agent.data.record import Record
-from muster_common.data_directories import list_entries
+from muster_common.data_directories import RESTORES, list_entries
 from muster_common.messages import data as messages
 from muster_common.messages.message import Message, Problem
 from muster_common.pacemaker import data_ledger
@@ -20,7 +20,6 @@ from muster_common.pacemaker.data_ledger import Binding, LedgerEntry
 _COMPARED = 500_000  # entries; a copy lists them in another order than the original
 _REPLACED = "the store's earlier volume or file system"
 _OWN_DISK = "the node's own directory"
-_RESTORES = "aws-backup-restore_*"  # AWS Backup restores an EFS file system below such a name
 
 
 def is_unused(root: Path, known: Record | None) -> bool:
@@ -81,7 +80,7 @@ class Continuity:
             return False
         if self._entry is not None and not self._entry.is_unspent(label):
             return False
-        restored = (each for top in self._root.glob(_RESTORES) for each in record.read_all(top))
+        restored = (each for top in self._root.glob(RESTORES) for each in record.read_all(top))
         return not any(
             label in each.requests and each.directory == self.binding.directory
             for each in (*self._records, *restored)
@@ -234,7 +233,7 @@ class Continuity:
     def _find_restored(self, top: Path) -> str:
         """Return the directory in a copy of a whole store, the latest restore's first."""
         directory = self.binding.directory
-        for copy in (*sorted(top.glob(_RESTORES), reverse=True), top):
+        for copy in (*sorted(top.glob(RESTORES), reverse=True), top):
             places = (each.path for each in record.read_all(copy) if each.directory == directory)
             for place in (*places, directory):
                 folder = copy / place.lstrip("/")

@@ -1,6 +1,9 @@
-"""The agent's action `preview`: answers a plan's query about the stores on this node."""
+"""The agent's actions that only read: `preview` for a plan, and `examine` for a restore."""
 
+import json
 import time
+from copy import deepcopy
+from dataclasses import asdict, replace
 from xml.etree.ElementTree import Element
 
 from muster_agent.data import continuity, history
@@ -32,6 +35,27 @@ def examine(query: StoreQuery, cib: Element) -> StoreReply:
         {directory: problem for directory, problem in problems.items() if problem is not None},
         tuple(name for name in query.leaves if name in entries and _is_unused(entries[name])),
     )
+
+
+def print_objections(store: str, copy: str) -> int:
+    """Print the result of `examine_copy` as JSON; return the exit status."""
+    problems = examine_copy(store, copy, history.cib())
+    print(json.dumps({"objections": [asdict(each) for each in problems]}))
+    return 0
+
+
+def examine_copy(store: str, copy: str, cib: Element) -> list[Problem]:
+    """Return why the directories of a store would not start, were the copy mounted in its place."""
+    entries = data_ledger.read_with_running(cib).values()
+    moved = deepcopy(cib)
+    for pair in moved.iterfind("configuration/resources//nvpair[@name='store']"):
+        if pair.get("value") == store:
+            pair.set("value", copy)
+    ledger = (replace(each, store=copy) if each.store == store else each for each in entries)
+    for section in moved.iterfind("configuration/crm_config"):
+        section[:] = [data_ledger.to_element(*ledger)]
+    bindings = (each for each in data_ledger.read_bindings(moved).values() if each.store == copy)
+    return [*filter(None, (_find_objection(each, moved) for each in bindings))]
 
 
 def _find_objection(binding: Binding, cib: Element) -> Problem | None:

@@ -6,6 +6,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import asdict, replace
 from pathlib import Path
+from xml.etree.ElementTree import Element
 
 from muster_common import atomic_files
 from muster_common.errors import HelperError
@@ -134,7 +135,9 @@ def wanted(host: Host, params: ConfigureParams) -> Spec:
     return spec
 
 
-def facts_for(host: Host, params: ConfigureParams, spec: Spec) -> tuple[Spec, Facts]:
+def facts_for(
+    host: Host, params: ConfigureParams, spec: Spec, live: Element | None = None
+) -> tuple[Spec, Facts]:
     """Return the spec as it applies to this machine, and the facts that building it needs.
 
     Raises:
@@ -149,7 +152,7 @@ def facts_for(host: Host, params: ConfigureParams, spec: Spec) -> tuple[Spec, Fa
         spec = fence_agents.on_xen(spec, agents[spec.fencing.agent].parameters)
     facts = Facts(members_of(params.identity), agents=agents)
     if_found(validate(spec, facts))
-    region, subnet, there = host.region(), host.subnet(), find_resources(host, spec)
+    region, subnet, there = host.region(), host.subnet(), find_resources(host, spec, live)
     facts = replace(facts, region=region, subnet=subnet, interface=host.interface())
     return spec, replace(facts, elastics=there.elastics, disks=there.disks)
 

@@ -6,8 +6,9 @@ from xml.etree.ElementTree import Element
 from muster_common import data_directories, nvme
 from muster_common.messages.data import DIRECTORY_IS_FILE, DIRECTORY_IS_MOUNTED
 from muster_common.messages.message import Problem
+from muster_common.messages.restore_points import NEW_VOLUME_UNSEEN
 from muster_common.messages.tables.data import DATA_MOVES, DEVICE_TAKEN, DISK_NOT_ATTACHED
-from muster_common.pacemaker import cib_reader
+from muster_common.pacemaker import cib_reader, volume_switches
 from muster_common.pacemaker.kill_request import agent_of
 from muster_helper.system.node import Host
 from muster_spec.spec.schema import Spec
@@ -49,6 +50,14 @@ def unattached(host: Host, spec: Spec, live: Element) -> Iterator[Problem]:
             volumes = [each.id for each in owned if tags.items() <= each.tags.items()]
         if nvme.disks(host.paths.below(nvme.SYSFS)).keys().isdisjoint(map(nvme.serial, volumes)):
             yield DISK_NOT_ATTACHED(disk=disk.name)
+
+
+def find_missing_volumes(host: Host, wanted: Element, live: Element) -> Iterator[Problem]:
+    """Yield the volumes to which a store is to change, and which this node does not see."""
+    present, visible = volume_switches.read_volumes(live), nvme.disks(host.paths.below(nvme.SYSFS))
+    for disk, volume in volume_switches.read_volumes(wanted).items():
+        if present.get(disk, volume) != volume and nvme.serial(volume) not in visible:
+            yield NEW_VOLUME_UNSEEN(nodes=host.name, volume=volume, why="it is not attached")
 
 
 def mounted_twice(wanted: Element, live: Element) -> Iterator[Problem]:

@@ -6,6 +6,7 @@ mount one volume as two.
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
+from xml.etree.ElementTree import Element
 
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.running import (
@@ -13,6 +14,7 @@ from muster_common.messages.cluster.running import (
     EC2_RESOURCE_MISSING,
     EC2_RESOURCE_SHARED,
 )
+from muster_common.pacemaker import volume_switches
 from muster_helper.checks.guards import refuse
 from muster_helper.system.ec2_instance import Owned
 from muster_helper.system.node import Host
@@ -23,8 +25,10 @@ from muster_spec.tables.addresses import floating_ip_checks
 from muster_spec.tables.facts import Facts
 
 
-def find_resources(host: Host, spec: Spec) -> Facts:
+def find_resources(host: Host, spec: Spec, live: Element | None = None) -> Facts:
     """Return every elastic address and disk that the spec uses; query EC2 only if needed.
+
+    The running cluster's CIB decides where a restore has begun: the tags follow it only later.
 
     Raises:
         HelperError: EC2 is unreachable, has no match (yet) or several; or two parts of the spec
@@ -40,14 +44,22 @@ def find_resources(host: Host, spec: Spec) -> Facts:
     elastics = {address.private_ip: _elastic(spec, address, listed) for address in public}
     volumes = {disk.name: disk.volume for disk in spec.shared_disk if disk.name and disk.volume}
     for disk in made:
-        what = f"volume for [[shared_disk]] {disk.name}"
-        volumes[str(disk.name)] = _only(what, _tagged(listed, shared_disks.tags(spec, disk))).id
+        tagged = _tagged(listed, shared_disks.tags(spec, disk))
+        volumes[str(disk.name)] = _choose_volume(str(disk.name), tagged, live)
     _unless_apart({str(at): elastic for at, (elastic, _) in elastics.items()})
     _unless_apart(volumes)
     return Facts(
         elastics=elastics,
         disks={name: shared_disks.path(volume) for name, volume in volumes.items()},
     )
+
+
+def _choose_volume(disk: str, tagged: Sequence[Owned], live: Element | None) -> str:
+    if live is not None:
+        in_service = volume_switches.read_volumes(live).get(disk, "")
+        if volume_switches.is_restored(live, disk) or in_service in {each.id for each in tagged}:
+            return in_service
+    return _only(f"volume for [[shared_disk]] {disk}", tagged).id
 
 
 def _elastic(spec: Spec, address: Address, listed: Sequence[Owned]) -> tuple[str, str]:

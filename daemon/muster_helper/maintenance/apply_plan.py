@@ -25,7 +25,7 @@ from muster_common.safety.activity import Kind
 from muster_common.safety.holds import Action
 from muster_common.safety.marks import Mark
 from muster_helper.bootstrap import full_restart, push_cib
-from muster_helper.checks import preconditions
+from muster_helper.checks import data, preconditions
 from muster_helper.checks.guards import own_spec, refuse
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_swap, offline, pcs_tokens
@@ -129,6 +129,8 @@ def _run_as_one(found: Snapshot, commands: list[PlannedCommand]) -> None:
     changed = prediction.applied(
         host, found.cib, commands, lambda words: host.say(command_line(("pcs", *words)))
     )
+    for problem in data.find_missing_volumes(host, changed, found.cib):
+        refuse(problem)
     push_cib.push(host, ElementTree.tostring(found.cib), ElementTree.tostring(changed))
     host.reach("apply:middle")
 

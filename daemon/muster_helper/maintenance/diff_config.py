@@ -51,7 +51,7 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
         ):
             refuse(problem)
     remotes = stonith_device.remote_targets(found.cib, given)
-    spec, facts = facts_for(host, inputs, given)
+    spec, facts = facts_for(host, inputs, given, found.cib)
     settings = host.settings(inputs.tags)
     named = settings.origins.keys()
     facts = replace(facts, remotes=remotes, named=named)
@@ -66,7 +66,7 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     ours, theirs = read.observed(spec, facts, found.cib, found.conf)
 
     def values_of(other: Spec) -> Values:
-        other, its_facts = facts_for(host, inputs, other)
+        other, its_facts = facts_for(host, inputs, other, found.cib)
         made = made_of(
             host, cib.seed(host), build.commands(other, replace(its_facts, remotes=remotes))
         )

@@ -39,3 +39,4 @@ class SharedDisk:
     ) = None
     name: CibId | None = None
     create: NewVolume | None = None
+    snapshot_max_age_h: Annotated[int, Field(ge=0, le=8_784)] | None = None

@@ -92,7 +92,7 @@ def serial(volume_id: str) -> str:
 
 def path(volume_id: str) -> str:
     """Return the link that udev makes for the volume on every instance."""
-    return nvme.LINK_PREFIX + serial(volume_id)
+    return nvme.to_link(volume_id)
 
 
 def device(index: int) -> str:

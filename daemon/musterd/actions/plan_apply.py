@@ -6,6 +6,8 @@ from dataclasses import replace
 from muster_api.models import Plan, PlanAction, PlanCommand, PlanDifference
 from muster_common.errors import MusterError
 from muster_common.messages.cluster import running as messages
+from muster_common.messages.message import sentence
+from muster_common.messages.restore_points import NEW_VOLUME_UNSEEN
 from muster_common.model.config_diff import Comparison
 from muster_common.model.steps import Verb
 from muster_spec.protocol.helper_protocol import ApplyParams, CompareParams, ConfigureParams
@@ -16,9 +18,12 @@ from musterd.actions.action_spec import ActionSpec, Progress
 from musterd.actions.tools import Tools
 from musterd.events import work
 from musterd.events.event import Event
+from musterd.events.node import SpecRead
 from musterd.events.requests import ApplyChanged, SpecCompared
-from musterd.state import edition, queries, required
+from musterd.state import edition, provisioned, queries, required
 from musterd.state.node_state import ApplyRequest, NodeState
+
+_VOLUME_POLL, _VOLUME_PATIENCE = 1.0, 180.0  # seconds
 
 
 async def plan(tools: Tools, state: NodeState) -> tuple[Plan, SpecCompared]:
@@ -41,7 +46,7 @@ async def plan(tools: Tools, state: NodeState) -> tuple[Plan, SpecCompared]:
 
 def _apply_due(state: NodeState) -> Iterator[tuple[str, float]]:
     if state.apply_request is not None and state.apply_request.state == "running":
-        yield "", 0.0
+        yield "", 0.0 if state.apply_request.waits_since is None else _VOLUME_POLL
 
 
 async def _apply(tools: Tools, state: NodeState, _target: str, progress: Progress) -> Event:
@@ -52,6 +57,8 @@ async def _apply(tools: Tools, state: NodeState, _target: str, progress: Progres
     try:
         settings = _settings(tools, state)
         params = _params(state, settings)
+        if "shared_disk" in params.changed and (event := _await_volumes(tools, state, settings)):
+            return event
         applied = ApplyParams(params, asked.plan, asked.restart)
         await tools.ports.helper.change(Verb.APPLY, applied, progress)
         left = await tools.ports.helper.compare(params)
@@ -63,6 +70,26 @@ async def _apply(tools: Tools, state: NodeState, _target: str, progress: Progres
         unapplied = messages.SPEC_NOT_APPLIED(keys=", ".join(left.unfollowed))
         done = replace(asked, state="failed", result=unapplied)
     return _compared(tools, settings, left, done)
+
+
+def _await_volumes(tools: Tools, state: NodeState, settings: Settings) -> Event | None:
+    """Return an event while a member lacks a volume of the spec: a service would stop for nothing.
+
+    Raises:
+        MusterError: that has lasted too long.
+    """
+    asked, now = state.apply_request, tools.ports.clock.monotonic()
+    if asked is None or (unseen := provisioned.find_unseen_volume(state, settings.spec)) is None:
+        return None
+    if asked.waits_since is None:
+        return ApplyChanged(replace(asked, waits_since=now))
+    if queries.spec_of(state).shared_disk != settings.spec.shared_disk:
+        return SpecRead(state.tags or Tags(), settings, tools.addresses_here(settings.spec))
+    if state.disks.faults or now - asked.waits_since > _VOLUME_PATIENCE:
+        volume, nodes = unseen
+        why = sentence(state.disks.faults or provisioned.unseen(state))
+        raise MusterError(NEW_VOLUME_UNSEEN(nodes=", ".join(nodes), volume=volume, why=why))
+    return work.NothingDone()
 
 
 APPLY = ActionSpec(

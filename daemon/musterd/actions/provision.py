@@ -14,6 +14,7 @@ from muster_spec.spec.addresses import Address
 from muster_spec.spec.schema import Spec
 from muster_spec.tables import shared_disks
 from muster_spec.tables.addresses import floating_ip_checks
+from muster_spec.tables.data import stores
 from musterd.actions.action_spec import ActionSpec, Progress
 from musterd.actions.tools import Tools
 from musterd.events.cloud import DisksRead, ElasticIpsFound
@@ -91,7 +92,8 @@ def _disks_due(state: NodeState) -> Due:
     if state.disks.detached:
         yield "", LOOK_BEFORE
     elif state.membership is not None:
-        yield "", LOOK_MAKING if provisioned.unattached(state) else LOOK_AFTER
+        calm = LOOK_BEFORE if state.disks.rivals else LOOK_AFTER
+        yield "", LOOK_MAKING if provisioned.unattached(state) else calm
     elif state.candidates.roster:
         yield "", LOOK_BEFORE
 
@@ -109,7 +111,7 @@ async def _provide_disks(
     roster = cluster.roster if cluster is not None else state.candidates.roster
     alive = tuple(each for each in roster if each not in state.candidates.gone)
     members = await tools.cloud(node).described(alive)
-    volumes = await _volumes(port, spec)
+    volumes, rivals = await _volumes(port, spec, is_formed=state.formed or bool(state.joining))
     types = await tools.cloud(node).types(tuple({one.kind for one in members}))
     faults = shared_disks.hindrances(spec, volumes, members, types)
     detached: Problems = ()
@@ -117,24 +119,31 @@ async def _provide_disks(
         if next_step.conductor(state) and not state.formed:
             volumes |= await _made(port, spec, node, cluster, volumes, members=members)
         detached = await _attached(port, state, volumes, progress)
+        for name, (_newest, *others) in rivals.items():  # only the CIB says which is in service
+            for volume in others:
+                detached += await _attached(port, state, {name: volume}, progress)
     serials = tools.ports.disks.serials()
     visible = sorted(
         volume.volume_id
         for volume in volumes.values()
         if shared_disks.serial(volume.volume_id) in serials
     )
-    return DisksRead(spec, SharedDisks(True, volumes, faults, tuple(visible), detached))
+    ids = {name: tuple(each.volume_id for each in tagged) for name, tagged in rivals.items()}
+    return DisksRead(spec, SharedDisks(True, volumes, faults, tuple(visible), detached, ids))
 
 
 DISKS = ActionSpec("disks", _disks_due, _provide_disks)
 
 
-async def _volumes(port: Provision, spec: Spec) -> dict[str, Volume]:
-    """Return the name of a disk -> its volume, for those that EC2 has.
+async def _volumes(
+    port: Provision, spec: Spec, *, is_formed: bool
+) -> tuple[dict[str, Volume], dict[str, list[Volume]]]:
+    """Return the name of a disk -> its volume, and -> its volumes where a restore has two.
 
     Raises:
-        MusterError: two volumes carry one disk's tags.
+        MusterError: two volumes carry one disk's tags, and no cluster has chosen one.
     """
+    rivals: dict[str, list[Volume]] = {}
     named = {disk.volume: shared_disks.key(disk) for disk in spec.shared_disk if disk.volume}
     listed = await port.volumes(tuple(named))
     found = {named[volume.volume_id]: volume for volume in listed}
@@ -146,13 +155,16 @@ async def _volumes(port: Provision, spec: Spec) -> dict[str, Volume]:
             for volume in await port.tagged_volumes(shared_disks.tags(spec, disk))
             if volume.state not in shared_disks.GONE
         ]
-        if len(tagged) > 1:
+        tagged.sort(key=lambda volume: volume.created, reverse=True)
+        if len(tagged) > 1 and is_formed and disk.name in {x.name for x in stores.of(spec)}:
+            rivals[shared_disks.key(disk)] = tagged
+        elif len(tagged) > 1:
             several = ", ".join(volume.volume_id for volume in tagged)
             what = f"volume for disk {disk.name}"
             raise MusterError(EC2_RESOURCE_AMBIGUOUS(what=what, found=several))
         if tagged:
             found[shared_disks.key(disk)] = tagged[0]
-    return found
+    return found, rivals
 
 
 async def _made(

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Set
 from dataclasses import dataclass, field, replace
 
-from muster_common.model.cloud import Instance, Tagged
+from muster_common.model.cloud import Instance, Tagged, VolumeSnapshot
 from muster_common.model.cluster import Read
 from muster_spec.spec.schema import Spec
 from musterd.events.event import Event
@@ -184,3 +184,13 @@ class DisksRead(Event):
         if state.settings is None or state.settings.spec.shared_disk != self.spec.shared_disk:
             return state  # the result is for an outdated spec
         return evolve(state, disks=self.disks)
+
+
+@dataclass(frozen=True)
+class SnapshotsRead(Event):
+    """EC2 has listed the snapshots of these volumes."""
+
+    snapshots: Mapping[str, tuple[VolumeSnapshot, ...]]
+
+    def _after(self, state: NodeState) -> NodeState:
+        return evolve(state, snapshots=self.snapshots)

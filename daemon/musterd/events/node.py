@@ -110,7 +110,7 @@ def _needless(state: NodeState, before: Spec | None, spec: Spec) -> set[Topic]:
     """Return the topics of troubles that this spec has made irrelevant."""
     old = set()
     if before is None or before.shared_disk != spec.shared_disk:
-        old.add(Topic("disks"))
+        old |= {Topic("disks"), Topic("snapshots")}
     if before is None or before.address != spec.floating_ips:
         old |= {Topic("elastics"), Topic("names")}
     old |= {

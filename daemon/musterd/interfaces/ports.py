@@ -15,6 +15,7 @@ from muster_common.model.cloud import (
     Node,
     Tagged,
     Volume,
+    VolumeSnapshot,
 )
 from muster_common.model.cluster import ClusterState
 from muster_common.model.config_diff import Comparison
@@ -197,6 +198,9 @@ class Provision(Protocol):
     async def tagged_volumes(self, tags: Mapping[str, str]) -> tuple[Volume, ...]:
         """Return the volumes with all these tags."""
 
+    async def snapshots(self, volume: Volume) -> tuple[VolumeSnapshot, ...]:
+        """Return a volume's snapshots; without any, the one that it was created from."""
+
     async def create_volume(
         self,
         wanted: NewVolume,
@@ -211,7 +215,7 @@ class Provision(Protocol):
         """
 
     async def attach(self, volume_id: str, instance_id: str, device: str) -> None:
-        """Attach a volume to an instance; nothing happens if it is attached already."""
+        """Attach a volume, under another name if `device` is in use; unless it is attached."""
 
     async def start(self, instance_id: str) -> None:
         """Start a stopped instance; nothing happens if it runs already."""

@@ -22,7 +22,7 @@ from muster_common.messages import phases
 from muster_common.messages.aws import ROUTE_TABLE_MISSING
 from muster_common.messages.message import Problem, Problems, Severity, sentence
 from muster_common.model.balancer import Target, TargetGroup
-from muster_common.model.cloud import Node, Tagged, Volume
+from muster_common.model.cloud import Node, Tagged, Volume, VolumeSnapshot
 from muster_common.model.cluster import Candidates, ClusterState, Phase, Read
 from muster_common.model.repair import RepairResult
 from muster_common.model.scaling_group import ScalingGroup
@@ -157,6 +157,7 @@ class ApplyRequest:
     restart: bool  # whether the whole cluster may be stopped for it
     state: str = "running"  # running, done or failed
     result: Problem | None = None
+    waits_since: float | None = None  # for the members to see a volume; monotonic seconds
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -270,6 +271,8 @@ class SharedDisks:
     faults: tuple[Problem, ...] = ()  # why disks must not be attached
     visible: tuple[str, ...] = ()  # volumes visible to this node's kernel
     detached: tuple[Problem, ...] = ()  # why this member cannot attach a volume again
+    # Disk name -> its volumes, while a restore has given its tags to several.
+    rivals: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -370,6 +373,7 @@ class NodeState:
     dns_names: Mapping[str, NameRecord] = field(default_factory=dict)  # by name
     balancers: Mapping[str, BalancerView] = field(default_factory=dict)  # by label
     disks: SharedDisks = field(default_factory=SharedDisks)
+    snapshots: Mapping[str, tuple[VolumeSnapshot, ...]] = field(default_factory=dict)  # by volume
     limits: Limits = field(default_factory=Limits)
     tagged: Mapping[str, Tagged] = field(default_factory=dict)  # see `Cloud.last_tags`
     has_tagged_interfaces: bool = False  # some node's has had the cluster's tag

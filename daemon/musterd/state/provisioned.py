@@ -68,6 +68,24 @@ def unseen(state: NodeState) -> Problems:
     return next((wait for wait in waits if wait), ())
 
 
+def find_unseen_volume(state: NodeState, spec: Spec) -> tuple[str, list[str]] | None:
+    """Return a volume that a spec names and uses, and the online members that do not see it."""
+    online = state.cluster.online if state.cluster is not None else ()
+    members = [member for member in state.members if member.name in online]
+    used = shared_disks.used(spec)
+    for volume in (disk.volume for disk in spec.shared_disk if disk.volume and disk.name in used):
+        if blind := [each.name for each in members if volume not in _list_visible(state, each)]:
+            return volume, blind
+    return None
+
+
+def _list_visible(state: NodeState, node: Member | Node) -> tuple[str, ...]:
+    if node.instance_id == state.own_id:
+        return state.disks.visible
+    heard = state.hellos.get(node.instance_id)
+    return heard.hello.disks if heard is not None else ()
+
+
 def unattached(state: NodeState) -> Problems:
     """Return which shared disk this node has not detected yet; empty if it has all.
 
@@ -112,9 +130,7 @@ def limited(state: NodeState, instances: Collection[str]) -> Problems:
 
 def _unshown_by(state: NodeState, node: Member | Node) -> Problems:
     """Return which shared disk a node's kernel has not detected; empty if it has all."""
-    heard = state.hellos.get(node.instance_id)
-    own = node.instance_id == state.own_id
-    shown = state.disks.visible if own else heard.hello.disks if heard is not None else ()
+    shown = _list_visible(state, node)
     for disk in state.settings.spec.shared_disk if state.settings is not None else ():
         volume = state.disks.volumes.get(shared_disks.key(disk))
         if volume is not None and volume.volume_id in shown:

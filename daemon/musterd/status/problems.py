@@ -66,6 +66,7 @@ from musterd.status import (
     replicas,
     scaling,
     service,
+    snapshots,
     stack,
     successors,
     units,
@@ -220,6 +221,7 @@ def _of_cluster(state: NodeState, wall: float) -> Iterator[Problem]:
         yield from (fault for known in state.floating_ips.values() for fault in known.faults)
         yield from state.disks.faults
         yield from aws_faults.findings(state)
+        yield from snapshots.findings(state, wall)
         yield from disk_space.findings(state)
         yield from state.notices
         yield from _of_spec(state)

@@ -43,11 +43,11 @@ def join(cluster, spec, *nodes):
         cluster.run(node, "muster join --no-check")
 
 
-def allow_workstation(cluster, *kinds):
+def allow_workstation(cluster, *kinds, name=CLUSTER):
     """Create the Systems Manager documents for `--cluster`, unless they exist."""
     for kind in kinds:
         content = (CHECKOUT / f"packaging/aws/{kind}-document.json").read_text()
-        options = (f"--name=muster-{kind}-{CLUSTER}", "--document-type=Command")
+        options = (f"--name=muster-{kind}-{name}", "--document-type=Command")
         done = cluster.lab.aws(
             "ssm", "create-document", *options, "--content", content, check=False
         )

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from muster_common.errors import CloudError, CloudErrorKind
 from muster_common.messages.message import Problem
-from muster_common.model.cloud import Attributes, Instance, InstanceType, Volume
+from muster_common.model.cloud import Attributes, Instance, InstanceType, Volume, VolumeSnapshot
 from muster_spec.spec.addresses import DnsName
 from muster_spec.spec.shared_disks import NewVolume
 from musterd.interfaces.ports import SMALLEST
@@ -88,6 +88,11 @@ class Estate:
         await self.called("DescribeVolumes")
         found = (each for each, carried in self.tags.items() if tags.items() <= carried.items())
         return tuple(self.made[each] for each in found)
+
+    async def snapshots(self, _volume: Volume) -> tuple[VolumeSnapshot, ...]:
+        """Return no snapshot."""
+        await self.called("DescribeSnapshots")
+        return ()
 
     async def create_volume(
         self,

@@ -534,6 +534,18 @@ def test_restore_of_aws_backup_is_named_and_its_parents_are_refused(
     bound(used, path=right).prepare()
 
 
+def test_older_copy_of_a_store_is_fit_only_with_the_directorys_files(used, store, local, cib):
+    configured = create_cib(str(local), store="/mnt/muster/d")
+    [entry] = data_ledger.read(cib).values()
+    write_entry(configured, replace(entry, store="/mnt/muster/d"))
+    before = described(store)
+    assert preview.examine_copy("/mnt/muster/d", used.binding.store, configured) == []
+    assert described(store) == before
+    empty(store)  # as before the first start
+    [problem] = preview.examine_copy("/mnt/muster/d", used.binding.store, configured)
+    assert problem.code == messages.FILES_MISSING.code
+
+
 def test_unrelated_files_get_no_advice_of_a_path(wanted, store):
     (store / "photos").mkdir()
     (store / "photos/1.jpg").touch()

@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING, Any, Literal
 from botocore.exceptions import ClientError
 from typing_extensions import override
 
-from muster_common.model.cloud import Volume
+from muster_common import nvme
+from muster_common.model.cloud import Volume, VolumeSnapshot
 from muster_spec.spec.shared_disks import NewVolume
 from musterd.adapters.aws.session import Aws, error_code
 from musterd.interfaces.ports import Provision
@@ -15,6 +16,7 @@ from musterd.interfaces.ports import Provision
 if TYPE_CHECKING:
     from mypy_boto3_ec2.type_defs import (
         FilterTypeDef,
+        SnapshotTypeDef,
         TagSpecificationTypeDef,
         TagTypeDef,
         VolumeResponseTypeDef,
@@ -22,6 +24,7 @@ if TYPE_CHECKING:
     )
 
 _ATTACHED = {"attached", "attaching", "busy"}
+_SCHEDULE = "muster:every-hours"  # the Terraform module's tag on a scheduled snapshot
 _ATTEMPTS = 20  # client tokens of deleted volumes to skip before reporting the error
 
 
@@ -72,6 +75,25 @@ class Ec2Provision(Provision):
             return tuple(_volume(each) for page in pages for each in page["Volumes"])
 
         return await self._aws.run(describe, "ec2:DescribeVolumes")
+
+    @override
+    async def snapshots(self, volume: Volume) -> tuple[VolumeSnapshot, ...]:
+        def describe(name: str, value: str) -> tuple[VolumeSnapshot, ...]:
+            paginator = self._aws.ec2().get_paginator("describe_snapshots")
+            pages = paginator.paginate(
+                OwnerIds=["self"], Filters=[{"Name": name, "Values": [value]}]
+            )
+            return tuple(_snapshot(each) for page in pages for each in page["Snapshots"])
+
+        def describe_own_or_source() -> tuple[VolumeSnapshot, ...]:
+            own = describe("volume-id", volume.volume_id)
+            return (
+                own
+                if own or not volume.snapshot_id
+                else describe("snapshot-id", volume.snapshot_id)
+            )
+
+        return await self._aws.run(describe_own_or_source, "ec2:DescribeSnapshots")
 
     @override
     async def create_volume(
@@ -129,11 +151,15 @@ class Ec2Provision(Provision):
 
     @override
     async def attach(self, volume_id: str, instance_id: str, device: str) -> None:
-        def attach() -> None:
+        def attach(name: str = device) -> None:
             client = self._aws.ec2()
             try:
-                client.attach_volume(VolumeId=volume_id, InstanceId=instance_id, Device=device)
+                client.attach_volume(VolumeId=volume_id, InstanceId=instance_id, Device=name)
             except ClientError as error:
+                is_taken = error_code(error) == "InvalidParameterValue" and name == device
+                if is_taken and (free := self._list_free_devices(instance_id, device)):
+                    attach(free[0])
+                    return
                 # EC2 also returns this if the volume is attached to this instance.
                 if error_code(error) != "VolumeInUse":
                     raise
@@ -142,6 +168,13 @@ class Ec2Provision(Provision):
                     raise
 
         await self._aws.run(attach, "ec2:AttachVolume")
+
+    def _list_free_devices(self, instance_id: str, refused: str) -> list[str]:
+        own: FilterTypeDef = {"Name": "attachment.instance-id", "Values": [instance_id]}
+        volumes = self._aws.ec2().describe_volumes(Filters=[own])["Volumes"]
+        attachments = (each for volume in volumes for each in volume.get("Attachments", []))
+        used = (x.get("Device", "") for x in attachments if x.get("InstanceId") == instance_id)
+        return nvme.list_free_devices((refused, *used))
 
     @override
     async def start(self, instance_id: str) -> None:
@@ -179,4 +212,18 @@ def _volume(described: "VolumeTypeDef | VolumeResponseTypeDef") -> Volume:
             each.get("InstanceId", ""): each.get("State", "")
             for each in described.get("Attachments", [])
         },
+        created=described["CreateTime"].timestamp() if "CreateTime" in described else 0.0,
+        snapshot_id=described.get("SnapshotId", ""),
+    )
+
+
+def _snapshot(described: "SnapshotTypeDef") -> VolumeSnapshot:
+    tags = {each.get("Key"): each.get("Value", "") for each in described.get("Tags", [])}
+    hours = tags.get(_SCHEDULE, "")
+    return VolumeSnapshot(
+        snapshot_id=described["SnapshotId"],
+        started=described["StartTime"].timestamp(),
+        state=described.get("State", ""),
+        error=described.get("StateMessage", ""),
+        every_hours=int(hours) if hours.isascii() and hours.isdecimal() else 0,
     )

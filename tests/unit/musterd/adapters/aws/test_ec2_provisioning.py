@@ -117,6 +117,30 @@ async def test_repeated_attach_is_idempotent_and_a_foreign_attachment_is_refused
         await provision.attach(made.volume_id, second, "/dev/sdf")
 
 
+async def test_a_second_volume_gets_a_free_device_name(provision, region):
+    [instance] = await launched(region, 1)
+    for token in "abc":
+        made = await provision.create_volume(WANTED, "eu-west-1a", {}, token)
+        await provision.attach(made.volume_id, instance, "/dev/sdf")
+    devices = [each.attachments[instance].device for each in region.estate.volumes.values()]
+    assert devices == ["/dev/sdf", "/dev/sdg", "/dev/sdh"]
+
+
+async def test_a_restored_volume_has_its_source_as_snapshot_until_it_has_its_own(provision, region):
+    admin, region.estate.snapshot_seconds = testing.Aws(region), 0
+    made = await provision.create_volume(WANTED, "eu-west-1a", {}, "token")
+    assert await provision.snapshots(made) == ()
+    tags = {"ResourceType": "snapshot", "Tags": [{"Key": "muster:every-hours", "Value": "12"}]}
+    await admin.ec2("create_snapshot", VolumeId=made.volume_id, TagSpecifications=[tags])
+    [taken] = await provision.snapshots(made)
+    assert (taken.state, taken.every_hours) == ("completed", 12)
+    copy = await admin.ec2(
+        "create_volume", AvailabilityZone=made.zone, SnapshotId=taken.snapshot_id
+    )
+    [restored] = await provision.volumes((copy["VolumeId"],))
+    assert await provision.snapshots(restored) == (taken,)
+
+
 async def test_making_an_address_can_be_rehearsed(aws: Aws, region: Region) -> None:
     await Ec2(aws, vpc_id="vpc-1").rehearse("ec2:AllocateAddress", "muster:cluster=web")
     assert not region.estate.elastic

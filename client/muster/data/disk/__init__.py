@@ -1,0 +1,1 @@
+"""The snapshots and restores of a shared disk."""

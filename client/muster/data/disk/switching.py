@@ -1,0 +1,143 @@
+"""The steps that read and change a shared disk in the CIB. They raise ClientError."""
+
+import secrets
+import time
+from contextlib import suppress
+from copy import deepcopy
+from dataclasses import asdict, replace
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from xml.etree.ElementTree import Element, tostring
+
+from muster.cluster import names, root_helper
+from muster.cluster.programs import pacemaker
+from muster.data import hold
+from muster.data.model import Say
+from muster.errors import ClientError
+from muster_api.json_fields import Document, part, text, texts
+from muster_common.data_directories import MOUNTS
+from muster_common.model.cluster import ClusterState
+from muster_common.model.placement import ClusterResource, ResourceState
+from muster_common.pacemaker import cluster_state, data_ledger, live, volume_switches
+from muster_common.pacemaker.volume_switches import VolumeSwitch
+
+_KEPT = 20  # completed entries of a disk
+_START = 1800.0  # seconds for the stop, and the start with the service's own recovery
+
+
+def list_users(cib: Element, store: str) -> list[str]:
+    """Return the resources with data on a store."""
+    bindings = data_ledger.read_bindings(cib).values()
+    return sorted({name for x in bindings if x.store == f"{MOUNTS}/{store}" for name in x.users})
+
+
+def describe(arguments: Document, _say: Say) -> Document:
+    """Return the values of a `DiskState`."""
+    disk, cluster, cib = text(arguments, "disk"), _read_cluster(), pacemaker().cib()
+    if not (spec := part(root_helper.describe_shared_disks(), disk)):
+        raise ClientError(f"the spec has no [[shared_disk]] named {disk}", fix="muster plan")
+    members = [name for name in cluster.online if not cluster.node(name).is_remote]
+    return {
+        "spec": spec,
+        "volume": volume_switches.read_volumes(cib).get(disk),
+        "users": list_users(cib, disk),
+        "holder": next((x.node for x in cluster.resources if x.id == f"{disk}-mount"), ""),
+        "online": members,
+        "instances": names.map_instances(cib),
+        "node": pacemaker().node_name(),
+        "switches": [asdict(each) for each in volume_switches.read(cib, disk) if each.new],
+    }
+
+
+def begin(arguments: Document, _say: Say) -> Document:
+    """Record a pending switch, unless the same one is pending; return its id."""
+    disk, old, source = (text(arguments, key) for key in ("disk", "old", "source"))
+    hold.require_calm()
+    cib = pacemaker().cib()
+    _require_switchable(cib, _read_cluster(), disk, old)
+    switches = volume_switches.read(cib, disk)
+    same = (each for each in switches if (each.old, each.source, each.new) == (old, source, ""))
+    pending = next(same, None) or VolumeSwitch(secrets.token_hex(8), disk, old, source)
+    pacemaker().run(live.create_or_modify("crm_config", volume_switches.to_element(pending)))
+    for each in switches:
+        if each != pending and (not each.new or each in switches[:-_KEPT]):
+            pacemaker().run(live.delete_at(each.path))
+    return {"id": pending.id}
+
+
+def withdraw(arguments: Document, say: Say) -> Document:
+    """Keep all pending switches from taking effect; then return as `describe`."""
+    for each in volume_switches.read(pacemaker().cib(), text(arguments, "disk")):
+        if not each.new:
+            pacemaker().run(live.delete_at(each.path))
+    return describe(arguments, say)
+
+
+def switch(arguments: Document, say: Say) -> Document:
+    """Put a prepared volume into service; return the resources that have not started on it."""
+    disk, tools = text(arguments, "disk"), pacemaker()
+    with hold.restoring():
+        cluster, before = _read_cluster(), tools.cib()
+        switches = volume_switches.read(before, disk)
+        pending = next((x for x in switches if x.id == text(arguments, "id") and not x.new), None)
+        if pending is None:
+            raise ClientError(
+                "this restore was withdrawn",
+                why="another restore or a cleanup has begun in the meantime",
+                fix="sudo muster data list",
+            )
+        _require_switchable(before, cluster, disk, pending.old)
+        if unchecked := sorted({*cluster.online} - {*texts(arguments, "checked")}):
+            raise ClientError(
+                f"{', '.join(unchecked)} has joined in the meantime", fix="the same command again"
+            )
+        after = deepcopy(before)
+        volume_switches.commit(after, replace(pending, new=text(arguments, "new"), at=time.time()))
+        say(f"restarting {', '.join(list_users(before, disk))} on {text(arguments, 'new')}")
+        _push(before, after)  # the commit point
+        with suppress(ClientError):  # the state below shows what is missing
+            # A service that has failed on the old data would not be started again.
+            affected = {each.id for each in _list_affected(before, cluster, disk)}
+            for resource, node in sorted(cluster.failed):
+                if resource in affected:
+                    tools.run(live.cleanup(resource, node, alone=True))
+            pacemaker(_START + 30).run(live.wait_for_idle(_START))
+    resources = _list_affected(before, _read_cluster(), disk)
+    down = (x for x in resources if x.state is not ResourceState.STARTED)
+    return {"down": {each.id: "disabled" if each.disabled else "failed" for each in down}}
+
+
+def _read_cluster() -> ClusterState:
+    cluster = cluster_state.read(pacemaker().status())
+    if cluster is None or not cluster.quorate:  # its CIB may be outdated
+        raise ClientError("this node is not in a cluster with quorum", fix="muster status")
+    return cluster
+
+
+def _list_affected(cib: Element, cluster: ClusterState, disk: str) -> list[ClusterResource]:
+    users = list_users(cib, disk)
+    return [each for each in cluster.resources if each.id in users or each.group == f"{disk}-store"]
+
+
+def _require_switchable(cib: Element, cluster: ClusterState, disk: str, old: str) -> None:
+    if (present := volume_switches.read_volumes(cib).get(disk)) != old:
+        raise ClientError(
+            f"{disk} is now on {present}, not on {old}",
+            why="another restore or an apply has changed it",
+            fix="sudo muster data list",
+        )
+    for each in _list_affected(cib, cluster, disk):
+        if each.unmanaged or each.id in cluster.blocked:
+            raise ClientError(
+                f"Pacemaker does not manage {each.id}",
+                why="it would stay on the present data, and change at some later time",
+                fix="muster status",
+            )
+
+
+def _push(before: Element, after: Element) -> None:
+    with TemporaryDirectory(prefix="muster-restore-") as folder:
+        files = [Path(folder, name) for name in ("before.xml", "after.xml")]
+        for file, cib in zip(files, (before, after), strict=True):
+            file.write_bytes(tostring(cib))
+        pacemaker().push_difference(*map(str, files))

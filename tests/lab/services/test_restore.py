@@ -1,0 +1,152 @@
+"""A shared disk's restore from a workstation, while nodes leave, return and lose their power."""
+
+import json
+import re
+import signal
+import time
+
+import pytest
+
+import mariadb
+from kinds.data import DATA, SPEC
+from muster_cli import allow_workstation, plan
+from muster_common import nvme
+from muster_common.messages import restore_points as messages
+from observe import status
+from scaled import aws, denied
+from workstation import Workstation
+
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(DATA)]
+
+CREATE = 'create = { size = 4, iops = 100, format = "xfs" }'
+
+
+class Operator:
+    """Types `muster data`, and reads what the database has."""
+
+    def __init__(self, cluster, home):
+        self.cluster, self.lab = cluster, cluster.lab
+        self._workstation = Workstation(cluster.lab, home)
+
+    def start(self, *words):
+        return self._workstation.start("data", *words, "--cluster", "data")
+
+    def run(self, *words, code=0):
+        began = time.monotonic()
+        with self.start(*words) as process:
+            printed = process.communicate(timeout=self.cluster.patience(400))[0]
+        print(f"$ muster data {' '.join(words)} ({time.monotonic() - began:.0f} s)\n{printed}")
+        assert process.returncode == code, printed
+        return printed
+
+    def holder(self):
+        def find():
+            return self.cluster.state().find(".//resource[@id='db'][@role='Started']/node")
+
+        self.cluster.until(lambda: find() is not None, "the database runs", 240)
+        return self.cluster.named(find().get("name"))
+
+    def insert(self, number):
+        mariadb.sql(
+            self.lab, self.holder().instance_id, f"insert app.committed (n) value ({number})"
+        )
+
+    def rows(self):
+        return mariadb.numbers(self.lab, self.holder().instance_id)
+
+    def tagged(self):
+        return aws(
+            self.lab,
+            "ec2 describe-volumes --filters Name=tag:muster:disk,Values=data",
+            "Volumes[].VolumeId",
+        )
+
+    def mounted(self):
+        query = "crm_resource --resource data-mount --get-parameter device"
+        return nvme.to_volume_id(self.cluster.run(self.holder(), query))
+
+
+@pytest.fixture
+def operator(cluster, tmp_path):
+    """Row 1 is in the snapshot `first`, and row 2 is not."""
+    allow_workstation(cluster, "inspect", "operate", name="data")
+    operator = Operator(cluster, tmp_path)
+    cluster.run(operator.holder(), "mariadb -e 'truncate app.committed'")
+    operator.insert(1)
+    operator.run("snapshot", "--label", "first")
+    operator.insert(2)
+    yield operator
+    assert denied(cluster.lab) == set()
+    assert not [call for call in cluster.lab.calls() if call.action.startswith("DeleteV")]
+
+
+@pytest.mark.destructive
+def test_restore_survives_a_lost_workstation_a_power_cut_and_other_nodes(cluster, operator):
+    lab, old, holder = cluster.lab, operator.mounted(), operator.holder()
+    cluster.run(holder, "rm -f /root/before.tar.gz; muster backup --output /root/before.tar.gz")
+    away = cluster.others(holder)[0]
+    cluster.run(away, "pcs cluster stop")
+
+    with operator.start("restore", "--yes") as process:
+        cluster.until(lambda: operator.mounted() != old or process.poll(), "the commit", 240)
+        process.send_signal(signal.SIGKILL)
+        print(process.stdout.read())
+    cluster.settle()
+    assert operator.rows() == {1}
+    operator.insert(3)
+    new = operator.mounted()
+    for node in cluster.nodes:
+        lab.kill(node.instance_id)
+    for node in (away, *cluster.others(away)):  # the first has a CIB with the old volume
+        lab.boot(node.instance_id)
+    lab.wait_boot()
+    cluster.healthy()
+    assert (operator.rows(), operator.mounted()) == ({1, 3}, new)
+
+    assert plan(cluster, cluster.dc(), 0)["commands"] == []
+    cluster.run(holder, "muster restore /root/before.tar.gz")
+    assert operator.mounted() == new
+
+    assert sorted(operator.tagged()) == sorted([old, new])
+    [newcomer] = cluster.launch()
+    lab.wait_boot()
+    cluster.healthy()
+    assert messages.RESTORE_UNFINISHED.code in cluster.codes(newcomer)
+    cluster.run(newcomer, f"muster move db {newcomer.hostname}")
+    assert (operator.holder(), operator.rows()) == (newcomer, {1, 3})
+    operator.run("cleanup")
+    assert operator.tagged() == [new]
+
+    operator.run("undo", "--yes")
+    assert (operator.rows(), operator.tagged()) == ({1, 2}, [old])
+    [point] = status(lab, holder.instance_id)["restore_points"]
+    assert (bool(point["id"]), point["overdue"]) == (True, False)
+    assert new in operator.run("list")
+
+
+def test_copy_beside_the_service_leaves_it_alone_and_can_be_named_in_the_spec(cluster, operator):
+    lab, old, mark = cluster.lab, operator.mounted(), cluster.mark()
+    printed = operator.run("restore", "--point", "first", "--beside")
+    directory, name = re.search(r"mounted at (\S+) on (\S+),", printed).groups()
+    beside = cluster.named(name)
+    cluster.run(beside, f"rm {directory}/var/lib/mysql/app/committed.ibd")
+    assert cluster.disturbances(mark) == []
+    cluster.run(beside, f"muster move db {name}")  # both have one UUID
+    assert (operator.holder(), operator.rows()) == (beside, {1, 2})
+    operator.run("cleanup")
+    assert cluster.run(beside, "grep -c muster-restored /proc/mounts || true") == "0"
+
+    point = json.loads(operator.run("list", "--json"))["stores"][0]["points"][0]["id"]
+    zone, tag = beside.zone, "ResourceType=volume,Tags=[{Key=muster:cluster,Value=data}]"
+    options = f"--volume-type io2 --iops 100 --multi-attach-enabled --availability-zone {zone}"
+    named = aws(
+        lab,
+        f"ec2 create-volume --snapshot-id {point} {options} --tag-specifications {tag}",
+        "VolumeId",
+    )
+    cluster.configure(SPEC.replace(CREATE, f'volume = "{named}"'))
+    assert (operator.rows(), operator.mounted()) == ({1}, named)
+    assert cluster.state().find("failures/failure") is None
+    cluster.configure(SPEC)
+    assert (operator.rows(), operator.mounted()) == ({1, 2}, old)
+    assert messages.RESTORE_UNFINISHED.code not in cluster.codes(beside)

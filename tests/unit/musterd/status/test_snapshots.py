@@ -1,0 +1,76 @@
+"""The age of a shared disk's newest snapshot, and when it is overdue."""
+
+from dataclasses import replace
+
+import pytest
+from tests.unit.musterd.operations.members import formed
+
+from muster_common.messages import restore_points as messages
+from muster_common.model.cloud import Volume, VolumeSnapshot
+from muster_spec.spec.resources import Data, Resource
+from muster_spec.spec.shared_disks import SharedDisk
+from musterd.state import provisioned
+from musterd.state.node_state import SharedDisks
+from musterd.status import snapshots
+
+HOUR, NOW, VOLUME = 3600, 1_800_000_000, "vol-00000001"
+OVERDUE, FAILED = messages.SNAPSHOT_OVERDUE.code, messages.SNAPSHOT_FAILED.code
+
+
+def taken(hours_ago, state="completed", every=0):
+    return VolumeSnapshot(f"snap-{hours_ago}", NOW - hours_ago * HOUR, state, every_hours=every)
+
+
+def with_disk(listed=(), age=100, **keys):
+    state = formed()
+    service = Resource("db", "systemd:db", data=Data("/srv", "data"))
+    disks = (SharedDisk(VOLUME, "data", **keys),)
+    spec = replace(state.settings.spec, shared_disk=disks, resource=(service,))
+    volume = Volume(VOLUME, "io2", "a", "in-use", True, created=NOW - age * HOUR)
+    return replace(
+        state,
+        settings=replace(state.settings, spec=spec),
+        disks=SharedDisks(True, {"data": volume}),
+        snapshots={VOLUME: tuple(listed)},
+    )
+
+
+@pytest.mark.parametrize(
+    ("state", "newest", "codes"),
+    [
+        (with_disk(age=25), "", []),
+        (with_disk(age=27), "", [OVERDUE]),
+        (with_disk([taken(40), taken(25)]), "snap-25", []),
+        (with_disk([taken(13, every=12)]), "snap-13", []),
+        (with_disk([taken(15, every=12), taken(1, "pending")]), "snap-15", [OVERDUE]),
+        (with_disk([taken(3), taken(1, "error")]), "snap-3", [FAILED]),
+        (with_disk([taken(3, "error"), taken(1)]), "snap-1", []),
+        (with_disk([taken(90)], age=1), "snap-90", []),  # just restored from it
+        (with_disk([taken(90, every=1)], snapshot_max_age_h=170), "snap-90", []),
+        (with_disk(snapshot_max_age_h=0), "", []),
+    ],
+    ids=range(10),
+)
+def test_newest_complete_snapshot_is_shown_and_a_late_one_is_warned_of(state, newest, codes):
+    [shown] = snapshots.list_statuses(state, NOW)
+    assert (shown.store, shown.id, shown.overdue) == ("data", newest, OVERDUE in codes)
+    assert [each.code for each in snapshots.findings(state, NOW)] == codes
+
+
+def test_nothing_is_claimed_before_ec2_has_answered():
+    state = replace(with_disk(), snapshots={})
+    assert [*snapshots.list_statuses(state, NOW), *snapshots.findings(state, NOW)] == []
+
+
+def test_two_tagged_volumes_are_an_unfinished_restore():
+    state = with_disk(age=1)
+    state = replace(state, disks=replace(state.disks, rivals={"data": (VOLUME, "vol-2")}))
+    [finding] = snapshots.findings(state, NOW)
+    assert finding.code == messages.RESTORE_UNFINISHED.code
+
+
+def test_named_volume_is_awaited_on_each_online_member():
+    state = with_disk()
+    state = replace(state, disks=replace(state.disks, visible=(VOLUME,)))
+    volume, nodes = provisioned.find_unseen_volume(state, state.settings.spec)
+    assert (volume, {*nodes}) == (VOLUME, {*state.cluster.online} - {state.own_name})
