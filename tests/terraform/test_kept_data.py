@@ -5,18 +5,23 @@ The real provider runs against a region without machines.
 
 import asyncio
 import json
+import os
+import subprocess
 
 import pytest
 import yaml
 from cfnlint import api as cfn_lint
 
+import iam_contract
 from fake_ec2.model import ACCOUNT, IMAGES
 from fake_ec2.testing import aws as aws
 from fake_ec2.testing import ca_directory as ca_directory
 from fake_ec2.testing import machines as machines
 from fake_ec2.testing import region as region
 from fake_ec2.testing import timing as timing
+from guides import fenced
 from opentofu import Tofu
+from source_tree import ROOT
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(2400)]
 
@@ -103,6 +108,17 @@ def assert_ready_before_nodes(region, kept):
         )
 
 
+def restore_as_in_the_manual(tofu, region):
+    """Type the recipe. Its user waits for each job, so here they end at once."""
+    region.backup.job_seconds = 0
+    blocks = fenced((ROOT / "docs/backups.md").read_text(), "sh")
+    script = "".join(each for each in blocks if "aws backup" in each)
+    script = script.replace("-chdir=web ", "").replace("'web'", "'ci'")
+    environment = tofu.environment | {"AWS_DEFAULT_REGION": region.estate.region}
+    environment["PATH"] = os.environ["PATH"]
+    subprocess.run(["sh", "-ec", script], cwd=tofu.folder, env=environment, check=True, timeout=600)
+
+
 async def test_file_system_outlives_its_cluster_and_serves_the_next(region, tmp_path):
     def check():
         cluster = Cluster(region, tmp_path, spec=on("files", "efs"))
@@ -115,9 +131,16 @@ async def test_file_system_outlives_its_cluster_and_serves_the_next(region, tmp_
         assert cluster.tofu.changes() == {}
         assert cluster.packages("psmisc", "jenkins") == ["psmisc", "jenkins", "nfs-common"]
         state = json.loads(cluster.tofu.state())["resources"]
-        [stack] = [each for each in state if each["type"] == "aws_cloudformation_stack"]
-        template = stack["instances"][0]["attributes"]["template_body"]
-        assert cfn_lint.lint(template, regions=["eu-west-1"]) == []
+        stacks = [each for each in state if each["type"] == "aws_cloudformation_stack"]
+        templates = [each["instances"][0]["attributes"]["template_body"] for each in stacks]
+        assert [cfn_lint.lint(each, regions=["eu-west-1"]) for each in templates] == [[], []]
+        [role] = (
+            x for x in state if (x["type"], x["name"]) == ("aws_iam_role_policy", "efs_backups")
+        )
+        statements = json.loads(role["instances"][0]["attributes"]["policy"])["Statement"]
+        assert [fault for each in statements for fault in iam_contract.faults(each)] == []
+        restore_as_in_the_manual(cluster.tofu, region)
+        assert [target for target, _ in region.backup.restores.values()] == [kept.file_system_id]
 
         defaults = 'provider "aws" {\ndefault_tags {\ntags = { Owner = "ops" }\n}\n}\n'
         (cluster.tofu.folder / "provider.tf").write_text(defaults)
@@ -128,6 +151,7 @@ async def test_file_system_outlives_its_cluster_and_serves_the_next(region, tmp_
         cluster.changed().apply("-destroy")
         assert ([*region.estate.file_systems.values()], kept.mount_targets) == ([kept], {})
         assert [*region.estate.groups] == [region.estate.group_id]
+        assert {each.vault for each in region.backup.points.values()} < region.backup.vaults
 
         region.calls.clear()
         cluster.changed().apply()

@@ -14,7 +14,7 @@ from xml.sax.saxutils import escape
 
 from aiohttp import web
 
-from . import efs, hosted_zones
+from . import backup, efs, hosted_zones
 from .calls import Call, CallLog
 from .credentials import (
     Caller,
@@ -241,12 +241,14 @@ def _action(service: str, request: web.Request, form: Mapping[str, str]) -> str:
         return hosted_zones.action(request.method, request.path)
     if service == efs.SERVICE:
         return efs.route(request.method, request.path)[0]
+    if service == backup.SERVICE:
+        return backup.route(request.method, request.path)[0]
     return form.get("Action", "")
 
 
 def _refuse(service: str, error: AwsError) -> web.Response:
     """An error in the form that the service's protocol has for it."""
-    if service == efs.SERVICE:
+    if service in {backup.SERVICE, efs.SERVICE}:
         shape = {"ErrorCode": error.code, "Message": error.message}
         headers = {"x-amzn-ErrorType": error.code}
         return web.json_response(shape, status=error.status, headers=headers)

@@ -15,6 +15,7 @@ from aiohttp import web
 
 from .auto_scaling import AutoScaling
 from .automation import Automation
+from .backup import Backup
 from .balancers import Balancers
 from .calls import CallLog
 from .cloudwatch import Metrics
@@ -74,6 +75,7 @@ class Region:
         auto_scaling: groups, and the instances in them.
         balancers: load balancers and their target groups.
         efs: file systems and their mount targets.
+        backup: their vaults and backups.
         automation: runs the runbooks of EventBridge rules.
         metadata: IMDS.
         resolver: DNS.
@@ -111,7 +113,7 @@ class Region:
         groups = AutoScaling(self.estate, self.auto_scaling, self.permissions)
         self.balancers = Balancers(self.estate, timing)
         balancing = LoadBalancing(self.estate, self.balancers, self.permissions)
-        self.efs = Efs(self.estate)
+        self.efs, self.backup = Efs(self.estate), Backup(self.estate)
         services = Services(
             self.permissions,
             self.credentials,
@@ -120,7 +122,8 @@ class Region:
             groups,
             load_balancing=balancing,
             efs=self.efs,
-            stacks=Stacks(self.estate, self.efs),
+            stacks=Stacks(self.estate, self.efs, self.backup),
+            backup=self.backup,
         )
         self.automation = Automation(self.estate, services, self.credentials, self.endpoint)
         self.lifecycle.listeners.append(self.automation.state_changed)

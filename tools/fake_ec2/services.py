@@ -16,6 +16,7 @@ from aiohttp import web
 
 from . import cloudwatch, hosted_zones, s3
 from .auto_scaling import AutoScaling
+from .backup import Backup
 from .credentials import ADMIN, Caller, Credentials, Keys, signature
 from .efs import Efs
 from .errors import AwsError
@@ -69,7 +70,9 @@ class Services:
         load_balancing: LoadBalancing,
         efs: Efs,
         stacks: Stacks,
+        backup: Backup,
     ) -> None:
+        self._backup = backup
         self._efs = efs
         self._stacks = stacks
         self._metrics = metrics
@@ -117,8 +120,8 @@ class Services:
             return self._metrics.answer(action, asked)
         if service == "ssm" and action in RUN_COMMAND:
             return self._systems_manager.answer(action, body)
-        if service == "elasticfilesystem":
-            return self._efs.answer(request, body)
+        if service in {"backup", "elasticfilesystem"}:
+            return (self._backup if service == "backup" else self._efs).answer(request, body)
         if (service, action) == ("tagging", "GetResources"):
             return self._efs.tagged(body, self._list_tagged_buckets)
         if service == "cloudformation":

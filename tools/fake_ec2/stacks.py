@@ -1,9 +1,10 @@
-"""CloudFormation, for stacks of EFS file systems and buckets: that is how data outlives `destroy`.
+"""CloudFormation, for EFS file systems, vaults and buckets: that is how data outlives `destroy`.
 
 Sources: CloudFormation API reference; its user guide, "DeletionPolicy attribute".
 """
 
 import json
+import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import partial
@@ -13,6 +14,7 @@ from uuid import uuid4
 from aiohttp import web
 
 from . import query
+from .backup import Backup
 from .efs import Efs
 from .errors import AwsError
 from .estate import Estate
@@ -22,6 +24,8 @@ from .query import Answer, Params
 SERVICE = "cloudformation"
 _FILE_SYSTEM, _BUCKET = "AWS::EFS::FileSystem", "AWS::S3::Bucket"
 _DELETED = "DELETE_COMPLETE"
+_VAULT = "AWS::Backup::BackupVault"
+_TYPES = {_FILE_SYSTEM, _VAULT, "AWS::Backup::BackupPlan", "AWS::Backup::BackupSelection"}
 _SAME_AS_IN_API = {"Encrypted", "KmsKeyId", "ThroughputMode"}
 
 CreateBucket = Callable[[str, dict[str, Any]], None]  # given the region and the properties
@@ -56,7 +60,8 @@ class _Stack:
 class Stacks:
     """Handles the requests. A stack is complete at once, and cannot be updated."""
 
-    def __init__(self, estate: Estate, efs: Efs) -> None:
+    def __init__(self, estate: Estate, efs: Efs, backup: Backup) -> None:
+        self._backup = backup
         self._estate = estate
         self._efs = efs
         self._stacks: dict[str, _Stack] = {}
@@ -108,6 +113,9 @@ class Stacks:
             properties = resource.get("Properties", {})
             if resource["Type"] == _BUCKET:
                 create_bucket(self._estate.region, properties)
+            if resource["Type"] == _VAULT:
+                values[logical] = self._create_vault(stack.evaluate(properties["BackupVaultName"]))
+            if resource["Type"] != _FILE_SYSTEM:
                 continue
             wanted = {key: properties[key] for key in properties.keys() & _SAME_AS_IN_API} | {
                 "Backup": properties.get("BackupPolicy") == {"Status": "ENABLED"},
@@ -122,12 +130,22 @@ class Stacks:
         self._stacks[stack_id] = stack
         return {"StackId": stack_id}
 
+    def _create_vault(self, name: str) -> str:
+        if name in self._backup.vaults or not re.fullmatch(r"[\w-]{2,50}", name):
+            raise AwsError("ValidationError", f"The vault name {name} is invalid or in use")
+        self._backup.vaults.add(name)
+        return name
+
     def _delete(self, params: Params) -> Answer:
         stack = self._find(params["StackName"])
         if stack is not None and stack.described["StackStatus"] != _DELETED:
             for logical, resource in _resources(stack).items():
-                if not resource.get("DeletionPolicy", "").startswith("Retain"):
+                if resource.get("DeletionPolicy", "").startswith("Retain"):
+                    continue
+                if resource["Type"] == _FILE_SYSTEM:
                     self._efs.delete(stack.values[logical])
+                elif resource["Type"] == _VAULT:
+                    self._backup.vaults.remove(stack.values[logical])
             stack.described["StackStatus"] = _DELETED
         return {}
 
@@ -140,6 +158,6 @@ def _resources(stack: _Stack) -> dict[str, Any]:
         raise AwsError("ValidationError", "The lab reads only templates in JSON") from error
     for each in declared.values():
         is_kept_bucket = each["Type"] == _BUCKET and each.get("DeletionPolicy") == "Retain"
-        if each["Type"] != _FILE_SYSTEM and not is_kept_bucket:
-            raise AwsError("ValidationError", "The lab's stacks have file systems and kept buckets")
+        if each["Type"] not in _TYPES and not is_kept_bucket:
+            raise AwsError("ValidationError", f"The lab's stacks have no {each['Type']}")
     return {name: each for name, each in declared.items() if stack.holds(each.get("Condition"))}

@@ -112,6 +112,15 @@ output "addresses" {{
   description = "All of its addresses."
   value       = module.cluster.addresses
 }}
+
+# With EFS, for its backups and restores.
+output "efs_vault" {{
+  value = module.cluster.efs_vault
+}}
+
+output "efs_backup_role" {{
+  value = module.cluster.efs_backup_role
+}}
 """
 
 _INSTALL = """

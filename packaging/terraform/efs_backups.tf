@@ -1,0 +1,143 @@
+# Daily backups of the module's file systems. EFS's automatic ones are in a vault that denies restores.
+
+locals {
+  efs_backups    = length(local.efs_names) > 0 ? 1 : 0
+  efs_arn_prefix = "arn:${data.aws_partition.this.partition}:elasticfilesystem:${data.aws_region.this.region}:${data.aws_caller_identity.this.account_id}:file-system/"
+  efs_vaults     = "arn:${data.aws_partition.this.partition}:backup:${data.aws_region.this.region}:${data.aws_caller_identity.this.account_id}:backup-vault:${local.efs_vault_prefix}*"
+
+  efs_vault_prefix = "${substr("muster-${var.name}", 0, 39)}-"
+}
+
+resource "aws_iam_role" "efs_backups" {
+  count = local.efs_backups
+
+  name_prefix          = "${substr("muster-backups-${var.name}", 0, 37)}-"
+  description          = "Backups and restores of the file systems of muster cluster ${var.name}"
+  permissions_boundary = var.permissions_boundary_arn
+  tags                 = local.tags
+
+  assume_role_policy = jsonencode({
+    Version = "2012-10-17"
+    Statement = [{
+      Effect    = "Allow"
+      Action    = "sts:AssumeRole"
+      Principal = { Service = "backup.amazonaws.com" }
+    }]
+  })
+}
+
+resource "aws_iam_role_policy" "efs_backups" {
+  count = local.efs_backups
+
+  name = "muster-backups"
+  role = aws_iam_role.efs_backups[0].name
+
+  policy = jsonencode({
+    Version = "2012-10-17"
+    Statement = [
+      {
+        Sid      = "FindFileSystems"
+        Effect   = "Allow"
+        Action   = ["tag:GetResources"]
+        Resource = ["*"]
+      },
+      {
+        Sid      = "DescribeFileSystems"
+        Effect   = "Allow"
+        Action   = ["elasticfilesystem:DescribeFileSystems", "elasticfilesystem:DescribeTags"]
+        Resource = ["${local.efs_arn_prefix}*"]
+      },
+      {
+        Sid      = "BackUpAndRestoreThisCluster"
+        Effect   = "Allow"
+        Action   = ["elasticfilesystem:Backup", "elasticfilesystem:Restore"]
+        Resource = [for id in values(local.efs_ids) : "${local.efs_arn_prefix}${id}"]
+      },
+      {
+        Sid      = "UseOwnVaults"
+        Effect   = "Allow"
+        Action   = ["backup:CopyIntoBackupVault", "backup:DescribeBackupVault"]
+        Resource = [local.efs_vaults]
+      },
+    ]
+  })
+}
+
+# A vault with backups cannot be deleted, so `destroy` leaves it, as it leaves the file system. The
+# next cluster of this name gets another one.
+resource "aws_cloudformation_stack" "efs_backups" {
+  count = local.efs_backups
+
+  name = "${replace("muster-${var.name}-backups", "_", "-")}-${substr(sha256(var.name), 0, 8)}"
+  tags = local.tags
+
+  parameters = {
+    Vault = "${local.efs_vault_prefix}${substr(sha256(aws_iam_role.efs_backups[0].name), 0, 8)}"
+    Role  = aws_iam_role.efs_backups[0].arn
+  }
+
+  template_body = jsonencode({
+    Description = "Backups of the file systems of muster cluster ${var.name}. Deleting this stack keeps them."
+    Parameters  = { Vault = { Type = "String" }, Role = { Type = "String" } }
+    Outputs     = { Vault = { Value = { Ref = "BackupVault" } } }
+
+    Resources = {
+      BackupVault = {
+        Type                = "AWS::Backup::BackupVault"
+        DeletionPolicy      = "Retain"
+        UpdateReplacePolicy = "Retain"
+
+        Properties = merge({ for key in ["EncryptionKeyArn"] : key => var.volume_key_arn if var.volume_key_arn != null }, {
+          BackupVaultName = { Ref = "Vault" }
+        })
+      }
+
+      Plan = {
+        Type = "AWS::Backup::BackupPlan"
+
+        Properties = {
+          BackupPlan = {
+            BackupPlanName = { Ref = "Vault" }
+            BackupPlanRule = [{
+              RuleName           = "daily"
+              TargetBackupVault  = { Ref = "BackupVault" }
+              ScheduleExpression = "cron(0 3 * * ? *)"
+              Lifecycle          = { DeleteAfterDays = 35 }
+            }]
+          }
+        }
+      }
+
+      Selection = {
+        Type = "AWS::Backup::BackupSelection"
+
+        Properties = {
+          BackupPlanId = { Ref = "Plan" }
+          BackupSelection = {
+            SelectionName = "file-systems"
+            IamRoleArn    = { Ref = "Role" }
+            Resources     = ["arn:${data.aws_partition.this.partition}:elasticfilesystem:*:*:file-system/*"]
+            Conditions    = { StringEquals = [{ ConditionKey = "aws:ResourceTag/muster:cluster", ConditionValue = var.name }] }
+          }
+        }
+      }
+    }
+  })
+
+  depends_on = [aws_iam_role_policy.efs_backups]
+
+  # Another key would need another vault, under another name.
+  lifecycle {
+    ignore_changes = all
+  }
+}
+
+output "efs_vault" {
+  description = "The AWS Backup vault with the daily backups of the module's file systems; null without one."
+  value       = one(aws_cloudformation_stack.efs_backups[*].outputs.Vault)
+}
+
+output "efs_backup_role" {
+  description = "The ARN of the role for a backup or restore job of these file systems; null without one."
+  value       = one(aws_iam_role.efs_backups[*].arn)
+}
