@@ -17,21 +17,26 @@ from muster_rehearsal.ownership import Owner
 MODULE = Path(__file__).resolve().parents[1] / "terraform"
 MUSTER = (sys.executable, "-m", "muster")
 SIZE, PORT, GROUP = 3, 8080, "web"
+DIRECTORY = "/srv/rehearsal"
 _OUTPUTS = ("image_id", "security_group_id", "load_balancer")
 
+_SERVICE = {
+    "id": "http",
+    "agent": "systemd:muster-rehearsal",
+    "health": f"http://localhost:{PORT}/",
+}
 # A balancer address changes none of the VPC's route tables.
 SPEC = {
     "auto-scaling": {"enabled": True},
     "fencing": {"fallback": "watchdog"},
     "address": [{"kind": "balancer", "port": PORT, "group": GROUP}],
-    "resource": [
-        {
-            "id": "http",
-            "agent": "systemd:muster-rehearsal",
-            "group": GROUP,
-            "health": f"http://localhost:{PORT}/",
-        }
-    ],
+    "resource": [_SERVICE | {"group": GROUP}],
+}
+# A shared disk is in one zone, and rules out the fallback, so it needs a cluster of its own.
+DISK_SPEC = {
+    "auto-scaling": {"enabled": True},
+    "shared_disk": [{"name": "data", "create": {"size": 4, "iops": 100, "format": "ext4"}}],
+    "resource": [_SERVICE | {"data": {"directory": DIRECTORY, "on": "data"}}],
 }
 # Every image with cloud-init has a Python; RHEL 8 has it under another name.
 _UNIT = f"""\
@@ -79,7 +84,9 @@ def find_program() -> str:
     )
 
 
-def root_module(site: Site, owner: Owner, folder: Path) -> dict[str, Any]:
+def root_module(
+    site: Site, owner: Owner, folder: Path, *, has_disk: bool = False
+) -> dict[str, Any]:
     """Return the root module for a folder, in Terraform's JSON syntax."""
     unit = {"path": "/etc/systemd/system/muster-rehearsal.service", "content": _UNIT}
     inputs = {
@@ -99,6 +106,8 @@ def root_module(site: Site, owner: Owner, folder: Path) -> dict[str, Any]:
         "remote_operations": True,
         "monitoring": False,
     }
+    if has_disk:  # a schedule would take no snapshot in so short a time
+        inputs |= {"spec": DISK_SPEC, "subnet_ids": site.subnet_ids[:1], "snapshots": {"keep": 0}}
     # Only a path that begins with a dot is used in place.
     source = f"./{os.path.relpath(MODULE, folder.resolve())}"
     # The spec has no overlay address, so the module does not grant this. A dry run tries it.
@@ -119,10 +128,16 @@ def _literal(inputs: dict[str, Any]) -> Any:
 
 
 def create(
-    site: Site, owner: Owner, folder: Path, timeout: float, follow: Callable[[str], None]
+    site: Site,
+    owner: Owner,
+    folder: Path,
+    timeout: float,
+    follow: Callable[[str], None],
+    *,
+    has_disk: bool = False,
 ) -> dict[str, Any]:
     """Apply the module in an empty folder, and return its outputs. Raises ClientError."""
-    module = json.dumps(root_module(site, owner, folder), indent=2)
+    module = json.dumps(root_module(site, owner, folder, has_disk=has_disk), indent=2)
     (folder / "main.tf.json").write_text(module, encoding="utf-8")
     program = find_program()
 

@@ -9,6 +9,7 @@ from muster.init.cost import INSTANCE_HOUR
 _EXTRAS = 0.04  # per instance and hour: RHEL's licence, the volume and a public address
 _BALANCER = 0.03  # per hour begun, with one capacity unit
 _DOWNLOAD = 0.03  # per instance that installs packages through a NAT gateway
+_AT_ONCE = 5  # instances
 
 
 @dataclass(frozen=True)
@@ -27,7 +28,7 @@ class Estimate:
 
     def lines(self, instance_type: str) -> list[str]:
         """Return the duration and the cost as sentences."""
-        hours = self.instances * self.minutes / 60
+        hours = min(self.instances, _AT_ONCE) * self.minutes / 60
         cost = (
             hours * (INSTANCE_HOUR.get(instance_type, 0.0) + _EXTRAS) + self.instances * _DOWNLOAD
         )
@@ -41,5 +42,5 @@ class Estimate:
         ]
 
 
-WITH_MODULE = Estimate(minutes=35, instances=5, has_balancer=True)
+WITH_MODULE = Estimate(minutes=60, instances=8, has_balancer=True)
 WITH_PROFILE = Estimate(minutes=15, instances=4, has_balancer=False)

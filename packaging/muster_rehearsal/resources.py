@@ -84,6 +84,25 @@ def _instances(aws: Aws, _cluster: str) -> Iterator[Resource]:
                 yield Resource(name, tags, None if state == "shutting-down" else delete)
 
 
+def _volumes(aws: Aws, _cluster: str) -> Iterator[Resource]:
+    """List the shared disk and its copies. A root volume goes with its instance."""
+    for each in aws.each("ec2", "describe_volumes", "Volumes", Filters=_TAGGED):
+        name, state = each["VolumeId"], each["State"]
+        delete = partial(aws.call, "ec2", "delete_volume", VolumeId=name)
+        if state != "deleted":
+            is_free = state in {"available", "error"}
+            yield Resource(name, _tags(each.get("Tags", [])), delete if is_free else None)
+
+
+def _snapshots(aws: Aws, _cluster: str) -> Iterator[Resource]:
+    for each in aws.each(
+        "ec2", "describe_snapshots", "Snapshots", OwnerIds=["self"], Filters=_TAGGED
+    ):
+        name = each["SnapshotId"]
+        delete = partial(aws.call, "ec2", "delete_snapshot", SnapshotId=name)
+        yield Resource(name, _tags(each.get("Tags", [])), delete)
+
+
 def _balancing(kind: str, noun: str, aws: Aws, _cluster: str) -> Iterator[Resource]:
     """List load balancers, whose listeners go with them, or target groups."""
     call = partial(aws.call, "elbv2")
@@ -234,6 +253,8 @@ KINDS: dict[str, Lister] = {
     "aws_cloudwatch_event_rule": _rules,
     "aws_autoscaling_group": _groups,
     "aws_instance": _instances,
+    "aws_ebs_volume": _volumes,
+    "aws_ebs_snapshot": _snapshots,
     "aws_lb": partial(_balancing, "LoadBalancer", "load_balancer"),
     "aws_lb_target_group": partial(_balancing, "TargetGroup", "target_group"),
     "aws_launch_template": _templates,

@@ -1,4 +1,4 @@
-"""The rehearsal's steps: create a cluster with the module, drill, measure, and replace a node."""
+"""The rehearsal's steps: create a cluster with the module, drill, measure, replace, restore."""
 
 import tempfile
 from collections.abc import Callable
@@ -13,11 +13,12 @@ from muster.image.remote import Nodes
 from muster.workstation import instances
 from muster_api.json_fields import Document, decode, rows, text
 from muster_common.process import Result
-from muster_rehearsal import deployment, nodes, programs, resources
+from muster_rehearsal import deployment, nodes, programs, resources, with_disk
 from muster_rehearsal.clock import Clock
 from muster_rehearsal.deployment import SIZE, Site
 from muster_rehearsal.ownership import Owner
 from muster_rehearsal.probe import Placement, Probe
+from muster_rehearsal.removal import Removal
 from muster_rehearsal.report import Report, say
 
 KINDS = tuple(resources.KINDS)
@@ -43,10 +44,8 @@ class Rehearsal:
     def run(self) -> None:
         """Run every step except the removal. Raises ClientError."""
         site, step = self._site, self._report.step
-        with step("launch"), tempfile.TemporaryDirectory(prefix="muster-rehearsal-") as folder:
-            outputs = deployment.create(
-                site, self._owner, Path(folder), self._timeout, self._follow_terraform
-            )
+        with step("launch"):
+            outputs = self._launch(has_disk=False)
         image, group = outputs["image_id"], outputs["security_group_id"]
         self._report.facts["image_id"] = image
         clock = Clock()
@@ -63,6 +62,27 @@ class Rehearsal:
                 clock.cancel()
         with step("replaced"):
             self._replace_node()
+        with step("cleared"):  # the second cluster needs the name, and the quota of processors
+            Removal(self._aws, self._owner, KINDS, say).run(Clock(), self._timeout)
+        self.run_with_disk()
+
+    def run_with_disk(self) -> None:
+        """Create a cluster with a shared disk, and restore that. Raises ClientError."""
+        with self._report.step("disk"):
+            self._launch(has_disk=True)
+            self._wait_until_healthy()
+        with self._report.step("restored"):
+            with_disk.try_restore(
+                self._aws, self._owner.cluster, lambda *words: _check(self._muster(*words))
+            )
+            self._wait_until_healthy()
+
+    def _launch(self, *, has_disk: bool) -> dict[str, Any]:
+        with tempfile.TemporaryDirectory(prefix="muster-rehearsal-") as folder:
+            where = (self._site, self._owner, Path(folder))
+            return deployment.create(
+                *where, self._timeout, self._follow_terraform, has_disk=has_disk
+            )
 
     def _test_cluster(self, outputs: dict[str, Any], probe: Probe) -> None:
         step = self._report.step

@@ -15,6 +15,7 @@ LISTINGS = (
     ("ec2", "describe_route_tables", "RouteTables[].Routes[].DestinationCidrBlock"),
     ("ec2", "describe_security_group_rules", "SecurityGroupRules[].SecurityGroupRuleId"),
     ("ec2", "describe_security_groups", "SecurityGroups[].GroupId"),
+    ("ec2", "describe_snapshots", "Snapshots[].SnapshotId"),
     ("ec2", "describe_volumes", "Volumes[].VolumeId"),
     ("elbv2", "describe_load_balancers", "LoadBalancers[].LoadBalancerName"),
     ("elbv2", "describe_target_groups", "TargetGroups[].TargetGroupName"),

@@ -92,6 +92,7 @@ def test_removal_knows_every_kind_of_the_module():
         route sns_topic sns_topic_subscription"""
     text = "".join(each.read_text() for each in deployment.MODULE.glob("*.tf"))
     kinds = set(re.findall(r'^resource "(aws_\w+)"', text, re.M))
+    kinds |= {"aws_ebs_volume", "aws_ebs_snapshot"}  # the nodes and `muster data` create them
     assert kinds == {*KINDS, *(f"aws_{each}" for each in f"{parts} {turned_off}".split())}
 
 
@@ -195,8 +196,9 @@ def test_other_watchdog_devices_differ(devices, differ):
     assert results.named(DIFFERS) == [f"watchdog-{each}" for each in differ]
 
 
-def test_spec_is_valid():
-    user_data = f"#cloud-config\n{json.dumps({'muster': deployment.SPEC})}".encode()
+@pytest.mark.parametrize("spec", [deployment.SPEC, deployment.DISK_SPEC], ids=["zones", "disk"])
+def test_spec_is_valid(spec):
+    user_data = f"#cloud-config\n{json.dumps({'muster': spec})}".encode()
     assert check(user_data, "user data", Given(OWN.cluster, deployment.SIZE), build=False).valid
 
 

@@ -22,7 +22,7 @@ from observe import own_lab
 from opentofu import Tofu, provider_mirror
 from stock import stock_lab
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(3000)]
 needs_tofu = pytest.mark.skipif(not shutil.which("tofu"), reason="see `make tofu`")
 
 REHEARSE = str(CHECKOUT / "packaging/aws/rehearsal/rehearse.py")
@@ -108,13 +108,14 @@ def test_report_names_the_three_assumptions_that_differ_and_nothing_is_left(tmp_
         assert first[:3] == ["cluster", "duration", "cost"]
         report = json.loads(workstation.report())
         assert (report["differs"], report["unmeasured"]) == (THREE, [])
-        names = ("launch", "healthy", "doctor", "drill", "measured", "probe", "replaced", "removed")
+        names = ("launch", "healthy", "doctor", "drill", "measured", "probe", "replaced")
+        names += ("cleared", "disk", "restored", "removed")
         assert steps(report) == [(name, "ok") for name in names]
         assert report["drill"]["verdict"] == "passed"
         assert ACCOUNT not in workstation.report()
         assert "mst1_" not in workstation.report()
         nodes = [node for node in lab.nodes() if "muster:cluster" in node.tags]
-        assert (len(nodes), len({node.zone for node in nodes})) == (4, 3)
+        assert (len(nodes), len({node.zone for node in nodes})) == (7, 3)
         assert workstation.inventory() == before
 
 
