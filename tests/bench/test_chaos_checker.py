@@ -12,6 +12,7 @@ from muster_chaos.checker import (
     Event,
     History,
     Reading,
+    Restore,
     Status,
     allow_for_restore,
     check,
@@ -38,6 +39,11 @@ def events(*lines):
     return [Event(50, *line.split()) for line in lines]
 
 
+def restored(*missing):
+    """The snapshot is from between 20 and 25, and takes effect at 50."""
+    return {"reading": Reading(200, ALL.difference(*missing), restores=[Restore(20, 25, 50)])}
+
+
 GOOD = History(
     0, 100, 200, True, "abc", 3, writes(), Reading(200, ALL), statuses(), frozenset(WITNESSES)
 )
@@ -49,6 +55,11 @@ BROKEN = [
     ("lost-write", {"reading": Reading(200, ALL - {7}), "began": 50}),
     ("lost-write", {"reading": Reading(200, ALL, is_consistent=False)}),
     ("lost-write", {"transactions": [Row(900, 50)]}),
+    ("lost-write", restored(range(19, 53))),
+    ("lost-write", restored(range(22, 53), [55])),
+    ("lost-write", restored(range(22, 150))),
+    ("unrestored", restored()),
+    ("unrestored", restored(range(22, 40))),
     ("two-writers", {"events": events("overlap"), "planned": False}),
     ("two-mounts", {"events": events("two-mounts"), "planned": False}),
     ("no-mount", {"events": events("no-mount"), "planned": False}),
@@ -77,6 +88,7 @@ NEAR_MISSES = {
     "an unanswered write is missing": {"writes": writes([7]), "reading": Reading(200, ALL - {7})},
     "a write follows the read": {"reading": Reading(198.5, ALL - {199})},
     "a transaction is there": {"transactions": [Row(7, 50), Row(900, 201)]},
+    "a restore discards the writes after its snapshot": restored(range(22, 53)),
     "the writer moves": {"events": events("writer a", "writer b")},
     "a short outage": {"writes": writes(range(11, 40))},
     "an error after 30 s": {**OUTAGE, "statuses": statuses(range(41, 90))},

@@ -15,6 +15,7 @@ from muster_api.constants import Exit
 from muster_bench import fallback
 from muster_chaos.target import LONGEST, RefusedError, Target, judge_exit
 from muster_chaos.witnesses import existing
+from muster_cli import allow_workstation
 from muster_lab.client import Lab
 from muster_lab.watchdog import WITNESS
 from workstation import Workstation
@@ -230,7 +231,7 @@ def _roll(t: Target) -> None:
     )
 
 
-def _on_workstation(t: Target, *words: str) -> None:
+def _on_workstation(t: Target, *words: str) -> str:
     with TemporaryDirectory() as home, Workstation(t.lab, Path(home)).start(*words) as command:
         try:
             output, _ = command.communicate(timeout=LONGEST)
@@ -238,6 +239,22 @@ def _on_workstation(t: Target, *words: str) -> None:
             command.kill()
             output = "the command did not end"
     judge_exit(command.returncode, output)
+    return output
+
+
+def _restore_disk(t: Target) -> None:
+    """Restore a new snapshot. The checker then requires the loss of exactly the later writes."""
+    allow_workstation(t, "inspect", "operate", name=t.workload.cluster)
+    cluster, began = f"--cluster={t.workload.cluster}", time.time()
+    output = _on_workstation(t, "data", "snapshot", "--json", cluster)
+    [point] = json.loads(output.splitlines()[-1])["points"]
+    t.workload.snapshots[point["id"]] = (began, time.time())
+    _on_workstation(t, "data", "restore", "--yes", "--point", point["id"], cluster)
+
+
+def _finish_restore(t: Target) -> None:
+    if t.workload.snapshots:
+        _on_workstation(t, "data", "cleanup", f"--cluster={t.workload.cluster}")
 
 
 def _restore_database(t: Target, *, undo: bool = False) -> None:
@@ -362,6 +379,14 @@ ACTIONS = {
     "roll": _work(_roll, insists=True, **_REPLACES),
     "restore-database": _work(_restore_database, **_RESTORES),
     "restore-and-undo": _work(partial(_restore_database, undo=True), **_RESTORES),
+    "restore-disk": _work(
+        _restore_disk,
+        _finish_restore,
+        roles=HOLDER,
+        lasts=INSTANT,
+        claims="restore",
+        needs="mariadb",
+    ),
     "upgrade": _work(_upgrade, insists=True),
     "systemctl-reboot": _work(_reboot_by_hand, claims="vote"),
     "systemctl-reexec": _work("systemctl daemon-reload; systemctl daemon-reexec"),

@@ -11,6 +11,7 @@ from muster_bench.commits import Row
 SILENCE = 30.0  # without an acknowledged write, after which no status may be healthy
 RECONNECT = 5.0  # for the client to find a service that has just returned
 STEADY = 6.0  # for which a recovered cluster is healthy
+STOP = 60.0  # for which a service may go on after a restore has taken effect
 WITNESSES = ("writer", "address", "boot")
 RESTORE_CODES = ("no-archiving", "no-restore", "lost-in-archive")
 # Events that are violations by themselves.
@@ -50,12 +51,21 @@ class Violation(NamedTuple):
     text: str
 
 
+class Restore(NamedTuple):
+    """A restore that took effect `at` that time, of a snapshot from between two earlier times."""
+
+    earliest: float
+    latest: float
+    at: float
+
+
 class Reading(NamedTuple):
     """The numbers in the service's data, by a read that began at that time."""
 
     at: float
     numbers: frozenset[int]
     is_consistent: bool = True
+    restores: Sequence[Restore] = ()
 
 
 @dataclass(frozen=True)
@@ -156,9 +166,27 @@ def _compare(code: str, writes: Sequence[Row], reading: Reading) -> Iterator[Vio
 
 def _safe_data(history: History) -> Iterator[Violation]:
     if reading := history.reading:
-        yield from _compare("lost-write", [*history.writes, *history.transactions], reading)
+        given_up = {row for each in reading.restores for row in _list_given_up(history, each)}
+        due = [row for row in history.writes if row not in given_up]
+        yield from _compare("lost-write", [*due, *history.transactions], reading)
+        for restore in reading.restores:
+            # The first answer after the snapshot may be to an earlier write.
+            later = [row for row in history.writes if restore.latest < row.at < restore.at][1:]
+            if kept := [row for row in later if row.number in reading.numbers]:
+                text = f"{len(kept)} writes that a restore has discarded are there"
+                yield Violation("unrestored", kept[0].at, text)
     for event in history.of(*_CODES):
         yield Violation(_CODES[event.kind], event.at, event.text)
+
+
+def _list_given_up(history: History, restore: Restore) -> Iterator[Row]:
+    """Yield the writes from a snapshot until the first one on the restored data."""
+    numbers = history.reading.numbers if history.reading else ()
+    for row in history.writes:
+        if row.at > restore.at + STOP or (row.at > restore.at and row.number in numbers):
+            return
+        if row.at > restore.earliest:
+            yield row
 
 
 def _honest_status(history: History) -> Iterator[Violation]:

@@ -147,8 +147,9 @@ class Witnesses:
                 self.note("no-mount", text=f"the service runs on {each.node} without its directory")
 
     def _volume_at(self, process: Path | str) -> set[Path]:
-        """Return where a process has the shared volume, which is the nodes' only NVMe device."""
+        """Return where a process has a shared volume, but for a restore's look at a new one."""
         table = _read(f"{process}/mountinfo").splitlines()
+        table = [line for line in table if " /run/muster-restore/" not in line]
         ours = "\n".join(line for line in table if re.search(r" - \w+ /dev/(nvme|disk/)", line))
         # Early in a boot, the leader still has the host's mounts.
         return {

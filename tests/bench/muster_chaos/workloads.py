@@ -12,6 +12,7 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
+from xml.etree import ElementTree
 
 import archives
 import mariadb
@@ -19,7 +20,8 @@ import postgresql
 from clusters import MODPROBE, Kind
 from muster_bench import fallback, tenures
 from muster_bench.commits import DRIVER, Commits, Row, committing
-from muster_chaos.checker import ChaosError, Reading, allow_for_restore
+from muster_chaos.checker import ChaosError, Reading, Restore, allow_for_restore
+from muster_common.pacemaker import volume_switches
 from muster_common.pacemaker.data_request import FILE
 from muster_demo.cluster import PRIVATE
 from muster_lab.client import CHECKOUT, Lab
@@ -100,6 +102,8 @@ class Workload:
     def __init__(self, setup: "Setup", upgrade: Path | None = None) -> None:
         self.setup, self._upgrade = setup, upgrade
         self._changes = itertools.count(101)
+        self.snapshots: dict[str, tuple[float, float]] = {}  # taken between these times
+        self._restores: dict[str, Restore] = {}
         kind = self._kind()
         files = {**kind.files, **(tenures.FILES if setup.fallback else {})}
         spec = kind.spec.replace("[[address]]", f"[[address]]\n{setup.address}")
@@ -203,7 +207,17 @@ class MariaDB(_Systemd):
     def read(self, lab: Lab, holder: str) -> Reading:
         at = time.time()
         is_intact = mariadb.sql(lab, holder, "check table app.committed").endswith("status\tOK")
-        return Reading(at, mariadb.numbers(lab, holder), is_intact)
+        return Reading(
+            at, mariadb.numbers(lab, holder), is_intact, self._list_restores(lab, holder)
+        )
+
+    def _list_restores(self, lab: Lab, holder: str) -> list[Restore]:
+        """Return those that have taken effect, whatever their command has said."""
+        cib = ElementTree.fromstring(lab.run(holder, "cibadmin", "--query", timeout=60).stdout)
+        for each in volume_switches.read(cib, "data"):
+            if each.new:  # the CIB keeps only the latest ones
+                self._restores[each.id] = Restore(*self.snapshots[each.source], each.at)
+        return [*self._restores.values()]
 
 
 class PostgreSQL(Workload):
