@@ -1,6 +1,6 @@
 """The tutorial's commands, word for word, and then the life of its cluster under a client.
 
-Nothing is changed on a node: the test only cuts their power and reads their status.
+Nothing is changed on a node: the test only fills the disk and reads their status.
 """
 
 import json
@@ -12,14 +12,13 @@ import pytest
 
 import mariadb
 from guides import blocks
-from observe import wait_until
+from observe import status, wait_until
 from scaled import aws, denied, fences, holders, members, settled, uuid
 from typed import block_with, type_in, workstation
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(2400)]
 
 PAGE = "docs/tutorial.md"
-CUTS = 3
 TABLE = "create table committed (n bigint primary key)"
 QUERY = """
 import json, sys, pymysql
@@ -57,50 +56,91 @@ def created(tmp_path):
             yield lab, shell, application, seen
 
 
-def test_mariadb_keeps_every_row_through_a_move_power_cuts_the_drill_and_new_nodes(created):
+def test_mariadb_keeps_the_right_rows_through_a_drill_growth_restores_and_new_nodes(created):
     lab, shell, application, seen = created
     founders, cluster = members(lab), uuid(lab)
     [volume] = shared_volumes(lab)
     assert application.login["password"] not in application.state
+    given_up = set()  # the rows that a restore or its undo has discarded
+
+    def acknowledged():
+        return {row.number for row in seen.acknowledged()}
+
+    def present():
+        return set(application.query("select n from committed"))
+
+    def type_block(words):
+        for command in block_with(PAGE, words):
+            type_in(shell, command)
 
     @contextmanager
     def step(name, without=()):
         seen.wait_for_commits()
-        began, moves = time.time(), len(holders(lab))
+        began = time.time()
         yield
-        wait_until(lab, lambda: len(holders(lab)) > moves, "the address has moved", 900)
         seen.wait_for_commits()
         settled(lab, without, timeout=900)
-        acknowledged = {row.number for row in seen.acknowledged()}
-        assert acknowledged - set(application.query("select n from committed")) == set()
-        print(f"{name}: outages of {seen.pauses(began)} s, {len(acknowledged)} rows", flush=True)
+        assert acknowledged() - given_up - present() == set()
+        print(f"{name}: outages of {seen.pauses(began)} s, {len(acknowledged())} rows", flush=True)
 
-    with step("move"):
-        type_in(shell, "muster move --cluster db mariadb")
-
-    for _ in range(CUTS):
-        with step("power cut"):
-            lab.kill(holders(lab)[-1])
+    def go_back(words, kept, discarded):
+        """Type a restore or an undo. A row from its own duration may be on either volume."""
+        type_block(words)
+        given_up.clear()
+        given_up.update(acknowledged() - present())
+        assert (kept & given_up, discarded - given_up) == (set(), set())
 
     with step("drill"):
-        type_in(shell, *block_with(PAGE, "muster drill"))
+        type_block("muster drill")
     [report] = (json.loads(each.read_text()) for each in shell.folder.glob("muster-drill-*.json"))
     results = {each["name"]: each["result"] for each in report["steps"]}
     assert [results[name] for name in ("move", "kill", "crash")] == ["passed"] * 3
     assert (report["data"]["result"], report["data"]["evidence"]) == ("kept", "files")
+    type_block("muster logs")
 
-    fenced, script = fences(lab), shell.folder / "db/setup.sh"
-    with step("replacement", without=founders):
-        script.write_text(
-            script.read_text().replace("[mariadbd]", "[mariadbd]\nmax-connections=99")
-        )
-        type_in(shell, "tofu -chdir=db apply")
+    fenced, holder, errors = fences(lab), holders(lab)[-1], seen.errors()
+    with step("growth"):
+        lab.fill_disk(holder, mariadb.DIRECTORY, leave=500 * 2**20)
+        wait_until(lab, lambda: is_filling(lab, holder), "status warns", 180)
+        type_block("size = 30")
+        wait_until(lab, lambda: not is_filling(lab, holder), "the warning ends", 180)
+    assert (seen.errors(), holders(lab)[-1]) == (errors, holder)
+    lab.repair_disks(holder)
+
+    application.query("create table orders as select 1 as id")
+    before_snapshot = acknowledged()
+    type_block("--label before-cleanup")
+    seen.wait_for_commits()
+    after_snapshot = acknowledged()
+    application.query("drop table orders")
+    with step("restore"):
+        before_restore = acknowledged()
+        go_back("--point before-cleanup", before_snapshot, before_restore - after_snapshot)
+        after_restore = acknowledged()
+    assert application.query("select id from orders") == [1]
+    with step("undo"):
+        go_back("muster data undo", before_restore, acknowledged() - after_restore)
+    assert application.query("show tables") == ["committed"]
+
+    before_upgrade, discarded = acknowledged() - given_up, {*given_up}
+    with step("upgrade", without=founders):
+        type_block("--label before-upgrade")
     assert application.query("select @@max_connections") == [99]
+    assert discarded.isdisjoint(present())
+    with step("way back"):
+        go_back("--point before-upgrade", before_upgrade, discarded | {max(acknowledged())})
     assert (uuid(lab), fences(lab), denied(lab)) == (cluster, fenced, set())
 
     type_in(shell, "tofu -chdir=db destroy")
     assert {node.state for node in lab.nodes()} == {"terminated"}
-    assert shared_volumes(lab) == [volume]
+    assert volume in shared_volumes(lab)
+    assert len(shared_volumes(lab)) == 3
+
+
+def is_filling(lab, node):
+    return any(
+        each["code"] in {"disk-filling", "disk-full"} for each in status(lab, node)["findings"]
+    )
 
 
 def shared_volumes(lab):
