@@ -89,7 +89,7 @@ def root_module(
 ) -> dict[str, Any]:
     """Return the root module for a folder, in Terraform's JSON syntax."""
     unit = {"path": "/etc/systemd/system/muster-rehearsal.service", "content": _UNIT}
-    inputs = {
+    inputs: dict[str, object] = {
         "name": owner.cluster,
         "tags": owner.tags,
         "vpc_id": site.vpc_id,
