@@ -111,4 +111,9 @@ async def test_state_of_0_4_0_keeps_its_resources(region, tmp_path):
     used.file_system_id = "fs-f8dceb460b1490690"
     used.tags = {"muster:cluster": "ci", "muster:efs": "files"}
     region.estate.file_systems = {used.file_system_id: used}
-    assert await changes(tofu, "-refresh=false") == {}
+    backups = ("aws_cloudformation_stack", "aws_iam_role", "aws_iam_role_policy")
+    assert await changes(tofu, "-refresh=false") == {
+        **{f"module.cluster.{each}.efs_backups[0]": "create" for each in backups},
+        "module.cluster.aws_dlm_lifecycle_policy.snapshots[0]": "update",  # a tag with its interval
+        "module.cluster.aws_iam_role_policy.node": "update",
+    }
