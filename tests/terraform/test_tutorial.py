@@ -56,79 +56,100 @@ def created(tmp_path):
             yield lab, shell, application, seen
 
 
-def test_mariadb_keeps_the_right_rows_through_a_drill_growth_restores_and_new_nodes(created):
-    lab, shell, application, seen = created
-    founders, cluster = members(lab), uuid(lab)
-    [volume] = shared_volumes(lab)
-    assert application.login["password"] not in application.state
-    given_up = set()  # the rows that a restore or its undo has discarded
+class Story:
+    """The reader, and the rows that a restore or its undo has discarded."""
 
-    def acknowledged():
-        return {row.number for row in seen.acknowledged()}
+    def __init__(self, lab, shell, application, seen):
+        self.lab, self.shell, self.application, self.seen = lab, shell, application, seen
+        self.given_up = set()
 
-    def present():
-        return set(application.query("select n from committed"))
+    def acknowledged(self):
+        return {row.number for row in self.seen.acknowledged()}
 
-    def type_block(words):
+    def present(self):
+        return set(self.application.query("select n from committed"))
+
+    def type_block(self, words):
         for command in block_with(PAGE, words):
-            type_in(shell, command)
+            type_in(self.shell, command)
 
     @contextmanager
-    def step(name, without=()):
-        seen.wait_for_commits()
+    def step(self, name, without=()):
+        self.seen.wait_for_commits()
         began = time.time()
         yield
-        seen.wait_for_commits()
-        settled(lab, without, timeout=900)
-        assert acknowledged() - given_up - present() == set()
-        print(f"{name}: outages of {seen.pauses(began)} s, {len(acknowledged())} rows", flush=True)
+        self.seen.wait_for_commits()
+        settled(self.lab, without, timeout=900)
+        rows = self.acknowledged()
+        assert rows - self.present() == self.given_up
+        print(f"{name}: outages of {self.seen.pauses(began)} s, {len(rows)} rows", flush=True)
 
-    def go_back(words, kept, discarded):
+    def go_back(self, words, kept, discarded):
         """Type a restore or an undo. A row from its own duration may be on either volume."""
-        type_block(words)
-        given_up.clear()
-        given_up.update(acknowledged() - present())
-        assert (kept & given_up, discarded - given_up) == (set(), set())
+        self.type_block(words)
+        self.given_up = self.acknowledged() - self.present()
+        assert (kept & self.given_up, discarded - self.given_up) == (set(), set())
 
-    with step("drill"):
-        type_block("muster drill")
-    [report] = (json.loads(each.read_text()) for each in shell.folder.glob("muster-drill-*.json"))
+
+def drill(story):
+    with story.step("drill"):
+        story.type_block("muster drill")
+    files = story.shell.folder.glob("muster-drill-*.json")
+    [report] = (json.loads(each.read_text()) for each in files)
     results = {each["name"]: each["result"] for each in report["steps"]}
     assert [results[name] for name in ("move", "kill", "crash")] == ["passed"] * 3
     assert (report["data"]["result"], report["data"]["evidence"]) == ("kept", "files")
-    type_block("muster logs")
 
-    fenced, holder, errors = fences(lab), holders(lab)[-1], seen.errors()
-    with step("growth"):
+
+def fill_and_grow(story):
+    lab = story.lab
+    holder, errors = holders(lab)[-1], story.seen.errors()
+    with story.step("growth"):
         lab.fill_disk(holder, mariadb.DIRECTORY, leave=500 * 2**20)
         wait_until(lab, lambda: is_filling(lab, holder), "status warns", 180)
-        type_block("size = 30")
+        story.type_block("size = 30")
         wait_until(lab, lambda: not is_filling(lab, holder), "the warning ends", 180)
-    assert (seen.errors(), holders(lab)[-1]) == (errors, holder)
+    assert (story.seen.errors(), holders(lab)[-1]) == (errors, holder)
     lab.repair_disks(holder)
 
-    application.query("create table orders as select 1 as id")
-    before_snapshot = acknowledged()
-    type_block("--label before-cleanup")
-    seen.wait_for_commits()
-    after_snapshot = acknowledged()
-    application.query("drop table orders")
-    with step("restore"):
-        before_restore = acknowledged()
-        go_back("--point before-cleanup", before_snapshot, before_restore - after_snapshot)
-        after_restore = acknowledged()
-    assert application.query("select id from orders") == [1]
-    with step("undo"):
-        go_back("muster data undo", before_restore, acknowledged() - after_restore)
-    assert application.query("show tables") == ["committed"]
 
-    before_upgrade, discarded = acknowledged() - given_up, {*given_up}
-    with step("upgrade", without=founders):
-        type_block("--label before-upgrade")
-    assert application.query("select @@max_connections") == [99]
-    assert discarded.isdisjoint(present())
-    with step("way back"):
-        go_back("--point before-upgrade", before_upgrade, discarded | {max(acknowledged())})
+def drop_restore_and_undo(story):
+    query = story.application.query
+    query("create table orders as select 1 as id")
+    before_snapshot = story.acknowledged()
+    story.type_block("--label before-cleanup")
+    after_snapshot = story.acknowledged()
+    query("drop table orders")
+    with story.step("restore"):
+        before_restore = story.acknowledged()
+        story.go_back("--point before-cleanup", before_snapshot, before_restore - after_snapshot)
+        after_restore = story.acknowledged()
+    assert query("select id from orders") == [1]
+    with story.step("undo"):
+        story.go_back("muster data undo", before_restore, story.acknowledged() - after_restore)
+    assert query("show tables") == ["committed"]
+
+
+def upgrade_and_go_back(story):
+    before_upgrade = story.acknowledged() - story.given_up
+    with story.step("upgrade", without=members(story.lab)):
+        story.type_block("--label before-upgrade")
+    assert story.application.query("select @@max_connections") == [99]
+    with story.step("way back"):
+        discarded = story.given_up | {max(story.acknowledged())}
+        story.go_back("--point before-upgrade", before_upgrade, discarded)
+
+
+def test_mariadb_keeps_the_right_rows_through_a_drill_growth_restores_and_new_nodes(created):
+    story, (lab, shell, application, _) = Story(*created), created
+    cluster, [volume] = uuid(lab), shared_volumes(lab)
+    assert application.login["password"] not in application.state
+    drill(story)
+    fenced = fences(lab)
+    story.type_block("muster logs")
+    fill_and_grow(story)
+    drop_restore_and_undo(story)
+    upgrade_and_go_back(story)
     assert (uuid(lab), fences(lab), denied(lab)) == (cluster, fenced, set())
 
     type_in(shell, "tofu -chdir=db destroy")
