@@ -37,6 +37,7 @@ _KEEPALIVES = {
     "tcp_keepalives_interval": "10",
 }
 _KEEPALIVES_EDITION = 5
+_LOADED = ".loaded"  # ends the name of a mark that the server has been told of a file
 _OPENSSL = "[req]\ndistinguished_name=dn\n[dn]\n[ca]\nbasicConstraints=critical,CA:TRUE\n"
 
 
@@ -182,9 +183,20 @@ def write_replication(server: Server, source: str = "", voters: Voters | None = 
             "synchronous_standby_names": (voters or Voters()).setting,
         }
     )
-    if not write_file(server, "replication.conf", text):
+    has_changed = write_file(server, "replication.conf", text)
+    return load(server, "replication.conf", has_changed=has_changed)
+
+
+def load(server: Server, name: str, *, has_changed: bool) -> bool:
+    """Have the server read a file that has changed, now or in a job that was killed before this.
+
+    Return True if there was such a change.
+    """
+    mark = server.run / f"{name}{_LOADED}"
+    if not has_changed and mark.exists():
         return False
     server.reload()
+    mark.touch()
     return True
 
 
@@ -240,5 +252,6 @@ def write_file(server: Server, name: str, text: str) -> bool:
     path = server.run / name
     if path.exists() and path.read_text("utf-8") == text:
         return False
+    (server.run / f"{name}{_LOADED}").unlink(missing_ok=True)
     atomic_files.replace(path, text.encode(), 0o640, (0, pwd.getpwnam(programs.USER).pw_gid))
     return True

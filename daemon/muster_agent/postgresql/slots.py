@@ -87,7 +87,8 @@ def bound(server: Server, local: Local) -> None:
     """Let slots hold at most half of the space that WAL could take. Raises OSError."""
     wanted, path = max(1, (local.size + local.free) >> 21), server.run / SETTINGS
     with suppress(FileNotFoundError, ValueError):
-        if abs(int(path.read_text("ascii").partition("=")[2]) - wanted) <= wanted // 10:
+        written = int(path.read_text("ascii").partition("=")[2])
+        if local.is_bounded and abs(written - wanted) <= wanted // 10:
             return
     atomic_files.replace(path, f"max_slot_wal_keep_size = {wanted}\n".encode(), 0o644)
     server.reload()

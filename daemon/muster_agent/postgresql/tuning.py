@@ -77,8 +77,7 @@ class Tuning:
             _announce(server)
             self._configure_archive()
         memory = self._remember(view)
-        if configuration.write_access(server):
-            server.reload()
+        configuration.load(server, "pg_hba.conf", has_changed=configuration.write_access(server))
         if is_primary:
             application.repeat(server, view)
         else:
@@ -124,9 +123,9 @@ class Tuning:
             is_primary=is_primary,
             edition=memory.edition,
         )
-        if configuration.write_settings(server, effective):
+        if has_changed := configuration.write_settings(server, effective):
             log(f"{server.resource}: reloading the settings")
-            server.reload()
+        configuration.load(server, "postgresql.conf", has_changed=has_changed)
         found = {tuple(row) for row in server.query(_RUNNING)}
         # A restart that only ALTER SYSTEM has made pending is the administrator's to do.
         changed = postgresql_settings.changed(started, effective)
