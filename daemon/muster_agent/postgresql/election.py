@@ -12,6 +12,7 @@ from muster_agent.postgresql import (
     scores,
     storage,
     timelines,
+    wal,
     wal_end,
 )
 from muster_agent.postgresql.pacemaker import (
@@ -53,7 +54,27 @@ def positions(server: Server, view: View, record: Record) -> dict[str, Position]
     }
     if any(each.is_primary for each in states.values()):
         return None
-    return {name: each.position for name, each in states.items() if each.position is not None}
+    known = {name: each.position for name, each in states.items() if each.position is not None}
+    return {
+        name: each
+        for name, each in known.items()
+        if not _is_off_record(server, record, name, known)
+    }
+
+
+def _is_off_record(server: Server, record: Record, name: str, known: dict[str, Position]) -> bool:
+    """Return True for a holder that has left the recorded timeline before another one's end.
+
+    Somebody has promoted it by hand. Its position is the greatest, but it may lack commits.
+    """
+    if not 0 < record.timeline < known[name].timeline:
+        return False
+    try:
+        history = wal.Source.read(server, name, known[name]).history
+    except StepError:
+        return True
+    on_record = (each for each in known.values() if each.timeline == record.timeline)
+    return any(rules.has_diverged(each, known[name], history) for each in on_record)
 
 
 def obstacles(
@@ -138,6 +159,9 @@ def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple
     min_copies = server.options.min_copies
     record = rules.promoted(record, node, known, min_copies, new_generation(server), view.online)
     pacemaker.write(record)
+    # Checked after the write: a majority that lacks it would take the same timeline again.
+    if not view.is_quorate():
+        raise StepError("this node has lost quorum")
     storage.set_generation(server, record.generation)
     if is_forced(pacemaker, view):
         pacemaker.publish(OVERRIDE, None)

@@ -48,6 +48,11 @@ class View:
         """The names of the members that are online, sorted."""
         return sorted(name for name, each in self.members.items() if each.is_online)
 
+    def is_quorate(self) -> bool:
+        """Return True if, right now, this node is in the partition whose CIB counts."""
+        ring = cluster.membership()
+        return ring is not None and ring.quorate
+
     def is_settled(self) -> bool:
         """Return True if, right now, no member can be in another partition."""
         ring = cluster.membership()
