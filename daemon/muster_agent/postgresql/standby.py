@@ -13,6 +13,7 @@ from muster_agent.postgresql import (
     damage,
     election,
     inquiry,
+    prefix,
     readiness,
     replay,
     rules,
@@ -20,6 +21,7 @@ from muster_agent.postgresql import (
     secret,
     startup,
     storage,
+    strays,
     tablespaces,
     wal,
     wal_end,
@@ -48,6 +50,7 @@ from muster_common.postgresql_options import secret_name
 COPYING = report("copying")
 _BRISK = 20.0  # seconds for which the job polls quickly, and reports no obstacle
 _AWAITS_WAL = report("copying", messages.AWAITS_WAL)
+_ASTRAY = "it waits for a timeline that was abandoned"
 _SENDER = """SELECT application_name, state, coalesce(replay_lsn - '0/0', 0)
 FROM pg_stat_replication WHERE state IN ('streaming', 'catchup') ORDER BY backend_start"""
 
@@ -69,6 +72,7 @@ class Standby:
         self._is_damaged = self._has_copied = False
         self._rebuild, self._catch_up = Rebuild(server, self._report), wal.CatchUp(server)
         self._replay = wal_end.ReplayWatch(server)
+        self._compared = ""  # the generation whose primary has been asked for this node's WAL
         self._is_opening = False  # since this job has started the server
 
     def run(self) -> None:
@@ -133,6 +137,8 @@ class Standby:
         if own is None or not (is_usable or (is_forced and not primary)):
             if primary is None:
                 return self._await_data(view, record, own)
+            if own is not None and self._adopt(record):
+                return COPYING
             return self._replace(self._rebuild.copy, record)
         if server.node in record.holders:
             storage.set_generation(server, record.generation)
@@ -190,6 +196,20 @@ class Standby:
 
     # --- with a primary ---
 
+    def _adopt(self, record: Record) -> bool:
+        """Take data of another generation into this one, if the primary has all of its WAL."""
+        server = self._server
+        is_spoilt = self._is_damaged or storage.generation(server) == storage.REWINDING
+        if is_spoilt or self._compared == record.generation:
+            return False
+        server.stop(60)
+        self._has_run = False
+        if is_prefix := prefix.is_prefix(server, record.primary):
+            log(f"{server.resource}: {record.primary} has all of its WAL, so it needs no copy")
+            storage.set_generation(server, record.generation)
+        self._compared = record.generation
+        return is_prefix
+
     def _replace(self, attempt: Callable[[Record], str], record: Record) -> str:
         """Copy or rewind the data. Either may stop the server."""
         completed = self._rebuild.completed
@@ -215,6 +235,8 @@ class Standby:
             return report("waiting", messages.PORT_TAKEN, taken)
         if primary is not None:  # the replay of CREATE TABLESPACE fails without the location
             storage.prepare_locations(server, tablespaces.of_member(server, record.primary))
+            if not self._remove_strays(record, primary):
+                return self._replace(self._rebuild.copy, record)
         if (archive := configuration.archive(server)) is not None:
             # Only a restore needs instance metadata now; the primary configures it again.
             with suppress(*((OSError,) if record.timeline else ())):
@@ -227,6 +249,12 @@ class Standby:
         self._has_run, self._is_opening = True, server.is_opening
         self._replay = wal_end.ReplayWatch(server)
         return COPYING
+
+    def _remove_strays(self, record: Record, primary: State) -> bool:
+        with suppress(StepError, OSError):  # then the start shows what is wrong
+            source = wal.Source.read(self._server, record.primary, primary.replayed)
+            return strays.remove(self._server, source)
+        return True
 
     def _after_failed_start(self, why: object, record: Record, primary: State | None) -> str:
         # It refuses to start once it has fetched the history of a timeline that it has left.
@@ -261,21 +289,42 @@ class Standby:
         if not primary.is_primary:
             return usual
         source = wal.Source.read(server, record.primary, primary.replayed)
-        if rules.has_diverged(state.replayed, primary.replayed, source.history):
+        if repair := self._choose_repair(source, state.replayed):
             if server.state().replayed.timeline != state.replayed.timeline:
                 return usual  # it changed its timeline between the two parts of its answer
-            return self._replace(self._rebuild.rewind, record)
+            return self._replace(repair, record)
         if source.missing(state.position.lsn, state.position.lsn):
             return self._close_gap(record, source, state.position)
         # Only now: a receiver also counts as streaming just before the primary turns it away.
         is_streaming = server.query("SELECT 1 FROM pg_stat_wal_receiver WHERE status = 'streaming'")
         if is_streaming and is_voter:
             return None
+        if not is_streaming and strays.find(server, source, state.replayed.timeline):
+            return self._restart(_ASTRAY)
         if primary.replayed.timeline != state.replayed.timeline:
             replay.unblock(server)
         if self._is_early():
             return usual
+        # While its replay is paused it does not connect, and so never gets a turn in a rollout.
+        if not is_streaming and startup.is_below_limits(server):
+            return self._restart(f"{record.primary} has higher limits")
         return report("behind")
+
+    def _choose_repair(
+        self, source: wal.Source, position: Position
+    ) -> Callable[[Record], str] | None:
+        """Return the remedy for WAL that the primary lacks; None if there is no such WAL."""
+        if strays.has_namesake(self._server, source, position.timeline):
+            return self._rebuild.copy  # pg_rewind goes by the numbers
+        has_diverged = rules.has_diverged(position, source.end, source.history)
+        return self._rebuild.rewind if has_diverged else None
+
+    def _restart(self, why: str) -> str:
+        """Stop a server that does not stream; the next step starts it."""
+        log(f"{self._server.resource}: restarting the server, because {why}")
+        self._server.stop(60)
+        self._has_run, self._began = False, self._runtime.monotonic()
+        return COPYING
 
     def _follow_closed(self, record: Record) -> str:
         """Take the step of a server that admits no session. It streams and votes all the same."""
@@ -290,20 +339,24 @@ class Standby:
                 return inquiry.REPLAYING
             is_voter = server.node in record.voters.names
             return report("current" if is_voter else "copying", messages.AWAITS_TRANSACTION)
-        if (end := self._replay.read_end()) is None:
+        if (position := self._read_position()) is None:
             return inquiry.REPLAYING
         if not (primary := server.state(record.primary)).is_primary:
             return COPYING
         source = wal.Source.read(server, record.primary, primary.replayed)
-        if rules.has_diverged(end.position, primary.replayed, source.history):
-            return self._replace(self._rebuild.rewind, record)
-        if source.missing(end.position.lsn, end.position.lsn):
-            return self._close_gap(record, source, end.position)
+        if repair := self._choose_repair(source, position):
+            return self._replace(repair, record)
+        if source.missing(position.lsn, position.lsn):
+            return self._close_gap(record, source, position)
+        if strays.find(server, source, position.timeline):
+            return self._restart(_ASTRAY)
         return progress(f"it admits no session until it streams from {record.primary}", "behind")
 
     def _read_position(self) -> Position | None:
         if not self._server.is_opening:
             return self._server.state().position
+        if (start := wal_end.find_missing_start(self._server)) is not None:
+            return start
         end = self._replay.read_end()
         return end.position if end else None
 
@@ -385,7 +438,9 @@ class Standby:
             return self._import(view, held)
         if storage.own_system_id(server) is not None:
             return self._import(view, {server.node: held[server.node]}) if is_forced else COPYING
-        if not is_forced and started[:1] != [server.node]:
+        # The others wait for a node that has claimed the record, even if its data has not arrived.
+        has_claimed = origin is Origin.ABSENT and record and record.primary == server.node
+        if not is_forced and not has_claimed and started[:1] != [server.node]:
             return COPYING
         return self._create(view, is_lost=origin is Origin.LOST, is_forced=is_forced)
 

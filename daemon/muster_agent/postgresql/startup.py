@@ -146,6 +146,16 @@ def started_with(server: Server) -> Settings:
     return _read(path)
 
 
+def is_below_limits(server: Server) -> bool:
+    """Return True if a standby has replayed a limit above its own. That pauses its replay."""
+    control, started = server.control(), started_with(server)
+    return any(
+        int(started[name]) < int(control[f"{limit.label} setting"])
+        for name, limit in configuration.LIMITS.items()
+        if started.get(name, "").isdecimal()
+    )
+
+
 def lower_initial_limits(server: Server, data: Path) -> None:
     """Record the wanted limits in a database that initdb has just created with its own.
 

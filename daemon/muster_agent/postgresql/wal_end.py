@@ -1,4 +1,4 @@
-"""Reads the end of a standby's WAL from its files, for a server that admits no session.
+"""Reads the end of a standby's WAL from its files, for a server that is down or admits no session.
 
 A standby opens once its data is consistent and it knows all running transactions. If one of them
 has more than 64 subtransactions, that takes WAL which only a primary can write.
@@ -6,7 +6,7 @@ has more than 64 subtransactions, that takes WAL which only a primary can write.
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -28,6 +28,7 @@ class WalEnd:
 
     position: Position
     is_consistent: bool
+    segment: str = field(default="", compare=False)  # the file that has its last byte
 
 
 class ReplayWatch:
@@ -55,7 +56,7 @@ class ReplayWatch:
 def read(server: Server) -> WalEnd | None:
     """Return the end, or None if the server has much to replay. Raises StepError or OSError."""
     before = server.control()
-    if before["Database cluster state"] != "in archive recovery":
+    if server.is_running and before["Database cluster state"] != "in archive recovery":
         return None
     size, timelines = int(before["Bytes per WAL segment"]), _read_timelines(server, before)
     checkpoint = parse_lsn(before[_CHECKPOINT])
@@ -68,7 +69,20 @@ def read(server: Server) -> WalEnd | None:
         return None
     newest = segments[last // size]
     timeline = max(each for each, begin in timelines.items() if begin <= last and each <= newest)
-    return WalEnd(Position(timeline, end), is_consistent(after, end))
+    number = (end - 1) // size
+    name = _name(segments[number], number, size)
+    return WalEnd(Position(timeline, end), is_consistent(after, end), name)
+
+
+def find_missing_start(server: Server) -> Position | None:
+    """Return where replay must begin, if pg_wal lacks that. A standby waits for it, closed."""
+    if (server.data / "backup_label").exists():  # it names the checkpoint instead
+        return None
+    control = server.control()
+    name = control["Latest checkpoint's REDO WAL file"]
+    if any((server.data / "pg_wal").glob(f"{'?' * 8}{name[8:]}")):
+        return None
+    return Position(int(name[:8], 16), parse_lsn(control["Latest checkpoint's REDO location"]))
 
 
 def is_consistent(control: Mapping[str, str], lsn: int) -> bool:

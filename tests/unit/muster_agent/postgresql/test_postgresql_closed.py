@@ -187,10 +187,13 @@ def test_inconsistent_standby_tells_no_position(agents, monkeypatch):
 
 
 @pytest.mark.long
-def test_closed_standby_without_the_next_wal_is_copied_again(agents):
+@pytest.mark.parametrize("has_checkpoint", [True, False])
+def test_closed_standby_without_the_next_wal_is_copied_again(agents, has_checkpoint):
     a, b = agents.a, agents.b
     agents.begin_batch()
     agents.crash(b, agents.c)
+    for segment in () if has_checkpoint else (b.data / "pg_wal").glob("0*"):
+        segment.unlink()
     a.query("ALTER SYSTEM RESET wal_keep_size")
     a.reload()
     agents.members.write_segments(a, 8)

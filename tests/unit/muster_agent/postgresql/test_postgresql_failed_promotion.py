@@ -1,9 +1,10 @@
-"""A promotion that fails before its timeline begins leaves no trace in the record."""
+"""A failed or forced promotion costs no copy that is not needed."""
 
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, demotion
+from muster_agent.postgresql import configuration, demotion, election
+from muster_agent.postgresql.pacemaker import OVERRIDE, Pacemaker
 from muster_agent.postgresql.server import Server
 from postgresql_servers import wait_for
 
@@ -32,6 +33,22 @@ def test_standbys_follow_without_a_copy_after_their_promotions_have_failed(agent
     agents.monitor_until(lambda: agents.rows(b) == agents.rows(c) == [1], a, b, c)
     agents.commit(a, 2)
     assert not any(agents.members.root.glob("?/replaced-*"))
+
+
+def test_after_a_forced_promotion_only_the_node_with_other_wal_copies(agents, monkeypatch):
+    a, b, c = agents.a, agents.b, agents.c
+    monkeypatch.setattr(election, "_PATIENCE", 0)
+    agents.crash(c)
+    agents.commit(a, 1)
+    agents.disconnect(b)
+    a.query("INSERT INTO public.t VALUES (2)")
+    agents.crash(a)
+    Pacemaker("b", "b").publish(OVERRIDE, "true")
+    assert agents.act(b, "promote") == ocf.SUCCESS
+    assert agents.record.generation != "aa"
+    agents.boot(a, c)
+    agents.monitor_until(lambda: agents.rows(a) == agents.rows(c) == [1], a, b, c)
+    assert [each.parts[-2] for each in agents.members.root.glob("?/replaced-*")] == ["a"]
 
 
 def test_record_stays_if_the_server_has_ended_on_its_new_timeline(agents, monkeypatch):

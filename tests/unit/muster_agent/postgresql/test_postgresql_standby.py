@@ -125,6 +125,12 @@ def test_lost_database_is_restored_and_needs_the_last_segment(node, step, record
     assert world.record.generation != RECORD.generation
 
 
+def test_node_that_has_claimed_the_record_creates_the_database_even_if_it_is_not_first(node, step):
+    claimed = Record("7", "aa", "a", is_new=True)
+    step(world := World({"0": "none", "a": "none"}, claimed))
+    assert system_id(node.data) == world.record.system_id
+
+
 def test_administrator_can_start_anew(node, step):
     step(World(record=RECORD, secret={"system_identifier": "7"}, is_forced=True))
     assert system_id(node.data) == str(CREATED)

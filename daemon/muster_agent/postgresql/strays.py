@@ -1,0 +1,42 @@
+"""History files of timelines that led nowhere, as after a promotion that failed halfway.
+
+A standby aims at the newest timeline that it has a history of, and then follows no sibling of it.
+"""
+
+import re
+from pathlib import Path
+
+from muster_agent.postgresql import rules, wal, wal_end
+from muster_agent.postgresql.programs import as_postgres, log, output
+from muster_agent.postgresql.server import Server
+
+
+def find(server: Server, source: wal.Source, reached: int = 0) -> dict[int, Path]:
+    """Return the histories above timeline `reached` that are not on the way to the primary's."""
+    ends, strays = rules.timeline_ends(source.history), {}
+    for path in (server.data / "pg_wal").glob("*.history"):
+        number = int(path.name[:8], 16) if re.match(r"[0-9A-F]{8}\.", path.name) else 0
+        if number > reached and (own := rules.timeline_ends(path.read_text("utf-8", "replace"))):
+            is_on_path = number in {*ends, source.end.timeline}
+            if not is_on_path or own != {each: end for each, end in ends.items() if each < number}:
+                strays[number] = path
+    return strays
+
+
+def has_namesake(server: Server, source: wal.Source, timeline: int) -> bool:
+    """Return True if the primary's history has another timeline with the number of this one's."""
+    numbers = {*rules.timeline_ends(source.history), source.end.timeline}
+    return timeline in numbers and timeline in find(server, source)
+
+
+def remove(server: Server, source: wal.Source) -> bool:
+    """Delete those that the stopped server has no record of. Raises StepError or OSError.
+
+    Return False if it must not start, because it would take the primary's WAL for its own.
+    """
+    if not find(server, source) or (end := wal_end.read(server)) is None:
+        return True
+    for number, path in find(server, source, end.position.timeline).items():
+        log(f"{server.resource}: removing the history of the abandoned timeline {number}")
+        output(as_postgres(["rm", "-f", "--", path], 30))
+    return not has_namesake(server, source, end.position.timeline)
