@@ -61,7 +61,7 @@ WORKERS := $(BIN)/pytest --dist loadfile --no-loadscope-reorder --durations 10 -
 
 # What `make test` runs; `make test-more` runs all other tests that are not long.
 FIRST_TESTS := tests/unit tests/api tests/aws tests/docs tests/recorded tests/released $(wildcard tests/test_*.py)
-FIRST_SEEDS := tests/sim/test_seeds.py
+FIRST_SEEDS := tests/sim/test_seeds.py tests/sim/test_postgresql_lives.py
 FIRST_STEPS := $(addprefix tests/lab/life/,test_1_founding.py test_3_failures.py)
 
 # The checks, the unit tests, a few seeds, and one real cluster with a power cut. Three stages, whose
@@ -71,14 +71,14 @@ FIRST_STEPS := $(addprefix tests/lab/life/,test_1_founding.py test_3_failures.py
 test: venv test-deps postgresql-deps
 	+@$(IN_PARALLEL) --output-sync=target deb check
 	+@$(IN_PARALLEL) test-quick lab-image QUICK='$(FIRST_TESTS)'
-	+@$(IN_PARALLEL) test-life-only test-sim LIFE='$(FIRST_STEPS)' SIMULATED=$(FIRST_SEEDS)
+	+@$(IN_PARALLEL) test-life-only test-sim LIFE='$(FIRST_STEPS)' SIMULATED='$(FIRST_SEEDS)'
 
 # All other tests that are not long: packages, security, the simulation, and more real clusters.
 .PHONY: test-more
 test-more: venv test-deps postgresql-deps
 	+@$(IN_PARALLEL) --output-sync=target test-debs $(FAKE_EC2_TESTS)
 	+@$(IN_PARALLEL) test-quick lab-images QUICK='tests $(FIRST_TESTS:%=--ignore %) --ignore tests/sim'
-	+@$(IN_PARALLEL) --jobs=3 test-life-only test-lab test-sim SIMULATED='tests/sim --ignore $(FIRST_SEEDS)'
+	+@$(IN_PARALLEL) --jobs=3 test-life-only test-lab test-sim SIMULATED='tests/sim $(FIRST_SEEDS:%=--ignore %)'
 
 # One cluster's life on real nodes, with the scripts of every release's manual. Part of `make test-more`.
 .PHONY: test-life
@@ -444,15 +444,16 @@ SIM := PYTHONPATH=tests/sim:tests/fakes:tests/bench:common:daemon:client nice $(
 
 # Complete daemons in virtual time, in SEEDS=2000 random failure scenarios. These are foundings, or with
 # SCENARIO=mixed foundings amid membership changes, with lives formed clusters, with hard lost majorities,
-# with supervised the supervisor amid planned work.
+# with supervised the supervisor amid planned work, with postgresql the database's agent.
 .PHONY: sim
 sim: venv
 	$(SIM) $(SCENARIO:%=--%) --seeds $(SEEDS) $(PROCESSES:%=--processes %) $(KEEP:%=--keep %)
 
-# Breaks the election in ten ways, and shows which test finds each, and how soon.
+# Breaks the election in ten ways, and shows which test finds each, and how soon. With
+# SCENARIO=postgresql it breaks that agent.
 .PHONY: sim-broken
 sim-broken: venv
-	$(SIM) --broken --seeds $(SEEDS)
+	$(SIM) $(SCENARIO:%=--%) --broken --seeds $(SEEDS)
 
 # Messages that 3, 7, 15 and 100 nodes need to form a cluster. The last takes a while.
 .PHONY: sim-cost

@@ -11,6 +11,8 @@ from muster_bench import tables
 from muster_sim import broken, cost, hard_life, many, report, spaces
 from muster_sim.explore import Explorer
 from muster_sim.life import live
+from muster_sim.postgresql import broken as broken_agent
+from muster_sim.postgresql import life as postgresql
 from muster_sim.run import Verdict, run
 from muster_sim.supervised import life as supervised
 
@@ -31,6 +33,7 @@ def main(argv: list[str] | None = None) -> int:
     parser.add_argument("--lives", action="store_true", help="of day two, not of the founding")
     parser.add_argument("--hard", action="store_true", help="lives with lost majorities")
     parser.add_argument("--supervised", action="store_true", help="lives of the supervisor")
+    parser.add_argument("--postgresql", action="store_true", help="lives of the database's agent")
     parser.add_argument("--mixed", action="store_true", help="with day two in the stories")
     parser.add_argument("--explore", action="store_true", help="explore the large spaces instead")
     parser.add_argument("--broken", action="store_true", help="find what is written wrongly")
@@ -42,7 +45,7 @@ def main(argv: list[str] | None = None) -> int:
     if asked.cost:
         return _cost(asked.cost)
     if asked.broken:
-        return _broken(asked.seeds)
+        return _broken_agent(asked.seeds) if asked.postgresql else _broken(asked.seeds)
     if asked.seed is not None:
         verdict = _runner(asked)(asked.seed, transcript=asked.transcript)
         for line in verdict.transcript:
@@ -58,6 +61,8 @@ def main(argv: list[str] | None = None) -> int:
 
 
 def _runner(asked: argparse.Namespace) -> Callable[..., Verdict]:
+    if asked.postgresql:
+        return postgresql.live
     if asked.supervised:
         return supervised.live
     if asked.hard:
@@ -80,9 +85,9 @@ def _told(found: Iterable[many.Result]) -> Iterator[many.Result]:
 def _reported(
     asked: argparse.Namespace, found: Sequence[many.Result], commits: Iterable[str]
 ) -> int:
-    told = report.lives if asked.lives or asked.hard or asked.supervised else report.summary
-    table = "lives" if asked.lives else "mixed" if asked.mixed else "seeds"
-    table = "hard" if asked.hard else "supervised" if asked.supervised else table
+    tables_of_lives = ("postgresql", "hard", "supervised", "lives")
+    table = next((name for name in (*tables_of_lives, "mixed") if getattr(asked, name)), "seeds")
+    told = report.lives if table in tables_of_lives else report.summary
     text = told(found, commits)
     print(text)
     if asked.write is not None:
@@ -106,6 +111,17 @@ def _broken(seeds: int) -> int:
         found, verdict = variant.explored(), variant.sought(seeds)
         missed += not found.broken
         print(report.wrong(variant.name, found, verdict, seeds), flush=True)
+    return int(missed > 0)
+
+
+def _broken_agent(seeds: int) -> int:
+    """Find each defect of the PostgreSQL agent by random lives."""
+    missed = 0
+    for defect in broken_agent.DEFECTS:
+        verdict = defect.seek(seeds)
+        missed += verdict is None
+        outcome = f"seed {verdict.seed}: {verdict.problem}" if verdict else "not found"
+        print(f"{defect.name}: {outcome}", flush=True)
     return int(missed > 0)
 
 

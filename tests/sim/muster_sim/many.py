@@ -34,6 +34,7 @@ class Result:
     messages: int
     repairs: Sequence[str] = ()
     assumed: int | None = None
+    events: Sequence[str] = ()
 
 
 def results(
@@ -124,4 +125,5 @@ def _result(verdict: Verdict) -> Result:
         messages=verdict.messages,
         repairs=verdict.repairs,
         assumed=verdict.assumed,
+        events=verdict.events,
     )

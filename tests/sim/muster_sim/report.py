@@ -49,9 +49,12 @@ def lives(found: Sequence[Result], commits: Iterable[str]) -> str:
     repairs = ", ".join(f"`{code}` {count:,}" for code, count in made.most_common())
     assumed = [result.assumed for result in found if result.assumed is not None]
     fallback = f" {len(assumed):,} had the fallback, which ended {sum(assumed):,} fences."
+    events = Counter(event for result in found for event in result.events).most_common()
+    counted = f" They had {', '.join(f'{count:,} {event}' for event, count in events)}."
     return (
         f"{len(found):,} seeds: **{broken} violations**. Virtual seconds from the last event until"
-        f" the cluster had recovered: {told}.{fallback if assumed else ''}\n"
+        f" the cluster had recovered: {told}.{fallback if assumed else ''}"
+        f"{counted if events else ''}\n"
         f"Commit {', '.join(commits)},"
         f" {sum(r.nodes for r in found):,} instances, {virtual / 3600:,.0f} virtual hours."
     ) + (f" Repairs: {repairs}." if repairs else "")

@@ -37,6 +37,7 @@ class Verdict:
     transcript: tuple[str, ...] = ()
     repairs: tuple[str, ...] = ()  # codes of root's repairs
     assumed: int | None = None  # fences that the watchdog fallback ended; None without it
+    events: tuple[str, ...] = ()  # what else the report counts
 
 
 def run(

@@ -1,0 +1,385 @@
+"""Corosync and Pacemaker for one promotable clone: membership, fencing, the CIB and transitions."""
+
+from dataclasses import dataclass, field
+from functools import partial
+
+from greenlet import getcurrent
+
+from muster_agent import ocf
+from muster_agent.postgresql.pacemaker import NEVER, REPLICA, SCORE, Member, Pacemaker, View
+from muster_agent.postgresql.programs import StepError
+from muster_common.replicas.model import TOPIC
+from muster_sim.postgresql.database import RUN
+from muster_sim.postgresql.files import at
+from muster_sim.postgresql.kernel import Group
+from muster_sim.supervised.clock import Event
+
+_TOKEN = 3.0  # seconds until Corosync notices a loss; no message is delivered meanwhile
+_TIMEOUTS = {"start": 60, "stop": 120, "promote": 300, "demote": 120, "monitor": 30}
+_THRESHOLD = 3  # migration-threshold
+STOPPED, UNPROMOTED, PROMOTED = "Stopped", "Unpromoted", "Promoted"
+
+
+@dataclass
+class Cib:
+    record: object = None
+    scores: dict = field(default_factory=dict)
+    transient: dict = field(default_factory=dict)  # by node, then by name
+
+    def copy(self):
+        transient = {name: dict(values) for name, values in self.transient.items()}
+        return Cib(self.record, dict(self.scores), transient)
+
+
+@dataclass
+class Seat:
+    """What Pacemaker knows of a node and its instance."""
+
+    is_online: bool = False
+    is_expected: bool = False  # it has to be fenced if it is missing
+    is_lost: bool = False  # Corosync has noticed that it is missing
+    role: str | None = None  # None until the probe
+    has_failed: bool = False
+    failures: int = 0
+    failed_at: float = 0.0
+    action: Group | None = None
+    monitor_at: float | None = None
+    minority: Cib | None = None  # its own CIB, while it is cut off
+    published_at: float = 0.0
+
+
+class SimView(View):
+    def is_quorate(self):
+        node = getcurrent().node
+        return node.world.cluster.is_quorate and not node.world.cluster.seats[node.name].is_lost
+
+    def is_settled(self):
+        node = getcurrent().node
+        return node.world.cluster.is_settled(node)
+
+
+class SimPacemaker(Pacemaker):
+    def read(self):
+        node = getcurrent().node
+        view = node.world.cluster.read(node)
+        node.world.kernel.sleep(node.world.random.uniform(0.01, 0.05))
+        return view
+
+    def read_status(self):
+        return None
+
+    def predict_successor(self):
+        return getcurrent().node.world.cluster.choose(without=self.node) or ""
+
+    def publish(self, name, value):
+        getcurrent().node.world.cluster.publish(name + self.resource, value)
+
+    def note(self, view, topic, value):
+        name = f"{REPLICA}{self.resource}{TOPIC}{topic}"
+        if view is None or (view.members[self.node].attributes.get(name) or None) != value:
+            getcurrent().node.world.cluster.publish(name, value)
+
+    def set_score(self, node, score, view=None):
+        if view is None or view.members[node].attributes.get(SCORE + self.resource) != score:
+            self._change(f"score of {node}: {score}", lambda cib: cib.scores.update({node: score}))
+
+    def write(self, record):
+        self._change(record.dumps(), lambda cib: setattr(cib, "record", record))
+
+    def claim(self, record, old):
+        def create(cib):
+            if cib.record is not None and (old is None or cib.record.generation != old.generation):
+                raise StepError("cibadmin: File exists")
+            cib.record = record
+
+        self._change(record.dumps(), create)
+
+    def _change(self, text, change):
+        getcurrent().node.world.cluster.change(text, change)
+
+
+class SimCluster:
+    connect = SimPacemaker
+
+    def __init__(self, world):
+        self.world, self.kernel, self.random = world, world.kernel, world.random
+        self.cib, self.seats = Cib(), {name: Seat() for name in world.nodes}
+        self.preferred = None  # as after `muster move`
+        self.attribute_delay, self.failure_timeout = 0.2, 330.0
+        self._stalled_until, self._view, self._changed = 0.0, None, Event(self.kernel)
+        self._controller = self.kernel.start(Group(None, "controller"), self._control)
+
+    # --- membership ---
+
+    @property
+    def is_quorate(self):
+        return sum(seat.is_online and not seat.is_lost for seat in self.seats.values()) >= 2
+
+    def is_settled(self, node):
+        seats = self.seats.values()
+        is_missing = any(seat.is_lost and seat.is_expected for seat in seats)
+        return self.is_quorate and not is_missing and not self.seats[node.name].is_lost
+
+    def join(self, node):
+        """Add a node that has booted, unless Pacemaker still has to fence it."""
+        seat = self.seats[node.name]
+        if seat.is_online or seat.is_expected:
+            self._fence(node)
+        node.is_on = True
+        self.seats[node.name] = Seat(is_online=True, is_expected=True)
+        self.world.tell(node, "joins")
+        self._touch()
+
+    def lose(self, node):
+        """Notice, after a while, that a node has crashed or is cut off."""
+        seat = self.seats[node.name]
+        if not seat.is_online or seat.is_lost:
+            return
+
+        def notice():
+            if self.seats[node.name] is seat and not seat.is_lost:
+                seat.is_lost, seat.minority = True, self.cib.copy()
+                self._touch()
+                if node.is_on:
+                    self.kernel.later(0, partial(self._give_up, node, seat))
+
+        self._stalled_until = self.kernel.now + _TOKEN
+        self.kernel.later(_TOKEN, notice)
+
+    def _give_up(self, node, seat):
+        """Stop the instance of a node without quorum."""
+        self.kernel.wait(lambda: seat.action is None or not seat.action.is_alive)
+        for action in ("demote", "stop") if seat.role == PROMOTED else ("stop",):
+            if self.seats[node.name] is seat and node.is_on:
+                self._execute(node, action, is_heard=False)
+
+    def _fence(self, node):
+        self.world.tell(node, "is fenced")
+        node.power_off()
+        self.seats[node.name] = Seat()
+        self.cib.transient.pop(node.name, None)
+        self.world.note_fence(node)
+        self._touch()
+
+    # --- the CIB ---
+
+    def read(self, node):
+        if (cib := self.seats[node.name].minority) is not None:
+            return self._make_view(cib, {node.name})
+        if self._view is None:
+            online = {
+                name for name, seat in self.seats.items() if seat.is_online and not seat.is_lost
+            }
+            self._view = self._make_view(self.cib, online)
+        return self._view
+
+    def _make_view(self, cib, online):
+        members = {}
+        for name, seat in self.seats.items():
+            values = dict(cib.transient.get(name, ()))
+            values |= {f"{SCORE}db": cib.scores[name]} if name in cib.scores else {}
+            members[name] = Member(name, name in online, seat.is_expected, values)
+        return SimView("postgres", members, cib.record)
+
+    def change(self, text, change):
+        node = getcurrent().node
+        while self.kernel.now <= self._stalled_until:
+            self.kernel.sleep(self._stalled_until - self.kernel.now + 0.01)
+        change(self.seats[node.name].minority or self.cib)
+        self.world.tell(node, text)
+        self._touch()
+        node.take_step()
+
+    def publish(self, name, value):
+        """Hand an attribute to attrd, which writes it later, in order."""
+        node = getcurrent().node
+        seat = self.seats[node.name]
+
+        def write():
+            if self.kernel.now <= self._stalled_until:
+                self.kernel.sleep(self._stalled_until - self.kernel.now + 0.01)
+            if self.seats[node.name] is seat:
+                values = (seat.minority or self.cib).transient.setdefault(node.name, {})
+                values.pop(name, None) if value is None else values.update({name: value})
+                self._view = None
+
+        delay = self.random.uniform(0.01, self.attribute_delay)
+        seat.published_at = max(seat.published_at + 0.001, self.kernel.now + delay)
+        self.kernel.later(seat.published_at - self.kernel.now, write)
+        node.take_step()
+
+    def _touch(self):
+        self._view = None
+        self._changed.set()
+
+    # --- transitions ---
+
+    def halt(self):
+        """Leave the servers to themselves: end the controller, the monitors and the jobs."""
+        self.kernel.end(self._controller)
+        for name, seat in self.seats.items():
+            seat.monitor_at = None
+            for group in self.kernel.list_groups(self.world.nodes[name]):
+                self.kernel.end(group)
+
+    def _control(self):
+        while True:
+            self._changed.clear()
+            if not (self._run_transition() if self.is_quorate else self._stop_without_quorum()):
+                self._changed.wait(5)
+            self.kernel.sleep(self.random.uniform(0.02, 0.3))
+
+    def _stop_without_quorum(self):
+        for name, seat in self.seats.items():
+            if not seat.is_lost and seat.role in {PROMOTED, UNPROMOTED}:
+                self._recover(self.world.nodes[name], seat)
+                return True
+        return False
+
+    def _run_transition(self):
+        """Take the most urgent step. Return False if there is none."""
+        nodes, seats = self.world.nodes, self.seats
+        self._expire_failures()
+        if self.kernel.now < self._stalled_until:
+            return True
+        if lost := [name for name, seat in seats.items() if seat.is_lost]:
+            seat = seats[lost[0]]
+            self.kernel.sleep(self.random.uniform(2, 12))
+            if seats[lost[0]] is seat:
+                self._fence(nodes[lost[0]])
+            return True
+        for name, seat in seats.items():
+            if seat.is_online and seat.role is None:
+                self._execute(nodes[name], "monitor", is_probe=True)
+                return True
+        for name, seat in seats.items():
+            if seat.has_failed:
+                self._recover(nodes[name], seat)
+                return True
+        for name, seat in seats.items():
+            if seat.role == STOPPED and seat.failures < _THRESHOLD:
+                self._execute(nodes[name], "start")
+                return True
+        return self._move_role()
+
+    def _expire_failures(self):
+        for seat in self.seats.values():
+            if not seat.has_failed and self.kernel.now > seat.failed_at + self.failure_timeout:
+                seat.failures = 0
+
+    def _recover(self, node, seat):
+        if seat.role == PROMOTED:
+            self._execute(node, "demote")
+        if self._execute(node, "stop") not in {None, ocf.SUCCESS}:
+            self._fence(node)
+
+    def prefer(self, name):
+        self.preferred = name
+        self._touch()
+
+    def choose(self, without=None):
+        """Return the node to promote."""
+        ranks = {
+            name: (name == self.preferred, int(score) + 100 * (seat.role == PROMOTED))
+            for name, seat in self.seats.items()
+            if seat.role in {UNPROMOTED, PROMOTED} and not seat.has_failed and name != without
+            if (score := self.cib.scores.get(name, NEVER)) != NEVER
+        }
+        return max(ranks, key=ranks.get, default=None)
+
+    def _move_role(self):
+        nodes, chosen = self.world.nodes, self.choose()
+        current = next((name for name, seat in self.seats.items() if seat.role == PROMOTED), None)
+        if chosen == current:
+            return False
+        self._notify("pre", "demote" if current else "promote", chosen, current)
+        if current is not None:
+            self.kernel.sleep(self.random.uniform(0.1, 2))  # the address stops
+            if self._is_aborted(chosen) or self._execute(nodes[current], "demote") != ocf.SUCCESS:
+                return True
+            if chosen is None or self._is_aborted(chosen):
+                return True
+            self._notify("pre", "promote", chosen, current)
+        self.kernel.sleep(self.random.uniform(0.05, 0.3))
+        if not self._is_aborted(chosen) and self._execute(nodes[chosen], "promote") == ocf.SUCCESS:
+            self._notify("post", "promote", chosen, current)
+        return True
+
+    def _is_aborted(self, chosen):
+        """A change aborts a transition, but sometimes only after its next action has begun."""
+        if not self.is_quorate or any(seat.is_lost for seat in self.seats.values()):
+            return True
+        if chosen is not None and self.seats[chosen].role != UNPROMOTED:
+            return True
+        return self.choose() != chosen and self.random.random() < 0.7
+
+    def _notify(self, _kind, operation, promoted, demoted):
+        """Do what packaging/ocf/postgresql does."""
+        for name, seat in self.seats.items():
+            node = self.world.nodes[name]
+            if operation != "promote" or name in {promoted, demoted} or seat.is_lost:
+                continue
+            if RUN in node.files.contents and f"{RUN}/promoted" not in node.files.contents:
+                job = node.runtime.job(at(RUN) / "repoint.lock")
+                job.start(partial(node.perform, "notify", 20, candidate=promoted))
+
+    # --- actions ---
+
+    def _execute(self, node, action, *, is_heard=True, **arguments):
+        """Run an action after the node's current one. Return None if no result arrives."""
+        seat, statuses, done = self.seats[node.name], [], Event(self.kernel)
+        is_recurring = action == "monitor" and not arguments
+
+        def is_gone():
+            return self.seats[node.name] is not seat or (is_heard and seat.is_lost)
+
+        def perform():
+            statuses.append(node.perform(action, _TIMEOUTS[action], **arguments))
+            done.set()
+
+        if not is_recurring:
+            seat.monitor_at = None
+        while not is_gone() and (not node.is_on or (seat.action and seat.action.is_alive)):
+            self.kernel.sleep(0.2)
+        if is_gone() or not seat.is_online:
+            return None
+        if not is_recurring:
+            self.world.tell(node, f"{action}{' (probe)' if arguments else ''}")
+        group = seat.action = self.kernel.start(Group(node, action), perform, 0.05)
+        deadline = self.kernel.now + _TIMEOUTS[action]
+        while not statuses and not is_gone() and self.kernel.now < deadline:
+            done.wait(1)
+            if not statuses and not group.is_alive and node.is_on:  # somebody has killed it
+                break
+        if is_gone():
+            return None
+        self.kernel.end(group) if not statuses else None
+        status = statuses[0] if statuses else ocf.ERR_GENERIC
+        if is_heard:
+            self._note_result(node, seat, action, status)
+        return status
+
+    def _note_result(self, node, seat, action, status):
+        roles = {ocf.SUCCESS: UNPROMOTED, ocf.RUNNING_PROMOTED: PROMOTED, ocf.NOT_RUNNING: STOPPED}
+        if action == "monitor":
+            has_failed = status not in roles or seat.role not in {None, roles[status]}
+            if not has_failed and seat.role is not None:
+                return
+            is_promoted = status in {ocf.RUNNING_PROMOTED, ocf.FAILED_PROMOTED}
+            seat.role = PROMOTED if is_promoted else seat.role or roles.get(status, UNPROMOTED)
+        else:
+            has_failed = status != ocf.SUCCESS
+            seat.role = {"stop": STOPPED, "promote": PROMOTED}.get(action, UNPROMOTED)
+        seat.has_failed = has_failed or (seat.has_failed and action != "stop")
+        if has_failed:
+            self.world.tell(node, f"{action} has failed with {status}")
+            seat.failures += _THRESHOLD if action == "start" else 1
+            seat.failed_at, seat.monitor_at = self.kernel.now, None
+        elif seat.role != STOPPED and not seat.has_failed:
+            seat.monitor_at = self.kernel.now
+            self.kernel.later(0.05, partial(self._monitor, node, seat, self.kernel.now))
+        self._touch()
+
+    def _monitor(self, node, seat, since):
+        while seat.monitor_at == since and self._execute(node, "monitor") is not None:
+            self.kernel.sleep(3 if seat.role == PROMOTED else 5)

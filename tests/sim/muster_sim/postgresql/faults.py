@@ -1,0 +1,210 @@
+"""What happens to a cluster. Each fault takes the world and a node, and ends by itself."""
+
+from muster_sim.postgresql.database import DIRECTORY, SEGMENT, Entry
+
+_ACTIONS = ("promote", "demote", "stop", "start")
+_JOBS = ("standby.lock", "balance.lock", "tune.lock", "repoint.lock")
+
+
+def _for_a_while(world, undo, longest=30):
+    world.kernel.later(world.random.uniform(1, longest), undo)
+
+
+# --- nodes and the network ---
+
+
+def cut_power(world, node):
+    if node.is_on:
+        world.commit()
+        node.power_off()
+        world.cluster.lose(node)
+        world.kernel.later(world.random.uniform(5, 40), lambda: world.boot(node))
+
+
+def cut_all_power(world, _node):
+    for node in world.nodes.values():
+        cut_power(world, node)
+
+
+def isolate(world, node):
+    """Cut a node off, until it is fenced or somebody restarts it."""
+    seat = world.cluster.seats[node.name]
+
+    def restart():
+        if world.cluster.seats[node.name] is seat:
+            cut_power(world, node)
+
+    if node.is_on:
+        node.is_isolated = True
+        world.cluster.lose(node)
+        world.kernel.later(40, restart)
+
+
+def block_port(world, node):
+    """Cut the database's connections between two nodes, but not Corosync's."""
+    pair = frozenset((node.name, world.random.choice(sorted(world.nodes.keys() - {node.name}))))
+    if pair not in world.cut:
+        world.cut.add(pair)
+        _for_a_while(world, lambda: world.cut.discard(pair))
+
+
+def delay_wal(world, node):
+    node.lag = world.random.uniform(0.5, 8)
+    _for_a_while(world, lambda: setattr(node, "lag", 0.0))
+
+
+def delay_attributes(world, _node):
+    world.cluster.attribute_delay = world.random.uniform(1, 8)
+    _for_a_while(world, lambda: setattr(world.cluster, "attribute_delay", 0.2), 60)
+
+
+def fill_volume(world, node):
+    node.is_full, node.has_spare_segment = True, world.random.random() < 0.5
+    _for_a_while(world, lambda: setattr(node, "is_full", False), 40)
+
+
+def kill_job(world, node):
+    if running := [group for group in node.jobs.values() if group.is_alive]:
+        world.kernel.end(world.random.choice(running))
+
+
+# --- servers ---
+
+
+def kill_server(world, node):
+    world.commit()
+    if node.postmaster is not None:
+        node.postmaster.end("killed by a fault")
+
+
+def kill_backend(_world, node):
+    if node.postmaster is not None:
+        node.postmaster.lose_backend()
+
+
+def freeze_server(world, node):
+    if node.postmaster is not None:
+        node.postmaster.is_frozen = True
+        world.kernel.later(world.random.choice((4, 45, 90)), node.postmaster.thaw)
+
+
+def delay_replay(world, node):
+    if node.postmaster is not None and node.postmaster.is_in_recovery:
+        node.postmaster.replay_delay = world.random.uniform(3, 70)
+
+
+def run_batch(world, _node):
+    """Keep a transaction with many savepoints open, across a checkpoint on every server."""
+    if (primary := world.find_primary()) is None or primary.has_batch:
+        return
+
+    def finish():
+        if primary.has_batch and primary.is_writable:
+            primary.has_batch = False
+            primary.write(Entry.SNAPSHOT)
+
+    primary.has_batch = True
+    primary.checkpoint()
+    world.kernel.later(0.5, lambda: [each.checkpoint() for each in world.list_servers()])
+    world.kernel.later(world.random.uniform(20, 90), finish)
+
+
+def outrun_standbys(world, _node):
+    """Write more WAL than the slots may hold, and remove it."""
+    if (primary := world.find_primary()) is not None:
+        for _ in range(2 * SEGMENT):
+            primary.write(Entry.COMMIT)
+        primary.checkpoint()
+        primary.data.oldest = (primary.data.checkpoint - 1) // SEGMENT * SEGMENT
+
+
+def damage_primary(world, _node):
+    """Spoil a page that only a copy reads, until an administrator repairs it."""
+    if (primary := world.find_primary()) is not None:
+        primary.data.has_bad_page = True
+        _for_a_while(world, lambda: setattr(primary.data, "has_bad_page", False), 90)
+
+
+# --- administrators ---
+
+
+def move(world, node):
+    """Ask for a switchover, and withdraw that early or late."""
+    world.cluster.prefer(node.name)
+    world.kernel.later(world.random.choice((0.5, 1.5, 10, 10)), lambda: world.cluster.prefer(None))
+
+
+def change_settings(world, _node):
+    name, values = world.random.choice(
+        (("shared_buffers", ("64MB", "256MB")), ("max_connections", ("50", "100", "200")))
+    )
+    world.settings = tuple(
+        sorted((dict(world.settings) | {name: world.random.choice(values)}).items())
+    )
+
+
+# --- at most one of these in a life: they destroy data ---
+
+
+def lose_node(world, node):
+    world.gone.add(node.name)
+    lose_volume(world, node)
+
+
+def lose_volume(world, node):
+    cut_power(world, node)
+    node.files.remove(DIRECTORY)
+    world.has_lost_volume = True
+
+
+def damage_standby(world, node):
+    if node.postmaster is not None and node.postmaster.is_in_recovery:
+        node.database.is_damaged = world.has_lost_volume = True
+
+
+def delete_wal(world, node):
+    """Empty a standby's pg_wal, as somebody might to free space."""
+    if node.postmaster is not None and node.postmaster.is_in_recovery:
+        node.postmaster.end("its WAL is deleted")
+        node.database.oldest, world.has_lost_volume = len(node.database.wal), True
+
+
+# --- faults between two steps of an action or a job ---
+
+
+def ambush(world, _node):
+    """Strike after a step of the next action or job of some kind."""
+    choose = world.random.choice
+    name = choose((*_ACTIONS, *_JOBS, "promote", "promote", "standby.lock"))
+    left = world.random.randint(1, 12 if name == "standby.lock" else 7)
+    fault = choose((None, None, cut_power, kill_server, fill_volume, isolate))
+    hits_other = fault is not None and world.random.random() < 0.3
+
+    def observe(group):
+        nonlocal left
+        left -= group.name == name
+        if left == 0:
+            world.kernel.later(choose((0, 0, 0.05)), lambda: strike(group))
+        return left == 0
+
+    def strike(group):
+        if fault is None:
+            world.tell(group.node, f"FAULT: {name} is killed")
+            world.kernel.end(group)
+        else:
+            inflict(world, fault, choose([*world.nodes.values()]) if hits_other else group.node)
+
+    world.traps.append(observe)
+
+
+def inflict(world, fault, node):
+    world.tell(node, f"FAULT: {fault.__name__}")
+    fault(world, node)
+
+
+FAILOVERS = (cut_power, cut_all_power, isolate, kill_server, freeze_server, move, change_settings)
+NUISANCES = (
+    *(block_port, delay_wal, delay_attributes, fill_volume, kill_job, kill_backend, delay_replay),
+    *(run_batch, outrun_standbys, damage_primary),
+)
+LOSSES = (lose_node, lose_volume, damage_standby, delete_wal)

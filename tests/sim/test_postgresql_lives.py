@@ -1,0 +1,25 @@
+"""Random lives of three PostgreSQL agents; and what they find once a fix is taken out."""
+
+import pytest
+
+from muster_sim.postgresql import broken
+from muster_sim.postgresql.life import live
+
+
+@pytest.mark.parametrize("seed", range(40))
+def test_life_keeps_the_invariants(seed):
+    verdict = live(seed)
+    assert not verdict.problem
+    assert "promotions" in verdict.events
+
+
+def test_seed_determines_the_life():
+    assert live(7, transcript=True) == live(7, transcript=True)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("defect", broken.DEFECTS, ids=lambda defect: defect.name)
+def test_lives_expose_each_defect(defect):
+    verdict = defect.seek(2000)
+    assert verdict is not None
+    assert not live(verdict.seed).problem

@@ -1,0 +1,154 @@
+"""What random lives have found in the PostgreSQL agent, each as a story of its own."""
+
+import pytest
+
+from muster_agent import ocf
+from muster_agent.postgresql import configuration
+from muster_agent.postgresql.pacemaker import OVERRIDE
+from muster_sim.postgresql import faults
+from muster_sim.postgresql.database import RUN
+from muster_sim.postgresql.scene import Scene
+
+STORIES = []
+
+
+def story(script):
+    STORIES.append(script)
+    return script
+
+
+def strike(scene, name, condition, fault):
+    """Call `fault` with the first action or job of this name whose step makes a condition true."""
+
+    def observe(group):
+        if is_hit := group.name == name and condition(group.node):
+            scene.kernel.later(0, lambda: fault(group))
+        return is_hit
+
+    scene.world.traps.append(observe)
+
+
+def fail_over(scene):
+    faults.cut_power(scene.world, scene.a)
+    scene.wait(lambda: scene.record.primary != "a")
+    scene.life.await_health()
+
+
+@story
+def standby_follows_although_its_job_was_killed_before_the_reload(scene):
+    def names_candidate(node):
+        return b"host=b" in node.files.contents[f"{RUN}/replication.conf"]
+
+    strike(scene, "repoint.lock", names_candidate, scene.kernel.end)
+    fail_over(scene)
+    assert not scene.world.traps
+    assert scene.c.postmaster.source == "b"
+
+
+@story
+def paused_standby_that_lost_its_stream_is_restarted_with_the_primarys_limits(scene):
+    scene.world.settings = (("max_connections", "200"),)
+    faults.kill_server(scene.world, scene.a)
+    scene.cluster.prefer("a")
+    scene.wait(lambda: any(server.is_paused for server in scene.world.list_servers()))
+    for server in [each for each in scene.world.list_servers() if each.is_paused]:
+        server.receiver.sender.end_sender(server.receiver.pid)
+    scene.life.await_health()
+
+
+@story
+def candidate_that_is_cut_off_before_it_writes_the_record_stays_a_standby(scene):
+    scene.halt()
+    scene.a.power_off()
+    scene.cluster.lose(scene.b)
+    assert scene.act("b", "promote") == ocf.ERR_GENERIC
+    assert scene.b.postmaster.is_in_recovery
+
+
+@story
+def standby_that_somebody_has_promoted_is_not_elected_without_the_last_commits(scene):
+    scene.halt()
+    scene.world.check_primary = lambda _: None
+    scene["b"].request_promotion()
+    scene.kernel.sleep(1)
+    scene["b"].stop(10)
+    scene.commit()
+    scene["b"].start()
+    scene.a.postmaster.end("it has crashed")
+    for name in "bc":
+        assert scene.act(name, "promote") == ocf.ERR_GENERIC
+    scene["a"].start()
+    scene.kernel.sleep(1)
+    assert scene.act("b", "promote") == ocf.ERR_GENERIC
+    assert scene.act("c", "promote") == ocf.SUCCESS
+    assert scene.world.has_all_commits(scene.c.database)
+
+
+@story
+def timeline_with_the_number_of_the_primarys_but_another_parent_is_copied_again(scene):
+    scene.halt()
+    scene.world.check_primary = lambda _: None
+    scene["b"].request_promotion()
+    scene.kernel.sleep(1)
+    scene["b"].stop(10)
+    scene.commit()
+    assert scene.act("a", "demote") == scene.act("c", "promote") == ocf.SUCCESS
+    for _ in range(5):
+        scene.commit()
+    scene.c.postmaster.checkpoint()
+    assert scene.act("b", "stop") == scene.act("b", "start") == ocf.SUCCESS
+    scene.wait(lambda: scene.b.database and scene.b.database.is_prefix_of(scene.c.database))
+
+
+@story
+def nobody_copies_after_a_candidate_has_crashed_in_its_promotion(scene):
+    def crash(group):
+        faults.cut_power(scene.world, group.node)
+
+    strike(scene, "promote", lambda node: scene.record.primary == node.name, crash)
+    scene.cluster.prefer("b")
+    scene.wait(lambda: not scene.b.is_on)
+    scene.cluster.prefer(None)
+    scene.life.await_health()
+    assert not scene.world.counts["copies"]
+
+
+@story
+def nobody_copies_after_a_promotion_has_failed_with_its_history_written(scene):
+    def fill(group):
+        group.node.is_full = group.node.has_spare_segment = True
+
+    strike(scene, "promote", lambda _: scene.record.primary == "b", fill)
+    scene.cluster.prefer("b")
+    scene.wait(lambda: scene.cluster.seats["b"].failures)
+    scene.b.is_full = False
+    scene.cluster.prefer(None)
+    scene.life.await_health()
+    assert not scene.world.counts["copies"]
+
+
+@story
+def after_a_forced_promotion_only_a_node_with_other_wal_copies(scene):
+    scene.halt()
+    scene.world.check_primary = lambda _: None
+    scene["c"].stop(10)
+    scene.commit()
+    configuration.write_replication(scene["b"])
+    scene.kernel.sleep(1)
+    scene.commit()
+    scene["a"].stop(10)
+    scene["b"].pacemaker.publish(OVERRIDE, "true")
+    scene.kernel.sleep(1)
+    former = scene.record.generation
+    assert scene.act("b", "promote") == ocf.SUCCESS
+    assert scene.record.generation != former
+    kept = {node: node.database for node in (scene.a, scene.c)}
+    for name in "ac":
+        assert scene.act(name, "stop") == scene.act(name, "start") == ocf.SUCCESS
+    scene.wait(lambda: len(scene.b.postmaster.senders) == 2)
+    assert [node.database is data for node, data in kept.items()] == [False, True]
+
+
+@pytest.mark.parametrize("script", STORIES)
+def test_story(script):
+    Scene().play(script)
