@@ -1,8 +1,6 @@
 """The promotion of a standby, once it has every acknowledged commit."""
 
-import re
 from contextlib import closing, suppress
-from pathlib import Path
 
 from muster_agent.postgresql import (
     configuration,
@@ -90,36 +88,8 @@ def obstacles(
 def promote(server: Server, deadline: float) -> None:
     """Promote this node, or raise StepError. Pacemaker has demoted or fenced the former primary."""
     pacemaker = server.pacemaker
-    newest = _find_newest_timeline(server)
     view, record = _take_record(server, pacemaker, deadline)
-    try:
-        _leave_recovery(server, pacemaker, view, record, deadline)
-    except StepError:
-        with suppress(StepError, OSError):
-            if not server.is_running and view.record is not None:
-                server.kill()
-                if _find_newest_timeline(server) == newest:
-                    _return_record(pacemaker, record, view.record)
-        raise
-
-
-def _find_newest_timeline(server: Server) -> str:
-    """Return the newest one in pg_wal, where a server creates its own before any commit."""
-    names = (each.name for each in (server.data / "pg_wal").iterdir() if _has_content(each))
-    return max((name[:8] for name in names if re.match("[0-9A-F]{8}", name)), default="")
-
-
-def _has_content(path: Path) -> bool:
-    with suppress(FileNotFoundError):
-        return path.stat().st_size > 0  # an empty history only reserves its number
-    return False
-
-
-def _return_record(pacemaker: Pacemaker, record: Record, former: Record) -> None:
-    """Undo a promotion that began no timeline: the next one would take that for abandoned."""
-    view = pacemaker.read()
-    if view.record == record and record.generation == former.generation and view.is_settled():
-        pacemaker.write(former)
+    _leave_recovery(server, pacemaker, view, record, deadline)
 
 
 def _leave_recovery(

@@ -163,9 +163,7 @@ def promoted(
 ) -> Record:
     """Return the record once a candidate has caught up. `generation` is an unused one."""
     own = positions[node]
-    # A primary whose timeline no standby has seen may return with the number that is taken now.
-    is_ambiguous = own.timeline < record.timeline and record.primary not in positions
-    abandons = is_ambiguous or missing_holders(record, node, positions)
+    abandons = missing_holders(record, node, positions)
     # A demoted primary is still restarting, and the next commit may need it.
     others = (record.holders & {*positions, *(() if abandons else online)}) - {node}
     is_alone = not others and min_copies == 1 and not record.is_new

@@ -137,9 +137,8 @@ class Standby:
         if own is None or not (is_usable or (is_forced and not primary)):
             if primary is None:
                 return self._await_data(view, record, own)
-            if own is not None and self._adopt(record):
-                return COPYING
-            return self._replace(self._rebuild.copy, record)
+            is_adopted = own is not None and self._adopt(record)
+            return COPYING if is_adopted else self._replace(self._rebuild.copy, record)
         if server.node in record.holders:
             storage.set_generation(server, record.generation)
         if primary is not None:

@@ -51,25 +51,26 @@ def test_after_a_forced_promotion_only_the_node_with_other_wal_copies(agents, mo
     assert [each.parts[-2] for each in agents.members.root.glob("?/replaced-*")] == ["a"]
 
 
-def test_record_stays_if_the_server_has_ended_on_its_new_timeline(agents, monkeypatch):
-    b, request = agents.b, Server.request_promotion
+def test_server_that_has_ended_on_its_new_timeline_is_rewound(agents, monkeypatch):
+    a, b, c, request = agents.a, agents.b, agents.c, Server.request_promotion
 
     def promote_and_crash(server):
         request(server)
         wait_for(lambda: server.state().is_primary)
         server.kill()
 
-    agents.crash(agents.a)
-    monkeypatch.setattr(Server, "request_promotion", promote_and_crash)
-    assert agents.act(b, "promote") == ocf.ERR_GENERIC
-    assert (agents.record.primary, agents.record.timeline) == ("b", 2)
-
-
-def test_record_stays_while_a_fence_is_pending(agents):
-    agents.crash(agents.a)
-    agents.set("fence-pending", "true")
-    fail_for_lack_of_space(agents, agents.b)
-    assert agents.record.primary == "b"
+    agents.commit(a, 1)
+    assert agents.act(a, "demote") == ocf.SUCCESS
+    agents.monitor_until(lambda: agents.rows(a) and a.state().position, a)
+    with monkeypatch.context() as patch:
+        patch.setattr(Server, "request_promotion", promote_and_crash)
+        assert agents.act(b, "promote") == ocf.ERR_GENERIC
+    agents.crash(b)
+    assert agents.act(c, "promote") == ocf.SUCCESS
+    assert (agents.record.generation, agents.record.timeline) == ("aa", 3)
+    agents.boot(b)
+    agents.monitor_until(lambda: {"a", "b"} <= c.standbys().keys(), a, b, c)
+    assert not any(agents.members.root.glob("?/replaced-*/base"))
 
 
 def test_demotion_of_a_refused_candidate_does_not_wait_for_a_standby_that_is_ahead(agents):

@@ -61,7 +61,7 @@ def test_candidate_streams_from_the_most_advanced_holder():
     [
         (RECORD, at(b=200, c=200), "aa"),
         (RECORD, at(b=200), "new"),  # forced: a and c may have newer commits
-        (replace(RECORD, timeline=2), at(b=200, c=200), "new"),  # timeline 2 is taken twice
+        (replace(RECORD, timeline=2), at(b=200, c=200), "aa"),  # a promotion has failed
     ],
 )
 def test_generation_changes_if_other_data_must_not_be_rewound(record, positions, generation):
