@@ -114,6 +114,21 @@ def nobody_copies_after_a_candidate_has_crashed_in_its_promotion(scene):
 
 
 @story
+def candidate_that_has_crashed_on_its_new_timeline_is_rewound(scene):
+    def crash(server):
+        scene.world.commit()
+        faults.cut_power(scene.world, server.node)
+        del scene.world.note_promotion
+
+    scene.world.note_promotion = crash
+    scene.cluster.prefer("b")
+    scene.wait(lambda: not scene.b.is_on)
+    scene.cluster.prefer(None)
+    scene.life.await_health()
+    assert not scene.world.counts["copies"]
+
+
+@story
 def nobody_copies_after_a_promotion_has_failed_with_its_history_written(scene):
     def fill(group):
         group.node.is_full = group.node.has_spare_segment = True

@@ -59,7 +59,6 @@ DEFECTS = (
         world.NEEDLESS_COPY,
         (
             (rules, "promoted", _abandon_unseen_timeline),
-            (election, "_return_record", lambda *_: None),
             (prefix, "is_prefix", lambda *_: False),
         ),
     ),

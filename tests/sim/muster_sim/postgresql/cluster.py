@@ -292,17 +292,18 @@ class SimCluster:
         current = next((name for name, seat in self.seats.items() if seat.role == PROMOTED), None)
         if chosen == current:
             return False
-        self._notify("pre", "demote" if current else "promote", chosen, current)
         if current is not None:
             self.kernel.sleep(self.random.uniform(0.1, 2))  # the address stops
-            if self._is_aborted(chosen) or self._execute(nodes[current], "demote") != ocf.SUCCESS:
+            if self._is_aborted(chosen):
+                return True
+            if self._execute(nodes[current], "demote", candidate=chosen or "") != ocf.SUCCESS:
                 return True
             if chosen is None or self._is_aborted(chosen):
                 return True
-            self._notify("pre", "promote", chosen, current)
+        self._notify("pre", chosen, current)
         self.kernel.sleep(self.random.uniform(0.05, 0.3))
         if not self._is_aborted(chosen) and self._execute(nodes[chosen], "promote") == ocf.SUCCESS:
-            self._notify("post", "promote", chosen, current)
+            self._notify("post", chosen, current)
         return True
 
     def _is_aborted(self, chosen):
@@ -313,11 +314,13 @@ class SimCluster:
             return True
         return self.choose() != chosen and self.random.random() < 0.7
 
-    def _notify(self, _kind, operation, promoted, demoted):
-        """Do what packaging/ocf/postgresql does."""
+    def _notify(self, kind, promoted, demoted):
+        """Do what packaging/ocf/postgresql does before and after a promotion."""
         for name, seat in self.seats.items():
             node = self.world.nodes[name]
-            if operation != "promote" or name in {promoted, demoted} or seat.is_lost:
+            if not seat.is_lost and (kind == "post" or name == promoted):
+                node.files.remove(f"{RUN}/yielding")
+            if name in {promoted, demoted} or seat.is_lost:
                 continue
             if RUN in node.files.contents and f"{RUN}/promoted" not in node.files.contents:
                 job = node.runtime.job(at(RUN) / "repoint.lock")
@@ -344,7 +347,7 @@ class SimCluster:
         if is_gone() or not seat.is_online:
             return None
         if not is_recurring:
-            self.world.tell(node, f"{action}{' (probe)' if arguments else ''}")
+            self.world.tell(node, f"{action}{' (probe)' if action == 'monitor' else ''}")
         group = seat.action = self.kernel.start(Group(node, action), perform, 0.05)
         deadline = self.kernel.now + _TIMEOUTS[action]
         while not statuses and not is_gone() and self.kernel.now < deadline:
