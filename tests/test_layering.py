@@ -83,7 +83,7 @@ LAYERS = {
     """,
     "muster_supervisor": """
         data
-        drill_files grow_mount
+        drill_files grow_mount space
         observation liveness own_fence successor rejoin_delay report announcer view_lag drill_token
         disks.selection disks.notes
         disks.health

@@ -14,6 +14,7 @@ from muster_common.host.channel import Channel
 from muster_common.host.paths import Paths
 from muster_common.host.runner import Runner
 from muster_common.model.cloud import Contact
+from muster_common.model.disks import Filesystem
 from muster_common.tcp_probe import Target
 from muster_supervisor import liveness
 from muster_supervisor.announcer import Announcer
@@ -79,6 +80,13 @@ class Host:
     def hostname(self) -> str:
         """Return the kernel's name of this node."""
         return os.uname().nodename
+
+    def usage(self, directory: str) -> Filesystem | None:
+        """Return the usage of a directory's file system, None if it cannot be read."""
+        try:
+            return Filesystem.of(directory, os.statvfs(self.paths.below(directory)))
+        except OSError:
+            return None
 
     def unresponsive(self, servers: Mapping[str, str], seconds: float) -> tuple[str, ...]:
         """See `liveness.unresponsive`."""

@@ -17,6 +17,7 @@ from muster_supervisor.duties.growth import GrowthWatch
 from muster_supervisor.duties.logs import LogRequests
 from muster_supervisor.duties.readiness import ReadinessWatch
 from muster_supervisor.duties.retries import Retrier
+from muster_supervisor.duties.space import SpaceWatch
 from muster_supervisor.duties.stack import StackWatch
 from muster_supervisor.duties.store_query import StoreQueries
 from muster_supervisor.duties.units import UnitWatch
@@ -27,6 +28,7 @@ from muster_supervisor.observation import Observation
 from muster_supervisor.observer import Observer
 
 DUTIES: Sequence[Callable[[Host], Duty]] = (
+    SpaceWatch,
     ExpiryWatch,
     Retrier,
     DrillKill,

@@ -16,7 +16,7 @@ from muster_supervisor.loop import DUTIES, Loop
 WATCHDOG = 60.0  # seconds; the unit's WatchdogSec
 # These nodes lack the files that two duties report on, and their Pacemaker always saves the CIB.
 # Nobody asks them for a log.
-_OMITTED = {"readiness", "data", "CIB file", "logs"}
+_OMITTED = {"readiness", "data", "CIB file", "space", "logs"}
 _POLLS = {"address watch": 2.5, "backup": 30.0}  # seconds; their own would dominate a life's cost
 
 
