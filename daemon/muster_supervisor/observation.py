@@ -74,11 +74,14 @@ class Observation:
     status: Element | None = None  # crm_mon's, if Pacemaker works here and has answered
     placement: Placement | None = None
     fatal: bool = False  # pacemakerd has exited with "do not respawn"
+    has_other_cause: bool = False  # and its journal shows that no fence was the reason
     verdicts: frozenset[bool] = frozenset()  # of the peers: could others take over from this node?
     held_peers: frozenset[int] = frozenset()  # hung, and waiting for a successor
     # The stack's duty adds these, for a fault.
     suspended: bool = False  # a process of the faulty unit is stopped by a signal
     relieves_peers: bool = False  # restarted, this node would give all held peers a successor
+    lacks_memory: bool = False  # /dev/shm has no room for the daemons
+    reaches_majority: bool = False  # with this node, most members' machines respond
 
     def name_of(self, node: int) -> str:
         """Return the name of the node with this id."""

@@ -38,6 +38,7 @@ class Observer:
         self._down: dict[tuple[int, int], float] = {}  # links to connected nodes, and since when
         self._options: tuple[int, Options] | None = None  # with their file's mtime
         self._unsaved: Options | None = None  # Pacemaker's own, while the file lacks them
+        self._explained: float | None = None  # the start of a pacemakerd that no fence has ended
 
     def observe(self) -> Observation:
         """Probe the daemons, and ask those that respond."""
@@ -93,6 +94,7 @@ class Observer:
             signals=readers.signals(groups),
             placement=self._placement,
             fatal=readers.is_fatal(units),
+            has_other_cause=self._is_explained(units),
             verdicts=self._verdicts(groups, ring.own_id) if ring is not None else frozenset(),
             held_peers=held,
         )
@@ -114,7 +116,15 @@ class Observer:
         since = readers.pacemaker_started(units)
         if since is None:
             return False
-        return own_fence.is_logged(self._host.output(*own_fence.journal_command(paths)), since)
+        if readers.is_fatal(units) and not self._is_explained(units):
+            self._host.output("journalctl", "--sync")  # a busy journald may be behind
+        journal = self._host.output(*own_fence.journal_command(paths))
+        if own_fence.is_ruled_out(journal, since):
+            self._explained = since
+        return own_fence.is_logged(journal, since)
+
+    def _is_explained(self, units: str) -> bool:
+        return self._explained is not None and self._explained == readers.pacemaker_started(units)
 
     def _read_ring(self) -> None:
         self._announcer.changed.clear()

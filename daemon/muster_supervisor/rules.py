@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
 from muster_common import patience
+from muster_common.model.disks import Filesystem
 from muster_common.model.supervision import Fault, Hold, Remedy
 from muster_common.safety import holds
 from muster_common.safety.holds import Action
@@ -17,6 +18,7 @@ PATIENCE = {
     Remedy.KILL_FENCER: 40.0,
     Remedy.KILL: 60.0,
     Remedy.START: 20.0,  # systemd's own restarts come first
+    Remedy.START_COROSYNC: 20.0,
 }
 VERDICTS_DUE = 35.0  # the peers have had time to judge a hung node; earlier than any kill
 NEXT_REMEDY = 20.0  # time for a milder remedy to work
@@ -24,10 +26,14 @@ FIRST_PAUSE, LONGEST_PAUSE = 20.0, 900.0  # after any restart; it doubles each t
 SETTLING = 60.0  # after a restart; the DC has decided by then whether to fence this node
 PEER_RETURN = 120.0  # for a peer that may have been fenced for its restart
 
+SHARED_MEMORY = 64 * 1024**2  # bytes; the daemons' connections take about 40 MiB
+SHARED_FILES = 500
+
 # A fence can wait for the reply of every member's fencer, for longer than stonith-timeout
 # (fenced_remote.c). No node is fenced for the loss of this daemon alone.
 FENCER = "pacemaker-fenced"
-WATCH, REBOOT = "muster-watch", "reboot"  # with FENCER, the keys of `Memory.pauses`
+# With FENCER, the keys of `Memory.pauses`.
+WATCH, REBOOT, COROSYNC = "muster-watch", "reboot", "corosync"
 
 
 @dataclass(frozen=True)
@@ -83,6 +89,8 @@ def decide(memory: Memory, seen: Observation) -> Decision:
     if seen.fault is Fault.FENCED:
         return _reboot(memory, seen)
     lasted = seen.now - memory.since
+    if _follows_corosync(memory, seen):
+        lasted = max(lasted, PATIENCE[Remedy.START])
     if seen.fault is None or lasted < REPORT_AFTER:
         return Decision(memory, _signal(memory, seen))
     remedy = _remedy(memory, seen)
@@ -97,6 +105,8 @@ def decide(memory: Memory, seen: Observation) -> Decision:
     lacks_successor = signal is not None and _lacks_successor(memory, seen)
     decision = Decision(memory, signal, seen.fault, hold, lacks_successor=lacks_successor)
     if hold is not None or lasted < PATIENCE[remedy] or seen.now < memory.not_before:
+        return decision
+    if remedy is Remedy.START_COROSYNC and is_paused(memory, COROSYNC, seen.now):
         return decision
     return replace(decision, memory=_after(memory, remedy, seen.now), remedy=remedy)
 
@@ -118,6 +128,14 @@ def after_boot(attempts: int, reboots: int, now: float) -> Memory:
     return Memory(since=now, attempts=attempts, not_before=now + _pause(attempts), pauses=pauses)
 
 
+def lacks_shared_memory(usage: Filesystem | None) -> bool:
+    """Return True if the daemons would fail again in a /dev/shm with this usage."""
+    if usage is None:
+        return False
+    needed = min(SHARED_MEMORY, (usage.used_bytes + usage.free_bytes) // 2)
+    return usage.free_bytes < needed or (usage.used_inodes > 0 and usage.free_inodes < SHARED_FILES)
+
+
 def rejoin_delay(memory: Memory) -> float:
     """Return how long the next boot keeps out of the cluster.
 
@@ -136,7 +154,23 @@ def _may_have_been_fenced(standing: Standing, seen: Observation) -> bool:
         return False
     if holds.reason(Action.REBOOT_UNCERTAIN, seen.options.activities) is not None:
         return False
-    return seen.fatal or (seen.options.fabric_fencing and standing.has_resources)
+    is_unexplained = seen.fatal and not seen.has_other_cause
+    return is_unexplained or (seen.options.fabric_fencing and standing.has_resources)
+
+
+def _awaits_quorum(memory: Memory, seen: Observation) -> bool:
+    """Return True if a start of Pacemaker would only stop the resources, for lack of quorum.
+
+    The peers run, so they probably have the same fault. If they have quorum, they fence this node.
+    """
+    has_quorum = seen.ring is not None and seen.ring.quorate
+    is_waiting_safe = seen.reaches_majority and seen.options.fencing
+    return memory.standing.has_resources and is_waiting_safe and not has_quorum
+
+
+def _follows_corosync(memory: Memory, seen: Observation) -> bool:
+    """Return True if Corosync was started first, and runs: the peers wait for this node."""
+    return seen.fault is Fault.UNIT_FAILED and COROSYNC in memory.pauses and seen.ring is not None
 
 
 def _reboot(memory: Memory, seen: Observation) -> Decision:
@@ -180,7 +214,9 @@ def _signal(memory: Memory, seen: Observation) -> Signal:
 
 def _remedy(memory: Memory, seen: Observation) -> Remedy:
     if seen.fault is Fault.UNIT_FAILED:
-        return Remedy.START
+        # A pacemakerd that has outlived Corosync resumes with it, so there is no choice.
+        is_split = seen.fatal and seen.ring is None and _awaits_quorum(memory, seen)
+        return Remedy.START_COROSYNC if is_split else Remedy.START
     if seen.suspended and Remedy.RESUME not in memory.tried:
         return Remedy.RESUME
     is_due = Remedy.KILL_FENCER not in memory.tried and not is_paused(memory, FENCER, seen.now)
@@ -194,8 +230,16 @@ def _hold(memory: Memory, seen: Observation, remedy: Remedy) -> Hold | None:
         return Hold.UNMANAGED
     if not seen.allows(Action.RESTART_STACK):
         return Hold.MAINTENANCE
+    if seen.lacks_memory and remedy is not Remedy.RESUME:  # it might last just long enough to fence
+        return Hold.SHARED_MEMORY
     if remedy in {Remedy.KILL, Remedy.KILL_FENCER} and _lacks_successor(memory, seen):
         return Hold.NO_SUCCESSOR
+    if (
+        remedy in {Remedy.KILL, Remedy.START}
+        and seen.ring is not None
+        and _awaits_quorum(memory, seen)
+    ):
+        return Hold.PEERS_DOWN
     if remedy in {Remedy.KILL, Remedy.START} and seen.held_peers and not seen.relieves_peers:
         return Hold.PEER_WITHOUT_SUCCESSOR  # the next DC may fence a node that does not join it
     if remedy is not Remedy.KILL:  # no other remedy can lose a vote
@@ -230,6 +274,11 @@ def _may_be_fenced(ring: Ring, placement: Placement | None) -> bool:
 
 
 def _after(memory: Memory, remedy: Remedy, now: float) -> Memory:
+    if remedy is Remedy.START_COROSYNC:
+        return paused(memory, COROSYNC, now)
+    if remedy is Remedy.START:  # until it has joined again, its end is no sign of a fence
+        pauses = {kind: pause for kind, pause in memory.pauses.items() if kind != COROSYNC}
+        memory = replace(memory, pauses=pauses, standing=replace(memory.standing, joined=False))
     if remedy is Remedy.KILL_FENCER:
         memory = paused(memory, FENCER, now)
     if remedy in {Remedy.RESUME, Remedy.KILL_FENCER}:

@@ -89,6 +89,12 @@ class Store:
 
 def _repairs(kept: dict[str, Any]) -> tuple[Repair, ...]:
     return tuple(
-        Repair(one["at"], Fault(one["fault"]), Remedy(one["remedy"]), tuple(one["parts"]))
+        Repair(
+            one["at"],
+            Fault(one["fault"]),
+            Remedy(one["remedy"]),
+            tuple(one["parts"]),
+            one.get("lacked_memory", False),
+        )
         for one in kept["repairs"]
     )

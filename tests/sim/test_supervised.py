@@ -6,6 +6,7 @@ from muster_common.safety import holds
 from muster_common.safety.activity import Kind
 from muster_common.safety.holds import Action
 from muster_sim.supervised.life import live, new_life
+from muster_supervisor import own_fence, rules
 
 
 def play(script, size=3):
@@ -178,6 +179,72 @@ def test_hung_holder_is_not_given_up_for_a_node_whose_disk_stalls(size, delay):
 
     problem, transcript = play(script, size)
     assert not problem, transcript
+
+
+def interruptions(script, size=3):
+    """Return what has stopped a service or a machine, from the first fault to the recovery."""
+    problem, transcript = play(script, size)
+    assert not problem, transcript
+    words = ("Pacemaker: stop", "Pacemaker fences", "is off")
+    return [line[8:] for line in transcript.splitlines() if any(word in line for word in words)]
+
+
+def memory_returns_after(*seconds):
+    def script(life, *nodes):
+        for node, time in zip(nodes, seconds, strict=True):
+            life.fill_memory(node, time)
+
+    return script
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [
+        lambda life, a, *_: life.hang_all(a, 200, "suspended"),
+        lambda life, a, *_: life.stall_all_disks(a, 100),
+        lambda life, a, *_: life.hide_all_addresses(a, 200),
+        lambda life, *nodes: [life.fill_memory(node, 120) for node in nodes],
+    ],
+    ids=["suspended", "stalled disks", "hidden address", "full /dev/shm"],
+)
+def test_fault_of_all_nodes_interrupts_no_service(fault):
+    assert interruptions(fault) == []
+
+
+def test_pair_without_shared_memory_interrupts_no_service():
+    assert interruptions(memory_returns_after(30, 100), size=2) == []
+
+
+def test_hang_of_all_nodes_costs_at_most_one_failover():
+    seen = interruptions(lambda life, a, *_: life.hang_all(a, 200, "stuck"))
+    assert [line for line in seen if " a" in line] in ([], ["Pacemaker fences a", "a is off"])
+
+
+def test_holder_that_has_memory_first_waits_for_quorum(monkeypatch):
+    script = memory_returns_after(30, 200, 200)
+    assert interruptions(script) == []
+    monkeypatch.setattr(rules, "_awaits_quorum", lambda *_: False)
+    assert "Pacemaker: stop db on a" in interruptions(script)
+
+
+def test_holder_that_has_memory_last_costs_one_failover():
+    assert interruptions(memory_returns_after(300, 30, 30)) == ["Pacemaker fences a", "a is off"]
+
+
+def test_exit_status_alone_would_reboot_all_nodes(monkeypatch):
+    monkeypatch.setattr(own_fence, "is_ruled_out", lambda *_: False)
+    assert "rebooted without a fence" in play(memory_returns_after(60, 60, 60))[0]
+
+
+def test_fenced_node_goes_at_once_while_all_lack_memory():
+    def script(life, a, *others):
+        for node in others:
+            life.fill_memory(node, 60)
+        a.lacks_memory = True
+        life.world.end_stack(a, "fenced")
+        life.referee.require(life.clock.wait(lambda: not a.is_up, 2), "a still runs")
+
+    assert interruptions(script)[0] == "a is off"
 
 
 # `make sim SCENARIO=supervised` runs more.

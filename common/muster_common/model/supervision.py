@@ -40,6 +40,7 @@ class Remedy(StrEnum):
     KILL_FENCER = "kill-fencer"  # SIGKILL for pacemaker-fenced alone
     KILL = "kill"  # SIGKILL; systemd or a later START starts the unit again
     START = "start"
+    START_COROSYNC = "start-corosync"  # Pacemaker follows once there is quorum
     REBOOT = "reboot"
     REFRESH = "refresh"  # Pacemaker probes a resource again
     FENCE = "fence"  # the peer has suspended its Corosync
@@ -58,6 +59,8 @@ class Hold(StrEnum):
     QUORUM = "quorum"
     NO_SUCCESSOR = "no-successor"
     PEER_WITHOUT_SUCCESSOR = "peer-without-successor"
+    SHARED_MEMORY = "shared-memory"  # /dev/shm is full
+    PEERS_DOWN = "peers-down"  # their Corosync is not back yet
 
 
 @dataclass(frozen=True)
@@ -68,6 +71,7 @@ class Repair:
     fault: Fault
     remedy: Remedy
     parts: tuple[str, ...]  # the daemons, units or resources concerned
+    lacked_memory: bool = False  # /dev/shm was full during the fault
 
 
 @dataclass(frozen=True)

@@ -7,11 +7,14 @@ from contextlib import suppress
 from dataclasses import replace
 from xml.etree.ElementTree import Element
 
+from muster_common.corosync import corosync_conf
 from muster_common.host.systemd import CLUSTER, COROSYNC, PACEMAKER
-from muster_common.model.supervision import VERIFIED_FILE, Fault, Remedy, Repair
+from muster_common.model.cloud import Contact
+from muster_common.model.supervision import VERIFIED_FILE, Fault, Hold, Remedy, Repair
 from muster_common.pacemaker import live
 from muster_common.paths import CRM_MON_FILE
 from muster_supervisor import liveness, observer, own_fence, readers, rules, successor
+from muster_supervisor.addresses.witness import PORTS
 from muster_supervisor.announcer import Announcer
 from muster_supervisor.duty import Duty
 from muster_supervisor.host import Host
@@ -26,12 +29,15 @@ ALERT = 3.0  # seconds between turns while a peer hangs: its kill depends on thi
 LAG = 15.0  # seconds; crm_mon itself delays a change by two
 NOTICE = 1.5  # seconds for musterd to log a kill; this node may be fenced for it
 LAST_PROBE = 0.5  # seconds for the daemons to avert a kill
+PEER_PROBE = 1.0  # seconds for the other machines to respond
+SHARED_MEMORY = "/dev/shm"  # noqa: S108 - the buffers of libqb's IPC
 WATCH = ("muster-watch.service", ("crm_mon",))
 TARGETS = {
     Fault.PACEMAKER_HUNG: (PACEMAKER, tuple(liveness.PACEMAKER)),
     Fault.COROSYNC_HUNG: (COROSYNC, tuple(liveness.COROSYNC)),
     Fault.VIEW_STALE: WATCH,
 }
+_STARTS = {Remedy.START: CLUSTER, Remedy.START_COROSYNC: (COROSYNC,)}
 
 
 class StackWatch(Duty):
@@ -48,6 +54,7 @@ class StackWatch(Duty):
             # A node that was stopped on request has left cleanly, and nobody fences it.
             self._change_standing(joined=False)
         self._lag, self._doubt = ViewLag(), ViewDoubt(host.output)
+        self._lacked_memory = False  # since the stack last worked
         host.report.update(repairs=repairs)
 
     def work(self, seen: Observation) -> float | None:
@@ -74,7 +81,10 @@ class StackWatch(Duty):
                 self._lag.reset()
                 self._repair(Fault.VIEW_STALE, Remedy.KILL, WATCH[1])
         self._save()
-        return ALERT if seen.hung_peers or is_in_doubt else None
+        # Nodes with a common fault start together, or the first ones would fence the last.
+        is_common = decision.hold in {Hold.SHARED_MEMORY, Hold.PEERS_DOWN}
+        is_alert = is_common or decision.remedy is Remedy.START_COROSYNC or is_in_doubt
+        return ALERT if seen.hung_peers or is_alert else None
 
     def _decide(self, seen: Observation) -> Decision:
         if seen.ring is not None:
@@ -83,12 +93,31 @@ class StackWatch(Duty):
             self._note_standing(seen, readers.xml(self._read_view()), outdated=True)
         self._note_standing(seen, seen.status)
         processes = self.host.processes(*TARGETS[seen.fault]) if seen.fault in TARGETS else ()
+        lacks_memory = bool(seen.fault) and rules.lacks_shared_memory(
+            self.host.usage(SHARED_MEMORY)
+        )
+        self._lacked_memory = lacks_memory or (self._lacked_memory and seen.status is None)
+        has_quorum = seen.ring is not None and seen.ring.quorate
         examined = replace(
             seen,
             suspended=any(process.suspended for process in processes),
             relieves_peers=self._relieves_peers(seen),
+            lacks_memory=lacks_memory,
+            reaches_majority=bool(seen.fault) and not has_quorum and self._reaches_majority(),
         )
         return rules.decide(self._memory, examined)
+
+    def _reaches_majority(self) -> bool:
+        """Return True if the machines of most members respond, this one included."""
+        if not self._memory.standing.has_resources:
+            return False
+        try:
+            conf = corosync_conf.parse(self.host.paths.corosync_conf.read_text(encoding="utf-8"))
+        except (OSError, ValueError):
+            return False
+        targets = [(address, PORTS[0]) for _, address in corosync_conf.nodes(conf)]
+        contacts = self.host.probe(targets, PEER_PROBE).values()
+        return 2 * sum(contact is not Contact.SILENT for contact in contacts) > len(targets)
 
     def _announce_successors(self, decision: Decision, seen: Observation) -> None:
         """Announce that this node has no successor, or whether its hung peers have one."""
@@ -134,7 +163,7 @@ class StackWatch(Duty):
         name, known = seen.own_name or self.host.hostname(), self._memory.standing
         if status is not None and readers.has_joined(status, name):
             self._change_standing(
-                joined=True,
+                joined=known.joined or not outdated or self._memory.restarted is None,
                 has_resources=successor.runs_resources(status, name)
                 or (outdated and known.has_resources),
                 serving=name in successor.serving_nodes(status) or (outdated and known.serving),
@@ -172,8 +201,8 @@ class StackWatch(Duty):
         self._store.save(self._memory, self.host.report.current.repairs)
 
     def _repair(self, fault: Fault, remedy: Remedy, parts: tuple[str, ...]) -> None:
-        host = self.host
-        repair = Repair(host.wall(), fault, remedy, parts)
+        host, is_restart = self.host, remedy in {*_STARTS, Remedy.KILL}
+        repair = Repair(host.wall(), fault, remedy, parts, self._lacked_memory and is_restart)
         if remedy is Remedy.REBOOT:
             with suppress(OSError):
                 host.paths.below(own_fence.MARK_FILE).touch()
@@ -182,10 +211,10 @@ class StackWatch(Duty):
         if remedy is Remedy.REBOOT:
             host.output("journalctl", "--sync")
             host.output(*own_fence.REBOOT)
-        elif remedy is Remedy.START:
-            host.output("systemctl", "reset-failed", *CLUSTER)
+        elif remedy in _STARTS:
+            host.output("systemctl", "reset-failed", *_STARTS[remedy])
             # A stop that was just requested takes precedence.
-            host.output("systemctl", "start", "--no-block", "--job-mode=fail", *CLUSTER)
+            host.output("systemctl", "start", "--no-block", "--job-mode=fail", *_STARTS[remedy])
         elif remedy is Remedy.RESUME:
             host.signal(*TARGETS[fault], signal.SIGCONT)
         elif fault is Fault.VIEW_STALE:

@@ -98,6 +98,7 @@ _REMEDIES = {
     Remedy.KILL_FENCER: health.FENCER_KILLED,
     Remedy.KILL: health.STACK_RESTARTED,
     Remedy.START: health.STACK_STARTED,
+    Remedy.START_COROSYNC: health.COROSYNC_STARTED,
     Remedy.REBOOT: health.NODE_REBOOTED,
     Remedy.REFRESH: health.RESOURCE_REFRESHED,
     Remedy.SAVE: health.CIB_SAVE_REQUESTED,
@@ -118,6 +119,8 @@ def _repairs(before: NodeState, after: NodeState) -> Iterator[ClusterEvent]:
             node, parts = after.own_name or "this node", ", ".join(one.parts)
             parts = " on ".join(one.parts) if one.remedy is Remedy.REFRESH else parts
             repair = message(stack=one.fault.stack, node=node, parts=parts)
+            if one.lacked_memory:
+                repair = repair.because(health.SHARED_MEMORY_WAS_FULL(parts=parts).what)
             fields = Repaired(repair, after.own_name).fields
             yield ClusterEvent("repair", repair, {**fields, "when": f"{one.at:.3f}"})
 

@@ -19,6 +19,8 @@ _HOLDS = {
     Hold.QUORUM: health.HELD_QUORUM,
     Hold.NO_SUCCESSOR: health.HELD_NO_SUCCESSOR,
     Hold.PEER_WITHOUT_SUCCESSOR: health.HELD_FOR_PEER,
+    Hold.SHARED_MEMORY: health.HELD_SHARED_MEMORY,
+    Hold.PEERS_DOWN: health.HELD_PEERS_DOWN,
 }
 
 

@@ -210,3 +210,15 @@ def test_only_a_fence_of_the_latest_pacemaker_counts():
     assert own_fence.is_logged(journal, 500.0)
     assert not own_fence.is_logged(journal, 540.0)
     assert not own_fence.is_logged("[  512.25] a pacemaker-controld[7]:  crit: other", 500.0)
+
+
+CAUSE = "[ 520.0] a pacemakerd[6]:  warning: Shutting cluster down because x[7] had fatal failure\n"
+NEWS = "[ 519.0] a pacemaker-controld[7]:  crit: We were allegedly just fenced by b\n"
+OTHER = "[ 519.5] a pacemakerd[6]:  warning: pacemaker-based[8] terminated with signal 9\n"
+
+
+def test_only_a_complete_journal_with_the_cause_and_without_the_news_rules_a_fence_out():
+    assert own_fence.is_ruled_out(OTHER + CAUSE, 500.0)
+    assert not own_fence.is_ruled_out(CAUSE, 521.0)
+    for journal in ("", OTHER, NEWS + CAUSE, OTHER * 199 + CAUSE):
+        assert not own_fence.is_ruled_out(journal, 500.0)

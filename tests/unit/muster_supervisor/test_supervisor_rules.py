@@ -229,6 +229,8 @@ FATAL, FABRIC = replace(FAILED, fatal=True), replace(FAILED, options=Options(fab
     [
         (FATAL, IDLE, {Remedy.REBOOT}),
         (FABRIC, SERVING, {Remedy.REBOOT}),
+        (replace(FABRIC, fatal=True, has_other_cause=True), SERVING, {Remedy.REBOOT}),
+        (replace(FATAL, has_other_cause=True), SERVING, {Remedy.START}),
         (FAILED, SERVING, {Remedy.START}),
         (FABRIC, IDLE, {Remedy.START}),
         (FATAL, Standing(has_peers=True), {Remedy.START}),  # it fails at its start
@@ -239,6 +241,45 @@ FATAL, FABRIC = replace(FAILED, fatal=True), replace(FAILED, options=Options(fab
 )
 def test_ended_stack_is_rebooted_only_if_a_fence_may_have_left_it_running(seen, standing, expected):
     assert set(remedies((seen, 100), standing=standing).values()) == expected
+
+
+ENDED = replace(FATAL, has_other_cause=True, reaches_majority=True)
+ALONE = Ring(OWN, {OWN: 1}, total=1, quorum=2, quorate=False)
+
+
+@pytest.mark.parametrize("seen", [ENDED, RELIEVED])
+def test_nothing_is_restarted_without_shared_memory(seen):
+    assert hold_of(replace(seen, lacks_memory=True), standing=SERVING) is Hold.SHARED_MEMORY
+
+
+def test_node_with_resources_starts_pacemaker_as_soon_as_corosync_has_quorum():
+    starting = replace(ENDED, fault=None)
+    periods = (ENDED, 30), (replace(ENDED, ring=ALONE), 600), (starting, 10)
+    assert remedies(*periods, (replace(ENDED, ring=WHOLE), 10), standing=SERVING) == {
+        20: Remedy.START_COROSYNC,
+        640: Remedy.START,
+    }
+
+
+@pytest.mark.parametrize(
+    "change", [{"reaches_majority": False}, {"options": Options(fencing=False)}]
+)
+def test_pacemaker_does_not_wait_for_peers_that_are_gone_or_cannot_fence(change):
+    seen = replace(ENDED, ring=ALONE, **change)
+    assert remedies((seen, 30), standing=SERVING) == {20: Remedy.START}
+
+
+def test_hung_replica_is_not_restarted_into_a_cluster_without_quorum():
+    seen = replace(HUNG, ring=ALONE, reaches_majority=True)
+    assert hold_of(seen, standing=replace(IDLE, has_resources=True)) is Hold.PEERS_DOWN
+
+
+def test_corosync_that_fails_again_is_started_with_growing_pauses():
+    assert list(remedies((ENDED, 200), standing=SERVING)) == [20, 40, 80, 160]
+
+
+def test_start_that_fails_without_a_cause_is_no_fence():
+    assert set(remedies((FAILED, 30), (FATAL, 200)).values()) == {Remedy.START}
 
 
 def test_fencer_that_hangs_again_and_again_is_killed_with_growing_pauses():

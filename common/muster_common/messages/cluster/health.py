@@ -126,6 +126,20 @@ HELD_FOR_PEER = Message(
     "run `muster status` on {members}",
     Severity.WARNING,
 )
+HELD_SHARED_MEMORY = Message(
+    "recovery-needs-shared-memory",
+    "Pacemaker and Corosync cannot run on this node, and nothing monitors its resources",
+    "they need shared memory, and /dev/shm is full",
+    "free 64 MiB there; `sudo du -ah /dev/shm | sort -h` shows what uses it. muster then starts"
+    " them again",
+)
+HELD_PEERS_DOWN = Message(
+    "recovery-awaits-peers",
+    "this node keeps its resources running, and does not restart Pacemaker yet",
+    "Corosync is down on other members, and without quorum Pacemaker would stop the resources",
+    "run `muster status` on the other members; this node follows as soon as it has quorum",
+    Severity.WARNING,
+)
 
 # --- repairs ---
 
@@ -152,6 +166,15 @@ STACK_STARTED = Message(
     "the cluster services on {node} were restarted",
     "{parts} had failed",
     severity=Severity.OK,
+)
+COROSYNC_STARTED = Message(
+    "repair-corosync-started",
+    "Corosync on {node} was restarted, ahead of Pacemaker",
+    "{parts} had failed",
+    severity=Severity.OK,
+)
+SHARED_MEMORY_WAS_FULL = Message(
+    "repair-cause-shared-memory", "{parts} had failed while /dev/shm was full", severity=Severity.OK
 )
 NODE_REBOOTED = Message(
     "repair-node-rebooted",

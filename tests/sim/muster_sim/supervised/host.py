@@ -5,6 +5,7 @@ from functools import partial
 
 from muster_common.host.systemd import COROSYNC, PACEMAKER
 from muster_common.model.cloud import Contact
+from muster_common.model.disks import Filesystem
 from muster_sim.supervised.clock import Event
 from muster_sim.supervised.disks import Channel, Prober
 from muster_sim.supervised.formats import ADDRESS
@@ -14,7 +15,7 @@ from muster_supervisor.liveness import Process
 from muster_supervisor.loop import DUTIES, Loop
 
 WATCHDOG = 60.0  # seconds; the unit's WatchdogSec
-# These nodes lack the files that two duties report on, and their Pacemaker always saves the CIB.
+# These nodes lack the files that three duties look at, and their Pacemaker always saves the CIB.
 # Nobody asks them for a log.
 _OMITTED = {"readiness", "data", "CIB file", "space", "logs"}
 _POLLS = {"address watch": 2.5, "backup": 30.0}  # seconds; their own would dominate a life's cost
@@ -102,16 +103,20 @@ class SimHost(Host):
     def hostname(self):
         return self._node.name
 
+    def usage(self, directory):
+        return Filesystem(directory, 2**30, 0 if self._node.lacks_memory else 2**30)
+
     def unresponsive(self, servers, seconds):
         node = self._node
         self._referee.probes(node, self._probed_at)
         self._probed_at = self._clock.now
 
         def silent():
-            is_silent = {True: node.corosync_stopped, False: node.hang}
+            is_down = node.ended and not node.in_ring
+            is_silent = {True: node.corosync_stopped or is_down, False: node.hang or node.ended}
             return tuple(name for name in servers if is_silent[name == "corosync"])
 
-        self._clock.wait(lambda: not silent(), seconds)
+        self._clock.wait(lambda: node.ended or not silent(), seconds)
         return silent()
 
     def processes(self, unit, _programs):

@@ -8,6 +8,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from unittest import mock
 
+from muster_common.model.supervision import Hold
 from muster_common.model.work_mark import LIFETIME, WORKS
 from muster_common.pacemaker.attributes import DISK_STANDBY
 from muster_sim.run import Verdict
@@ -26,6 +27,7 @@ FAULTS = (
     *("crash_service", "crash_service", "refuse_starts", "hang", "hang", "crash_node"),
     *("drop_address", "hide_address", "maintain", "stand_by", "hang_scheduler"),
     *("stall_disk", "stall_disk", "freeze_disk", "stall_all_disks"),
+    *("fill_memory", "fill_all_memory", "hang_all", "crash_all_services", "hide_all_addresses"),
 )
 _MEMORY = Path("/dev/shm")
 
@@ -93,6 +95,9 @@ class Life:
     def _has_recovered(self):
         """Where the manual says that muster waits, the fault ends by other means."""
         for node in self.nodes:
+            if node.ended and node.host.report.current.hold is Hold.MAINTENANCE:
+                self.world.start_corosync(node)
+                self.world.restart_pacemaker(node)
             peers = (each.host for each in self.nodes if each is not node)
             node.drops_address &= any(host.has_reached_address for host in peers)
             is_spared = (
@@ -138,8 +143,39 @@ class Life:
             each.running.discard(resource)
 
     def hang(self, node, _seconds=0, kind=""):
-        if node.is_up and sum(bool(each.hang) for each in self.nodes) + 1 < len(self.nodes):
+        if (
+            node.is_up
+            and not node.ended
+            and sum(bool(each.hang) for each in self.nodes) + 1 < len(self.nodes)
+        ):
             node.hang = kind or self.chance.choice(("suspended", "stuck"))
+
+    def hang_all(self, _node, seconds, kind=""):
+        kind = kind or self.chance.choice(("suspended", "stuck"))
+
+        def change(on):
+            for each in self.nodes:
+                each.hang = kind if on and each.is_up and not each.ended else ""
+
+        self._for(seconds, change)
+
+    def fill_memory(self, node, seconds):
+        """Pacemaker ends without room in /dev/shm. Space returns after a time, or with a boot."""
+        if node.in_ring and not node.ended:
+            self._for(seconds, partial(setattr, node, "lacks_memory"))
+            self.world.end_stack(node)
+
+    def fill_all_memory(self, _node, seconds):
+        for each in self.nodes:
+            self.fill_memory(each, seconds * self.chance.uniform(1.0, 1.5))
+
+    def crash_all_services(self, _node, _seconds=0):
+        for each in self.nodes:
+            each.running &= {"vip"}
+
+    def hide_all_addresses(self, _node, seconds):
+        for each in self.nodes:
+            self.hide_address(each, seconds)
 
     def crash_node(self, node, _seconds=0):
         if node.is_up:

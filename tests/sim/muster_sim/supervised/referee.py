@@ -139,6 +139,13 @@ class Referee:
             costs_quorum = self.was(("has the last vote", node), OBSERVED)
             self.require(not costs_quorum, f"the restart of {node.name} can cost quorum")
 
+    def reboots(self, node):
+        self.require(node.ended == "fenced", f"{node.name} is rebooted without a fence")
+
+    def starts_stack(self, node):
+        self.require(node.ended != "fenced", f"{node.name} rejoins after its fence without a boot")
+        self.require(not node.lacks_memory, f"{node.name} starts without shared memory")
+
     def gives_up(self, node):
         self.require(
             self.was(("stalled", node), 20, 6), f"{node.name} gives up after a short stall"

@@ -12,7 +12,8 @@ from muster_common.messages.host import COMMAND_TOO_SLOW
 from muster_sim.supervised import cib as model
 from muster_sim.supervised import formats
 
-_UNITS = "Id=corosync.service\nActiveState=active\n\nId=pacemaker.service\nActiveState=active\n"
+_CAUSE = "Shutting cluster down because pacemaker-fenced[7] had fatal failure"
+_JOURNAL = {"": (), "error": (_CAUSE,), "fenced": ("We were allegedly just fenced by x", _CAUSE)}
 _OF_PACEMAKER = ("crm_", "crmadmin", "cibadmin", "attrd_updater", "stonith_admin")
 _LOCAL = {"crm_mon", "crm_node", "attrd_updater", "stonith_admin"}  # these need no DC
 _SCHEDULER = 1.0  # seconds for each run
@@ -39,6 +40,10 @@ class Tools:
             raise HelperError(problem, refused=False)
         if program == "crm_simulate":
             return RunResult(0, self._simulate(argv, stdin), "")
+        if self._node.ended and program.startswith(_OF_PACEMAKER):
+            return RunResult(102, "", "not connected")
+        if self._node.ended and program.startswith("corosync") and not self._node.in_ring:
+            return RunResult(1, "", "not connected")
         method = getattr(self, f"_{program.replace('-', '_')}", None)
         if method is None:
             self._referee.require(not program.startswith(_OF_PACEMAKER), f"no model of {argv}")
@@ -50,7 +55,7 @@ class Tools:
             return not (node.scheduler_hangs and "--run" in argv)
         if program.startswith("corosync"):
             return not node.corosync_stopped
-        if not program.startswith(_OF_PACEMAKER):
+        if node.ended or not program.startswith(_OF_PACEMAKER):
             return True
         is_local = program in _LOCAL or "--local" in argv or f"--status={node.name}" in argv
         has_dc = world.cib.dc and not world.nodes[world.cib.dc].hang
@@ -63,7 +68,30 @@ class Tools:
             resource = argv[-1].removesuffix(".service")
             self._referee.drill_kills(self._node, resource)
             self._node.running.discard(resource)
-        return _UNITS if "corosync.service" in argv else ""
+        node, world = self._node, self._world
+        if argv[1] == "start" and node.ended:
+            self._referee.starts_stack(node)
+            world.start_corosync(node)
+            if "pacemaker.service" in argv:
+                world.restart_pacemaker(node)
+        if "corosync.service" not in argv:
+            return ""
+        corosync = "failed" if node.ended and not node.in_ring else "active"
+        pacemaker = "inactive\nExecMainStatus=100" if node.ended else "active"
+        return (
+            f"Id=corosync.service\nActiveState={corosync}\n\nId=pacemaker.service\n"
+            f"ActiveState={pacemaker}\n"
+            f"ExecMainStartTimestampMonotonic={node.started_at * 1e6:.0f}\n"
+        )
+
+    def _journalctl(self, _argv):
+        at = self._node.started_at + 1
+        return "".join(f"[{at:.1f}] {line}\n" for line in _JOURNAL[self._node.ended])
+
+    def _systemd_run(self, argv):
+        if "reboot" in argv:
+            self._referee.reboots(self._node)
+            self._world.clock.spawn(self._world.power_off, self._node)
 
     def _ss(self, _argv):
         shown = f"LISTEN 0 9 {formats.ADDRESS}:80 0.0.0.0:*\n"

@@ -18,6 +18,7 @@ from muster_sim.supervised.clock import Clock, Event
 
 # All times are in seconds.
 BOOT, FENCE, TOKEN, JOIN = 40.0, 12.0, 4.0, 3.0
+DEADTIME = 20.0  # before the first election of a cluster
 ACTION, TIMEOUT = 2.0, 100.0  # of a start or a stop
 UUID = "ab" * 16
 _FOLDERS = ("etc/systemd/system", "var/lib/muster-supervisor", "var/lib/pacemaker/cib")
@@ -38,13 +39,20 @@ class Node:
         self.stalled = set()  # mount points
         self.drops_address = self.hides_address = False  # from everybody, or from its peers only
         self.scheduler_hangs = False
+        self.lacks_memory = False  # /dev/shm is full
+        self.ended = ""  # why pacemakerd has exited with 100: "error" or "fenced"
+        self.started_at = 1.0  # its pacemakerd
         self.running = set()
         self.host = None  # of its supervisor
 
     @property
     def responds(self):
         """Whether its Pacemaker carries out actions."""
-        return self.in_ring and not self.hang and "/" not in self.stalled
+        return self.has_pacemaker and "/" not in self.stalled
+
+    @property
+    def has_pacemaker(self):
+        return self.in_ring and not (self.hang or self.ended)
 
 
 class World:
@@ -59,6 +67,7 @@ class World:
         self.work = {}  # planned work that is under way -> its node
         self.private = {}  # attribute -> node -> value
         self.version, self.is_idle, self.transcript = 0, True, []
+        self._elects_at = 0.0
         self._calls, self._sections = count(1), None
         self._scheduled, self._flushed = Event(self.clock), Event(self.clock)
         for node in self.nodes.values():
@@ -126,7 +135,7 @@ class World:
             self.clock.sleep(0.5)
             self._flushed.clear()
             for node in self.ring():
-                if not node.hang:
+                if node.has_pacemaker:
                     self._write(node.paths.below(CRM_MON_FILE), self.status())
                 if node.responds and epochs.get(node) != self.cib.epoch:
                     epochs[node] = self.cib.epoch
@@ -160,8 +169,33 @@ class World:
         self._ring_changed()
         self.start_pacemaker(node)
 
-    def start_pacemaker(self, node):
-        self._supervise(node)
+    def end_stack(self, node, why="error"):
+        """Pacemakerd exits for good, and takes Corosync along. Services keep running."""
+        self.tell(f"Pacemaker on {node.name} has ended: {why}")
+        self.clock.kill(node)
+        node.hang, node.ended = "", why
+        self.work = {work: owner for work, owner in self.work.items() if owner is not node}
+        self.leave_ring(node)
+        node.host.notice_change()
+
+    def start_corosync(self, node):
+        """A new DC neither fences a node in its ring, nor starts anything before it has joined."""
+        if not node.in_ring:
+            if all(each.ended or not each.in_ring for each in self.nodes.values()):
+                self.cib.members[node.name].state = "pending"
+            node.in_ring = True
+            self._ring_changed()
+
+    def restart_pacemaker(self, node):
+        if all(each.ended or not each.in_ring for each in self.nodes.values()):
+            self._elects_at = self.clock.now + DEADTIME
+        node.ended = ""
+        self.start_pacemaker(node, with_supervisor=False)
+
+    def start_pacemaker(self, node, *, with_supervisor=True):
+        node.started_at = self.clock.now + 1.0
+        if with_supervisor:
+            self._supervise(node)
         member = self.cib.members[node.name]
         if member.state != "unclean" or not node.running:
             member.state, member.transient = "pending", {}
@@ -191,7 +225,8 @@ class World:
         self.tell(f"{node.name} is off")
         self.clock.kill(node)
         self.clock.kill(node.host)
-        node.is_up = node.corosync_stopped = False
+        node.is_up = node.corosync_stopped = node.lacks_memory = False
+        node.ended = ""
         node.hang, node.stalled, node.running = "", set(), set()
         self.work = {work: owner for work, owner in self.work.items() if owner is not node}
         if is_clean:
@@ -220,9 +255,8 @@ class World:
     def _elect(self):
         if not self.cib.dc or not self.nodes[self.cib.dc].in_ring:
             members = self.cib.members
-            voters = [
-                n.name for n in self.ring() if not n.hang and members[n.name].state != "unclean"
-            ]
+            able = (n for n in self.ring() if n.has_pacemaker and self.clock.now >= self._elects_at)
+            voters = [n.name for n in able if members[n.name].state != "unclean"]
             self.cib.dc = self.chance.choice(voters) if voters else ""
 
     # --- Pacemaker ---
