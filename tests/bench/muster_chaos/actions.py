@@ -6,18 +6,23 @@ import shutil
 import subprocess
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from fake_ec2.ports import MachineError
 from muster_api.constants import Exit
 from muster_bench import fallback
 from muster_chaos.target import LONGEST, RefusedError, Target, judge_exit
 from muster_chaos.witnesses import existing
 from muster_cli import allow_workstation
 from muster_lab.client import Lab
+from muster_lab.views import Node
 from muster_lab.watchdog import WITNESS
+from shortages import FILL_MEMORY, FREE_MEMORY
 from workstation import Workstation
 
 ROLES = ("holder", "dc", "other")
@@ -69,6 +74,25 @@ def _thaw(t: Target) -> None:
 
 def _on_all(effect: Callable[[Target], object]) -> Effect:
     return lambda t: [effect(replace(t, node=node)) for node in existing(t.lab)]
+
+
+def _together(action: Action, *, with_holder: bool, **more: object) -> Action:
+    """Return a fault of one node as one of all nodes, or of all but the holder, in one second."""
+
+    def spread(effect: Effect, t: Target, *, is_undo: bool = False) -> None:
+        def apply(node: Node) -> None:
+            target = replace(t, node=node)
+            # Another step may have taken the node. Only an undo is repeated for that.
+            with suppress(*(() if is_undo else (RefusedError, MachineError))):
+                _ = target.run(effect) if isinstance(effect, str) else effect(target)
+
+        nodes = [node for node in existing(t.lab) if with_holder or node.instance_id != t.id]
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(apply, nodes))
+
+    begin, end = partial(spread, action.begin), partial(spread, action.end, is_undo=True)
+    defaults = {"kind": "common", "claims": "member vote", "survivable": False, "roles": HOLDER}
+    return replace(action, begin=begin, end=end if action.end else None, **(defaults | more))
 
 
 def _cut_power(t: Target) -> None:
@@ -340,6 +364,9 @@ ACTIONS = {
     "freeze-pacemaker": _freeze(_CONTROLLER),
     "freeze-musterd": _freeze(_MUSTERD, survivable=True),
     "crash-loop": _habit("process", "echo 45 > doom; systemctl kill -s KILL ledger", lasts=LONG),
+    "fill-shm": Action(
+        "memory", FILL_MEMORY, _if_up(FREE_MEMORY), lasts=(45, 90), needs="no-fallback"
+    ),
     "overload": Action("overload", _BURN),
     "aws-down": replace(_aws("*"), begin=_aws_down),
     "aws-throttled": _aws("*", status=503, code="RequestLimitExceeded", probability=0.5),
@@ -413,3 +440,14 @@ ACTIONS = {
     ),
     "bulk-insert": _work(f"mariadb app -e '{_BULK_INSERT}'", roles=HOLDER, needs="mariadb"),
 }
+# All nodes come from one image and run the same jobs, so they often fall ill together.
+_ON_ALL = (
+    *("fill-shm", "fill-root", "stall-root", "kill-corosync", "kill-pacemaker", "kill-musterd"),
+    "freeze-pacemaker",
+)
+_ON_STANDBYS = ("fill-shm", "stall-root", "kill-corosync", "freeze-corosync")
+ACTIONS |= {f"{name}-all": _together(ACTIONS[name], with_holder=True) for name in _ON_ALL}
+ACTIONS |= {
+    f"{name}-standbys": _together(ACTIONS[name], with_holder=False) for name in _ON_STANDBYS
+}
+ACTIONS["fill-root-standbys"] = _together(ACTIONS["fill-root"], with_holder=False, claims="")
