@@ -217,7 +217,7 @@ def test_pair_without_shared_memory_interrupts_no_service():
 
 def test_hang_of_all_nodes_costs_at_most_one_failover():
     seen = interruptions(lambda life, a, *_: life.hang_all(a, 200, "stuck"))
-    assert [line for line in seen if " a" in line] in ([], ["Pacemaker fences a", "a is off"])
+    assert seen in ([], ["Pacemaker fences a", "a is off"])
 
 
 def test_holder_that_has_memory_first_waits_for_quorum(monkeypatch):
