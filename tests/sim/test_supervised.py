@@ -212,7 +212,7 @@ def test_fault_of_all_nodes_interrupts_no_service(fault):
 
 
 def test_pair_without_shared_memory_interrupts_no_service():
-    assert interruptions(memory_returns_after(30, 100), size=2) == []
+    assert interruptions(memory_returns_after(100, 105), size=2) == []
 
 
 def test_hang_of_all_nodes_costs_at_most_one_failover():
