@@ -25,9 +25,9 @@ def data_volume(db, node):
     return volume
 
 
-def apply(db, tofu, without=()):
+def apply(db, tofu):
     tofu.apply()
-    db.nodes = scaled.settled(db.lab, without, timeout=2400)
+    db.nodes = scaled.settled(db.lab, timeout=2400)
 
 
 def assert_database_is_on_its_volume(db, node):
@@ -72,23 +72,6 @@ def test_crash_of_the_primary_loses_no_row(db, tofu):
         print(f"pauses: {commits.pauses(0)}")
     assert_database_is_on_its_volume(db, lost)
     assert tofu.changes() == {}
-
-
-def test_new_image_keeps_every_row_and_the_old_volumes(db, tofu):
-    old, volumes = db.nodes, [data_volume(db, node) for node in db.nodes]
-    fences = db.lab.calls(action="StopInstances")
-    tofu.variables["image_id"] = scaled.NEXT_IMAGE
-    with db.client() as commits:
-        apply(db, tofu, without=old)
-        commits.wait_for_commits(20)
-        db.assert_nothing_lost(commits)
-        print(f"{len(commits.acknowledged())} rows; pauses in the roll: {commits.pauses(0)}")
-    assert scaled.images(db.lab, db.nodes) == {scaled.NEXT_IMAGE}
-    assert "ok" not in [one.outcome for one in db.lab.calls(action="StopInstances")[len(fences) :]]
-    for node in db.nodes:
-        assert_database_is_on_its_volume(db, node)
-    states = aws(db, "ec2 describe-volumes", "Volumes[].State", "--volume-ids", *volumes)
-    assert states == ["available"] * 3
 
 
 @pytest.mark.usefixtures("tofu")

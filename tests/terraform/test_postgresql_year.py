@@ -1,0 +1,166 @@
+"""A database's first year, from `muster init`: it grows, is restored, and outlives its nodes.
+
+The operator types on a workstation, and the application connects to the address. The test enters a
+node only to fill its disk, and to reach the copy there, as Session Manager would.
+"""
+
+import json
+import re
+import time
+from datetime import UTC, datetime
+
+import pytest
+
+import postgresql
+import scaled
+from muster_bench.commits import committing, longest_pause
+from observe import wait_until
+from typed import block_with, type_in, workstation
+
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
+
+VOLUME = "/var/lib/muster-data"
+DATA_VOLUMES = "--filters=Name=attachment.device,Values=/dev/sdf"
+
+
+class Owner:
+    """The cluster `db`, as its owner and its application see it."""
+
+    def __init__(self, lab, shell):
+        self.lab, self.shell = lab, shell
+        self.db = postgresql.Database(lab, None, (shell.folder / "db/muster.toml").read_text())
+
+    def type(self, command):
+        type_in(self.shell, command)
+
+    def read(self, command):
+        self.type(f"{command} > output")
+        return (self.shell.folder / "output").read_text()
+
+    def status(self):
+        return json.loads(self.read("(muster status --cluster db --json || :)"))
+
+    def codes(self):
+        return {finding["code"] for finding in self.status()["findings"]}
+
+    def edit(self, old, new):
+        main = self.shell.folder / "db/main.tf"
+        assert old in main.read_text()
+        main.write_text(main.read_text().replace(old, new))
+
+    def psql(self, query, **where):
+        given = {"host": self.db.address, **self.db.login(), **where}
+        return ("psql", "-XqAt", " ".join(f"{k}={v}" for k, v in given.items()), "-c", query)
+
+    def sql(self, query):
+        return self.lab.outside(*self.psql(query)).stdout.strip()
+
+    def assert_rows(self, commits, *, without):
+        """Assert that exactly the rows of one period are gone, which may end with the switch."""
+        since, until, latest = without
+        commits.wait_for_commits(timeout=120)
+        acknowledged = commits.acknowledged()
+        present = {*map(int, self.sql("select n from committed").split())}
+        assert all(row.number in present for row in acknowledged if not since < row.at < latest)
+        assert not any(row.number in present for row in acknowledged if since + 2 < row.at < until)
+
+
+def grow_a_nearly_full_disk(owner, commits):
+    began = time.time()
+    for node in scaled.members(owner.lab):
+        size = f"$(($(df --output=avail {VOLUME} | tail -1) - 130000))K"
+        owner.lab.run(node.instance_id, "sh", "-ec", f"fallocate -l {size} {VOLUME}/ballast")
+    wait_until(owner.lab, lambda: "disk-filling" in owner.codes(), "status warns", 180)
+    owner.edit("size_gib = 1 ", "size_gib = 3 ")
+    owner.type("tofu -chdir=db apply")
+    wait_until(owner.lab, lambda: "disk-filling" not in owner.codes(), "the warning ends", 180)
+    assert [line for line in commits.errors() if float(line.split()[0]) > began] == []
+
+
+def fetch_a_table_from_a_copy(owner, moment):
+    said = owner.read(f"muster data restore --cluster db --time {moment} --beside")
+    node, port = re.search(r"--target (\S+) .* portNumber=(\d+)", said.replace("\n", " ")).groups()
+
+    def query(sql):
+        psql = owner.psql(sql, host="127.0.0.1", port=port)
+        return owner.lab.run(node, *psql).stdout.strip()
+
+    assert query("select count(*) from orders") == "1000"
+    # Even its superuser can write to nothing that is live.
+    socket = re.search(r"psql -h (\S+)", said)[1]
+    escape = f"copy (select 1) to '{VOLUME}/db/data/escaped'"
+    superuser = ("runuser", "-u", "postgres", "--", "psql", "-h", socket, "-p", port, "-c", escape)
+    assert "Read-only" in owner.lab.run(node, *superuser, check=False).stderr
+    owner.type("muster data cleanup --cluster db")
+    assert owner.lab.run(node, "test", "-e", socket, check=False).returncode
+
+
+def undo_from_a_workstation_that_is_lost(owner):
+    def is_undone():
+        query = owner.psql("select to_regclass('orders') is null", connect_timeout=5)
+        return owner.lab.outside(*query, check=False).stdout.strip() == "t"
+
+    owner.type(
+        "muster data undo --cluster db --yes 2> progress &"
+        " until grep -q 'restoring a backup' progress; do kill -0 $!; sleep 0.5; done;"
+        " kill -KILL $!"
+    )
+    wait_until(owner.lab, is_undone, "the undo ends without its command", 600)
+    owner.type("muster wait --cluster db --for healthy --timeout 10m")
+
+
+def test_database_grows_is_restored_and_outlives_its_nodes_without_a_login(tmp_path):
+    init, providers, apply, _ = block_with("docs/quickstart.md", "muster init postgresql")
+    with workstation(tmp_path, "year", extra=postgresql.PACKAGES) as (lab, shell):
+        type_in(shell, init)
+        owner = Owner(lab, shell)
+        owner.edit("size_gib = 20 ", "size_gib = 1 ")
+        owner.type(providers)
+        owner.type(apply)
+        with committing(lab, [owner.db.address], owner.db.login()) as commits:
+            owner.sql("create table orders as select generate_series(1, 1000) as n")
+            owner.type("muster data snapshot --cluster db --label first-orders")
+            grow_a_nearly_full_disk(owner, commits)
+            [point] = owner.status()["restore_points"]
+            assert point["id"] in owner.read("muster data list --cluster db")
+
+            commits.wait_for_commits()
+            intact = time.time()
+            moment = datetime.fromtimestamp(intact, UTC).isoformat()
+            owner.sql("drop table orders")
+            fetch_a_table_from_a_copy(owner, moment)
+
+            began = time.time()
+            owner.type(f"muster data restore --cluster db --time {moment}")
+            restored = time.time()
+            assert owner.sql("select count(*) from orders") == "1000"
+            owner.assert_rows(commits, without=(intact - 1, began, restored))
+
+            undoing = time.time()
+            undo_from_a_workstation_that_is_lost(owner)
+            before_undo = [row for row in commits.acknowledged() if row.at < undoing]
+            stopped, _ = longest_pause(before_undo, began)
+            undone = (stopped + 0.001, undoing, time.time())
+            print(f"pauses of the restore and the undo: {commits.pauses(began)}")
+            assert owner.sql("select to_regclass('orders')") == ""
+            owner.assert_rows(commits, without=undone)
+
+            old = scaled.settled(lab, timeout=300)
+            volumes = scaled.aws(lab, "ec2 describe-volumes", "Volumes[].VolumeId", DATA_VOLUMES)
+            owner.edit(
+                'module "cluster" {', f'module "cluster" {{\nimage_id = "{scaled.NEXT_IMAGE}"'
+            )
+            owner.type(apply)
+            scaled.settled(lab, without=old, timeout=1200)
+            owner.assert_rows(commits, without=undone)
+
+        states = scaled.aws(
+            lab, "ec2 describe-volumes", "Volumes[].State", "--volume-ids", *volumes
+        )
+        assert states == ["available"] * 3
+        assert (scaled.fences(lab), scaled.denied(lab)) == ([], set())
+        owner.type("muster data snapshot --cluster db")
+        count = owner.sql("select count(*) from committed")
+        owner.type("tofu -chdir=db destroy")
+        owner.type(apply)
+        assert owner.sql("select count(*), to_regclass('orders') from committed") == f"{count}|"
