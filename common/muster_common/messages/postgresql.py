@@ -203,6 +203,14 @@ ARCHIVE_UNREADABLE = Message(
     "check that the bucket exists, and that the instances' role has what `muster policy` prints",
 )
 
+BACKUP_OVERDUE = Message(
+    "postgresql-backup-overdue",
+    "{resource} has had no new backup for over {hours} hours",
+    "the newest is of {time}",
+    "run `muster data snapshot {resource} --cluster {cluster}`, which takes one or says why not",
+    Severity.WARNING,
+)
+
 REPORTS = (
     *(UNMOUNTED, FOREIGN_DATA, VERSION_MISSING, PORT_TAKEN, MEMBER_UNHEARD, DATA_CONFLICT),
     *(DATA_LOST, MAY_BE_BEHIND, STEP_FAILED, COMMITS_BLOCKED, SECRET_FAILED, ARCHIVE_FAILED),

@@ -57,6 +57,7 @@ from musterd.state import (
 from musterd.state.node_state import Moving, NodeState, Topic
 from musterd.status import (
     aws_faults,
+    database_backups,
     disk_space,
     failed_actions,
     fallback,
@@ -222,6 +223,7 @@ def _of_cluster(state: NodeState, wall: float) -> Iterator[Problem]:
         yield from state.disks.faults
         yield from aws_faults.findings(state)
         yield from snapshots.findings(state, wall)
+        yield from database_backups.findings(state, wall)
         yield from disk_space.findings(state)
         yield from state.notices
         yield from _of_spec(state)

@@ -23,7 +23,7 @@ from musterd.preflight.checks import loss_noticed
 from musterd.preflight.observations import Examination
 from musterd.state import activities, queries
 from musterd.state.node_state import NodeState
-from musterd.status import aws_faults, balancers, snapshots
+from musterd.status import aws_faults, balancers, database_backups, snapshots
 from musterd.status.addresses import addresses, names
 from musterd.status.nodes import nodes
 from musterd.status.problems import findings, unseen
@@ -62,7 +62,10 @@ def status_of(state: NodeState, wall: float) -> Status:
         balancers=balancers.statuses(state),
         resources=_resources(state),
         replicas=replicas(state),
-        restore_points=tuple(snapshots.list_statuses(state, wall)),
+        restore_points=(
+            *snapshots.list_statuses(state, wall),
+            *database_backups.list_statuses(state, wall),
+        ),
         held=_held(state),
         activities=_activities(state),
         findings=findings(state, wall),

@@ -19,7 +19,7 @@ from muster_spec.spec.schema import Tags
 from musterd.events.peers import ClusterSeen
 from musterd.lifecycle import bootstrap
 from musterd.state.node_state import Outlook
-from musterd.status import replicas
+from musterd.status import database_backups, replicas
 from musterd.status.public_status import status_of
 from promotable import DRBD, HANA, PAF, STATEFUL, crm_mon_xml
 
@@ -297,3 +297,17 @@ def test_status_lists_each_replica(cluster):
         ["db", "b", "banned", "no", "1000", "cli-ban-db"],
         ["db", "c", "copying", "no", "-1", "-"],
     ]
+
+
+@pytest.mark.parametrize(
+    ("hours", "found"), [(30, {}), (40, {"postgresql-backup-overdue": "warning"})]
+)
+def test_newest_backup_of_any_instance_is_shown_and_may_be_overdue(cluster, hours, found):
+    def report(age, label):
+        return {"muster-replica-db#backup": f"current;backup;{WALL - age * 3600:.0f} {label}"}
+
+    attributes = {"a": report(99, "older"), "b": report(hours, "newer")}
+    cluster.see(PAF, a=1001, b=1000, attributes=attributes)
+    [point] = cluster.document["restore_points"]
+    codes = {each.code: each.severity for each in database_backups.findings(cluster.state, WALL)}
+    assert (point["id"], point["overdue"], codes) == ("newer", bool(found), found)
