@@ -4,7 +4,7 @@ import pytest
 
 from muster_agent import ocf
 from muster_agent.postgresql import configuration
-from muster_agent.postgresql.pacemaker import OVERRIDE
+from muster_agent.postgresql.pacemaker import NEVER, OVERRIDE
 from muster_sim.postgresql import faults
 from muster_sim.postgresql.database import RUN
 from muster_sim.postgresql.scene import Scene
@@ -54,6 +54,22 @@ def paused_standby_that_lost_its_stream_is_restarted_with_the_primarys_limits(sc
     for server in [each for each in scene.world.list_servers() if each.is_paused]:
         server.receiver.sender.end_sender(server.receiver.pid)
     scene.life.await_health()
+
+
+@story
+def standby_gives_way_to_a_holder_that_has_removed_its_next_wal(scene):
+    scene.halt()
+    faults.outrun_standbys(scene.world, scene.a)
+    scene["a"].kill()
+    scene.kernel.sleep(1)
+    scene["a"].start()
+    scene.kernel.sleep(1)
+    began = scene.kernel.now
+    assert scene.act("b", "promote") == ocf.ERR_GENERIC
+    assert scene.kernel.now < began + 10  # not only at the action's timeout
+    scene.act("c", "monitor")
+    scene.wait(lambda: scene.cluster.cib.scores["c"] == NEVER)
+    assert scene.act("a", "promote") == ocf.SUCCESS
 
 
 @story

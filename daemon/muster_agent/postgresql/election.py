@@ -24,6 +24,7 @@ from muster_agent.postgresql.server import Server, State
 
 _PATIENCE = 10.0  # seconds for a holder that is online to answer
 _INQUIRY = 90.0  # seconds if a server has to read its position from its WAL
+_CATCH_UP = 2.0  # seconds between two checks that a candidate can get the WAL that it lacks
 _UNHINDERED = 0.3  # seconds in which a server leaves recovery, unless its replay waits
 
 
@@ -85,6 +86,17 @@ def obstacles(
     return rules.missing_holders(record, pacemaker.node, known)
 
 
+def is_out_of_reach(server: Server, source: str, known: dict[str, Position]) -> bool:
+    """Return True if this node can never catch up with a holder that admits its sessions."""
+    own = known[server.node]
+    with suppress(StepError):
+        if own < known[source]:
+            theirs = wal.Source.read(server, source, known[source])
+            has_diverged = rules.has_diverged(own, theirs.end, theirs.history)
+            return has_diverged or bool(theirs.missing(own.lsn, own.lsn))
+    return False
+
+
 def promote(server: Server, deadline: float) -> None:
     """Promote this node, or raise StepError. Pacemaker has demoted or fenced the former primary."""
     pacemaker = server.pacemaker
@@ -121,7 +133,12 @@ def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple
     if source != node:
         log(f"streaming the last commits from {source}")
         configuration.write_replication(server, source)
+    doubts_at = server.runtime.monotonic() + _CATCH_UP
     while known[node] < known[source]:
+        if server.runtime.monotonic() > doubts_at:
+            doubts_at += _CATCH_UP
+            if is_out_of_reach(server, source, known):
+                raise StepError(f"{source} has more WAL, and cannot send it")
         if not server.runtime.pause(0.05, deadline):
             raise StepError(f"it did not catch up with {source}")
         replay.unblock(server)

@@ -405,6 +405,11 @@ class Standby:
         published |= {node: on_disk} if on_disk else {}
         known = rules.attainable(node, queried, published)
         missing = election.obstacles(pacemaker, view, record, known)
+        ahead = missing & {*published, *queried} - known.keys()
+        if not missing and node in queried:
+            source = rules.most_advanced(record, node, queried)
+            if election.is_out_of_reach(self._server, source, queried):
+                missing = ahead = {source}
         # A member that does not admit this node may not be admitted by it either.
         is_cut_off = not missing.isdisjoint(view.online) and not self._is_early()
         is_public = on_disk or is_cut_off or pacemaker.attribute(view, node, WAL_END)
@@ -415,8 +420,8 @@ class Standby:
             return report("current", messages.AWAITS_TRANSACTION if on_disk else None)
         if node not in known:
             return COPYING
-        if ahead := ", ".join(sorted(missing & {*published, *queried} - known.keys())):
-            return progress(f"it waits for the promotion of {ahead}, which has more WAL", "behind")
+        if names := ", ".join(sorted(ahead)):
+            return progress(f"it waits for the promotion of {names}, which has more WAL", "behind")
         return self._obstacle(view, record, missing)
 
     def _originate(self, view: View) -> str:
