@@ -1,0 +1,241 @@
+"""What the agent concludes from pgBackRest's answers. The real program runs in the long tests."""
+
+import json
+import os
+import time
+from subprocess import CompletedProcess
+
+import pytest
+
+from muster_agent.postgresql.archive import Archive, ArchiveError, Contents
+from muster_agent.postgresql.rules import format_lsn
+from muster_agent.postgresql.timelines import History, Replacement, name_history
+
+SIZE, DAY, FOLDER = 16 << 20, 86_400, "archive/muster/15-1"
+
+
+def name(timeline, number):
+    return History(timeline).name_segment(number, SIZE)
+
+
+def fork(*ends):
+    """Each end is an ancestor, and the segment in which it was left."""
+    return "".join(f"{parent}\t{format_lsn(at * SIZE + 256)}\treason\n" for parent, at in ends)
+
+
+class Repository:
+    """A played pgBackRest, with a full backup that ends in segment 5 of timeline 1."""
+
+    def __init__(self, data):
+        self.wal = data / "pg_wal"
+        (self.wal / "archive_status").mkdir(parents=True)
+        self.stanzas, self.segments, self.histories = ["muster"], {name(1, 5)}, {}
+        self.backups, self.calls, self.statuses = [], [], {}
+        self.info = {"db": [{"id": 1, "system-id": 7}], "archive": [{"id": "15-1"}]}
+        self.add_backup(1, 5)
+        places = {"config": data / "pgbackrest.conf", "data": data, "socket_directory": data}
+        places["config"].touch()
+        self.archive = Archive("s3://data/db", retention=4, port=5432, run=self._run, **places)
+
+    def add_backup(self, timeline, number, kind="full", days=0, database=1):
+        lsn, segment = format_lsn(number * SIZE + 1), name(timeline, number)
+        self.backups.append(
+            {
+                "label": f"{kind}-{timeline}-{number}",
+                "type": kind,
+                "database": {"id": database},
+                "archive": {"start": segment, "stop": segment},
+                "lsn": {"start": lsn, "stop": lsn},
+                "timestamp": {"stop": int(time.time() - days * DAY)},
+                "info": {"size": 1},
+            }
+        )
+
+    def keep(self, file, state="", text=""):
+        """Put a file into the server's pg_wal."""
+        (self.wal / file).write_text(text)
+        if state:
+            (self.wal / f"archive_status/{file}.{state}").touch()
+
+    def list_calls(self, verb):
+        return [words[1:] for words in self.calls if words[0] == verb]
+
+    def maintain(self):
+        """Return the types of the backups that were taken, and the files that were pushed."""
+        self.archive.maintain()
+        kinds = [words[0].removeprefix("--type=") for words in self.list_calls("backup")]
+        return kinds, [os.path.basename(words[0]) for words in self.list_calls("archive-push")]
+
+    def _run(self, command, _timeout):
+        words = command[3:] if command[0] == "pgbackrest" else [*command]
+        self.calls.append(words)
+        return CompletedProcess(command, self.statuses.get(words[0], 0), self._answer(*words), "")
+
+    def _answer(self, verb, *arguments):
+        if verb == "info":
+            status = [{"status": {"message": "corrupt"}}]
+            return json.dumps([{**self.info, "backup": self.backups, "repo": status}])
+        if verb == "repo-get":
+            return self.histories[int(os.path.basename(arguments[0])[:8], 16)]
+        if verb != "repo-ls":
+            return ""
+        listed = {
+            "archive": self.stanzas,
+            "backup/muster": [backup["label"] for backup in self.backups],
+            FOLDER: [*(each[:16] for each in self.segments), *map(name_history, self.histories)],
+        }
+        own = (each for each in self.segments if arguments[0].endswith(each[:16]))
+        files = [f"{each}-0.zst" for each in own] + [f"{name(1, 99)}.partial-0.zst"]
+        return json.dumps(dict.fromkeys(listed.get(arguments[0], files)))
+
+
+@pytest.fixture
+def played(tmp_path):
+    return Repository(tmp_path)
+
+
+def test_only_an_archive_without_any_file_is_empty(played):
+    played.stanzas = []
+    assert played.archive.inspect() is not None  # it has a backup
+    played.stanzas, played.backups = ["muster"], []
+    assert played.archive.inspect() == Contents("7", False, 1, 5 * SIZE, 1)
+    played.stanzas = []
+    assert played.archive.inspect() is None
+
+
+@pytest.mark.parametrize("trouble", ["stanza", "db", "archive", "repo-ls", "info"])
+def test_archive_that_cannot_be_read_is_not_taken_for_empty(played, trouble):
+    played.stanzas = ["other"] if trouble == "stanza" else played.stanzas
+    played.info[trouble], played.statuses[trouble] = [], 1
+    played.statuses.pop("archive", None)
+    with pytest.raises(ArchiveError):
+        played.archive.inspect()
+
+
+def test_restore_must_reach_the_last_segment_of_the_current_history(played):
+    played.histories = {2: fork((1, 6)), 3: ""}
+    played.segments |= {name(2, 6), name(2, 255), name(2, 256)}
+    assert played.archive.inspect() == Contents("7", True, 2, 256 * SIZE, 3)
+
+
+def test_backup_of_a_former_major_version_is_not_restored(played, tmp_path):
+    played.backups[0]["database"]["id"] = 0
+    assert not played.archive.inspect().has_backup
+    with pytest.raises(ArchiveError):
+        played.archive.restore(tmp_path)
+
+
+@pytest.mark.parametrize("is_promoted", [False, True])
+def test_restore_takes_the_newest_backup_and_passes_skipped_timelines(
+    played, tmp_path, monkeypatch, is_promoted
+):
+    reserved = []
+    monkeypatch.setattr(
+        "muster_agent.postgresql.timelines.reserve", lambda _, numbers: reserved.extend(numbers)
+    )
+    played.add_backup(1, 6, "diff")
+    if is_promoted:
+        played.histories, played.segments = {3: "", 4: fork((1, 7))}, {name(4, 7)}
+    played.archive.restore(tmp_path)
+    assert played.list_calls("restore")[0][0] == "--set=diff-1-6"
+    fetched = [words[1] for words in played.list_calls("archive-get")]
+    assert (fetched, reserved) == ((["00000004.history"], [2]) if is_promoted else ([], []))
+
+
+def test_fetched_segment_is_durable_before_the_server_sees_it(played):
+    assert played.archive.fetch(name(1, 5))
+    assert [words[0] for words in played.calls] == ["archive-get", "sync", "mv", "sync"]
+    played.statuses["archive-get"] = 1
+    assert not played.archive.fetch(name(1, 6))
+    played.statuses["archive-get"] = 49
+    with pytest.raises(ArchiveError):
+        played.archive.fetch(name(1, 6))
+    assert len(played.list_calls("mv")) == 1
+
+
+@pytest.mark.parametrize(
+    ("ages", "kinds"),
+    [
+        ({}, ["full"]),
+        ({"full": 0}, []),
+        ({"full": 1.1}, ["diff"]),
+        ({"full": 6, "diff": 0}, []),
+        ({"full": 7.1, "diff": 0}, ["full"]),
+    ],
+)
+def test_backups_follow_the_schedule(played, ages, kinds):
+    played.backups = []
+    for kind, days in ages.items():
+        played.add_backup(1, 5, kind, days)
+    assert played.maintain() == (kinds, [])
+
+
+def test_empty_archive_gets_a_full_backup_and_reports_its_timelines(played):
+    seen = []
+    played.archive.maintain(seen.append)
+    assert [catalog.highest for catalog in seen] == [1]
+    played.stanzas, played.backups = [], []
+    assert played.maintain() == (["full"], [])
+
+
+@pytest.mark.parametrize(
+    ("state", "expected"),
+    [("done", ([], [name(1, 6)])), ("", (["diff"], [])), (None, (["diff"], []))],
+)
+def test_gap_is_filled_with_a_finished_segment_or_else_by_a_backup(played, state, expected):
+    played.segments.add(name(1, 7))
+    if state is not None:
+        played.keep(name(1, 6), state)
+    assert played.maintain() == expected
+
+
+def test_histories_are_pushed_even_if_they_only_reserve_a_number(played):
+    played.keep(name_history(2))
+    played.keep(name_history(3), text=fork((1, 6)))
+    assert played.maintain() == ([], [name_history(2), name_history(3)])
+
+
+def test_database_that_no_backup_leads_to_gets_one(played):
+    played.keep(name_history(2), text=fork((1, 3)))
+    assert played.maintain() == (["diff"], [])
+
+
+def test_backup_rules_out_a_sibling_timeline_that_continues_the_last_one(played):
+    played.histories, played.segments = {2: fork((1, 6))}, {name(1, 5), name(2, 6)}
+    assert played.maintain() == (["diff"], [])
+
+
+@pytest.mark.parametrize("has_backed_up", [False, True])
+def test_no_backup_expires_those_of_a_server_that_has_moved_ahead(played, has_backed_up):
+    played.histories = {2: fork((1, 6 if has_backed_up else 3)) + Replacement(1, 99).format()}
+    played.segments.add(name(2, 7))
+    if has_backed_up:
+        played.add_backup(2, 7)
+    with pytest.raises(ArchiveError):
+        played.maintain()
+    assert not played.list_calls("backup")
+
+
+@pytest.mark.parametrize("is_overdue", [False, True])
+def test_segment_that_waits_for_long_is_reported(played, is_overdue):
+    played.keep(name(1, 6), "ready")
+    if not is_overdue:
+        assert played.maintain() == ([], [])
+        return
+    os.utime(played.wal / f"archive_status/{name(1, 6)}.ready", (0, 0))
+    with pytest.raises(ArchiveError):
+        played.maintain()
+
+
+def test_failed_push_or_backup_is_an_error(played):
+    played.keep(name(1, 6), "ready")
+    played.keep(f"{name(1, 7)}.partial", "ready")
+    played.archive.push_waiting()
+    assert played.list_calls("archive-push") == [[str(played.wal / name(1, 6))]]
+    played.archive.take_backup("")
+    played.segments.add(name(1, 7))
+    played.statuses = {"archive-push": 1, "backup": 1}
+    with pytest.raises(ArchiveError):
+        played.archive.fill_gaps(played.archive.read_catalog(), History(1))
+    with pytest.raises(ArchiveError):
+        played.archive.take_backup("")
