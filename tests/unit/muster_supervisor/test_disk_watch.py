@@ -38,7 +38,7 @@ class Cluster:
         paths.below("/run/muster-supervisor").mkdir(parents=True, exist_ok=True)
         host = ScriptedHost(lambda argv, **_: self.tool(number, argv), lambda: self.now, paths)
         channel = self.channels[number] = Channel(self.group, number)
-        host.prober, host.channel = lambda: self.disks[number], lambda: channel
+        host.prober, host.channel = lambda: self.disks[number], lambda _group: channel
         host.signal = lambda _unit, _programs, sent: self.suspend(number, sent)
         self.duties[number], self.due[number] = DiskWatch(host), self.now + number % 4
 

@@ -83,7 +83,7 @@ def test_a_file_system_that_has_shut_down_is_not_writable(tmp_path, monkeypatch)
 @pytest.mark.parametrize("trouble", Trouble)
 @pytest.mark.parametrize("hold", DiskHold)
 def test_every_report_of_a_supervisor_is_a_finding(trouble, hold):
-    alarm = Alarm("/srv", trouble, is_critical=trouble is not Trouble.UNCHECKED)
+    alarm = Alarm("/srv", trouble, is_critical=trouble not in {Trouble.UNCHECKED, Trouble.UNGROWN})
     report = Supervision(disks=(NodeDisks("db2", (alarm,), hold),))
     shown = list(disk_space.findings(replace(MEMBER, supervision=report)))
     assert [one.params["node"] for one in shown] == ["db2", "db2"]
