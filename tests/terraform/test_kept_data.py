@@ -20,6 +20,7 @@ from fake_ec2.testing import machines as machines
 from fake_ec2.testing import region as region
 from fake_ec2.testing import timing as timing
 from guides import fenced
+from muster.init import archive
 from opentofu import Tofu
 from source_tree import ROOT
 
@@ -160,6 +161,22 @@ async def test_file_system_outlives_its_cluster_and_serves_the_next(region, tmp_
         assert cluster.user_data()["muster"]["efs-ids"] == ids
 
     await asyncio.to_thread(check)
+
+
+async def test_archives_bucket_outlives_destroy_and_serves_the_next_cluster(region, aws, tmp_path):
+    bucket, folder = archive.name_bucket("My_DB", "vpc-1"), tmp_path / "db"
+    folder.mkdir()
+    (folder / archive.FILE).write_text(archive.format_file("My_DB", bucket))
+    tofu = Tofu.initialized(folder, tmp_path)
+    tofu.use_region(region)
+    await asyncio.to_thread(tofu.apply)
+    template = await aws.call("cloudformation", "get_template", StackName=bucket)
+    assert cfn_lint.lint(json.dumps(template["TemplateBody"]), regions=["eu-west-1"]) == []
+    await aws.call("s3", "put_object", Bucket=bucket, Key="db/backup", Body=b"")
+    assert await asyncio.to_thread(tofu.changes) == {}
+    await asyncio.to_thread(tofu.apply, "-destroy")
+    await asyncio.to_thread(tofu.apply)
+    assert (await aws.call("s3", "list_objects_v2", Bucket=bucket))["KeyCount"] == 1
 
 
 def file_system(region, name, tags):

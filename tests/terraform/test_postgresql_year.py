@@ -159,8 +159,3 @@ def test_database_grows_is_restored_and_outlives_its_nodes_without_a_login(tmp_p
         )
         assert states == ["available"] * 3
         assert (scaled.fences(lab), scaled.denied(lab)) == ([], set())
-        owner.type("muster data snapshot --cluster db")
-        count = owner.sql("select count(*) from committed")
-        owner.type("tofu -chdir=db destroy")
-        owner.type(apply)
-        assert owner.sql("select count(*), to_regclass('orders') from committed") == f"{count}|"

@@ -6,7 +6,6 @@ import pytest
 
 from kinds.databases import ARCHIVE, POSTGRESQL, UNARCHIVED
 from muster_common.messages import postgresql as messages
-from muster_lab.client import CHECKOUT
 from observe import said, status
 from postgresql import DIRECTORY, SYSTEM_ID, sh
 from repairs import codes
@@ -90,13 +89,6 @@ def test_outage_of_s3_holds_up_no_failover_and_leaves_no_gap(db):
     assert numbers == set(range(min(numbers), max(numbers) + 1))
 
 
-def manual_block(word):
-    """Return the manual's commands that contain a word, for a node without sudo."""
-    manual = (CHECKOUT / "docs/postgresql.md").read_text("utf-8")
-    [script] = re.findall(rf"```sh\n([^`]*{word}[^`]*)```", manual)
-    return script.replace("sudo -u postgres", "runuser -u postgres --").replace("sudo ", "")
-
-
 def create_tablespace(cluster, db, name):
     """Create it with a table of the same name that has 10 rows."""
     cluster.everywhere(f"install -d -o postgres -m 700 {SPACES}/{name}")
@@ -106,40 +98,35 @@ def create_tablespace(cluster, db, name):
 
 
 @pytest.mark.destructive
-def test_manual_restores_a_point_in_time_without_touching_live_tablespaces(cluster, db):
+def test_restore_leaves_live_tablespaces_alone_until_it_switches(cluster, db):
+    def data(*words):
+        return db.lab.run(primary.instance_id, "muster", "data", *words, timeout=600).stdout
+
     await_backup(db)
-    primary = db.primary()
+    primary, rows = db.primary(), "select max(early.n), max(late.n) from early, late"
     create_tablespace(cluster, db, "early")
-    backup = "runuser -u postgres -- pgbackrest --config=/run/muster-postgresql/db/pgbackrest.conf"
-    backup += " --stanza=muster backup --type=diff && echo done"
-    db.until(lambda: sh(db, primary, backup, check=False) == "done", "a backup has the tablespace")
-    create_tablespace(cluster, db, "late")
-    moment = db.psql(primary, "select now()")
+    data("snapshot")
+    create_tablespace(cluster, db, "late")  # only the WAL knows of it
+    moment = sh(db, primary, "sleep 1; date --utc +%FT%T.%6N")
     for table in ("early", "late"):
         db.psql(primary, f"insert into {table} select generate_series(11, 40)", "app")
     db.psql(primary, "vacuum freeze early, late", "app")
     db.psql(primary, "checkpoint")
-    archive_segment(db)
-    checksums = f"find {SPACES} -type f | sort | xargs md5sum"
+    checksums = f"find {SPACES}/*/PG_* -type f | sort | xargs md5sum"
     live = sh(db, primary, checksums)
-    recipe = re.sub("target='.*'", f"target='{moment}'", manual_block("--type=time"))
 
-    # A location that the recipe does not know of, as after a DROP TABLESPACE.
-    sh(db, primary, re.sub("(?m)^tablespaces=.*", f"tablespaces={SPACES}/early", recipe))
-    state = "systemctl is-active muster-past"
-    db.until(lambda: sh(db, primary, state, check=False) != "active", "the server gives up")
-    assert f"{SPACES}/late" in sh(db, primary, "journalctl -u muster-past")
+    printed = data("restore", "--time", moment, "--beside")
+    psql = re.search(r"psql -h \S+ -p \d+", printed)[0]
+    query = (
+        f"runuser -u postgres -- {psql} -qAt app -c '{rows}' -c 'delete from late' -c checkpoint"
+    )
+    assert sh(db, primary, query) == "10|10"
+    data("cleanup")
     assert sh(db, primary, checksums) == live
-    sh(db, primary, "rm -r /var/lib/muster-past")
 
-    sh(db, primary, recipe)
-    query = "runuser -u postgres -- psql -h /run/muster-past -p 5433 -At app"
-    query += " -c 'select max(early.n), max(late.n) from early, late' -c checkpoint -q"
-    db.until(lambda: sh(db, primary, query, check=False) == "10|10", "the copy has the past")
-    sh(db, primary, f"cd /tmp; {manual_block('pg_dump -h')}")
-    assert "COPY public.late" in sh(db, primary, "cat /tmp/past.sql")
-    assert sh(db, primary, checksums) == live
+    data("restore", "--time", moment, "--yes")
     db.healthy()
+    assert [db.psql(node, rows, "app") for node in db.nodes] == ["10|10"] * 3
 
 
 @pytest.mark.soak
