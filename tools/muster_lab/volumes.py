@@ -22,11 +22,15 @@ POOL_SIZE = "256G"  # sparse
 
 # mount(8) calls it with the device, the directory and the options. XFS refuses a UUID that is
 # mounted anywhere in the kernel, which all guests share; on EC2 only the instance's mounts count.
+# A mount with `nouuid` does not claim its UUID (Linux, xfs_uuid_mount).
 MOUNT_XFS = """\
 #!/bin/sh
 uuid() { blkid --probe --output value --match-tag UUID "$1"; }
-case $* in *nouuid*) ;; *)
+unclaimed() { echo "/run/lab-nouuid-$(basename "$(realpath "$1")")"; }
+case $* in *nouuid*) touch "$(unclaimed "$1")" ;; *)
+    rm -f "$(unclaimed "$1")"
     for other in $(findmnt --noheadings --raw --nofsroot --types xfs --output SOURCE); do
+        [ ! -e "$(unclaimed "$other")" ] || continue
         if [ -b "$other" ] && [ ! "$other" -ef "$1" ] && [ "$(uuid "$other")" = "$(uuid "$1")" ]
         then
             echo "mount: $2: wrong fs type, bad option, bad superblock on $1 (duplicate UUID)" >&2

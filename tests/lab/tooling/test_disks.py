@@ -170,6 +170,7 @@ class TestRealDisks:
         with pytest.raises(MachineError, match="duplicate UUID"):
             run(lab, "mount /dev/nvme3n1 /new")
         run(lab, "mount -o nouuid /dev/nvme3n1 /new")
+        run(lab, "old=$(findmnt -no SOURCE /old); umount /old; mount $old /old")
         assert (run(lab, "cat /new/synced"), run(lab, "cat /new/cached")) == ("data", "")
 
         ec2(f"modify-volume --volume-id {copy} --size 2")
