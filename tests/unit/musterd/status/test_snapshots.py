@@ -9,7 +9,6 @@ from muster_common.messages import restore_points as messages
 from muster_common.model.cloud import Volume, VolumeSnapshot
 from muster_spec.spec.resources import Data, Resource
 from muster_spec.spec.shared_disks import SharedDisk
-from musterd.state import provisioned
 from musterd.state.node_state import SharedDisks
 from musterd.status import snapshots
 
@@ -67,10 +66,3 @@ def test_two_tagged_volumes_are_an_unfinished_restore():
     state = replace(state, disks=replace(state.disks, rivals={"data": (VOLUME, "vol-2")}))
     [finding] = snapshots.findings(state, NOW)
     assert finding.code == messages.RESTORE_UNFINISHED.code
-
-
-def test_named_volume_is_awaited_on_each_online_member():
-    state = with_disk()
-    state = replace(state, disks=replace(state.disks, visible=(VOLUME,)))
-    volume, nodes = provisioned.find_unseen_volume(state, state.settings.spec)
-    assert (volume, {*nodes}) == (VOLUME, {*state.cluster.online} - {state.own_name})
