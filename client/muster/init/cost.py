@@ -19,7 +19,7 @@ _ROOT_GIB = {"debian": 8, "rhel": 10}  # of the stock images
 
 def describe(project: contents.Project) -> list[str]:
     """Return the lines for `muster init`."""
-    items = dict(_list_items(project))
+    items: dict[str, float] = {name: round(price) for name, price in _list_items(project)}
     parts = ", ".join(f"{name} {price:.0f}" for name, price in items.items())
     lines = [
         f"  cost     about {sum(items.values()):.0f} USD a month: {parts}",

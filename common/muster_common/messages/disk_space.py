@@ -5,9 +5,9 @@ from muster_common.messages.message import Message, Severity
 
 _HARM = "Services, Corosync and Pacemaker fail when they cannot write"
 _FREE_SPACE = (
-    "raise `size` in [[shared_disk]] or `size_gib` in `data_volume`, and run `tofu apply`. Without"
-    " the module, run `sudo muster apply` for a shared disk, and `muster data grow` for data"
-    " volumes (docs/growing.md). Or free some space on {node}; `sudo du -xh -d 2 {mount} | sort -h`"
+    "to grow a service's disk, raise `size` in [[shared_disk]] or `size_gib` in `data_volume`, and"
+    " run `tofu apply`; without the module, `sudo muster apply` or `muster data grow`"
+    " (docs/growing.md). Or free some space on {node}; `sudo du -xh -d 2 {mount} | sort -h`"
 )
 _FREE_INODES = "remove unneeded files on {node}; `sudo du -x --inodes -d 3 {mount} | sort -n`"
 

@@ -189,9 +189,9 @@ def test_abbreviations_of_the_last_release_still_work():
 @pytest.mark.parametrize(
     ("options", "total", "is_kept"),
     [
-        ("nginx", 52, False),
-        ("nginx --data /srv", 74, True),
-        ("nginx --data /srv --survive-zone-loss", 68, True),
+        ("nginx", 51, False),
+        ("nginx --data /srv", 73, True),
+        ("nginx --data /srv --survive-zone-loss", 67, True),
         ("postgresql", 57, True),
     ],
 )
