@@ -81,7 +81,8 @@ def serve(caller: Caller, paths: Paths, *, more: bool = False) -> int:
             result = request.perform(Host(paths, PcsRunner(), caller.progress, reach=reach))
         else:
             with _only_one(paths.state) as lock:
-                host = Host(paths, PcsRunner((lock,)), caller.progress, reach=reach)
+                runner = PcsRunner((lock,), preloads=request.verb is Verb.APPLY)
+                host = Host(paths, runner, caller.progress, reach=reach)
                 result = request.perform(host)
         caller.answer({"ok": True, "result": result, "more": more})
     except CallerGone:
@@ -102,7 +103,8 @@ def _answer_root(caller: Caller, paths: Paths, question: list[str]) -> int:
     try:
         if for_root.needs_lock(question):
             with _only_one(paths.state) as lock:
-                result = for_root.answer(Host(paths, PcsRunner((lock,))), question)
+                runner = PcsRunner((lock,), preloads=question[0] == "preview")
+                result = for_root.answer(Host(paths, runner), question)
         else:
             result = for_root.answer(Host(paths, PcsRunner()), question)
         caller.answer({"ok": True, "result": result})

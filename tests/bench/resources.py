@@ -59,7 +59,7 @@ def measure(lab: Lab, node: str, spec: str) -> None:
         return lab.run(node, "sh", "-ec", script, stdin=stdin, timeout=PATIENCE).stdout
 
     with timed("`muster plan`, including the build"):
-        run("rm /var/lib/muster-helper/cib-*.xml; muster plan")
+        run("rm -r /var/lib/muster-helper/cib-*.xml /var/lib/muster-helper/builds; muster plan")
     with timed("`muster plan` again"):
         run("muster plan")
     with timed("`muster status`"):

@@ -108,7 +108,7 @@ def ask(node: FakeNode, verb: str, params: object) -> dict[str, Any]:
 def test_changing_verbs_are_serialized_and_read_only_verbs_are_not(
     node: FakeNode, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def player(_kept: tuple[int, ...] = ()) -> FakeNode:
+    def player(_kept: tuple[int, ...] = (), **_options: bool) -> FakeNode:
         return node
 
     monkeypatch.setattr("muster_helper.__main__.PcsRunner", player)

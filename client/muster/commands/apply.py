@@ -5,6 +5,7 @@ import os
 import re
 import time
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 from muster.cli import maintenance, proposing, prune, remote_options
@@ -18,7 +19,7 @@ from muster_api.json_fields import Document, flag, rows, text, texts
 from muster_common.messages.cluster.running import NOT_DC, SPEC_NOT_APPLIED
 from muster_common.safety.holds import Action
 
-POLL = 1.0  # seconds between progress requests
+POLL = 0.1  # seconds between progress requests
 FLAGS = ("plan", "allow_restart", "wait", "timeout", "prune")
 
 EXAMPLE = """examples; a plan that is no longer the reviewed one is refused:
@@ -80,8 +81,13 @@ def _apply(options: argparse.Namespace, file: str | None, context: Context) -> i
     if file is None:
         require_root("change the cluster")
         return _apply_spec(options, context)
-    with proposing.propose(file, context) as proposed:
+    with proposing.propose(file, context, partial(_announce, context)) as proposed:
         return _apply_file(options, proposed, context)
+
+
+def _announce(context: Context, step: str) -> None:
+    """Say that a step begins; standard output keeps only the plan and the result."""
+    context.complain(f"muster: {step}")
 
 
 def _take_file(options: argparse.Namespace) -> str | None:
@@ -114,12 +120,14 @@ def _forward(options: argparse.Namespace, file: str | None, context: Context) ->
             return Exit.ERROR
         options.plan = text(document, "plan")
     request = operations.with_spec(operations.command_line("apply", options, FLAGS), file)
+    _announce(context, f"looking for the DC of {options.cluster}")
     return operations.Cluster("apply", options, context).run(request, on_dc=True).code
 
 
 def _apply_spec(options: argparse.Namespace, context: Context) -> int:
     """Apply this node's spec; show the plan unless it is named."""
     name = options.plan
+    _announce(context, "comparing the spec with the cluster")
     document, consents = proposal.with_trials(context.client.plan(), Path(context.spec_file))
     if not name:
         context.say(*plan.draw(document, context.screen()))
@@ -153,6 +161,7 @@ def _apply_file(options: argparse.Namespace, proposed: proposal.Proposal, contex
         return Exit.ERROR
     status = context.client.status()  # musterd must run the plan afterwards
     under_way.require_no_hold(Action.APPLY, under_way.reported(status))
+    _announce(context, "distributing the file to the nodes")
     if missed := proposal.install(proposed, Path(context.spec_file), context.say):
         context.complain(f"muster apply: {', '.join(missed)} will take the file once online")
     proposal.give(proposed.consents)
@@ -188,8 +197,13 @@ def _lacks_permission(document: Document, options: argparse.Namespace, context: 
 
 def _run_plan(name: str, options: argparse.Namespace, context: Context, shown: str = "") -> int:
     """Have musterd run a plan, and print the result; the user knows the plan as `shown`."""
+    _announce(context, "changing the cluster")
     operation = context.client.apply(name, restart=options.allow_restart)
+    step = text(operation, "detail")
     while text(operation, "state") == "running":
+        if text(operation, "detail") != step:
+            step = text(operation, "detail")
+            _announce(context, step)
         time.sleep(POLL)
         operation = context.client.operation(text(operation, "id"))
     done = text(operation, "state") == "done"
@@ -203,6 +217,8 @@ def _run_plan(name: str, options: argparse.Namespace, context: Context, shown: s
 def _wait(timeout: float, context: Context) -> int:
     """Wait for health, but first for Pacemaker: until it has acted, the old state looks healthy."""
     deadline = time.monotonic() + timeout
+    _announce(context, "waiting until Pacemaker has acted")
     with suppress(ClientError):  # the wait for health reports what is missing
         cluster_change.run(cluster_change.await_idle(timeout))
+    _announce(context, "waiting until the cluster is healthy")
     return wait.until(context, "healthy", max(round(deadline - time.monotonic()), 1), None)

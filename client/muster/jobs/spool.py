@@ -13,7 +13,8 @@ from muster.jobs import protocol
 from muster.jobs.protocol import Request
 from muster_common import atomic_files, polling
 
-PATIENCE = 8.0  # seconds for which a read waits for the job's end
+PATIENCE = 8.0  # seconds for which a read waits for output, or for the job's end
+_GATHER = 1.0  # seconds for more output to follow; each page costs a Run Command
 _POLL = 0.1  # seconds
 _KEPT = 3600.0  # seconds after a job's last output
 _PAGE_BYTES = 512 * 1024  # before compression
@@ -73,7 +74,9 @@ class Job:
         """Return the encrypted page of output at an offset; it is empty while nothing is new."""
         key, deadline = self._key(), time.monotonic() + PATIENCE
         while (is_running := self._is_running()) and polling.pause(_POLL, deadline):
-            pass
+            with suppress(FileNotFoundError):
+                if self._output.stat().st_size > offset:
+                    deadline = min(deadline, time.monotonic() + _GATHER)
         content = b""
         with suppress(FileNotFoundError), self._output.open("rb") as file:
             file.seek(offset)

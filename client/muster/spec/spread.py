@@ -18,7 +18,7 @@ from muster_common.pacemaker.attributes import HELD, MISSED, OFFER
 PATIENCE = 60.0  # seconds; typically a few
 REMOTE_PATIENCE = 30.0  # seconds more for remote nodes; those added by hand never answer
 OTHER_PUSH = 15.0  # seconds for a push from another node to finish
-_POLL = 0.5  # seconds; crm_mon takes 20 ms
+_POLL = 0.2  # seconds; crm_mon takes 20 ms
 _LARGEST = 90_000  # characters: the kernel takes 128 KiB for one argument
 
 

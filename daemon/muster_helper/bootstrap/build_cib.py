@@ -22,7 +22,7 @@ from muster_common.pacemaker import live
 from muster_helper.checks.ec2_resources import find_resources
 from muster_helper.checks.guards import if_found, own_spec, refuse, unless_ours
 from muster_helper.checks.snapshot import Snapshot
-from muster_helper.cluster import agent_metadata, cib, offline
+from muster_helper.cluster import agent_metadata, build_cache, cib, offline
 from muster_helper.system.node import Host
 from muster_spec.plan import build as build_plan
 from muster_spec.plan.validate import validate
@@ -58,9 +58,9 @@ def first_built(host: Host, params: ConfigureParams, spec: Spec) -> tuple[tuple[
 
 
 def built(
-    host: Host, params: ConfigureParams, commands: Sequence[PcsCommand]
+    host: Host, params: ConfigureParams, commands: Sequence[PcsCommand], *, resumes: bool = False
 ) -> tuple[tuple[str, ...], Path]:
-    """Return the changes and the CIB file that these commands produce.
+    """Return the changes and the CIB file that these commands produce; see `made_of`.
 
     Raises:
         HelperError: pcs or crm_verify rejected a command.
@@ -75,7 +75,7 @@ def built(
     }
     if target.exists() and host.note(_NOTE) == note:
         return (), target
-    made = made_of(host, seed, commands)
+    made = made_of(host, seed, commands, resumes=resumes)
     host.reach("build:middle-made")
     atomic_files.replace(target, made, 0o600)
     host.reach("build:middle-kept")
@@ -87,17 +87,15 @@ def built(
     return (f"the configuration is built ({len(commands)} commands)",), target
 
 
-def made_of(host: Host, seed: bytes, commands: Sequence[PcsCommand]) -> bytes:
-    """Apply the commands to the seed CIB and return the result, verified by Pacemaker."""
+def made_of(host: Host, seed: bytes, commands: Sequence[PcsCommand], *, resumes: bool) -> bytes:
+    """Apply the commands to the seed CIB and return the result, verified by Pacemaker.
+
+    With `resumes`, it uses and extends the `build_cache`. A founding builds only once.
+    """
     with host.scratch() as folder:
         draft = folder / "cib.xml"
-        draft.write_bytes(seed)
-        offline.run(
-            host,
-            draft,
-            [command.argv for command in commands],
-            lambda words: host.say(f"configuration: {' '.join(words[:3])}"),
-        )
+        build = build_cache.resume if resumes else build_cache.build
+        build(host, draft, seed, [command.argv for command in commands])
         verified = host.run(live.verify(str(draft)), timeout=offline.TIMEOUT)
         if ONLY_WARNS.search(f"{verified.out}\n{verified.err}"):
             host.say(f"configuration: {verified.words()}")

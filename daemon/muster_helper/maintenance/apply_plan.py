@@ -106,6 +106,8 @@ def _apply(found: Snapshot, params: ApplyParams) -> Done:
         with full_restart.around(found.again()) as deaf:
             for command in while_stopped:
                 _run(deaf, command, after)
+    else:  # after a restart, the caller may be gone
+        host.say("checking the result")
     again = compared(found.again(), params.compare)[0].commands if commands else ()
     # EC2 has confirmed the volumes, but this process keeps its first answer about them.
     if left := [command for command in again if command.program != grow_disks.PROGRAM]:

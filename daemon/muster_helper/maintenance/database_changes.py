@@ -6,8 +6,10 @@ user postgres, so it is available to root's client, and not in the helper's sand
 
 import json
 from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import Executor, Future
 from dataclasses import dataclass, replace
 from typing import Any
+from xml.etree.ElementTree import Element
 
 from muster_common import postgresql_options, postgresql_settings
 from muster_common.errors import HelperError
@@ -22,6 +24,8 @@ from muster_helper.checks.guards import refuse
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster.agent_metadata import OCF
 from muster_helper.maintenance import database_port
+from muster_helper.system.node import Host
+from muster_spec.cib.pcs import scalar
 from muster_spec.spec.schema import Spec
 
 _TRIED = {"settings", "archive", "extensions", "port"}
@@ -34,8 +38,40 @@ class _Instances:
     standbys: Sequence[str]
 
 
+class Trials:
+    """Runs each trial once, in a thread. One takes as long as the comparison that calls for it."""
+
+    def __init__(self, host: Host, pool: Executor) -> None:
+        self._host, self._pool = host, pool
+        self._begun: dict[str, Future[dict[str, Any]]] = {}
+
+    def anticipate(self, cib: Element, spec: Spec) -> None:
+        """Begin the trials that a plan will probably need. An unused result is dropped."""
+        for resource in (each for each in spec.resource if each.agent == postgresql_options.AGENT):
+            former = _read_options(cib, resource.id)
+            given = {name: scalar(value) for name, value in resource.options.items()}
+            expected = {
+                name: given.get(name, "")
+                for name in postgresql_options.NAMES
+                if given.get(name, "") != former.get(name, "")
+                if name in given or name in _TRIED  # muster itself sets some of the others
+            }
+            if expected.keys() & _TRIED:
+                self.begin(resource.id, former, former | expected)
+
+    def begin(
+        self, resource: str, former: Mapping[str, str], wanted: Mapping[str, str]
+    ) -> Future[dict[str, Any]]:
+        """Return the trial of exactly these options."""
+        fields = {"resource": resource, "former": former, "wanted": wanted}
+        request = json.dumps(fields, sort_keys=True)
+        if request not in self._begun:
+            self._begun[request] = self._pool.submit(_ask_agent, self._host, request)
+        return self._begun[request]
+
+
 def with_trials(
-    found: Snapshot, spec: Spec, written: Mapping[str, Any], plan: Comparison
+    found: Snapshot, spec: Spec, written: Mapping[str, Any], plan: Comparison, trials: Trials
 ) -> tuple[Comparison, dict[str, str]]:
     """Return the plan with the agent's effects, and the attributes by which `apply` allows them.
 
@@ -44,6 +80,7 @@ def with_trials(
         spec: the wanted one.
         written: the tables of its file, as they are.
         plan: the comparison of both.
+        trials: runs them.
 
     Raises:
         HelperError: PostgreSQL or a member would refuse the options.
@@ -51,12 +88,11 @@ def with_trials(
     consents = {}
     for resource in (each for each in spec.resource if each.agent == postgresql_options.AGENT):
         instances = _instances(found, resource.id)
-        path = f"configuration/resources//primitive[@id='{resource.id}']/instance_attributes"
-        former, planned = cib_reader.pairs(found.cib, path), _planned(plan, resource.id)
+        former, planned = _read_options(found.cib, resource.id), _planned(plan, resource.id)
         _require_understood(found, resource.id, written, instances)
         if not planned.keys() & _TRIED:
             continue
-        result = _ask_agent(found, resource.id, former, former | planned)
+        result = trials.begin(resource.id, former, former | planned).result()
         if why := result.get("refused"):
             refuse(messages.PLAN_SETTINGS_REFUSED(resource=resource.id, why=why))
         if why := result.get("port_refused"):
@@ -139,12 +175,14 @@ def _require_understood(
                 refuse(messages.PLAN_NEEDS_UPGRADE(resource=resource, name=name, nodes=nodes))
 
 
-def _ask_agent(
-    found: Snapshot, resource: str, former: Mapping[str, str], wanted: Mapping[str, str]
-) -> dict[str, Any]:
-    agent = found.host.paths.below(f"{OCF}/resource.d/muster/postgresql")
-    request = json.dumps({"resource": resource, "former": former, "wanted": wanted})
-    ran = found.host.run([str(agent), "preview"], timeout=_TIMEOUT, stdin=request.encode())
+def _read_options(cib: Element, resource: str) -> dict[str, str]:
+    path = f"configuration/resources//primitive[@id='{resource}']/instance_attributes"
+    return cib_reader.pairs(cib, path)
+
+
+def _ask_agent(host: Host, request: str) -> dict[str, Any]:
+    agent = host.paths.below(f"{OCF}/resource.d/muster/postgresql")
+    ran = host.run([str(agent), "preview"], timeout=_TIMEOUT, stdin=request.encode())
     return dict(json.loads(require_success(ran, COMMAND_FAILED(command=f"{agent} preview")).out))
 
 

@@ -56,7 +56,8 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     named = settings.origins.keys()
     facts = replace(facts, remotes=remotes, named=named)
     commands = build.commands(spec, facts, Scope.RUNNING)
-    _, file = built(host, inputs, [each for each in commands if each.scope is Scope.CIB])
+    in_cib = [each for each in commands if each.scope is Scope.CIB]
+    _, file = built(host, inputs, in_cib, resumes=True)
     host.reach("compare:middle")
     whole = cib.parse(file.read_text(encoding="utf-8"))
     for problem in data.mounted_twice(whole, found.cib) if params.changed else ():
@@ -67,9 +68,8 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
 
     def values_of(other: Spec) -> Values:
         other, its_facts = facts_for(host, inputs, other, found.cib)
-        made = made_of(
-            host, cib.seed(host), build.commands(other, replace(its_facts, remotes=remotes))
-        )
+        its_commands = build.commands(other, replace(its_facts, remotes=remotes))
+        made = made_of(host, cib.seed(host), its_commands, resumes=True)
         outside, _ = read.observed(other, facts, found.cib, found.conf)
         return {**outside, **read.values(cib.parse(made.decode()))}
 

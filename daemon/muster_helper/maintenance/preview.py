@@ -2,6 +2,7 @@
 
 import json
 import re
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, replace
 from ipaddress import IPv4Address
 from pathlib import Path
@@ -56,9 +57,13 @@ def preview(host: Host, folder: Path) -> dict[str, Any]:
     changed = differing(applied, proposed.keys)
     tables = tuple((key, applied.get(key, "")) for key in changed if "." not in key)
     params = CompareParams(inputs_of(live, proposed.spec, tags, proposed.digest), changed, tables)
-    plan = compare(replace(host, proposed_spec=file), params)
-    written = loader.parse(file.read_bytes(), file)
-    plan, consents = database_changes.with_trials(found, proposed.spec, written, plan)
+    with ThreadPoolExecutor(1) as pool:  # one at a time: a trial measures the free memory
+        trials = database_changes.Trials(host, pool)
+        if "resource" in changed:
+            trials.anticipate(found.cib, proposed.spec)
+        plan = compare(replace(host, proposed_spec=file), params)
+        written = loader.parse(file.read_bytes(), file)
+        plan, consents = database_changes.with_trials(found, proposed.spec, written, plan, trials)
     return {
         "plan": plan.digest,
         "commands": [

@@ -4,8 +4,10 @@ musterd only signals that an offer exists. The file and digests come from the CI
 writes: see `muster_common.model.spec_offer`.
 """
 
-from collections.abc import Iterator
+import time
+from collections.abc import Iterator, Mapping, Set
 
+from muster_common import polling
 from muster_common.errors import HelperError
 from muster_common.messages.cluster.spreading import (
     SPEC_MEMBERS_AWAITED,
@@ -28,6 +30,7 @@ from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import Done, TakeSpecParams
 from muster_spec.spec.schema import Tags
 
+REPORTS_WITHIN, _POLL = 2.0, 0.2  # seconds
 _TIMEOUT = 30.0  # seconds; typically 50 ms
 _AWAY = {NodeCondition.OFFLINE, NodeCondition.UNCLEAN}
 
@@ -85,13 +88,30 @@ def _take(found: Snapshot, cluster: str, *, is_remote: bool) -> Iterator[str]:
     states = node_states(found.cluster)
     away = {name for name, state in states.items() if state in _AWAY}
     others = (states if is_remote else found.nodes).keys() - {host.name, *away}
-    silent = sorted(name for name in others if held.get(name) not in {offer.seen, offer.new})
-    if silent:
+    if silent := _await_members(host, others, offer, held):
         raise HelperError(SPEC_MEMBERS_AWAITED(members=", ".join(silent)), refused=False)
+    if cib.spec_offer(found.again().cib) != offer:  # it was withdrawn during that wait
+        return
     host.reach("take-spec:middle")
     spec_file.write(host, offer.content, backup=own != offer.seen)  # it may have been edited
     _publish_digest(host, offer.new)
     yield f"{path} is the one that root has spread"
+
+
+def _await_members(
+    host: Host, others: Set[str], offer: SpecOffer, held: Mapping[str, str]
+) -> list[str]:
+    """Return the members that have not reported the expected file, after a short wait.
+
+    All report at about the same time. After a failure, musterd would start a helper and a survey.
+    """
+    deadline = time.monotonic() + REPORTS_WITHIN
+    while True:
+        silent = sorted(name for name in others if held.get(name) not in {offer.seen, offer.new})
+        if not silent or not polling.pause(_POLL, deadline):
+            break
+        held = attribute_values(host.cluster_status(), HELD)
+    return silent
 
 
 def _unless_of_cluster(host: Host, offer: SpecOffer, cluster: str) -> None:

@@ -73,6 +73,10 @@ class Forks:
                 os.close(write_end)
             return _outcome(read_end, argv, timeout)
 
+    def preload(self) -> None:
+        """Start the interpreter now, so that it loads the program beside the caller's work."""
+        self._ready()
+
     def close(self) -> None:
         """Stop the interpreter; running commands continue."""
         if self._wire is not None and self._process is not None:

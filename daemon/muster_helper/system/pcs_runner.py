@@ -11,9 +11,12 @@ from muster_helper.system.pcs_forkserver import Forks
 class PcsRunner(HardenedRunner):
     """Runs pcs through its fork server where that is possible, and all else as a plain child."""
 
-    def __init__(self, inherited: tuple[int, ...] = ()) -> None:
+    def __init__(self, inherited: tuple[int, ...] = (), *, preloads: bool = False) -> None:
+        """`preloads` is for work that will probably need pcs, but not at its start."""
         super().__init__(inherited)
         self._pcs = Forks("pcs", ENVIRONMENT, inherited)
+        if preloads:
+            self._pcs.preload()
 
     def __call__(
         self,

@@ -70,7 +70,7 @@ class ApplyChanged(Event):
     request: ApplyRequest
 
     def _after(self, state: NodeState) -> NodeState:
-        return evolve(state, apply_request=self.request)
+        return evolve(state, apply_request=self.request, progress="")
 
 
 @dataclass(frozen=True)
@@ -112,4 +112,6 @@ class SpecCompared(Event):
     def _after(self, state: NodeState) -> NodeState:
         state = with_spec(state, state.tags or Tags(), self.settings, self.here)
         after = applied_spec.compared(state, self.settings, self.unfollowed)
-        return after if self.request is None else evolve(after, apply_request=self.request)
+        if self.request is None:
+            return after
+        return evolve(after, apply_request=self.request, progress="")

@@ -111,6 +111,8 @@ class Requests:
             result = applying.result
             detail = f"{result.sentence}; {result.fix}" if result.fix else result.sentence
             self.operations.advance(applying.operation, applying.state, detail, result.code)
+        elif applying is not None and state.progress:
+            self.operations.advance(applying.operation, applying.state, state.progress)
         for operation, asked in tuple(self._maintenance.items()):
             request = self._maintenance[operation] = maintenance.noticed(state, asked)
             stands, problems = maintenance.progress(state, request)

@@ -47,6 +47,22 @@ def test_pending_changes_exit_with_2_and_each_is_shown(musterd: Musterd, context
     assert f"run     {COMMAND['command']}" in shown
 
 
+def test_each_step_is_announced_once_before_it_ends(musterd, context, monkeypatch):
+    steps = ["pcs first", "pcs first", "pcs second"]
+    answers = [*({**OPERATION, "detail": step} for step in steps), {**OPERATION, "state": "done"}]
+    printed = []
+
+    def operation(_id):
+        printed.append(context.err.getvalue().count("pcs "))
+        return answers.pop(0)
+
+    musterd.raw["/v1/plan"] = told(COMMAND, differences=(CHANGE,))
+    musterd.raw["/v1/apply"] = counted(OPERATION, "202 Accepted")
+    monkeypatch.setattr(context.client, "operation", operation)
+    assert cli.main(["apply"], context) == 0
+    assert printed == [0, 1, 1, 2]
+
+
 def test_drift_alone_is_six_and_the_document_is_printed_as_it_came(
     musterd: Musterd, context: Context
 ) -> None:

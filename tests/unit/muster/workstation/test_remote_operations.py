@@ -27,7 +27,7 @@ from fake_ec2.systems_manager import script_of
 from fake_ec2.testing import aws, ca_directory, machines, region, running, timing
 from muster.cli import main as cli
 from muster.cli.context import Context
-from muster.jobs import protocol, runner
+from muster.jobs import protocol, runner, spool
 from muster.workstation import jobs, ssm, waiting
 from muster_common.polling import attempts
 
@@ -285,3 +285,12 @@ def test_page_is_bound_to_its_job_and_offset():
     for job, offset in (("b", 7), ("a", 8), ("a", None)):
         with pytest.raises(ValueError, match="damaged"):
             protocol.decrypt(other.derive_key(one.public, job), page, offset)
+
+
+def test_output_is_returned_while_the_command_still_runs(tmp_path, monkeypatch):
+    monkeypatch.setattr(spool, "PATIENCE", 3600.0)
+    monkeypatch.setattr(spool.Job, "_is_running", lambda _: True)
+    job, own = spool.Job(tmp_path, "a"), protocol.KeyPair()
+    key = own.derive_key(job.open(own.public), "a")
+    (tmp_path / "a/output").write_bytes(b"first\nsecond\n")
+    assert protocol.decrypt(key, job.read(6), 6) == b"second\n"

@@ -1,6 +1,7 @@
 """A plan says what PostgreSQL's agent will do, and refuses what a member could not run."""
 
 import json
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import SimpleNamespace
 from xml.etree.ElementTree import XML
@@ -43,6 +44,7 @@ def planned(monkeypatch):
             Spec(Cluster("shop", 3), resource=(Resource("db", AGENT),)),
             {"resource": [{"id": "db", "options": {"settings": written}}]},
             Comparison("", (command,), (), effects=predicted),
+            database_changes.Trials(host, ThreadPoolExecutor(1)),
         )
         return [f"{each.action} {each.node}" for each in comparison.effects], consents
 
@@ -76,3 +78,25 @@ def test_member_of_0_3_0_gets_no_file_that_it_cannot_read(planned, written):
     with pytest.raises(HelperError) as raised:
         planned(RESTART, reporting="ab", written=written)
     assert raised.value.problem.code == messages.PLAN_NEEDS_UPGRADE.code
+
+
+@pytest.mark.parametrize(("planned", "count"), [("a=2", 1), ("a=3", 2)])
+def test_anticipated_trial_counts_only_for_exactly_the_planned_options(planned, count):
+    tried = []
+
+    def run(*_, stdin, **__):
+        tried.append(json.loads(stdin)["wanted"])
+        return RunResult(0, json.dumps(tried[-1]), "")
+
+    cib = XML(
+        '<cib><configuration><resources><primitive id="db"><instance_attributes>'
+        '<nvpair name="settings" value="a=1"/></instance_attributes></primitive></resources>'
+        "</configuration></cib>"
+    )
+    spec = Spec(Cluster("shop", 3), resource=(Resource("db", AGENT, options={"settings": "a=2"}),))
+    with ThreadPoolExecutor(1) as pool:
+        host = SimpleNamespace(paths=SimpleNamespace(below=Path), run=run)
+        trials = database_changes.Trials(host, pool)
+        trials.anticipate(cib, spec)
+        result = trials.begin("db", {"settings": "a=1"}, {"settings": planned}).result()
+    assert (result, len(tried)) == ({"settings": planned}, count)

@@ -19,6 +19,7 @@ from muster_common.messages.cluster.spreading import (
 from muster_common.model.spec_offer import ANY, SpecOffer, digest
 from muster_common.pacemaker.attributes import HELD, MISSED, OFFER
 from muster_helper.cluster import pcs_tokens
+from muster_helper.maintenance import take_spec
 from muster_helper.maintenance.take_spec import take
 from muster_helper.membership.join_token import worded
 from muster_spec.protocol.helper_protocol import TakeSpecParams
@@ -27,6 +28,11 @@ from refused import failed, refused
 NEW = b'[cluster]\nname = "web"\nsize = 2\n# edited\n'
 ASKED = TakeSpecParams(IDENTITY)
 OWN, OTHER = (member.name for member in MEMBERS)
+
+
+@pytest.fixture(autouse=True)
+def _no_wait(monkeypatch):
+    monkeypatch.setattr(take_spec, "REPORTS_WITHIN", 0.0)
 
 
 class Telling(FakeMember):
@@ -88,6 +94,21 @@ def test_silent_member_blocks_the_push_for_all(node: Telling) -> None:
         take(node.host(), ASKED)
     assert node.paths.spec.read_bytes() == before
     assert node.held == {OWN: seen}
+
+
+@pytest.mark.parametrize("is_withdrawn", [False, True])
+def test_member_that_reports_a_moment_later_is_awaited(node, monkeypatch, is_withdrawn):
+    before, seen = node.paths.spec.read_bytes(), offer(node)
+
+    def report(*_):
+        node.held[OTHER] = seen
+        if is_withdrawn:
+            monkeypatch.setattr(take_spec.cib, "spec_offer", lambda _: None)
+        return True
+
+    monkeypatch.setattr(take_spec.polling, "pause", report)
+    take(node.host(), ASKED)
+    assert node.paths.spec.read_bytes() == (before if is_withdrawn else NEW)
 
 
 def test_locally_changed_file_is_not_replaced(node: Telling) -> None:
