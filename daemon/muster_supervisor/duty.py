@@ -28,6 +28,10 @@ class Duty(ABC):
         """Return True if an observation calls for `work`. The loop waits for it, so no I/O."""
         return True
 
+    def pause(self, seconds: float) -> None:
+        """Wait for the next call of `work`, which has returned these seconds."""
+        self.host.sleep(seconds)
+
     @abstractmethod
     def work(self, seen: Observation) -> float | None:
         """Do what is due, in a thread of its own. It may block without delaying another duty.

@@ -6,11 +6,13 @@ import threading
 import time
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
+from pathlib import Path
 
 from muster_common import tcp_probe
 from muster_common.errors import HelperError
 from muster_common.host import notify
 from muster_common.host.channel import Channel
+from muster_common.host.file_watch import FileWatch
 from muster_common.host.paths import Paths
 from muster_common.host.runner import Runner
 from muster_common.model.cloud import Contact
@@ -72,6 +74,10 @@ class Host:
     def channel(self, group: bytes) -> Channel:
         """Return a new channel to other members. Call it at the start: it loads a library."""
         return Channel(group)
+
+    def file_watch(self, *files: Path) -> FileWatch | None:
+        """Return a new watch of these files; with None, the caller polls them."""
+        return FileWatch(*files)
 
     def prober(self) -> Prober:
         """Return a new prober of disks."""

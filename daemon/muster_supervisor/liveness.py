@@ -3,7 +3,7 @@
 import os
 import socket
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import NamedTuple
@@ -19,6 +19,8 @@ PACEMAKER = {
     "pacemaker-controld": "crmd",
 }
 COROSYNC = {"corosync": "cpg"}
+_PROC = Path("/proc")
+_HIERARCHIES = ("/sys/fs/cgroup", "/sys/fs/cgroup/systemd")  # versions 2 and 1
 _SUN_PATH = 108  # bytes; libqb pads an abstract name to this length
 _COMM = 15  # characters of a program's name that the kernel keeps
 
@@ -69,12 +71,10 @@ def _is_served(call: socket.socket | None, deadline: float) -> bool:
     return True
 
 
-def processes(
-    unit: str, programs: tuple[str, ...], proc: Path = Path("/proc")
-) -> Iterator[Process]:
+def processes(unit: str, programs: tuple[str, ...], proc: Path = _PROC) -> Iterator[Process]:
     """Yield these programs' processes in a unit, which also holds those of resource agents."""
     names = {program[:_COMM] for program in programs}
-    for folder in proc.glob("[0-9]*"):
+    for folder in _list_candidates(unit, proc):
         with suppress(OSError):  # it has exited
             name, _, rest = (folder / "stat").read_text(errors="replace").rpartition(") ")
             if name.partition("(")[2] not in names:
@@ -83,6 +83,15 @@ def processes(
             if any(group.endswith(f"/{unit}") for group in groups):
                 fields = rest.split()  # from the third field of proc_pid_stat(5)
                 yield Process(int(folder.name), fields[0] == "T", int(fields[19]))
+
+
+def _list_candidates(unit: str, proc: Path) -> Iterable[Path]:
+    """Return the folders of a unit's processes, or of all if its control group is not found."""
+    for hierarchy in _HIERARCHIES if proc == _PROC else ():
+        with suppress(OSError), open(f"{hierarchy}/system.slice/{unit}/cgroup.procs", "rb") as pids:
+            if listed := [proc / pid.decode() for pid in pids.read().split()]:
+                return listed
+    return proc.glob("[0-9]*")
 
 
 def send(unit: str, programs: tuple[str, ...], signal: int) -> None:

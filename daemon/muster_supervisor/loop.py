@@ -69,7 +69,7 @@ class Worker:
 
     def _run(self) -> None:
         while (pause := self._work()) is not None:
-            self.duty.host.sleep(pause)
+            self.duty.pause(pause)
         self._is_running = False
 
     def _work(self) -> float | None:

@@ -12,10 +12,11 @@ from muster_common.pacemaker import crm_mon, live
 from muster_supervisor import liveness, own_fence, readers
 from muster_supervisor.announcer import Announcer
 from muster_supervisor.host import ANSWER, Host
-from muster_supervisor.observation import Observation, Options, Placement, Ring, node_name
+from muster_supervisor.observation import Observation, Options, Placement, Ring, Signal, node_name
 from muster_supervisor.rejoin_delay import given_up_after
 
 RECENT = 30.0  # seconds until every peer has announced a change of the CIB
+_SINGLE_LINK = 60.0  # seconds between two reads; a second link may have been added
 _WITHOUT_SUCCESSOR = frozenset(
     {DiskHold.NO_HEALTHY_PEER, DiskHold.QUORUM, DiskHold.NO_SUCCESSOR, DiskHold.LAST_COPY}
 )
@@ -36,6 +37,8 @@ class Observer:
         self._departures: dict[str, Departure] = {}
         self._placement: Placement | None = None
         self._down: dict[tuple[int, int], float] = {}  # links to connected nodes, and since when
+        self._links_due = 0.0
+        self._all_well = ""  # the groups, while every member announces `Signal.OK`
         self._options: tuple[int, Options] | None = None  # with their file's mtime
         self._unsaved: Options | None = None  # Pacemaker's own, while the file lacks them
         self._explained: float | None = None  # the start of a pacemakerd that no fence has ended
@@ -78,7 +81,7 @@ class Observer:
         else:
             if silent or self._ring is None or self._announcer.changed.is_set():
                 self._read_ring()
-            groups = host.output("corosync-cpgtool", "-e")
+            groups = self._read_groups()
         ring = self._ring
         held = readers.held_nodes(groups) - {ring.own_id} if ring is not None else frozenset()
         return Observation(
@@ -98,6 +101,20 @@ class Observer:
             verdicts=self._verdicts(groups, ring.own_id) if ring is not None else frozenset(),
             held_peers=held,
         )
+
+    def _read_groups(self) -> str:
+        """Return the announcements. While all are in this node's group, Corosync tells of a change.
+
+        A node announces anything else only after it, or the peer in question, has left that group.
+        """
+        announcer = self._announcer
+        is_listening = announcer.is_joined and announcer.group == Signal.OK
+        if self._all_well and is_listening:
+            return self._all_well
+        groups = self._host.output("corosync-cpgtool", "-e")
+        is_well = self._ring is not None and readers.is_all_well(groups, self._ring)
+        self._all_well = groups if is_well and is_listening else ""
+        return groups
 
     def _verdicts(self, groups: str, own_id: int) -> frozenset[bool]:
         """A bad disk can hang Pacemaker, so what holds its recovery objects to a kill too."""
@@ -128,6 +145,7 @@ class Observer:
 
     def _read_ring(self) -> None:
         self._announcer.changed.clear()
+        self._links_due, self._all_well = 0.0, ""
         before, self._ring = (
             self._ring,
             readers.ring(self._host.output("corosync-quorumtool", "-s")),
@@ -149,6 +167,12 @@ class Observer:
 
     def _read_links(self) -> tuple[Link, ...]:
         """Return the links. Those of a node that has just connected get time to follow."""
+        known = self._host.report.current.links
+        # A single link to each member cannot fail without a change of the membership.
+        is_implied = bool(known) and all(each.up and each.number == 0 for each in known)
+        if is_implied and self._host.monotonic() < self._links_due:
+            return known
+        self._links_due = self._host.monotonic() + _SINGLE_LINK
         found = readers.links(self._host.output("corosync-cfgtool", "-s"))
         now = self._host.monotonic()
         reached = {node for (_, node), up in found.items() if up}

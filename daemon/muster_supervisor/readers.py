@@ -93,6 +93,14 @@ def signals(output: str) -> dict[int, Signal]:
     return {node: known[group] for group, node in _members(output) if group in known}
 
 
+def is_all_well(output: str, ring: Ring) -> bool:
+    """Return True if every member announces `Signal.OK`, and none anything else."""
+    others = {HELD, *map(str, Signal)} - {str(Signal.OK)}
+    if any(group in others or group.startswith(_VERDICTS) for group, _ in _members(output)):
+        return False
+    return signals(output).keys() == ring.votes.keys()
+
+
 def held_nodes(output: str) -> frozenset[int]:
     """Return the nodes that announce that they have no successor."""
     return frozenset(node for group, node in _members(output) if group == HELD)

@@ -53,11 +53,15 @@ PACKAGES = (
 LAUNCHER = """\
 #!{python} {options}
 # Starts {module} from muster's private folders.
+import gc
 import sys
 
 sys.path[:0] = {path}
+gc.disable()  # imports leave little garbage, and later collections need not scan the modules
 from {module} import main
 
+gc.freeze()
+gc.enable()
 sys.exit(main())
 """
 # For the agents that an outage waits for, and that leave no job behind. Collecting garbage during

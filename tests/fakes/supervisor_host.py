@@ -30,6 +30,10 @@ class ScriptedHost(Host):
     def signal(self, unit, _programs, signal):
         raise AssertionError(f"signal {signal} for {unit}, which has no processes here")
 
+    def file_watch(self, *_files):
+        return None
+
     def announcer(self):
-        self.announcers.append(SimpleNamespace(group="", changed=threading.Event(), changed_at=0.0))
+        fields = {"group": "", "is_joined": False, "changed_at": 0.0}
+        self.announcers.append(SimpleNamespace(changed=threading.Event(), **fields))
         return self.announcers[-1]

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Sequence
+from functools import lru_cache
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
@@ -37,6 +38,7 @@ def read(table: Path = TABLE) -> str:
         return ""
 
 
+@lru_cache(maxsize=1)  # the table seldom changes
 def parse(text: str) -> tuple[Mount, ...]:
     """Return the mounts, in the order in which they were made."""
     return tuple(_parse_row(line.split(" ")) for line in text.split("\n") if line)
@@ -66,7 +68,8 @@ def _unescape(text: str) -> str:
 
 def holding(mounts: Sequence[Mount], path: Path) -> Mount | None:
     """Return the mount that holds a resolved path; a later mount hides an earlier one."""
-    above = (each for each in reversed(mounts) if path.is_relative_to(each.point))
+    parts = path.parts  # `is_relative_to` takes twenty times as long
+    above = (x for x in reversed(mounts) if parts[: len(x.point.parts)] == x.point.parts)
     return max(above, key=lambda each: len(each.point.parts), default=None)
 
 

@@ -1,9 +1,15 @@
 """The paths that the helper reads and writes."""
 
 from dataclasses import dataclass
+from functools import lru_cache
 from pathlib import Path
 
 from muster_common import paths
+
+
+@lru_cache(maxsize=256)  # building and printing a Path costs more than the stat(2) that follows
+def _join(root: Path, path: str) -> Path:
+    return root / path.lstrip("/")
 
 
 @dataclass(frozen=True)
@@ -20,7 +26,7 @@ class Paths:
 
     def below(self, path: str) -> Path:
         """Return an absolute path of the node as seen from `root`."""
-        return self.root / path.lstrip("/")
+        return _join(self.root, path)
 
     @property
     def corosync_conf(self) -> Path:

@@ -1,9 +1,12 @@
 """Child processes: argument lists, a bare environment, bounded time and output."""
 
 import os
+import select
 import signal
 import subprocess
+import time
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Protocol
 
@@ -20,6 +23,7 @@ ENVIRONMENT = {
     "HOME": "/root",
 }
 OUTPUT_LIMIT = 64 * 1024 * 1024  # bytes of each stream; a CIB has history per resource and node
+_LONGEST_POLL = 86_400.0  # seconds; poll(2) takes 31 bits of milliseconds
 _QUOTED = 600  # characters of a child's output quoted in an error
 
 
@@ -116,11 +120,28 @@ class HardenedRunner:
             problem = PROGRAM_NOT_INSTALLED(program=argv[0])
             raise HelperError(problem, refused=False) from None
         try:
-            return child.wait(timeout)
+            return child.wait(_await_exit(child.pid, timeout))
         except subprocess.TimeoutExpired:
             os.killpg(child.pid, signal.SIGKILL)
             child.wait()
             raise timeout_error(argv, timeout, out, err) from None
+
+
+def _await_exit(pid: int, timeout: float) -> float:
+    """Sleep until a child has exited, if the kernel can signal that; return the seconds left.
+
+    With a timeout, `Popen.wait` polls: it wakes up a dozen times, and notices the exit late.
+    """
+    deadline = time.monotonic() + timeout
+    with suppress(OSError, AttributeError):  # before Linux 5.3
+        descriptor = os.pidfd_open(pid)
+        try:
+            exited = select.poll()
+            exited.register(descriptor, select.POLLIN)
+            exited.poll(min(max(timeout, 0.0), _LONGEST_POLL) * 1000)
+        finally:
+            os.close(descriptor)
+    return max(deadline - time.monotonic(), 0.0)
 
 
 def timeout_error(argv: Sequence[str], timeout: float, out: int, err: int) -> HelperError:

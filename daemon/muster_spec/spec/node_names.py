@@ -82,5 +82,7 @@ def _renamed(spec: Spec, rename: Callable[[str, str], str]) -> Spec:
         else each
         for index, each in enumerate(spec.fencing.level)
     )
+    if (constraints, nodes, levels) == (spec.constraint, spec.node, spec.fencing.level):
+        return spec
     fencing = replace(spec.fencing, level=levels)
     return replace(spec, constraint=constraints, node=nodes, fencing=fencing)

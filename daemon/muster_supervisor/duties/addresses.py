@@ -16,7 +16,7 @@ from muster_supervisor.duty import Duty
 from muster_supervisor.host import Host
 from muster_supervisor.observation import Observation
 
-_POLL = 0.5  # seconds between two looks at the files' times
+_POLL = 0.5  # seconds between two looks at the files' times, at least
 
 
 class AddressWatch(Duty):
@@ -29,7 +29,8 @@ class AddressWatch(Duty):
         super().__init__(host)
         self._cib_file, self._view_file = host.paths.cib, host.paths.below(CRM_MON_FILE)
         self._tools = Tools(host)
-        self._due = 0.0
+        self._watch = host.file_watch(self._cib_file, self._view_file)
+        self._due, self._is_watched = 0.0, False
         self._watcher: watcher.Watcher | None = None
         self._written: dict[Path, int] = {}
         self._addresses: tuple[Address, ...] = ()
@@ -39,11 +40,18 @@ class AddressWatch(Duty):
     def work(self, seen: Observation) -> float:  # noqa: ARG002 - a move needs the latest one
         """Take a turn if one is due or the cluster has changed."""
         now = self.host.monotonic
+        self._is_watched = self._watch is not None and self._watch.arm()
         if self._reload() or now() >= self._due:
             self._due = now() + EVERY  # after an error
             wait = self._turn()
             self._due = now() + wait
         return _POLL
+
+    def pause(self, seconds: float) -> None:
+        """Sleep on until a file changes or a turn is due."""
+        super().pause(seconds)
+        if self._watch is not None and self._is_watched:
+            self._watch.wait(self._due - self.host.monotonic())
 
     def _turn(self) -> float:
         host, before = self.host, self.host.report.current.addresses

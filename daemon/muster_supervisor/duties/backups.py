@@ -61,22 +61,23 @@ class BackupWatch(Duty):
         self._inputs: tuple[object, ...] | None = None
         self._changed: float | None = None  # the first change that awaits an attempt
         self._due, self._pause, self._ask_at = 0.0, FIRST_PAUSE, 0.0
-        self._published = BackupReport()
+        self._published, self._is_writing = BackupReport(), False
 
-    def work(self, seen: Observation) -> float:
-        """Follow the configuration's files."""
+    def work(self, seen: Observation) -> float | None:
+        """Follow the configuration's files; closely only on the node that writes backups."""
         try:
             self.turn(role_of(seen))
         finally:
             self.host.report.update(backup=self.report)
-        return _POLL
+        return _POLL if self._is_writing else None
 
     def turn(self, role: Role) -> None:
         """Do what is due. Starts no process unless the spec may name a bucket."""
         paths = self._paths
         spec = tuple(map(_content, (paths.user_data, paths.spec, paths.inherited)))
         is_mentioned = any(map(_MENTION.search, spec))
-        if is_mentioned and role.writes:
+        self._is_writing = is_mentioned and role.writes
+        if self._is_writing:
             self._write_if_due(spec)
             self._publish(self.report)
             return

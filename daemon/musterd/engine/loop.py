@@ -177,7 +177,6 @@ class Loop:
                 incoming = await self._inbox.get()
         except TimeoutError:
             return self._now() - now >= due
-        self._unpublished = True
         follows = self._take(incoming)
         while not self._inbox.empty():
             follows |= self._take(self._inbox.get_nowait())

@@ -204,6 +204,11 @@ class DiskSpaceRead(Event):
     def _after(self, state: NodeState) -> NodeState:
         return evolve(state, disk_alarms=self.alarms)
 
+    def is_news(self, before: NodeState, now: float) -> bool:
+        """Return False if the alarms are the same."""
+        del now
+        return self.alarms != before.disk_alarms
+
 
 @dataclass(frozen=True)
 class PreflightDone(Event):

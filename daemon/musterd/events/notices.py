@@ -26,6 +26,12 @@ class NoticesRead(Event):
     def _after(self, state: NodeState) -> NodeState:
         return evolve(state, notices=self.notices, interruption=self.interruption)
 
+    def is_news(self, before: NodeState, now: float) -> bool:
+        """Return False while nothing is announced."""
+        del now
+        read, known = (self.notices, self.interruption), (before.notices, before.interruption)
+        return not read == known == ((), "")
+
 
 def notices_from(
     interruptions: Iterable[Interruption], node: str, *, automatic: bool = False

@@ -329,3 +329,43 @@ def test_drill_kills_nothing_beside_a_hung_peer_or_in_a_foreign_cluster(node):
     assert not request()
     cluster_mark.write(node.paths, UUID)
     assert request()
+
+
+@pytest.mark.parametrize(("numbers", "reads"), [((0,), 2), ((0, 1), 6)])
+def test_a_single_link_is_read_again_only_after_a_change_of_membership(node, numbers, reads):
+    shown, asked = "".join(f"LINK ID {n}\n nodeid: 2: connected\n" for n in numbers), []
+
+    def run(words, **_):
+        if words[0] != "corosync-cfgtool":
+            return node.run(words)
+        asked.append(words)
+        return RunResult(0, shown, "")
+
+    node.supervisor._host.run = run
+    for _ in range(2):
+        node.state.changed.set()
+        node.play(30)
+    assert len(asked) == reads
+
+
+def test_announcements_are_read_in_every_turn_unless_corosync_would_tell_of_a_change(node):
+    asked = []
+
+    def count_reads():
+        asked.clear()
+        node.play(30)
+        return asked.count("corosync-cpgtool")
+
+    node.supervisor._host.run = lambda words, **_: asked.append(words[0]) or node.run(words)
+    node.peer_group = "muster-ok"
+    assert count_reads() == 3
+    node.state.is_joined = True
+    assert (count_reads(), count_reads()) == (1, 0)
+    for group in ("muster-hung", "muster-maintenance", "no-supervisor"):
+        node.peer_group = group
+        node.state.changed.set()
+        assert count_reads() == 3
+    node.peer_group = "muster-ok"
+    assert count_reads() == 1
+    node.silent = ("pacemaker-controld",)
+    assert count_reads() == 3

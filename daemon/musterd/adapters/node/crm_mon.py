@@ -8,6 +8,7 @@ import asyncio
 import errno
 import socket
 import time
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from xml.etree import ElementTree
@@ -16,6 +17,7 @@ from pydantic import ValidationError
 from typing_extensions import override
 
 from muster_common import paths
+from muster_common.host.file_watch import FileWatch
 from muster_common.model.cluster import ClusterState
 from muster_common.model.supervision import (
     REPORT_FILE,
@@ -28,7 +30,9 @@ from muster_spec.shapes import adapter
 from musterd.interfaces.ports import Cluster
 
 CRM_MON_FILE = Path(paths.CRM_MON_FILE)
-_LOOK_EVERY = 0.5  # seconds; costs 0.05 % of a core (docs/adr/0022)
+_LOOK_EVERY = 0.5  # seconds, while the files cannot be watched
+_WRITING = 0.03  # seconds from the truncation of the file to its new content
+_RECHECK = 10.0  # seconds between two looks, while they are watched
 
 
 class CrmMonFile(Cluster):
@@ -40,11 +44,12 @@ class CrmMonFile(Cluster):
         self._read: object = None  # the files' signature when `state` last read them
         self._latest: ClusterState | None = None
         self._verified = report.with_name(Path(VERIFIED_FILE).name)
-        self._current_at = 0.0  # monotonic seconds
+        self._current_at = self._read_at = 0.0  # monotonic seconds
+        self._watch = FileWatch(path, report)
 
     @override
     def state(self) -> ClusterState | None:
-        self._read = self._stamp()
+        self._read, self._read_at = self._stamp(), time.monotonic()
         try:
             self._supervision = adapter(Supervision).validate_json(self._report.read_bytes())
         except (OSError, ValidationError):
@@ -75,10 +80,29 @@ class CrmMonFile(Cluster):
 
     @override
     async def changed(self) -> None:
+        # At most as often as polling: a large cluster's file is slow to parse.
+        await asyncio.sleep(max(self._read_at + _LOOK_EVERY - time.monotonic(), 0.0))
         while True:
-            await asyncio.sleep(_LOOK_EVERY)
+            is_watched = self._watch.arm()
             if self._stamp() != self._read:
                 return
+            await (self._await_event() if is_watched else asyncio.sleep(_LOOK_EVERY))
+
+    async def _await_event(self) -> None:
+        loop, readable = asyncio.get_running_loop(), asyncio.Event()
+        loop.add_reader(self._watch.descriptor, readable.set)
+        try:
+            with suppress(TimeoutError):
+                async with asyncio.timeout(self._find_recheck()):
+                    await readable.wait()
+        finally:
+            loop.remove_reader(self._watch.descriptor)
+        await asyncio.sleep(_WRITING)
+
+    def _find_recheck(self) -> float:
+        """Return the seconds until the view may become outdated, or current again."""
+        left = self._current_at + VERIFIED_WITHIN - time.monotonic()
+        return min(max(left, _LOOK_EVERY), _RECHECK)
 
     def _stamp(self) -> object:
         view, report = _stamp(self._path), _stamp(self._report)

@@ -54,6 +54,8 @@ def _create(create, host):
 
 
 class _Announcer:
+    is_joined = False  # it tells only of changes of the ring
+
     def __init__(self, clock):
         self.group, self.changed, self.changed_at = "", Event(clock), clock.now
 
@@ -96,6 +98,9 @@ class SimHost(Host):
     def channel(self, _group):
         self.channels.append(Channel(self._world, self._node))
         return self.channels[-1]
+
+    def file_watch(self, *_files):
+        return None
 
     def prober(self):
         return Prober(self._clock, self._node)
