@@ -356,10 +356,15 @@ bench-scale: venv lab-deps deb
 bench-resources: venv lab-deps deb
 	$(ON_LAB) tests/bench/resources.py $(BENCH)
 
-# Memory and CPU of an idle cluster. OLDER=FILE measures an older package beside it.
+# Memory and CPU of an idle cluster, beside the last release. OLDER=FILE names another package.
 .PHONY: bench-footprint
-bench-footprint: venv lab-deps deb
-	$(ON_LAB) tests/bench/footprint.py $(if $(OLDER),--older $(OLDER)) $(BENCH)
+bench-footprint: venv lab-deps deb $(if $(OLDER),,$(RELEASED))
+	$(ON_LAB) tests/bench/footprint.py --older $(or $(OLDER),$(RELEASED)) $(BENCH)
+
+# `muster apply` of one option of PostgreSQL, beside the last release. OLDER=FILE names another package.
+.PHONY: bench-apply
+bench-apply: venv lab-deps deb $(if $(OLDER),,$(RELEASED))
+	$(ON_LAB) tests/bench/apply.py --older $(or $(OLDER),$(RELEASED)) $(BENCH)
 
 # CPU time of the supervisor's look at where a service writes, also among a million files.
 .PHONY: bench-observation

@@ -1,7 +1,7 @@
 """`make bench-cli`: command latency on a cluster node, compared with pcs and crm_mon.
 
 The commands are interleaved on one node of a formed cluster, so that all run under the same load.
-The limit for `muster status` is 60 ms (median), including its cold start.
+`muster status`, including its cold start, must take a small part of the time of `pcs status`.
 """
 
 import json
@@ -13,8 +13,8 @@ from muster_bench.rounds import SIZE, load
 from muster_bench.side_by_side import CURRENT
 from muster_lab.client import Lab
 
-PROMISED = 60.0
-"""The limit for the median, in milliseconds."""
+PEER, MOST = "pcs status", 0.06
+"""The limit for the ratio of the medians."""
 
 HELD = ("muster status", "muster status --json")
 
@@ -59,9 +59,11 @@ def main() -> int:
         print(f"\n{side_by_side.comparison(medians)}")
     if asked.write:
         tables.write("cli", text)
-    over = [name for name in HELD if tables.middle(taken[CURRENT][name]) > PROMISED]
+    over = [
+        name for name in HELD if tables.ratio(taken[CURRENT][name], taken[CURRENT][PEER]) > MOST
+    ]
     for name in over:
-        print(f"cli: {name} took longer than {PROMISED:.0f} ms", file=sys.stderr)
+        print(f"cli: {name} took more than {MOST} of the time of {PEER}", file=sys.stderr)
     return 1 if over else 0
 
 

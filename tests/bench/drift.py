@@ -1,7 +1,7 @@
 """CPU time of a drift check: parse both CIBs, generate the commands, read and compare.
 
-Every tenth resource has drifted. Exits with 1 if 1,000 resources take a second, or more than 15
-times as long as 100.
+Every tenth resource has drifted. Exits with 1 if 1,000 resources take more than 15 times as long as
+100, or more than `MOST` times as long as parsing the CIBs alone.
 """
 
 import sys
@@ -11,9 +11,11 @@ from xml.etree import ElementTree
 from generated_specs import compared, made
 from muster_spec.spec.loader import of_tables
 
+MOST = 30
 
-def seconds(count: int) -> float:
-    """Return the best of five runs."""
+
+def seconds(count: int) -> tuple[float, float]:
+    """Return the best of five runs, and of their parsing."""
     operations = {name: {"timeout": "20s"} for name in ("start", "stop", "monitor", "reload")}
     common = {"agent": "ocf:pacemaker:Dummy", "options": {"fake": 1}, "operations": operations}
     spec = of_tables(
@@ -29,16 +31,19 @@ def seconds(count: int) -> float:
     wanted = ElementTree.tostring(root)
     for each in root.findall(".//nvpair[@name='fake']")[::10]:
         each.set("value", "2")
-    live, times = ElementTree.tostring(root), []
+    live, times, parsing = ElementTree.tostring(root), [], []
     for _ in range(5):
         start = time.process_time()
-        found = compared(spec, ElementTree.fromstring(live), ElementTree.fromstring(wanted))
+        cibs = ElementTree.fromstring(live), ElementTree.fromstring(wanted)
+        parsing.append(time.process_time() - start)
+        found = compared(spec, *cibs)
         times.append(time.process_time() - start)
         assert len(found.differences) == count // 10
-    return min(times)
+    return min(times), min(parsing)
 
 
 if __name__ == "__main__":
-    small, large = seconds(100), seconds(1000)
+    (small, _), (large, parsing) = seconds(100), seconds(1000)
     print(f"drift: 100 resources {small:.3f} s, 1,000 {large:.3f} s, ratio {large / small:.1f}")
-    sys.exit(large >= 1 or large > 15 * small)
+    print(f"drift: that is {large / parsing:.1f} times as long as parsing the CIBs")
+    sys.exit(large > MOST * parsing or large > 15 * small)

@@ -16,16 +16,17 @@ from muster_common.patience import SURVEY
 from muster_lab.client import Lab
 
 # The budget of an idle member, for all of its muster processes together.
-MAX_RESIDENT = 120.0  # MiB
-MAX_CPU = 1.5  # per cent of one core
+MAX_RESIDENT, MAX_CPU = 1.1, 0.7  # of the older package's, in the same run
 MAX_READS = 1.0  # DescribeInstances per node and ten seconds, while forming
-CPU = "% of one core"
+RESIDENT, CPU = "resident, MiB", "% of one core"
 
 WAITING = 60.0
 """Seconds that two founders wait for the third while their calls are counted."""
 
-SETTLING = 10.0
-"""Seconds between a healthy cluster and the start of the measurement."""
+SETTLING = 20.0
+"""Seconds between a healthy cluster and the measurement, in which the last helper exits."""
+
+_SURVEY_ENDS = 3.0  # seconds
 
 Member = dict[str, Usage]
 """A member's usage, by unit."""
@@ -36,7 +37,7 @@ def main() -> int:
     parser = options.parser("footprint", __doc__, "benchrest")
     parser.add_argument("--seconds", type=float, default=300.0, help="of rest (default 300)")
     parser.add_argument("--no-calls", action="store_true", help="skip the minute of EC2 calls")
-    parser.add_argument("--busy", action="store_true", help="no CPU limit: load inflates the time")
+    parser.add_argument("--busy", action="store_true", help="no CPU limit: a short rest is noisy")
     side_by_side.add_option(parser)
     asked = parser.parse_args()
     try:
@@ -50,12 +51,14 @@ def main() -> int:
     print(text)
     if asked.older:
         print(f"\n{asked.older}: {table(usage[OLDER], [], asked.seconds)}\n")
-        print(side_by_side.comparison({label: _medians(usage[label]) for label in usage}))
+        ratios = side_by_side.comparison({label: _medians(usage[label]) for label in usage})
+        print(ratios)
+        text += f"\n\n{ratios}"
     if asked.write:
         tables.write("footprint", text)
-    exceeded = exceeded_limits(usage[CURRENT], reads)
+    exceeded = exceeded_limits(usage[CURRENT], reads, usage.get(OLDER))
     if asked.busy:
-        exceeded.pop(CPU, None)
+        exceeded.pop(f"the ratio of {CPU}", None)
     for name, (value, limit) in exceeded.items():
         print(f"footprint: {name} is {value:.2f}, the limit is {limit}", file=sys.stderr)
     return 1 if exceeded else 0
@@ -87,23 +90,44 @@ def _reads(lab: Lab, caller: str) -> int:
 def _measure_idle(labs: dict[str, Lab], seconds: float) -> dict[str, list[Member]]:
     """Return the usage of each lab's members; `cpu` is in per cent of a core."""
     time.sleep(SETTLING)
+    is_short = seconds < SURVEY.usual
+    surveys = {label: _time_survey(lab) if is_short else 0.0 for label, lab in labs.items()}
     first = {label: _snapshot(lab) for label, lab in labs.items()}
     begun = time.monotonic()
     time.sleep(seconds)
     last = {label: _snapshot(lab) for label, lab in labs.items()}
     elapsed = time.monotonic() - begun
-    # A shorter run may happen to contain the helper's periodic survey.
-    periods = dict.fromkeys(SERVICES, elapsed) | {HELPERS: max(elapsed, SURVEY.usual)}
+
+    def share(label: str, unit: str, spent: float) -> float:
+        return (spent / elapsed + (surveys[label] / SURVEY.usual if unit == HELPERS else 0)) * 100
+
     return {
         label: [
             {
-                unit: replace(usage, cpu=(usage.cpu - before[unit].cpu) / periods[unit] * 100)
+                unit: replace(usage, cpu=share(label, unit, usage.cpu - before[unit].cpu))
                 for unit, usage in after.items()
             }
             for before, after in zip(first[label], last[label], strict=True)
         ]
         for label in labs
     }
+
+
+def _time_survey(lab: Lab) -> float:
+    """Return the CPU seconds of the helper's periodic survey, which a short rest would miss.
+
+    `muster doctor` has the other members do one, and their period begins anew.
+    """
+    _, *before = _snapshot(lab)
+    lab.run(lab.nodes()[0].instance_id, "muster", "doctor", check=False)
+    time.sleep(_SURVEY_ENDS)
+    _, *after = _snapshot(lab)
+    spent = [
+        late[HELPERS].cpu - early[HELPERS].cpu for early, late in zip(before, after, strict=True)
+    ]
+    if not all(spent):
+        raise MachineError("`muster doctor` has not caused a survey on every member")
+    return tables.middle(spent)
 
 
 def _snapshot(lab: Lab) -> list[Member]:
@@ -120,7 +144,7 @@ def _totals(members: list[Member]) -> list[Usage]:
 def _medians(members: list[Member]) -> dict[str, float]:
     totals = _totals(members)
     return {
-        "resident, MiB": tables.middle([each.rss for each in totals]),
+        RESIDENT: tables.middle([each.rss for each in totals]),
         "private, MiB": tables.middle([each.private for each in totals]),
         CPU: tables.middle([each.cpu for each in totals]),
     }
@@ -154,12 +178,20 @@ def table(members: list[Member], reads: list[float], seconds: float) -> str:
     return "\n".join(lines)
 
 
-def exceeded_limits(members: list[Member], reads: list[float]) -> dict[str, tuple[float, float]]:
-    """Return the worst member's value and the limit, for each figure that is over its budget."""
-    totals = _totals(members)
+def exceeded_limits(
+    members: list[Member], reads: list[float], older: list[Member] | None = None
+) -> dict[str, tuple[float, float]]:
+    """Return the value and the limit of each figure that is over its budget.
+
+    Memory and CPU time depend on the machine, so they are judged only beside `older`.
+    """
+    own, base = _medians(members), _medians(older or members)
     figures = {
-        "resident MiB": (max(each.rss for each in totals), MAX_RESIDENT),
-        CPU: (max(each.cpu for each in totals), MAX_CPU),
+        f"the ratio of {name}": (own[name] / base[name], limit)
+        for name, limit in ((RESIDENT, MAX_RESIDENT), (CPU, MAX_CPU))
+        if older
+    }
+    figures |= {
         "DescribeInstances in ten seconds": (max(reads, default=0.0), MAX_READS),
     }
     return {name: (value, limit) for name, (value, limit) in figures.items() if value > limit}

@@ -14,7 +14,7 @@ from kinds.data import DATA
 from kinds.services import holder_of
 from muster_bench import tables
 
-LIMIT = 0.1  # per cent of one core
+MOST = 1.0  # of the CPU time of the one crm_mon that the supervisor runs in each turn
 _MEASURE = """
 import json, os, sys, time
 sys.path.insert(0, "/usr/lib/muster/app")
@@ -39,6 +39,12 @@ for _ in range(int(sys.argv[1]) // 10):
     duty.work(seen)
     spent.append(time.process_time() + sum(os.times()[2:4]) - before)
 print(json.dumps(spent))
+"""
+_PEER = """
+import os, subprocess
+for _ in range(50):
+    subprocess.run(["crm_mon", "--output-as=xml"], stdout=subprocess.DEVNULL, check=True)
+print(sum(os.times()[2:4]) / 50)
 """
 # They are older than the service, so the search never ends with a finding.
 _FILL = """
@@ -70,6 +76,7 @@ def main() -> int:
             command = ("python3", "-c", script, *arguments)
             return cluster.lab.run(holder, *command, timeout=asked.seconds + 900).stdout
 
+        peer = float(run(_PEER))
         turns["as installed"] = json.loads(run(_MEASURE, str(asked.seconds)))
         cluster.run(holder, "install -d -o mysql /srv/many")
         run(_FILL)
@@ -80,7 +87,9 @@ def main() -> int:
     print(text := "\n".join((head, "|---|---|---|", *rows)))
     if asked.write:
         tables.write("observation", text)
-    return int(max(shares.values()) > LIMIT)
+    ratio = max(sum(spent) / len(spent) for spent in turns.values()) / peer
+    print(f"\nA turn takes {ratio:.2f} of the CPU time of crm_mon; the limit is {MOST}.")
+    return int(ratio > MOST)
 
 
 if __name__ == "__main__":

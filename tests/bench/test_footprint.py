@@ -21,11 +21,11 @@ def member(rss, cpu):
     return dict.fromkeys((*SERVICES, HELPERS), Usage(rss, rss / 2, rss / 4, cpu))
 
 
-def test_budget_judges_the_total_of_the_worst_member():
-    small = member(20.0, 0.125)
-    assert footprint.exceeded_limits([small, small], []) == {}
-    exceeded = footprint.exceeded_limits([small, member(30.0, 0.5)], [1.0, 2.0])
-    assert [value for value, _ in exceeded.values()] == [150.0, 2.5, 2.0]
+def test_memory_and_cpu_time_are_judged_by_their_ratios_to_the_older_package():
+    older = [member(200.0, 8.0)]
+    assert footprint.exceeded_limits([member(210.0, 4.0)], [1.0], older) == {}
+    exceeded = footprint.exceeded_limits([member(300.0, 6.0)], [1.0, 2.0], older)
+    assert [value for value, _ in exceeded.values()] == [1.5, 0.75, 2.0]
 
 
 def test_table_has_a_total():
@@ -49,8 +49,10 @@ def _no_lab_is_left() -> Iterator[None]:
 @pytest.mark.timeout(600)
 @pytest.mark.usefixtures("_no_lab_is_left")
 def test_idle_member_stays_within_its_budgets_of_memory_and_calls() -> None:
+    older = os.environ.get("MUSTER_OLDER")  # the gate sets it; memory has no limit without
+    beside = ("--older", older) if older else ()
     ran = subprocess.run(
-        [sys.executable, FOOTPRINT, "--name", LAB, "--seconds", "20", "--busy"],
+        [sys.executable, FOOTPRINT, "--name", LAB, "--seconds", "20", "--busy", *beside],
         env=os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)},
         stdin=subprocess.DEVNULL,
         capture_output=True,

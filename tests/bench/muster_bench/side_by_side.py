@@ -4,7 +4,7 @@ Both run at the same time, so the machine's load affects both alike.
 """
 
 from argparse import ArgumentParser, Namespace
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from ipaddress import IPv4Address
 from pathlib import Path
@@ -23,8 +23,11 @@ def add_option(parser: ArgumentParser) -> None:
 
 
 @contextmanager
-def labs(options: Namespace) -> Iterator[dict[str, Lab]]:
-    """Yield a started lab without nodes for each package, and take them down afterwards."""
+def labs(options: Namespace, extra: Sequence[str] = ()) -> Iterator[dict[str, Lab]]:
+    """Yield a started lab without nodes for each package, and take them down afterwards.
+
+    `extra` names further Debian packages for the nodes.
+    """
     wanted = {CURRENT: (Lab(options.name), options.deb or newest_package(CHECKOUT))}
     if options.older:
         wanted[OLDER] = (Lab(f"{options.name[:13]}old"), options.older)
@@ -32,7 +35,7 @@ def labs(options: Namespace) -> Iterator[dict[str, Lab]]:
         for lab, package in wanted.values():
             lab.down()
             stack.callback(lab.down)
-            lab.start(lab.prepare(package=package))
+            lab.start(lab.prepare(package=package, extra=extra))
         yield {label: lab for label, (lab, _) in wanted.items()}
 
 
