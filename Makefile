@@ -61,7 +61,7 @@ WORKERS := $(BIN)/pytest --dist loadfile --no-loadscope-reorder --durations 10 -
 
 # What `make test` runs; `make test-more` runs all other tests that are not long.
 FIRST_TESTS := tests/unit tests/api tests/aws tests/docs tests/recorded tests/released $(wildcard tests/test_*.py)
-FIRST_SEEDS := tests/sim/test_seeds.py tests/sim/test_postgresql_lives.py
+FIRST_SEEDS := tests/sim/test_seeds.py $(wildcard tests/sim/test_postgresql_*.py)
 FIRST_STEPS := $(addprefix tests/lab/life/,test_1_founding.py test_3_failures.py)
 
 # The checks, the unit tests, a few seeds, and one real cluster with a power cut. Three stages, whose

@@ -18,7 +18,7 @@ class Scene:
         self.life, self._client = Life(self.world), None
 
     def __getitem__(self, name):
-        node = getcurrent().node = self.world.nodes[name]
+        node = getcurrent().node = getcurrent().group.node = self.world.nodes[name]
         return node.create_server()
 
     @property
@@ -58,6 +58,11 @@ class Scene:
         """Return the exit status of an action."""
         self[name]
         return self.world.nodes[name].perform(action, 60, **arguments)
+
+    def start_later(self, delay, name, action):
+        """Perform an action in the background."""
+        group = Group(self.world.nodes[name], action)
+        self.kernel.start(group, lambda: self.act(name, action), delay)
 
     def commit(self):
         """Write a commit, and give the standbys that stream the time to acknowledge it."""

@@ -107,6 +107,30 @@ def test_divergence_follows_the_timeline_history(replayed, is_diverged):
     assert rules.has_diverged(replayed, Position(3, 0x1_0000_0500), history) is is_diverged
 
 
+@pytest.mark.parametrize(
+    ("positions", "min_copies", "is_new", "voters"),
+    [
+        (at(a=200), 1, False, Voters((), 0)),
+        (at(a=200), 2, False, Voters()),
+        (at(a=200), 1, True, Voters()),
+        (at(a=200, b=200), 1, False, Voters(("b",))),
+    ],
+)
+def test_new_primary_commits_alone_only_if_allowed_and_alone(positions, min_copies, is_new, voters):
+    record = replace(RECORD, is_new=is_new)
+    assert rules.promoted(record, "a", positions, min_copies, "new").voters == voters
+
+
+@pytest.mark.parametrize(("state", "names"), [("catchup", "bc"), ("backup", "b")])
+def test_voter_stays_while_it_catches_up(state, names):
+    standbys = {"b": STREAMING, "c": Standby(state)}
+    assert rules.wanted_voters(RECORD, standbys, 2) == Voters.of(names)
+
+
+def test_each_step_of_lag_lowers_a_candidates_score():
+    assert [*map(rules.candidate_score, (4.9, 5, 20))] == [1000, 990, 980]
+
+
 NEW = Record("7", "aa", "a", is_new=True)
 
 
