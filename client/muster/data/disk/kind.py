@@ -132,15 +132,16 @@ def _drop_duplicates(snapshots: list[DiskSnapshot]) -> Iterator[DiskSnapshot]:
     """Yield one snapshot of each run of the schedule."""
     shown: DiskSnapshot | None = None
     for each in sorted(snapshots, key=lambda each: (each.volume, -each.point.time)):
-        if shown is None or not _is_of_same_run(shown, each):
+        if not each.is_scheduled:
+            yield each
+        elif shown is None or not _is_of_same_run(shown, each):
             shown = each
             yield each
 
 
 def _is_of_same_run(later: DiskSnapshot, earlier: DiskSnapshot) -> bool:
     is_alike = (later.volume, later.point.state) == (earlier.volume, earlier.point.state)
-    is_close = later.point.time - earlier.point.time < _SAME_RUN
-    return is_alike and is_close and later.is_scheduled and earlier.is_scheduled
+    return is_alike and later.point.time - earlier.point.time < _SAME_RUN
 
 
 def _describe_volumes(work: DiskRestore) -> list[str]:

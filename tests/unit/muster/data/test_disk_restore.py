@@ -368,8 +368,11 @@ def test_newest_point_is_complete_and_of_the_volume_that_was_in_service(world):
 
 @in_thread
 def test_list_shows_each_run_of_the_schedule_once(world):
-    for _ in range(3):
-        world.estate.snapshots[world.snapshot()].tags["aws:dlm:lifecycle-policy-id"] = "policy-1"
+    [first] = world.estate.snapshots.values()
+    for seconds in (-5, 5, 6):
+        scheduled = world.estate.snapshots[world.snapshot()]
+        scheduled.started = first.started + timedelta(seconds=seconds)
+        scheduled.tags["aws:dlm:lifecycle-policy-id"] = "policy-1"
     assert sorted(each.label for each in kind.list_points(world, STORE).points) == ["", "first"]
 
 
