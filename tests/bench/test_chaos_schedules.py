@@ -1,6 +1,7 @@
 """How schedules are drawn, stored and shortened, and what becomes of a step that fails."""
 
 import itertools
+from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
@@ -11,7 +12,7 @@ from muster_chaos.campaign import REBOOTS, is_spent
 from muster_chaos.checker import ChaosError, Event, Violation
 from muster_chaos.runner import Run
 from muster_chaos.schedules import Setup, Step, draw, dumps, loads, select, shorten
-from muster_chaos.target import judge_exit
+from muster_chaos.target import Target, judge_exit
 
 DATABASE = Setup("postgresql")
 SETUPS = [Setup(name, fallback) for name in ("unit", "postgresql") for fallback in (False, True)]
@@ -115,3 +116,19 @@ def test_a_refusal_is_recorded(monkeypatch, effect):
 def test_a_broken_action_ends_the_run(monkeypatch, effect):
     with pytest.raises((KeyError, MachineError, ChaosError)):
         perform(monkeypatch, effect)
+
+
+@pytest.mark.parametrize("name", [name for name, each in ACTIONS.items() if each.kind == "common"])
+def test_common_fault_reaches_its_nodes_and_spares_one_that_is_down(name):
+    nodes = {
+        key: SimpleNamespace(instance_id=key, hostname=key, state="running", machine=machine)
+        for key, machine in (("i-holder", "up"), ("i-other", "up"), ("i-off", "down"))
+    }
+    lab = Mock(nodes=nodes.values, node=nodes.get)
+    lab.run.return_value = SimpleNamespace(returncode=0, stdout="", stderr="")
+    target = Target(lab, Mock(), Mock(), nodes["i-holder"], 10)
+    for effect in filter(None, (ACTIONS[name].begin, ACTIONS[name].end)):
+        lab.reset_mock()
+        effect(target)
+        reached = {key for key in nodes if key in str(lab.mock_calls)}
+        assert reached - {"i-off"} == {"i-other", *(["i-holder"] if name.endswith("-all") else [])}
