@@ -24,6 +24,8 @@ VERDICTS_DUE = 35.0  # the peers have had time to judge a hung node; earlier tha
 NEXT_REMEDY = 20.0  # time for a milder remedy to work
 FIRST_PAUSE, LONGEST_PAUSE = 20.0, 900.0  # after any restart; it doubles each time
 SETTLING = 60.0  # after a restart; the DC has decided by then whether to fence this node
+# A peer with the same fatal error keeps its vote while its daemons end, for up to a minute.
+QUORUM_HOLDS = 60.0
 PEER_RETURN = 120.0  # for a peer that may have been fenced for its restart
 
 SHARED_MEMORY = 64 * 1024**2  # bytes; the daemons' connections take about 40 MiB
@@ -67,6 +69,7 @@ class Memory:
     ahead: Mapping[int, float] = field(default_factory=dict)  # peer -> when it last had the turn
     pauses: Mapping[str, Pause] = field(default_factory=dict)  # of the other kinds of restart
     standing: Standing = Standing()
+    quorate_since: float | None = None  # during a fault
 
 
 @dataclass(frozen=True)
@@ -89,8 +92,6 @@ def decide(memory: Memory, seen: Observation) -> Decision:
     if seen.fault is Fault.FENCED:
         return _reboot(memory, seen)
     lasted = seen.now - memory.since
-    if _follows_corosync(memory, seen):
-        lasted = max(lasted, PATIENCE[Remedy.START])
     if seen.fault is None or lasted < REPORT_AFTER:
         return Decision(memory, _signal(memory, seen))
     remedy = _remedy(memory, seen)
@@ -163,14 +164,10 @@ def _awaits_quorum(memory: Memory, seen: Observation) -> bool:
 
     The peers run, so they probably have the same fault. If they have quorum, they fence this node.
     """
-    has_quorum = seen.ring is not None and seen.ring.quorate
+    since = memory.quorate_since
+    has_quorum = since is not None and (not seen.fatal or seen.now - since >= QUORUM_HOLDS)
     is_waiting_safe = seen.reaches_majority and seen.options.fencing
     return memory.standing.has_resources and is_waiting_safe and not has_quorum
-
-
-def _follows_corosync(memory: Memory, seen: Observation) -> bool:
-    """Return True if Corosync was started first, and runs: the peers wait for this node."""
-    return seen.fault is Fault.UNIT_FAILED and COROSYNC in memory.pauses and seen.ring is not None
 
 
 def _reboot(memory: Memory, seen: Observation) -> Decision:
@@ -200,7 +197,9 @@ def _updated(memory: Memory, seen: Observation) -> Memory:
             ahead[peer] = seen.now
         else:
             ahead.pop(peer, None)
-    return replace(memory, ahead=ahead)
+    is_quorate = seen.fault is not None and seen.ring is not None and seen.ring.quorate
+    quorate_since = seen.now if memory.quorate_since is None else memory.quorate_since
+    return replace(memory, ahead=ahead, quorate_since=quorate_since if is_quorate else None)
 
 
 def _signal(memory: Memory, seen: Observation) -> Signal:
@@ -277,8 +276,7 @@ def _after(memory: Memory, remedy: Remedy, now: float) -> Memory:
     if remedy is Remedy.START_COROSYNC:
         return paused(memory, COROSYNC, now)
     if remedy is Remedy.START:  # until it has joined again, its end is no sign of a fence
-        pauses = {kind: pause for kind, pause in memory.pauses.items() if kind != COROSYNC}
-        memory = replace(memory, pauses=pauses, standing=replace(memory.standing, joined=False))
+        memory = replace(memory, standing=replace(memory.standing, joined=False))
     if remedy is Remedy.KILL_FENCER:
         memory = paused(memory, FENCER, now)
     if remedy in {Remedy.RESUME, Remedy.KILL_FENCER}:

@@ -227,6 +227,17 @@ def test_holder_that_has_memory_first_waits_for_quorum(monkeypatch):
     assert "Pacemaker: stop db on a" in interruptions(script)
 
 
+def test_vote_of_a_peer_that_is_about_to_end_does_not_start_the_holder():
+    def script(life, a, b, c):
+        life.fill_memory(a, 10)
+        life.fill_memory(c, 200)
+        b.hang = "stuck"
+        life.clock.sleep(40)
+        life.fill_memory(b, 160)
+
+    assert interruptions(script) == []
+
+
 def test_holder_that_has_memory_last_costs_one_failover():
     assert interruptions(memory_returns_after(300, 30, 30)) == ["Pacemaker fences a", "a is off"]
 

@@ -97,13 +97,12 @@ class StackWatch(Duty):
             self.host.usage(SHARED_MEMORY)
         )
         self._lacked_memory = lacks_memory or (self._lacked_memory and seen.status is None)
-        has_quorum = seen.ring is not None and seen.ring.quorate
         examined = replace(
             seen,
             suspended=any(process.suspended for process in processes),
             relieves_peers=self._relieves_peers(seen),
             lacks_memory=lacks_memory,
-            reaches_majority=bool(seen.fault) and not has_quorum and self._reaches_majority(),
+            reaches_majority=bool(seen.fault) and self._reaches_majority(),
         )
         return rules.decide(self._memory, examined)
 

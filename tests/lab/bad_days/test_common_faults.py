@@ -45,7 +45,7 @@ def test_full_shared_memory_on_all_nodes_costs_at_most_one_failover(cluster):
     stays(lambda: cluster.holder() == holder, DC_DEADTIME)
     assert cluster.disturbances(mark) == []
     cluster.everywhere(FREE_MEMORY)
-    cluster.healthy(180)
+    cluster.healthy(240)
     print(f"after the recovery: {cluster.disturbances(mark)}")
     assert len(went_down(cluster, mark)) <= 1
     repairs = [history(cluster.lab, node, "repair", mark.at) for node in cluster.nodes]

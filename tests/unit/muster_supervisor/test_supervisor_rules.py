@@ -252,13 +252,10 @@ def test_nothing_is_restarted_without_shared_memory(seen):
     assert hold_of(replace(seen, lacks_memory=True), standing=SERVING) is Hold.SHARED_MEMORY
 
 
-def test_node_with_resources_starts_pacemaker_as_soon_as_corosync_has_quorum():
-    starting = replace(ENDED, fault=None)
-    periods = (ENDED, 30), (replace(ENDED, ring=ALONE), 600), (starting, 10)
-    assert remedies(*periods, (replace(ENDED, ring=WHOLE), 10), standing=SERVING) == {
-        20: Remedy.START_COROSYNC,
-        640: Remedy.START,
-    }
+def test_node_with_resources_starts_pacemaker_only_with_a_quorum_that_lasts():
+    alone, quorate = replace(ENDED, ring=ALONE), replace(ENDED, ring=WITHOUT_3)
+    periods = (ENDED, 30), (quorate, 30), (alone, 540), (quorate, 70)
+    assert remedies(*periods, standing=SERVING) == {20: Remedy.START_COROSYNC, 660: Remedy.START}
 
 
 @pytest.mark.parametrize(

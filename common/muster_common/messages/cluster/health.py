@@ -136,8 +136,8 @@ HELD_SHARED_MEMORY = Message(
 HELD_PEERS_DOWN = Message(
     "recovery-awaits-peers",
     "this node keeps its resources running, and does not restart Pacemaker yet",
-    "Corosync is down on other members, and without quorum Pacemaker would stop the resources",
-    "run `muster status` on the other members; this node follows as soon as it has quorum",
+    "other members may have the same fault, and without quorum Pacemaker would stop the resources",
+    "run `muster status` on the other members; this node follows after a minute with quorum",
     Severity.WARNING,
 )
 
