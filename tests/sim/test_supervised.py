@@ -227,7 +227,7 @@ def test_holder_that_has_memory_first_waits_for_quorum(monkeypatch):
     assert "Pacemaker: stop db on a" in interruptions(script)
 
 
-def test_vote_of_a_peer_that_is_about_to_end_does_not_start_the_holder():
+def test_vote_of_a_peer_that_is_about_to_end_does_not_start_the_holder(monkeypatch):
     def script(life, a, b, c):
         life.fill_memory(a, 10)
         life.fill_memory(c, 200)
@@ -236,6 +236,8 @@ def test_vote_of_a_peer_that_is_about_to_end_does_not_start_the_holder():
         life.fill_memory(b, 160)
 
     assert interruptions(script) == []
+    monkeypatch.setattr(rules, "QUORUM_HOLDS", 0.0)
+    assert interruptions(script) != []
 
 
 def test_holder_that_has_memory_last_costs_one_failover():

@@ -188,7 +188,9 @@ class World:
 
     def restart_pacemaker(self, node):
         if all(each.ended or not each.in_ring for each in self.nodes.values()):
-            self._elects_at = self.clock.now + DEADTIME
+            self._elects_at, self.cib.dc = self.clock.now + DEADTIME, ""
+            for each in self.ring():  # the CIB's status is gone
+                self.cib.members[each.name].state = "pending"
         node.ended = ""
         self.start_pacemaker(node, with_supervisor=False)
 
