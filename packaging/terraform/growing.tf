@@ -75,7 +75,10 @@ data "aws_ebs_volumes" "of_wanted_size" {
 }
 
 locals {
-  volumes_of_other_size = setsubtract(flatten(data.aws_ebs_volumes.attached[*].ids), flatten(data.aws_ebs_volumes.of_wanted_size[*].ids))
+  # Without attached volumes, this is known when planning.
+  volumes_of_other_size = [
+    for id in flatten(data.aws_ebs_volumes.attached[*].ids) : id if !contains(flatten(data.aws_ebs_volumes.of_wanted_size[*].ids), id)
+  ]
 }
 
 check "data_volume_size" {
