@@ -14,11 +14,21 @@ import pytest
 from data_cibs import create_cib, write_entry
 from muster_agent import ocf
 from muster_agent.data import __main__ as agent
-from muster_agent.data import continuity, disk, files, history, ledger, likeness, preview, record
+from muster_agent.data import (
+    continuity,
+    disk,
+    files,
+    history,
+    ledger,
+    likeness,
+    owners,
+    preview,
+    record,
+)
 from muster_agent.data.continuity import Continuity
 from muster_agent.data.directory import Directory
 from muster_agent.data.record import Record
-from muster_common import process
+from muster_common import data_directories, process
 from muster_common.errors import AgentError
 from muster_common.host import mounts
 from muster_common.messages import data as messages
@@ -37,6 +47,7 @@ def fill(folder, *names):
 @pytest.fixture
 def store(tmp_path, monkeypatch):
     root = fill(tmp_path / "store")
+    monkeypatch.setattr(data_directories, "_SYSTEM", ())
     monkeypatch.setattr(mounts, "parse", lambda _: (SimpleNamespace(point=root, type="xfs"),))
     return root
 
@@ -171,16 +182,35 @@ def test_last_node_is_found_behind_other_resources():
 
 
 def test_copy_withdraws_only_the_reports_of_its_node(monkeypatch):
-    marks = [
-        LocalData(node, "db", Cause("database"), "/db", "/db/rows", 1) for node in ("n1", "n2")
-    ]
+    marks = [LocalData(node, node * 2, Cause("database"), "/db", "/db/rows", 1) for node in "ab"]
     monkeypatch.setattr(history, "cib", lambda: None)
     monkeypatch.setattr(history.local_data, "read", lambda _: marks)
     commands = answer(monkeypatch, 0)
-    history.withdraw_reports("n1", Path("/db"))
-    assert [("n1" in " ".join(each), "n2" in " ".join(each)) for each in commands] == [
-        (True, False)
-    ]
+    history.withdraw_reports("a", Path("/db"))
+    assert [marks[0].name in " ".join(each) for each in commands] == [True]
+
+
+def test_new_cluster_accepts_the_files_of_its_own_record_only(binding, store):
+    fill(store / "db", "unlike-the-image")
+    own = Record("/db", is_complete=True, directory=binding.directory)
+    assert Continuity(binding, own, {}, (), False).find_objection() is None
+    directory = create_directory(binding, create_cib())
+    assert directory._is_routine(own)
+    assert not directory._is_routine(replace(own, path=binding.directory, directory="/other"))
+
+
+def test_mount_below_the_directory_is_refused_although_the_store_has_the_place(binding, store):
+    fill(store / "db")
+    table = (SimpleNamespace(point=Path(binding.directory, "logs")),)
+    with pytest.raises(AgentError) as raised:
+        create_directory(binding, create_cib())._require_mount_point(table)
+    assert raised.value.code == messages.DIRECTORY_IS_MOUNTED.code
+
+
+def test_only_a_record_that_cannot_be_saved_is_left_to_the_stop(binding):
+    for store, is_saved in ((binding.store, True), (f"{binding.directory}/rows", False)):
+        directory = create_directory(replace(binding, store=store), create_cib())
+        assert directory._try_save(Record("/db")) is is_saved
 
 
 @pytest.mark.parametrize("has_attributes", [True, False])
@@ -233,3 +263,31 @@ def test_plans_query_is_answered(monkeypatch):
     monkeypatch.setattr(preview, "answer", len)
     monkeypatch.setattr("sys.argv", ["data", "preview", "1234567890"])
     assert agent.main() == 10
+
+
+def test_fingerprint_sees_a_write_at_any_depth_and_follows_no_link(tmp_path):
+    top, outside = tmp_path / "top", fill(tmp_path / "outside", "file")
+    fill(top / "tables", "rows")
+    (top / "link").symlink_to(outside)
+    before = likeness.fingerprint(top)
+    (fill(outside, "other") / "file").write_text("changed")
+    assert likeness.fingerprint(top) == before
+    assert [folder for folder, _ in likeness.search(top)] == [top, top / "tables"]
+    (top / "tables/rows").write_text("committed")
+    assert likeness.fingerprint(top) != before
+
+
+def test_user_and_group_of_one_name_or_id_are_told_apart(monkeypatch):
+    monkeypatch.setattr(owners.pwd, "getpwnam", lambda _: SimpleNamespace(pw_uid=7))
+    monkeypatch.setattr(owners.grp, "getgrnam", lambda _: SimpleNamespace(gr_gid=8))
+    monkeypatch.setattr(owners.pwd, "getpwuid", lambda _: SimpleNamespace(pw_name="db"))
+    monkeypatch.setattr(owners.grp, "getgrgid", lambda _: SimpleNamespace(gr_name="mail"))
+    assert (owners.local_id("user:db"), owners.local_id("group:db")) == (7, 8)
+    assert owners._named({("user", 7), ("group", 7)}) == {"user:db": 7, "group:mail": 7}
+
+
+def test_attributes_are_not_read_through_a_link(tmp_path):
+    os.setxattr(fill(tmp_path / "outside"), "user.origin", b"image")
+    (tmp_path / "link").symlink_to("outside")
+    values = [owners._attribute(tmp_path / name, "user.origin") for name in ("outside", "link")]
+    assert values == [b"image", b""]

@@ -36,11 +36,11 @@ def test_move_of_the_promoted_role_constrains_no_other(promoted, role):
     assert moves.preference("c", "db", "b", promoted=promoted, score="1").get("role") == role
 
 
-@pytest.mark.parametrize(("promoted", "scores"), [(True, "213"), (False, "123")])
+@pytest.mark.parametrize(("promoted", "scores"), [(True, "321"), (False, "123")])
 def test_rebound_is_judged_with_the_score_that_the_new_primary_will_have(promoted, scores):
     nodes = (
         f'<node uname="{name}"><nvpair name="master-db" value="{score}"/></node>'
-        for score, name in enumerate("abc", 1)
+        for score, name in enumerate("acb", 1)
     )
     cib = XML(f"<cib><configuration><nodes>{''.join(nodes)}</nodes></configuration></cib>")
     assert moves.rebound(Subject({"db"}, "a", promoted), "b", cib, lambda _: []) == ""
