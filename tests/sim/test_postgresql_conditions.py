@@ -10,6 +10,7 @@ from muster_agent.postgresql import configuration, election, inquiry, prefix, pr
 from muster_agent.postgresql.pacemaker import HOLDING, NEVER, OVERRIDE, REPLICA
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rebuild import Rebuild
+from muster_agent.postgresql.restore import restoration
 from muster_agent.postgresql.rules import Position, Voters
 from muster_agent.postgresql.standby import Standby
 from muster_common.pacemaker.attributes import WAL_END
@@ -196,6 +197,22 @@ def data_of_another_generation_starts_without_a_primary_only_by_force(scene, is_
 
 
 @case()
+def holder_takes_the_records_generation(scene):
+    change_record(scene, generation="bb")
+    take_steps(scene, "b", 1)
+    assert storage.generation(scene["b"]) == "bb"
+
+
+@case()
+def interrupted_restore_is_completed_before_the_server_starts(scene):
+    seen = []
+    scene["b"].stop(10)
+    with patched([(restoration, "complete", lambda server, _: seen.append(server.is_running))]):
+        take_steps(scene, "b", 1)
+    assert seen == [False]
+
+
+@case()
 def half_rewound_data_is_not_started_by_force(scene):
     scene["b"].stop(10)
     storage.invalidate(scene["b"])
@@ -223,6 +240,12 @@ def voters_stay_and_are_due_again_while_a_fence_is_pending(scene):
     scene.cluster.seats["c"].is_lost = True
     assert not primary.update_voters(scene["a"])
     assert scene.record.voters == Voters(("b", "c"))
+
+
+@case(True, False)
+def backups_begin_once_the_database_is_no_longer_new(scene, is_new):
+    change_record(scene, is_new=is_new)
+    assert primary.back_up(scene["a"]) != is_new
 
 
 @case()
@@ -273,17 +296,29 @@ def copy_on_a_full_volume(scene, name):
     return data not in node.list_databases()
 
 
-@case("proof", "generation", "maintenance", "fence", "successor", "floor", "timeline", "page")
+@case(
+    "proof",
+    "at the floor",
+    "generation",
+    "maintenance",
+    "fence",
+    "successor",
+    "floor",
+    "timeline",
+    "page",
+)
 def data_is_deleted_only_with_the_whole_proof(scene, kind):
     end = scene.a.database.end
     changes = {"generation": "bb", "floor": Position(2, end.lsn + 9), "timeline": 3}
     if kind in changes:
         change_record(scene, **{kind: changes[kind]})
+    if kind == "at the floor":
+        change_record(scene, floor=end)
     scene.a.database.has_bad_page = kind == "page"
     scene.cluster.seats["c"].is_lost = kind == "fence"
     record = replace(scene.record, primary="c") if kind == "successor" else scene.record
     with change_view(scene, is_in_maintenance=kind == "maintenance", record=record):
-        assert copy_on_a_full_volume(scene, "b") == (kind == "proof")
+        assert copy_on_a_full_volume(scene, "b") == (kind in {"proof", "at the floor"})
 
 
 @case()
@@ -318,10 +353,11 @@ def data_stays_if_a_copy_fits_beside_it_or_would_not_fit_at_all(scene):
         assert (scene.b.database is data) == (capacity < 2)
 
 
-@case()
-def own_stream_does_not_make_a_standby_dispensable(scene):
-    scene["b"].stop(10)
-    assert not copy_on_a_full_volume(scene, "c")
+@case(True, False)
+def only_the_others_stream_makes_the_last_standby_dispensable(scene, streams):
+    if not streams:
+        scene["b"].stop(10)
+    assert copy_on_a_full_volume(scene, "c") == streams
 
 
 @case("roomy", "tight", "outdated")

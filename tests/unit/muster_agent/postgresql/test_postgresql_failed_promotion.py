@@ -12,10 +12,9 @@ pytestmark = pytest.mark.long
 
 
 def fail_for_lack_of_space(agents, member):
-    """The server cannot create the first segment of its timeline, and ends."""
+    """No file of the new timeline can be created."""
     (member.data / "pg_wal").chmod(0o500)
     assert agents.act(member, "promote") == ocf.ERR_GENERIC
-    assert not member.is_running
     (member.data / "pg_wal").chmod(0o700)
     assert agents.act(member, "stop") == ocf.SUCCESS
 
@@ -27,10 +26,11 @@ def test_standbys_follow_without_a_copy_after_their_promotions_have_failed(agent
     for each in (b, c):
         agents.monitor_until(lambda each=each: agents.rows(a) and each.state().position, a)
         fail_for_lack_of_space(agents, each)
+        agents.boot(each)
+        wait_for(lambda each=each: agents.rows(each) and each.state().position)
     assert agents.act(a, "promote") == ocf.SUCCESS
     assert agents.record.generation == "aa"
-    agents.boot(b, c)
-    agents.monitor_until(lambda: agents.rows(b) == agents.rows(c) == [1], a, b, c)
+    agents.monitor_until(lambda: {"b", "c"} <= a.standbys().keys(), a, b, c)
     agents.commit(a, 2)
     assert not any(agents.members.root.glob("?/replaced-*"))
 

@@ -8,7 +8,7 @@ from subprocess import CompletedProcess
 import pytest
 
 from muster_agent.postgresql.archive import Archive, ArchiveError, Contents
-from muster_agent.postgresql.rules import format_lsn
+from muster_agent.postgresql.rules import Position, format_lsn
 from muster_agent.postgresql.timelines import History, Replacement, name_history
 
 SIZE, DAY, FOLDER = 16 << 20, 86_400, "archive/muster/15-1"
@@ -140,6 +140,26 @@ def test_restore_takes_the_newest_backup_and_passes_skipped_timelines(
     assert played.list_calls("restore")[0][0] == "--set=diff-1-6"
     fetched = [words[1] for words in played.list_calls("archive-get")]
     assert (fetched, reserved) == ((["00000004.history"], [2]) if is_promoted else ([], []))
+
+
+def test_point_in_time_needs_a_backup_that_has_ended_before_it(played):
+    catalog = played.archive.read_catalog()
+    [backup] = catalog.backups
+    assert catalog.find_backup(History(1), backup.time + 1) == backup
+    assert catalog.find_backup(History(1), backup.time + 0.5) is None  # its time is rounded down
+
+
+@pytest.mark.parametrize(("lsn", "is_contained"), [(6 * SIZE + 256, True), (6 * SIZE + 257, False)])
+def test_history_contains_its_ancestors_up_to_the_fork(lsn, is_contained):
+    assert History(2, fork((1, 6))).contains(Position(1, lsn)) == is_contained
+
+
+def test_restores_are_listed_back_to_the_first_timeline(played):
+    first, second = Replacement(1, 10), Replacement(2, 20)
+    played.histories = {2: first.format(), 3: second.format(), 4: Replacement(4, 30).format()}
+    catalog = played.archive.read_catalog()
+    assert [*catalog.list_replacements(catalog.read_history(3))] == [second, first]
+    assert not [*catalog.list_replacements(catalog.read_history(4))]
 
 
 def test_fetched_segment_is_durable_before_the_server_sees_it(played):
