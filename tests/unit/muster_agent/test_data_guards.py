@@ -35,6 +35,7 @@ from muster_common.messages import data as messages
 from muster_common.model.local_data import Cause, LocalData
 from muster_common.pacemaker import data_ledger
 from muster_common.pacemaker.data_ledger import Binding, LedgerEntry
+from muster_common.pacemaker.data_query import StoreQuery
 
 
 def fill(folder, *names):
@@ -291,3 +292,11 @@ def test_attributes_are_not_read_through_a_link(tmp_path):
     (tmp_path / "link").symlink_to("outside")
     values = [owners._attribute(tmp_path / name, "user.origin") for name in ("outside", "link")]
     assert values == [b"image", b""]
+
+
+def test_only_a_valid_query_gets_a_reply(monkeypatch):
+    monkeypatch.setattr(history, "cib", create_cib)
+    commands = answer(monkeypatch, 0)
+    assert (preview.answer("damaged"), commands) == (1, [])
+    assert preview.answer(StoreQuery("a", (), ()).format(time.time())) == 0
+    assert ["--private" in each for each in commands] == [True]
