@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 import pytest
 
 from muster_agent import cluster
-from muster_agent.postgresql import configuration, primary, secret
+from muster_agent.postgresql import application, configuration, primary, secret
 from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
 from muster_agent.postgresql.rules import Position, Record, Standby, Voters
 from muster_agent.postgresql.server import Server, State
@@ -141,3 +141,21 @@ def test_blocked_commits_stay_reported_while_a_standby_reconnects(balance, monke
 def test_reverted_record_is_rebuilt_by_the_running_primary(balance):
     balance(world := World(replace(record(Voters.of("ab")), primary="c"), streaming("bc")))
     assert (world.record.primary, world.record.voters, world.record.floor) == ("a", BOTH, END)
+
+
+@pytest.mark.parametrize("stored", [None, {"username": "app"}])
+def test_secret_gets_the_identifier_that_keeps_a_new_cluster_from_starting_empty(
+    node, monkeypatch, stored
+):
+    written = {}
+    monkeypatch.setattr(secret, "read", lambda _: stored)
+    for verb in ("create", "update"):
+        monkeypatch.setattr(
+            secret,
+            verb,
+            lambda _, value, verb=verb: written.update({verb: value["system_identifier"]}),
+        )
+    monkeypatch.setattr(Server, "query", lambda *_, **__: [])
+    monkeypatch.setattr(application, "provide", lambda *_: None)
+    primary.provide_login(node, View("postgres", {}, None), Record("7", "aa"))
+    assert written == {"update" if stored else "create": "7"}

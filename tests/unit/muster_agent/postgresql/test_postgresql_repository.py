@@ -3,6 +3,7 @@
 import json
 import os
 import time
+from pathlib import Path
 from subprocess import CompletedProcess
 
 import pytest
@@ -160,6 +161,21 @@ def test_restores_are_listed_back_to_the_first_timeline(played):
     catalog = played.archive.read_catalog()
     assert [*catalog.list_replacements(catalog.read_history(3))] == [second, first]
     assert not [*catalog.list_replacements(catalog.read_history(4))]
+
+
+def test_locations_are_those_of_the_named_or_the_restored_backup(played):
+    played.backups[0]["tablespace"] = [{"oid": 9, "destination": "/srv/space"}]
+    for label, asked in (("", "full-1-5"), ("other", "other")):
+        assert played.archive.tablespaces(label) == {"9": Path("/srv/space")}
+        assert played.list_calls("info")[-1][0] == f"--set={asked}"
+
+
+def test_archive_is_continuous_across_logs_but_not_without_a_backup(played):
+    played.backups = []
+    assert not played.archive.fill_gaps(played.archive.read_catalog(), History(1))
+    played.add_backup(1, 255)
+    played.segments = {name(1, 255), name(1, 256)}
+    assert played.archive.fill_gaps(played.archive.read_catalog(), History(1))
 
 
 def test_fetched_segment_is_durable_before_the_server_sees_it(played):
