@@ -3,10 +3,12 @@
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration
+from muster_agent.postgresql import configuration, replay
 from muster_agent.postgresql.pacemaker import NEVER, OVERRIDE
+from muster_agent.postgresql.rules import Position, Record
 from muster_sim.postgresql import faults
 from muster_sim.postgresql.database import RUN
+from muster_sim.postgresql.node import patched
 from muster_sim.postgresql.scene import Scene
 
 STORIES = []
@@ -98,6 +100,42 @@ def standby_that_somebody_has_promoted_is_not_elected_without_the_last_commits(s
     assert scene.act("b", "promote") == ocf.ERR_GENERIC
     assert scene.act("c", "promote") == ocf.SUCCESS
     assert scene.world.has_all_commits(scene.c.database)
+
+
+@story
+def standby_that_somebody_has_promoted_is_not_elected_after_the_next_primary_either(scene):
+    scene.halt()
+    scene.world.check_primary = lambda _: None
+    scene["b"].request_promotion()
+    scene.kernel.sleep(1)
+    scene["b"].stop(10)
+    scene.commit()
+    scene["b"].start()
+    scene["a"].stop(10)
+    scene["a"].start()
+    scene.kernel.sleep(1)
+    assert scene.act("c", "promote") == ocf.SUCCESS
+    scene["b"]  # the script would end with the node that it acts as
+    scene.c.power_off()
+    assert scene.act("b", "promote") == ocf.ERR_GENERIC
+    assert scene.act("a", "promote") == ocf.SUCCESS
+    assert scene.world.has_all_commits(scene.a.database)
+
+
+@story
+def candidate_that_was_catching_up_does_not_overwrite_the_record_of_a_restore(scene):
+    def commit_restore(server):
+        server.pacemaker.write(restored)
+
+    scene.halt()
+    configuration.write_replication(scene["b"])
+    scene.kernel.sleep(1)
+    scene.commit()
+    scene.a.power_off()
+    restored = Record(scene.record.system_id, "ff", "c", floor=Position(9, 1), timeline=9)
+    with patched([(replay, "unblock", commit_restore)]):  # a step of the catch-up
+        assert scene.act("b", "promote") == ocf.ERR_GENERIC
+    assert scene.record == restored
 
 
 @story

@@ -40,6 +40,14 @@ def is_forced(pacemaker: Pacemaker, view: View) -> bool:
 
 def positions(server: Server, view: View, record: Record) -> dict[str, Position] | None:
     """Ask this node and the holders that are online. None if one of them runs as a primary."""
+    answers = _ask_holders(server, view, record)
+    return None if answers is None else answers[0]
+
+
+def _ask_holders(
+    server: Server, view: View, record: Record
+) -> tuple[dict[str, Position], set[str]] | None:
+    """Return the positions that count, and the holders that are off the record."""
 
     def ask(name: str) -> State | None:
         with suppress(StepError):
@@ -54,11 +62,8 @@ def positions(server: Server, view: View, record: Record) -> dict[str, Position]
     if any(each.is_primary for each in states.values()):
         return None
     known = {name: each.position for name, each in states.items() if each.position is not None}
-    return {
-        name: each
-        for name, each in known.items()
-        if not _is_off_record(server, record, name, known)
-    }
+    astray = {name for name in known if _is_off_record(server, record, name, known)}
+    return {name: each for name, each in known.items() if name not in astray}, astray
 
 
 def _is_off_record(server: Server, record: Record, name: str, known: dict[str, Position]) -> bool:
@@ -128,7 +133,7 @@ def _leave_recovery(
 def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple[View, Record]:
     """Catch up with the most advanced holder, and record this node as the primary."""
     with closing(inquiry.Question(pacemaker, server.runtime.create_token(8))) as question:
-        view, record, known, source = _gather(server, pacemaker, question)
+        view, record, known, source, astray = _gather(server, pacemaker, question)
     node = server.node
     if source != node:
         log(f"streaming the last commits from {source}")
@@ -143,8 +148,11 @@ def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple
             raise StepError(f"it did not catch up with {source}")
         replay.unblock(server)
         known[node] = server.state().position or known[node]
-    min_copies = server.options.min_copies
-    record = rules.promoted(record, node, known, min_copies, new_generation(server), view.online)
+    if source != node and pacemaker.read().record != record:  # a restore needs no primary
+        raise StepError("the record of the database has changed meanwhile")
+    # As a voter, one that is off the record could pass for a standby of the new timeline.
+    min_copies, online = server.options.min_copies, set(view.online) - astray
+    record = rules.promoted(record, node, known, min_copies, new_generation(server), online)
     pacemaker.write(record)
     # Checked after the write: a majority that lacks it would take the same timeline again.
     if not view.is_quorate():
@@ -159,16 +167,16 @@ def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple
 
 def _gather(
     server: Server, pacemaker: Pacemaker, question: inquiry.Question
-) -> tuple[View, Record, dict[str, Position], str]:
-    """Return the positions that allow the promotion, and the node to catch up with first."""
+) -> tuple[View, Record, dict[str, Position], str, set[str]]:
+    """Return the positions that allow the promotion, whom to catch up with, and who is astray."""
     began, node = server.runtime.monotonic(), server.node
     while True:
         view = pacemaker.read()
         if (record := view.record) is None:
             raise StepError("the cluster has no record of the database")
-        queried = positions(server, view, record)
-        if queried is None:
+        if (asked := _ask_holders(server, view, record)) is None:
             raise StepError("another node runs as a primary")
+        queried, astray = asked
         known, awaited = queried, set[str]()
         if rules.missing_holders(record, node, queried):
             publishers = _find_publishers(server, pacemaker, view, record) - queried.keys()
@@ -186,7 +194,7 @@ def _gather(
         is_early = awaited and not is_late and rules.missing_holders(record, node, known)
         if not missing and not is_early:
             sources = {name: each for name, each in known.items() if name in {node, *queried}}
-            return view, record, known, rules.most_advanced(record, node, sources)
+            return view, record, known, rules.most_advanced(record, node, sources), astray
         if is_late or (not awaited and missing.isdisjoint(view.online)):
             raise StepError(f"acknowledged commits may be only on {', '.join(sorted(missing))}")
         server.runtime.sleep(0.2)
