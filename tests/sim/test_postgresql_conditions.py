@@ -187,8 +187,8 @@ def standby_is_a_candidate_only_with_proof_and_after_the_fence(scene, kind):
 
 @case(True, False)
 def data_of_another_generation_starts_without_a_primary_only_by_force(scene, is_forced):
-    scene["b"].stop(10)
     change_record(scene, generation="bb", voters=Voters(("c",)))
+    scene["b"].stop(10)
     crash(scene, "a")
     publish(scene, "b", OVERRIDE, "true" if is_forced else None)
     take_steps(scene, "b")
@@ -210,6 +210,17 @@ def interrupted_restore_is_completed_before_the_server_starts(scene):
     with patched([(restoration, "complete", lambda server, _: seen.append(server.is_running))]):
         take_steps(scene, "b", 1)
     assert seen == [False]
+
+
+@case(True, False)
+def rewind_that_a_new_generation_has_overtaken_leaves_the_data_alone(scene, is_overtaken):
+    former = scene.record
+    if is_overtaken:
+        change_record(scene, generation="bb", voters=Voters())
+    rebuild = Rebuild(scene["b"], lambda _: None)
+    rebuild.rewind(former)
+    assert rebuild.completed == (not is_overtaken)
+    assert storage.generation(scene["b"]) == former.generation
 
 
 @case()

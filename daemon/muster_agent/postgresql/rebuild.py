@@ -274,6 +274,9 @@ class Rebuild:
             raise _PostponedError(f"it waits for a checkpoint on {record.primary}")
         self._publish(progress("it is being rewound"))
         server.stop(60)
+        # After a restore or a forced promotion, this WAL may have acknowledged commits.
+        if (now := self._pacemaker.read().record) is None or now.generation != record.generation:
+            raise _PostponedError("the database has changed meanwhile")
         aside = storage.keep_last_wal(server)
         log(f"rewinding to {record.primary}; keeping the former WAL in {aside}")
         storage.invalidate(server)

@@ -34,11 +34,14 @@ class Scene:
             assert self.record.primary == "a"
             self.world.counts.clear()
             script(self)
+            ended.append(script)
 
+        ended = []
         with patched():
             group = self.kernel.start(Group(None, "test"), run)
             try:
                 self.kernel.run(lambda: not group.is_alive)
+                assert ended, "the script has died with the node that it acted as"
             except AssertionError:
                 print(*self.world.transcript, sep="\n")
                 raise
