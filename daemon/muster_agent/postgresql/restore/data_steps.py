@@ -67,6 +67,7 @@ def prepare(server: Server, point: str, time: float | None) -> Document:
     copy, record = RestoredCopy(server, INCOMING), _read_record(server)
     with copy.lock():
         _require_uncommitted(server)
+        had_primary = _find_primary(server) is not None
         catalog, current = _build(server, copy, point, time)
         try:
             if _find_primary(server) is not None:
@@ -74,7 +75,8 @@ def prepare(server: Server, point: str, time: float | None) -> Document:
         except (StepError, ArchiveError):
             copy.discard()
             raise
-        return {"generation": restoration.store_plan(server, record, current.timeline).generation}
+        planned = restoration.store_plan(server, record, current.timeline, had_primary=had_primary)
+        return {"generation": planned.generation}
 
 
 def switch(server: Server, generation: str) -> Document:

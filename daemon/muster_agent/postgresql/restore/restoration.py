@@ -43,9 +43,12 @@ class Plan:
         stored = json.loads((self.copy.folder / _PLAN).read_bytes())
         self.former, self.record = Record.loads(stored["former"]), Record.loads(stored["record"])
         self.replaced_timeline = int(stored["replaced_timeline"])
+        self.had_primary = bool(stored.get("had_primary"))
 
 
-def store_plan(server: Server, former: Record, replaced_timeline: int) -> Record:
+def store_plan(
+    server: Server, former: Record, replaced_timeline: int, *, had_primary: bool = False
+) -> Record:
     """Declare the copy complete, and return its record. `former` is from before it was built."""
     copy = RestoredCopy(server, INCOMING)
     timeline = timelines.read_newest(copy.server.data).timeline
@@ -53,7 +56,7 @@ def store_plan(server: Server, former: Record, replaced_timeline: int) -> Record
     generation = election.new_generation(server)
     record = Record(system_id(copy.server.data), generation, server.node, floor=end)
     record = replace(record, timeline=timeline)
-    plan = {"former": former.dumps(), "record": record.dumps()}
+    plan = {"former": former.dumps(), "record": record.dumps(), "had_primary": had_primary}
     text = json.dumps({**plan, "replaced_timeline": replaced_timeline})
     atomic_files.sync_folder(server.directory)
     atomic_files.replace(copy.folder / _PLAN, text.encode(), 0o644)
@@ -95,6 +98,8 @@ def switch_without_primary(server: Server) -> None:
     """Commit while no node is promoted. This node's job completes that, and wins the election."""
     plan = Plan(server)
     view, record = _require_unchanged(server, plan)
+    if plan.had_primary:  # only a primary can archive the last commits, which `undo` was to have
+        raise StepError("the primary has stopped meanwhile")
     if find_primary(server, view) or election.positions(server, view, record) is None:
         raise StepError("a node has become the primary meanwhile")
     _commit(server, plan)
@@ -119,6 +124,7 @@ def complete(server: Server, record: Record) -> bool:
     if (staged := plan.copy.server.data).exists():
         storage.mark_superseded(server, plan.former.generation)
         locations = tablespaces.of_directory(staged)
+        storage.prepare_locations(server, locations)  # after a reboot, a volume may be missing
         built = {oid: plan.copy.locate(location) for oid, location in locations.items()}
         storage.install(server, staged, record, locations, built)
         log(f"{server.resource}: the restored data is in place")

@@ -1,0 +1,53 @@
+"""A restore whose surroundings change between its steps. The copy is made without an archive."""
+
+import pytest
+
+from muster_agent.postgresql import storage, tablespaces
+from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.restore import data_steps, restoration
+from muster_agent.postgresql.restore.copies import INCOMING, RestoredCopy
+from muster_agent.postgresql.restore.sandbox import Sandbox
+from muster_agent.postgresql.timelines import History
+
+
+def test_copy_is_not_installed_while_the_volume_of_a_tablespace_is_missing(members, monkeypatch):
+    a, volume = members.a, members.root / "volume"
+    copy, location = RestoredCopy(a, INCOMING), volume / "space"
+    monkeypatch.setattr(Sandbox, "stop", lambda _: None)
+    members.run("mkdir", "--parents", location)
+    a.query(f"CREATE TABLESPACE space LOCATION '{location}'")
+    members.stop(a)
+    storage.make_directory(copy.server.data)
+    members.run("cp", "-aT", a.data, copy.server.data)
+    [present] = tablespaces.contents(a.data, location)
+    members.run("mkdir", "--parents", copy.locate(location) / present.name / "restored")
+    record = restoration.store_plan(a, members.record, 1)
+
+    # The node has rebooted after the commit, and the volume is late.
+    (members.root / "etc").mkdir()
+    (fstab := members.root / "etc/fstab").write_text(f"/dev/xvdf {volume} ext4 nofail\n")
+    detached = volume.rename(members.root / "detached")
+    members.run("mkdir", volume)
+    with pytest.raises(storage.LocationError):
+        restoration.complete(a, record)
+
+    detached.rename(volume)
+    fstab.unlink()
+    assert restoration.complete(a, record)
+    assert (present / "restored").exists()
+
+
+def test_restore_that_has_promised_a_way_back_ends_with_its_primary(members, monkeypatch):
+    def build_while_the_primary_crashes(server, copy, *_):
+        server.kill()
+        storage.make_directory(copy.server.data)
+        members.run("cp", "-aT", server.data, copy.server.data)
+        return None, History(1)
+
+    committed = []
+    monkeypatch.setattr(data_steps, "_build", build_while_the_primary_crashes)
+    monkeypatch.setattr(restoration, "_commit", lambda *arguments: committed.append(arguments))
+    data_steps.prepare(members.a, "", 0)
+    with pytest.raises(StepError):
+        restoration.switch_without_primary(members.a)
+    assert not committed
