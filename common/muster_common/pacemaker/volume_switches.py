@@ -7,6 +7,7 @@ restore's entry. The entries are in a property set that `plan`, `export` and `re
 import json
 from collections.abc import Iterator
 from contextlib import suppress
+from copy import deepcopy
 from dataclasses import asdict, dataclass
 from xml.etree.ElementTree import Element, SubElement
 
@@ -78,6 +79,17 @@ def set_volume(cib: Element, disk: str, volume_id: str) -> None:
         for pair in group.iterfind("primitive/instance_attributes/nvpair[@name='device']"):
             if name == disk and pair.get("value") == device:
                 pair.set("value", nvme.to_link(volume_id))
+
+
+def list_other_users(cib: Element, disk: str) -> list[str]:
+    """Return the primitives that name a disk's volume, and that `set_volume` does not change."""
+    serial, rest = nvme.serial(read_volumes(cib)[disk]), deepcopy(cib)
+    set_volume(rest, disk, "")
+    return [
+        primitive.get("id", "")
+        for primitive in rest.iterfind("configuration/resources//primitive")
+        if any(serial in x.get("value", "") for x in primitive.iterfind("instance_attributes/*"))
+    ]
 
 
 def commit(cib: Element, switch: VolumeSwitch) -> None:

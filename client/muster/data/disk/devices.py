@@ -6,13 +6,14 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
-from muster.cluster.programs import output
+from muster.cluster.programs import output, pacemaker
 from muster.data.model import Say
 from muster.errors import ClientError, FailedError
 from muster_api.json_fields import Document, decode, rows, text, texts
 from muster_common import nvme, polling
 from muster_common.data_directories import FILE_SYSTEMS, MOUNTS
 from muster_common.host import mounts
+from muster_common.pacemaker import volume_switches
 
 BESIDE = "/mnt/muster-restored"  # a copy is mounted below it, by the disk's name
 _TRIAL = "/run/muster-restore"
@@ -45,6 +46,13 @@ def examine(arguments: Document, _say: Say) -> Document:
     """Mount a volume for a moment, and ask the data agent if the services could start on it."""
     disk, volume = text(arguments, "disk"), text(arguments, "volume")
     device, point = _await_device(volume), Path(_TRIAL, disk)
+    # Two runs of one restore share their volume, and the other one may be ahead.
+    if volume in volume_switches.read_volumes(pacemaker().cib()).values():
+        raise ClientError(
+            f"{volume} is already in service",
+            why="another restore has completed in the meantime",
+            fix="sudo muster data list",
+        )
     _mount(device, point, "ro")  # that still replays the journal, which shortens the outage
     try:
         reply = decode(output(_AGENT, "examine", f"{MOUNTS}/{disk}", str(point), seconds=_RECOVERY))

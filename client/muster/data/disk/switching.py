@@ -126,6 +126,12 @@ def _require_switchable(cib: Element, cluster: ClusterState, disk: str, old: str
             why="another restore or an apply has changed it",
             fix="sudo muster data list",
         )
+    if others := volume_switches.list_other_users(cib, disk):
+        raise ClientError(
+            f"{old} is also in the options of {', '.join(others)}",
+            why="those would stay on it, and a storage fence would not protect the new volume",
+            fix="restore with --beside, or name another volume in the spec (docs/backups.md)",
+        )
     for each in _list_affected(cib, cluster, disk):
         if each.unmanaged or each.id in cluster.blocked:
             raise ClientError(

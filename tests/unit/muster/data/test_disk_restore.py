@@ -304,6 +304,36 @@ def test_what_happens_during_the_preparation_keeps_the_service_where_it_is(world
 
 
 @in_thread
+def test_disk_that_a_fence_device_names_is_not_switched(world):
+    def add_fence_device():
+        devices = f"/dev/other,{nvme.to_link(world.first)}"
+        world.live.find("configuration/resources").append(
+            XML(
+                '<primitive id="scsi" class="stonith" type="fence_scsi"><instance_attributes>'
+                f'<nvpair name="devices" value="{devices}"/></instance_attributes></primitive>'
+            )
+        )
+
+    world.before["switch"] = add_fence_device
+    for _ in ("during the preparation", "before it"):
+        assert "scsi" in refusal(world.restore).what
+        assert (world.volume, len(world.estate.volumes)) == (world.first, 2)
+
+
+async def test_volume_that_another_run_has_put_into_service_is_not_mounted(world, monkeypatch):
+    def overtake():
+        world.restore()
+        devices.examine({"disk": "data", "volume": world.volume}, print)
+
+    monkeypatch.setattr(devices, "pacemaker", switching.pacemaker)
+    monkeypatch.setattr(devices, "_await_device", Path)
+    monkeypatch.setattr(devices, "_mount", lambda *_: pytest.fail("it is mounted twice"))
+    world.before["examine"] = overtake
+    await asyncio.to_thread(refusal, world.restore)
+    assert world.attached == {world.volume} != {world.first}
+
+
+@in_thread
 def test_service_that_does_not_start_is_an_error_with_the_way_back(world):
     world.db = {"state": ResourceState.STOPPED}
     error = refusal(world.restore)
