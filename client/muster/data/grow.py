@@ -3,8 +3,9 @@
 import argparse
 from collections.abc import Iterator
 
-from muster.aws import Answer, Aws, RefusedByAwsError
+from muster.aws import Answer, Aws, RefusedByAwsError, tag
 from muster.cli.context import Context
+from muster.data.disk.ebs import COPY_OF
 from muster.errors import ClientError, UsageError
 from muster.workstation import instances
 from muster_api.constants import Exit
@@ -87,7 +88,7 @@ def _find_volumes(aws: Aws, options: argparse.Namespace) -> list[Answer]:
         {"Name": "attachment.device", "Values": devices},
     ]
     listed = aws.call("ec2", "describe_volumes", Filters=filters)["Volumes"] if nodes else []
-    if volumes := [each for each in listed if not each.get("MultiAttachEnabled")]:
+    if volumes := [x for x in listed if not (x.get("MultiAttachEnabled") or tag(x, COPY_OF))]:
         return volumes
     raise ClientError(
         f"the nodes of {options.cluster} have no data volume at {' or '.join(devices)}",

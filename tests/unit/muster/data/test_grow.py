@@ -59,3 +59,10 @@ async def test_mistakes_change_nothing(region):
         ("--cluster db --iops 5", 1),
     ):
         assert (await grow(line), list_modified(region)) == (code, []), line
+
+
+async def test_copy_of_a_shared_disk_is_no_data_volume(region):
+    copy = [*region.estate.volumes.values()][1]
+    copy.tags["muster:copy-of"] = "data"
+    assert await grow("--cluster db --size 30") == 0
+    assert (len(list_modified(region)), copy.size) == (1, 20)
