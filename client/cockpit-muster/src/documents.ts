@@ -128,6 +128,13 @@ export interface ActivityStatus {
   what: string;
 }
 
+export interface RestorePointStatus {
+  store: string;
+  id: string;
+  time: string;
+  overdue: boolean;
+}
+
 export interface Status {
   phase: string;
   reason: string;
@@ -149,6 +156,7 @@ export interface Status {
   code: string;
   replicas: ReplicaStatus[];
   activities: ActivityStatus[];
+  restore_points: RestorePointStatus[];
 }
 
 export interface CheckStatus {
@@ -211,6 +219,7 @@ export interface Plan {
   schema: number;
   effects: PlanAction[];
   effects_unknown: string;
+  unapplied: string[];
 }
 
 export interface Event {
@@ -240,6 +249,7 @@ export interface Operation {
   at: string;
   detail: string;
   member: string;
+  code: string;
 }
 
 /** One of every document, empty: what a daemon of another version does not send stays so. */
@@ -282,6 +292,7 @@ export function decodeStatus(text: string): Status | undefined {
     resources: [],
     replicas: [],
     activities: [],
+    restore_points: [],
     held: [],
     findings: [],
     unseen: [],

@@ -15,5 +15,6 @@ def test_no_name_is_used_twice_or_begins_with_a_prefix():
     prefixes = [each for each in values if each.endswith("-")]
     assert len(set(values)) == len(values)
     assert [(p, v) for p in prefixes for v in values if v != p and v.startswith(p)] == [
-        (attributes.REPLICATION, attributes.DATA_LEDGER)  # so that 0.4.0 leaves it alone
+        (attributes.REPLICATION, attributes.DATA_LEDGER),  # so that 0.4.0 leaves them alone
+        (attributes.REPLICATION, attributes.VOLUME_SWITCHES),
     ]

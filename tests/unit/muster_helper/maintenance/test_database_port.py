@@ -1,6 +1,7 @@
 """A new port of PostgreSQL is refused while a member or a client could not reach it."""
 
 import json
+from concurrent.futures import ThreadPoolExecutor
 import socket
 from pathlib import Path
 from types import SimpleNamespace
@@ -72,7 +73,12 @@ def plan(monkeypatch):
         command = SimpleNamespace(argv=("resource", "update", "db", f"port={port}"))
         found = SimpleNamespace(host=host, cib=XML(CIB), cluster=None)
         try:
-            return database_changes.with_trials(found, spec, {}, Comparison("", (command,), ()))[0]
+            with ThreadPoolExecutor(1) as pool:
+                planned, trials = (
+                    Comparison("", (command,), ()),
+                    database_changes.Trials(host, pool),
+                )
+                return database_changes.with_trials(found, spec, {}, planned, trials)[0]
         except HelperError as refusal:
             return refusal.problem
 

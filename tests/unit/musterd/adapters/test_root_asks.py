@@ -58,7 +58,7 @@ async def test_elastic_addresses_and_disks_of_clusters_are_listed(region: Region
     made = await provision.create_volume(NewVolume(4, 100), "eu-west-1a", TAGS, "one")
     await provision.create_volume(NewVolume(4, 100), "eu-west-1a", {"Name": "other"}, "two")
     elastic = Owned(allocation, {"muster:address": "10.0.0.68"}, public)
-    disk = Owned(made.volume_id, TAGS)
+    disk = Owned(made.volume_id, TAGS, size=4, iops=100, kind="io2")
 
     async def owned(*, addresses: bool, volumes: bool) -> tuple[Owned, ...]:
         ask = partial(ec2_instance.owned, addresses=addresses, volumes=volumes)
