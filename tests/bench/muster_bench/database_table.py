@@ -57,7 +57,8 @@ def table(found: Sequence[Result]) -> str:
         "|---|---|---|---|---|---|",
     ]
     for condition, name, words, goal in ROWS:
-        if any(seconds := _seconds(found, condition, name)):
+        is_measured = any(each.condition == condition for each in found)
+        if any(seconds := _seconds(found, condition, name)) and is_measured:
             shown = " | ".join(spread(each) if each else "-" for each in seconds)
             compared = f"**{ratio(*seconds):.2f}**" if all(seconds) else "-"
             rounds, wanted = min(map(len, filter(None, seconds))), goal and f"at most {goal}"

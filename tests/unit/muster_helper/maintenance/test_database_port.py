@@ -1,8 +1,8 @@
 """A new port of PostgreSQL is refused while a member or a client could not reach it."""
 
 import json
-from concurrent.futures import ThreadPoolExecutor
 import socket
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import SimpleNamespace
 from xml.etree.ElementTree import XML
