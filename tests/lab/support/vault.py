@@ -60,6 +60,9 @@ ELSEWHERE = {
     "DescribeInstanceStatus": "a partition without quorum",
     "DescribeSpotInstanceRequests": "a Spot Instance",
     "DescribeVolumes": "a shared disk",
+    "DescribeSnapshots": "a shared disk",
+    "DescribeVolumesModifications": "a shared disk that grows",
+    "ModifyVolume": "a shared disk that grows",
     "DisassociateAddress": "the distribution's awseip",
 }
 
