@@ -4,7 +4,7 @@ An outage of EC2 is no verdict. A denial counts when it is repeated: one may be 
 of credentials.
 """
 
-from collections.abc import Awaitable, Callable, Iterable, Iterator
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 
@@ -83,12 +83,13 @@ async def _check_stop(tools: Tools, state: NodeState) -> Faults:
     spec, cloud = queries.spec_of(state), tools.cloud(required.node(state))
     alive = list[Instance]()
 
-    async def stop(targets: Iterable[str]) -> None:
-        await cloud.rehearse("ec2:StopInstances", " ".join(targets))
+    async def stop(targets: Sequence[str]) -> None:
+        if set(targets) - {state.own_id}:  # a sole survivor has nobody to fence
+            await cloud.rehearse("ec2:StopInstances", " ".join(targets))
 
     async def stop_alive() -> None:  # a terminated instance loses its tags, and needs no fence
         alive[:] = await describe_alive(cloud, state)
-        await stop(one.instance_id for one in alive)
+        await stop([one.instance_id for one in alive])
 
     if await _find_denial(partial(stop, aws_checks.list_instances(state))) is None:
         return ()
