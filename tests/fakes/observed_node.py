@@ -87,7 +87,8 @@ class ObservedNode:
 
     def start(self, script, account=ACCOUNT, prefix=()):
         """Start the service. It runs the script, and then each line from `tell`."""
-        self.began, self.holder = time.monotonic() - 0.05, "a"  # files have a coarser clock
+        self.began, self.holder = time.monotonic(), "a"
+        time.sleep(0.05)  # the clock of files lags by a tick, and earlier files must stay earlier
         become = ("setpriv", f"--reuid={account}", f"--regid={account}", "--clear-groups")
         self.process = subprocess.Popen(
             [*prefix, *become, "sh", "-e"],
