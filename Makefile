@@ -316,7 +316,7 @@ policy: venv
 
 ## Benchmarks and long runs on the lab
 
-# Each benchmark prints its figures; `make bench-cli BENCH=--write` writes them to docs/benchmarks.md.
+# Each benchmark prints its figures; `make bench-cli BENCH=--write` writes them to docs/reference/benchmarks.md.
 BENCH ?=
 
 # Time and CPU to form a cluster, against a pcs script.
@@ -373,7 +373,7 @@ bench-observation: venv lab-deps deb
 
 CHAOS_PYTHON := PYTHONPATH=tests/bench:tests/lab/support:tests/fakes:tools $(BIN)/python
 option = $(if $(filter command line,$(origin $(1))),--$(2)='$($(1))')
-# Random faults and planned work under a recording client: SEED=N. docs/chaos.md has the options.
+# Random faults and planned work under a recording client: SEED=N. contributing/chaos.md has the options.
 .PHONY: chaos
 chaos: venv lab-deps deb
 	$(CHAOS_PYTHON) -m muster_chaos $(strip $(call option,SEED,seed) $(call option,MINUTES,minutes) \
@@ -436,13 +436,13 @@ captures: venv lab-deps deb
 
 ## Simulation and fuzzing
 
-# Every order of the election's messages and crashes, within limits (docs/testing.md).
+# Every order of the election's messages and crashes, within limits (contributing/testing.md).
 .PHONY: explore
 explore: venv
-	$(SIM) --explore --write docs/testing.md
+	$(SIM) --explore --write contributing/testing.md
 
 # The simulation uses all processors; PROCESSES= limits them. KEEP= names a file for the results.
-# SIM_PYTHON= names another Python: PyPy needs half the time (docs/testing.md).
+# SIM_PYTHON= names another Python: PyPy needs half the time (contributing/testing.md).
 SEEDS ?= 2000
 SIM_PYTHON ?= $(BIN)/python
 SIM := PYTHONPATH=tests/sim:tests/fakes:tests/bench:common:daemon:client nice $(SIM_PYTHON) -m muster_sim
@@ -467,7 +467,7 @@ sim-cost: venv
 
 INPUTS ?= 20000
 # Random input for the peer port, the control socket, the helper and the token parser. Writes its
-# figures to docs/testing.md.
+# figures to contributing/testing.md.
 .PHONY: fuzz
 fuzz: venv
 	PYTHONPATH=tests/fuzz:tests/sim:tests/fakes:tests/bench:common:daemon:client nice $(BIN)/python -m muster_fuzz --inputs $(INPUTS)

@@ -1,4 +1,4 @@
-"""The import rules that docs/architecture.md promises, read from the source.
+"""The import rules that contributing/architecture.md promises, read from the source.
 
 Each rule is a function from a folder to sentences, and is tried on a wrong tree as well: a rule
 that finds nothing there proves nothing here.

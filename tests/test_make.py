@@ -15,7 +15,7 @@ def make(*arguments):
 
 
 def test_help_lists_every_documented_target():
-    pages = [*ROOT.glob("*.md"), *ROOT.glob("docs/*.md")]
+    pages = [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), *ROOT.glob("contributing/*.md")]
     text = "".join(page.read_text("utf-8") for page in pages if page.name != "CHANGELOG.md")
     documented = set(re.findall(r"`make ([a-z][a-z0-9-]*)", text))
     listed = set(re.findall(r"^  ([a-z0-9-]+) +\S", make("help").stdout, re.MULTILINE))

@@ -73,7 +73,7 @@ class NodeStatus:
     reason: str = ""
     """The reason that the node reports for its phase, or why it does not respond."""
     code: str = ""
-    """The message code of the reason (docs/messages.md)."""
+    """The message code of the reason (docs/reference/messages.md)."""
     state: str = ""
     """Its state in Pacemaker: online, offline, unclean (lost and not yet fenced) or unsettled
     (starting or stopping); empty if it is not a member or Pacemaker does not respond.
@@ -261,7 +261,7 @@ class FindingStatus:
     cure: str
     """How to fix it."""
     code: str = ""
-    """The code of its message (docs/messages.md)."""
+    """The code of its message (docs/reference/messages.md)."""
 
 
 @dataclass(frozen=True)
@@ -329,7 +329,7 @@ class Status:
     schema: int = SCHEMA
     """Version of this document; 1."""
     code: str = ""
-    """The code of the most significant message in the reason (docs/messages.md)."""
+    """The code of the most significant message in the reason (docs/reference/messages.md)."""
     replicas: tuple[ReplicaStatus, ...] = ()
     """The replicas of the promotable resources."""
     activities: tuple[ActivityStatus, ...] = ()
@@ -371,7 +371,7 @@ class CheckStatus:
     """One check of `muster doctor`: `outcome` is ok, warning, error or unproven.
 
     `check` is its group ("ports", "permissions", ...), `code` that of its message
-    (docs/messages.md); `cure` is "" if nothing is wrong.
+    (docs/reference/messages.md); `cure` is "" if nothing is wrong.
     """
 
     check: str
@@ -526,7 +526,7 @@ class Problem:
     detail: str
     kind: str
     remedy: str
-    code: str = ""  # of the message (docs/messages.md)
+    code: str = ""  # of the message (docs/reference/messages.md)
 
 
 @dataclass(frozen=True)

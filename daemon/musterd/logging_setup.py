@@ -1,7 +1,7 @@
 """Logging: one line per entry, a message followed by logfmt; each key is also a journal field.
 
-So `journalctl MUSTER_PHASE=founding` finds an entry (docs/journal.md). Outside systemd the lines go
-to standard error.
+So `journalctl MUSTER_PHASE=founding` finds an entry (docs/reference/journal.md).
+Outside systemd the lines go to standard error.
 """
 
 import logging

@@ -1,4 +1,4 @@
-"""docs/messages.md: every message of musterd and muster-helper, by code, with its fix."""
+"""docs/reference/messages.md: every message of musterd and muster-helper, by code, with its fix."""
 
 import importlib
 import pkgutil

@@ -27,7 +27,7 @@ _SUBJECTS = {
 
 _API = f"""# HTTP API
 
-musterd serves HTTP on two Unix sockets, never on TCP. [openapi.json](openapi.json) has the
+musterd serves HTTP on two Unix sockets, never on TCP. [openapi.json](../openapi.json) has the
 parameters and response schemas. {GENERATED}
 
 | socket | access | routes |
@@ -51,13 +51,13 @@ and follow its progress; root starts it in the cluster. Use the [commands](cli.m
 
 
 def api() -> str:
-    """Return docs/api.md."""
+    """Return docs/reference/api.md."""
     rows = (f"| `{one.method} {one.path}` | {one.access} | {one.summary} |\n" for one in ROUTES)
     return _API + "".join(rows)
 
 
 def cli() -> str:
-    """Return docs/cli.md."""
+    """Return docs/reference/cli.md."""
     manual = (ROOT / "docs" / "man" / "muster.md").read_text(encoding="utf-8")
     [status] = re.findall(r"^## EXIT STATUS\n\n(.*?)\n\n## ", manual, re.MULTILINE | re.DOTALL)
     parts = [
@@ -91,10 +91,10 @@ def _command(parser: argparse.ArgumentParser) -> Iterator[str]:
 
 
 def decisions() -> str:
-    """Return docs/adr/README.md."""
+    """Return contributing/adr/README.md."""
     subjects = {number: subject for subject, numbers in _SUBJECTS.items() for number in numbers}
     entries: dict[str, list[str]] = {subject: [] for subject in _SUBJECTS}
-    for page in sorted((ROOT / "docs" / "adr").glob("[0-9]*.md")):
+    for page in sorted((ROOT / "contributing/adr").glob("[0-9]*.md")):
         number, _, title = page.read_text(encoding="utf-8").splitlines()[0][2:].partition(". ")
         subject = subjects.get(int(number), "Other")
         entries.setdefault(subject, []).append(f"- ADR {number}: [{title}]({page.name})")

@@ -67,7 +67,7 @@ def main() -> int:
     """Measure, print the results, and check them against the limit."""
     parser = ArgumentParser(prog="observation", description=__doc__)
     parser.add_argument("--seconds", type=int, default=180, help="of each row (default 180)")
-    parser.add_argument("--write", action="store_true", help="into docs/benchmarks.md")
+    parser.add_argument("--write", action="store_true", help="into docs/reference/benchmarks.md")
     asked, turns = parser.parse_args(), {}
     with found(replace(DATA, scaled=False)) as cluster:
         holder = cluster.named(holder_of(cluster, "db")).instance_id

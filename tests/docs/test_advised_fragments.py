@@ -17,7 +17,11 @@ from muster_spec.spec.schema import Tags
 from muster_user_data import mapping
 
 ROOT = Path(__file__).parents[2]
-PAGES = [ROOT / "README.md", *sorted(ROOT.glob("docs/*.md"))]
+PAGES = [
+    ROOT / "README.md",
+    *sorted(ROOT.glob("docs/*.md")),
+    *sorted(ROOT.glob("docs/reference/*.md")),
+]
 ASSIGNMENT = re.compile(r"(?:\[([a-z-]+)\] )?(?<![\w.{-])([A-Za-z][\w.-]*) = ")
 # It has what the fragments refer to. Each table in it is a place where a fragment may belong.
 BASE = """
@@ -145,7 +149,7 @@ def placed(line, path):
 
 INLINE = sorted({each for text in texts() for each in assignments(text)})
 BLOCKS = {
-    f"{page.stem}-{number}": block
+    f"{page.parent.name}/{page.stem}-{number}": block
     for page in PAGES
     for number, block in enumerate(
         re.findall(r"(?s)```(?:toml|yaml(?=\n#cloud-config))\n(.*?)```", page.read_text())
@@ -155,7 +159,7 @@ BLOCKS = {
 
 def test_fragments_are_found():
     assert {("", "health = false"), ("fencing", 'fallback = "watchdog"')} <= {*INLINE}
-    assert {"health-checks-0", "aws-cli-0"} <= BLOCKS.keys()
+    assert {"docs/health-checks-0", "reference/aws-cli-0"} <= BLOCKS.keys()
 
 
 @pytest.mark.parametrize(("table", "line"), INLINE)

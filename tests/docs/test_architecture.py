@@ -1,4 +1,4 @@
-"""docs/architecture.md names functions and files that exist."""
+"""contributing/architecture.md names functions and files that exist."""
 
 import ast
 import re
@@ -9,7 +9,7 @@ import pytest
 import source_tree
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGE = (ROOT / "docs" / "architecture.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "contributing/architecture.md").read_text(encoding="utf-8")
 NAMED = sorted(set(re.findall(r"`([\w/]+\.py):([\w.]+)`", PAGE)))
 
 

@@ -68,7 +68,7 @@ def test_the_defaults_are_those_of_the_code() -> None:
         assert f"`{option}`" in words
 
 
-@pytest.mark.parametrize("name", ["quickstart.md", "aws-cli.md", "configuration.md"])
+@pytest.mark.parametrize("name", ["quickstart.md", "reference/aws-cli.md", "configuration.md"])
 def test_every_command_that_a_page_names_exists(name: str) -> None:
     named = set(re.findall(r"(?:`|sudo )muster ([a-z][a-z-]*)", page(name)))
     assert named

@@ -1,8 +1,8 @@
-"""docs/adr: each decision has a unique number, in its file name and in its title."""
+"""contributing/adr: each decision has a unique number, in its file name and in its title."""
 
 from pathlib import Path
 
-DECISIONS = sorted((Path(__file__).resolve().parents[2] / "docs" / "adr").glob("[0-9]*.md"))
+DECISIONS = sorted((Path(__file__).resolve().parents[2] / "contributing/adr").glob("[0-9]*.md"))
 
 
 def test_decisions_are_numbered_one_by_one() -> None:

@@ -20,7 +20,13 @@ from muster_spec.spec.schema import Tags
 ROOT = Path(__file__).resolve().parents[2]
 GUIDES = {
     str(page.relative_to(ROOT)): page.read_text(encoding="utf-8")
-    for pattern in ("README.md", "docs/*.md", "packaging/*/README.md")
+    for pattern in (
+        "README.md",
+        "docs/*.md",
+        "docs/reference/*.md",
+        "contributing/*.md",
+        "packaging/*/README.md",
+    )
     for page in sorted(ROOT.glob(pattern))
 }
 
@@ -35,7 +41,7 @@ def shell_blocks() -> list[str]:
 
 
 def test_the_aws_cli_guide_shows_the_real_output_of_check(tmp_path: Path) -> None:
-    page = "docs/aws-cli.md"
+    page = "docs/reference/aws-cli.md"
     (tmp_path / "web.yaml").write_text(blocks(page, "yaml")[0], encoding="utf-8")
     command = [sys.executable, "-m", "muster", "check", "web.yaml"]
     done = subprocess.run(command, cwd=tmp_path, env={"PATH": ""}, capture_output=True, text=True)
@@ -48,7 +54,7 @@ def test_shell_examples_are_shell() -> None:
         assert done.stderr == "", block
 
 
-@pytest.mark.parametrize("guide", ["docs/aws-cli.md", "packaging/cloud-init/README.md"])
+@pytest.mark.parametrize("guide", ["docs/reference/aws-cli.md", "packaging/cloud-init/README.md"])
 def test_launch_tags_the_resources_that_the_policy_requires(guide: str) -> None:
     """Interfaces do not inherit tags, and addresses move only between those that have one."""
     [launch] = re.findall(r"^aws ec2 run-instances .*?(?=^```$)", GUIDES[guide], re.M | re.DOTALL)
@@ -59,7 +65,7 @@ def test_launch_tags_the_resources_that_the_policy_requires(guide: str) -> None:
     assert "aws ec2 create-tags --resources" in GUIDES[guide]  # an Elastic IP of one's own
 
 
-@pytest.mark.parametrize("block", blocks("docs/scripting.md", "python"))
+@pytest.mark.parametrize("block", blocks("docs/reference/scripting.md", "python"))
 def test_python_examples_run(block: str, musterd: Musterd) -> None:
     """As they stand, against a musterd whose sockets lie elsewhere."""
     musterd.status = asdict(formed())
@@ -78,7 +84,7 @@ def test_python_examples_run(block: str, musterd: Musterd) -> None:
     assert "problem" in block or "ip-10-0-0-11" in done.stdout
 
 
-@pytest.mark.parametrize("block", blocks("docs/scripting.md", "yaml"))
+@pytest.mark.parametrize("block", blocks("docs/reference/scripting.md", "yaml"))
 def test_ansible_examples_are_playbooks(block: str, tmp_path: Path) -> None:
     (play,) = yaml.safe_load(block)
     assert {"name", "hosts", "tasks"} <= play.keys()

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from muster_spec.spec.schema import Spec
 
-PAGE = (Path(__file__).parents[2] / "docs" / "migrating.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).parents[2] / "docs/reference/migrating.md").read_text(encoding="utf-8")
 
 
 def test_every_table_that_the_page_names_exists() -> None:

@@ -1,4 +1,4 @@
-"""docs/journal.md names every kind of event with its fields, and every field of the journal."""
+"""docs/reference/journal.md names every kind of event with its fields, and the journal's fields."""
 
 import inspect
 import re
@@ -11,7 +11,7 @@ from musterd.engine.event_log import KEPT
 from musterd.events import cluster_events
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGE = (ROOT / "docs" / "journal.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/reference/journal.md").read_text(encoding="utf-8")
 SOURCES = [inspect.getsource(module) for module in (event_log, loop, engine, cluster_events)]
 
 

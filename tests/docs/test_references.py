@@ -26,7 +26,17 @@ PATHS = {
     for last in range(1, len(parts) + 1)
     for first in range(last)
 }
-TOP = ("client/", "common/", "daemon/", "docs/", "packaging/", "tests/", "tools/", "units/")
+TOP = (
+    "client/",
+    "common/",
+    "contributing/",
+    "daemon/",
+    "docs/",
+    "packaging/",
+    "tests/",
+    "tools/",
+    "units/",
+)
 TARGETS = set(re.findall(r"^[a-z][a-z0-9 -]*(?=:)", (ROOT / "Makefile").read_text(), re.M))
 TARGETS = {word for line in TARGETS for word in line.split()}
 OPTIONS = {

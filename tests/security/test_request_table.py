@@ -1,4 +1,4 @@
-"""docs/helper-requests.md states what each field of each request is validated against.
+"""contributing/helper-requests.md states what each field of each request is validated against.
 
 A new field needs a decision: no field may be a path, command, option or configuration.
 """
@@ -12,7 +12,7 @@ from typing import Any, get_args, get_origin, get_type_hints
 
 from muster_helper.dispatcher import VERBS
 
-PAGE = Path(__file__).parents[2] / "docs/helper-requests.md"
+PAGE = Path(__file__).parents[2] / "contributing/helper-requests.md"
 HEADER = "| field | in the requests of | validated against |"
 
 

@@ -92,7 +92,7 @@ def test_an_unexplained_omission_would_be_found(tmp_path: Path) -> None:
     "name", ["muster-watch", "muster-watch-remote", "muster-supervisor", "muster-helper@"]
 )
 def test_units_that_load_the_cib_have_memory_for_the_largest(name):
-    """The lab enforces no memory limit. The figure is from docs/benchmarks.md, "Large specs"."""
+    """The lab enforces no memory limit. See docs/reference/benchmarks.md, "Large specs"."""
     [limit] = values(f"{name}.service", "MemoryMax")
     assert int(limit.removesuffix("M")) > 335
 

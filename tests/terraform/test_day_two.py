@@ -20,7 +20,7 @@ from spec_changes import FILE
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1800)]
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "remote-operations.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs/reference/remote-operations.md"
 [WORKFLOW] = re.findall(r"^```yaml\n(.*?)^```$", PAGE.read_text(), re.MULTILINE | re.DOTALL)
 ADDRESS = "10.0.0.100"
 MAIN = """

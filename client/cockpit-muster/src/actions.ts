@@ -17,7 +17,7 @@ export interface Action {
   run(progress: (text: string) => void, choice: string): Promise<unknown>;
 }
 
-/** An action that root begins with `muster`, because musterd may not (docs/adr/0025). */
+/** An action that root begins with `muster`, because musterd may not (contributing/adr/0025). */
 function typed(
   verb: string,
   names: string[],

@@ -232,7 +232,7 @@ function lastStatus(): Promise<Status | undefined> {
  * Runs `muster`, as root if this user may; "require": otherwise not at all.
  *
  * Returns what it prints, or gives it to `progress` while it runs. Its journal is the longest memory
- * that a node has, and root must begin some changes itself (docs/adr/0025).
+ * that a node has, and root must begin some changes itself (contributing/adr/0025).
  */
 export function muster(
   words: string[],

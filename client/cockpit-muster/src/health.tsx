@@ -15,7 +15,7 @@ import { Actions, Ago, Asking, Sentence, State } from "./parts";
 import { membersOf, moodOf } from "./words";
 
 const _ = cockpit.gettext;
-const MAINTENANCE = "maintenance-mode"; // the code of its message (docs/messages.md)
+const MAINTENANCE = "maintenance-mode"; // the code of its message (docs/reference/messages.md)
 
 export function Heading({ status, follower }: { status: Status; follower: Follower }) {
   const { cluster, phase, findings } = status;

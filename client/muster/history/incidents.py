@@ -29,7 +29,7 @@ class Event:
     Attributes:
         at: seconds since 1970.
         kind: one of `KINDS`.
-        fields: see docs/journal.md.
+        fields: see docs/reference/journal.md.
     """
 
     at: float

@@ -1,4 +1,4 @@
-"""The named states of an instance. docs/architecture.md has their diagram. Pure."""
+"""The named states of an instance. contributing/architecture.md has their diagram. Pure."""
 
 from enum import Enum, auto
 

@@ -9,5 +9,5 @@ def parser(prog: str, about: str | None, lab: str) -> ArgumentParser:
     made = ArgumentParser(prog=prog, description=about)
     made.add_argument("--name", default=lab, help=f"which lab (default: {lab})")
     made.add_argument("--deb", type=Path, help="package (default: newest dist/muster_*.deb)")
-    made.add_argument("--write", action="store_true", help="into docs/benchmarks.md")
+    made.add_argument("--write", action="store_true", help="into docs/reference/benchmarks.md")
     return made

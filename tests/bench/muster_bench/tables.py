@@ -1,4 +1,4 @@
-"""Formats medians as Markdown, and updates a benchmark's section of docs/benchmarks.md."""
+"""Formats medians as Markdown, and updates their section of docs/reference/benchmarks.md."""
 
 from collections.abc import Sequence
 from pathlib import Path
@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:  # writing a table must not import the lab
     from muster_bench.rounds import Round
 
-DOCUMENT = Path(__file__).resolve().parents[3] / "docs" / "benchmarks.md"
+DOCUMENT = Path(__file__).resolve().parents[3] / "docs/reference/benchmarks.md"
 
 
 def spread(values: Sequence[float], digits: int = 1) -> str:

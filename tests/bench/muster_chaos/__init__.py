@@ -1,1 +1,1 @@
-"""Random faults and planned work on a real cluster, judged by one checker (docs/chaos.md)."""
+"""Random faults and planned work on a real cluster, with one checker (contributing/chaos.md)."""

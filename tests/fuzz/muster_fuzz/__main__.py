@@ -1,4 +1,4 @@
-"""`make fuzz`: runs every target in turn; a clean run is recorded in docs/testing.md."""
+"""`make fuzz`: runs every target in turn; a clean run is recorded in contributing/testing.md."""
 
 import argparse
 import platform
@@ -19,7 +19,7 @@ RUNS: tuple[tuple[Callable[[int], Report], int], ...] = (  # and the share of th
     (token, 1),
     (control, 1),
 )
-PAGE = Path(__file__).resolve().parents[3] / "docs/testing.md"
+PAGE = Path(__file__).resolve().parents[3] / "contributing/testing.md"
 
 
 def table(reports: list[Report]) -> str:

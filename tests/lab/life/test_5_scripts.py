@@ -1,4 +1,4 @@
-"""The scripts of docs/scripting.md, today's and every release's, run unchanged on the members."""
+"""The scripts of docs/reference/scripting.md, today's and every release's, run on the members."""
 
 import subprocess
 from collections.abc import Callable, Iterator

@@ -68,7 +68,7 @@ def test_member_is_replaced_only_once_ec2_calls_it_terminated_although_helpers_d
 @pytest.mark.soak
 @pytest.mark.destructive
 def test_corosync_key_and_pcs_token_are_rotated_while_the_cluster_runs(cluster):
-    """With the commands of docs/security-peers.md."""
+    """With the commands of docs/reference/security-peers.md."""
     first, secrets = cluster.nodes[0], f"sha256sum /etc/corosync/authkey {TOKENS}"
     before = set(cluster.run(first, secrets).splitlines())
     cluster.run(first, "pcs cluster authkey corosync")

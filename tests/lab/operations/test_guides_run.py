@@ -1,6 +1,6 @@
 """Runs every command of the guides verbatim, on a node or in the bastion.
 
-The cluster is that of docs/aws-cli.md, with its user data, its policy and its launch command.
+The cluster is that of docs/reference/aws-cli.md, with its user data, policy and launch command.
 """
 
 import re
@@ -25,13 +25,13 @@ pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.t
 # tests/lab/life runs those of scripting.md.
 PAGES = (
     "quickstart",
-    "aws-cli",
+    "reference/aws-cli",
     "operations",
     "backups",
     "recovery",
-    "journal",
+    "reference/journal",
     "upgrading",
-    "security-peers",
+    "reference/security-peers",
 )
 OF_POSTGRESQL = ("SECRET=muster/postgres/db", "sudo -u postgres psql")  # these begin whole blocks
 # What is run elsewhere, by its first words.
@@ -55,7 +55,9 @@ ELSEWHERE = {
     "sudo muster join --cluster web": "founding/test_user_data.py, with join.yaml",
 }
 # Steps 3 to 5 of aws-cli.md, which the fixture runs.
-SETUP = [each for each in blocks("aws-cli", "sh") if re.search("^aws ", each, re.MULTILINE)]
+SETUP = [
+    each for each in blocks("reference/aws-cli", "sh") if re.search("^aws ", each, re.MULTILINE)
+]
 # Exit codes besides 0 that are an answer.
 ALSO = {
     "muster doctor": {1},  # it found something
@@ -128,7 +130,7 @@ class QuickStart:
 
 def _policy(user_data: str) -> str:
     """Run step 2 of aws-cli.md and return the policy."""
-    [step] = [each for each in blocks("aws-cli", "sh") if "muster policy" in each]
+    [step] = [each for each in blocks("reference/aws-cli", "sh") if "muster policy" in each]
     with TemporaryDirectory() as folder:
         Path(folder, "web.yaml").write_text(user_data, encoding="utf-8")
         script = f'muster() {{ {sys.executable} -m muster "$@"; }}\n{step}'
@@ -140,7 +142,9 @@ def _policy(user_data: str) -> str:
 def web() -> Iterator[QuickStart]:
     with own_lab("guides") as lab:
         address = lab.aws("ec2", "allocate-address", "--query", "PublicIp", "--output", "text")
-        given = blocks("aws-cli", "yaml")[0].replace("203.0.113.10", address.stdout.strip())
+        given = blocks("reference/aws-cli", "yaml")[0].replace(
+            "203.0.113.10", address.stdout.strip()
+        )
         # Each command in the bastion has a /tmp of its own.
         files = 'cat > /tmp/web.yaml\nprintf %s "$0" > /tmp/node-policy.json\n'
         script = "".join((files, BASTION, *SETUP))
@@ -185,7 +189,7 @@ def test_commands_of_the_guides_succeed(web: QuickStart) -> None:
     do_planned_work(web)  # it leaves the fence and the reboots that later commands ask about
     package = newest_package(CHECKOUT)
     bring(lab, first, package, f"/root/{package.name}")
-    lab.run(first, "sh", "-c", "cat > /root/web.yaml", stdin=blocks("aws-cli", "yaml")[0])
+    lab.run(first, "sh", "-c", "cat > /root/web.yaml", stdin=blocks("reference/aws-cli", "yaml")[0])
     lab.run(first, "install", "-m", "755", "/dev/stdin", "/root/editor", stdin=EDITOR)
     typed = [
         (name, command)

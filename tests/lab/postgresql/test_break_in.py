@@ -18,7 +18,7 @@ SLEEPING = "select count(*) from pg_stat_activity where query = 'select pg_sleep
 
 def read_step(words):
     """Return the manual's commands that contain these words, for a node without sudo."""
-    [block] = [each for each in guides.blocks("security-peers", "sh") if words in each]
+    [block] = [each for each in guides.blocks("reference/security-peers", "sh") if words in each]
     return block.replace("sudo -u postgres", "cd /; runuser -u postgres --").replace("sudo ", "")
 
 

@@ -107,7 +107,9 @@ def test_after_a_break_in_a_remote_node_joins_with_another_key(cluster):
     cluster.run(first, f"muster leave {remote.instance_id} --wait")
     cluster.until(lambda: not accepted(cluster), "the token is withdrawn", 300)
     cluster.run(first, "pcs cluster authkey corosync")
-    [rotation] = [block for block in guides.blocks("security-peers", "sh") if KEY in block]
+    [rotation] = [
+        block for block in guides.blocks("reference/security-peers", "sh") if KEY in block
+    ]
     for member in members_of(cluster):
         cluster.run(member, rotation.removeprefix("sudo "))
     cluster.run(remote, "muster join")

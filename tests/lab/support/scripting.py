@@ -1,4 +1,4 @@
-"""The scripts of docs/scripting.md, today's and as each release published them, and Ansible."""
+"""The scripts of docs/reference/scripting.md, today's and each release's, and Ansible."""
 
 import json
 import os
@@ -54,7 +54,7 @@ def _split(text: str) -> Iterator[str]:
 def published() -> list[Script]:
     """Return every distinct script, today's first."""
     samples = sorted(CHECKOUT.glob("tests/released/*/scripting.txt"), reverse=True)
-    pages = {"current": page("scripting")}
+    pages = {"current": page("reference/scripting")}
     pages |= {path.parent.name: path.read_text(encoding="utf-8") for path in samples}
     found: dict[str, Script] = {}
     for version, content in pages.items():

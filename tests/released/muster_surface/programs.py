@@ -106,7 +106,7 @@ def read_codes():
 
 
 def read_python_client():
-    """Yield the names of docs/scripting.md."""
+    """Yield the names of docs/reference/scripting.md."""
     for name, method in inspect.getmembers(Client, inspect.isfunction):
         if not name.startswith("_"):
             for parameter in inspect.signature(method).parameters:

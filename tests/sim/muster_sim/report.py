@@ -1,4 +1,4 @@
-"""Reports of simulation runs. The first line of each goes into docs/testing.md."""
+"""Reports of simulation runs. The first line of each goes into contributing/testing.md."""
 
 from collections import Counter
 from collections.abc import Iterable, Sequence
