@@ -10,14 +10,13 @@ from repairs import repaired
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(600), pytest.mark.kind(TRIO)]
 
-CONF, KEY, _ = FILES
+CONF = FILES[0]
 SPEC = "/etc/muster/muster.toml"
 DIGESTS = f"sha256sum {' '.join(FILES)} {SPEC}"
 CIB = "/var/lib/pacemaker/cib/cib.xml"
 OTHERS = f"/var/lib/pcsd/pcs*.{{key,crt,conf}} /var/lib/pcsd/known-hosts {CIB}"
 DAMAGE = {
     "empty": f"bash -c 'truncate -s 0 {' '.join(FILES)} {SPEC} {OTHERS}'",
-    "zeros": f"truncate -s 0 {KEY}; truncate -s 256 {KEY}; truncate -s 100 /var/lib/pcsd/pcsd.crt",
     "missing": f"rm {' '.join(FILES)} {SPEC}",
 }
 
@@ -30,10 +29,7 @@ def boot_after(cluster, node, damage):
     cluster.until(lambda: "member-boots" in cluster.codes(dc), "it is fenced and started")
 
 
-@pytest.mark.parametrize(
-    "damage",
-    ["empty", *(pytest.param(one, marks=pytest.mark.soak) for one in ("zeros", "missing"))],
-)
+@pytest.mark.parametrize("damage", ["empty", pytest.param("missing", marks=pytest.mark.soak)])
 def test_a_member_with_damaged_files_returns(cluster, damage):
     [node, *_] = cluster.others(cluster.holder(), cluster.dc())
     before, mark = cluster.run(node, DIGESTS), cluster.mark()

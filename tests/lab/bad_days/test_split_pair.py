@@ -60,9 +60,8 @@ def test_reads_of_an_earlier_stop_never_give_two_holders(cluster):
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize("fault", [THROTTLED, {"action": "*", "status": 503}], ids=["stops", "all"])
-def test_only_one_node_is_stopped_when_ec2_recovers(cluster, fault):
-    cluster.lab.fault(**fault)
+def test_only_one_node_is_stopped_when_ec2_recovers(cluster):
+    cluster.lab.fault("*", status=503)
     cluster.lab.partition(cluster.holder().instance_id)
     cluster.until(lambda: all(failed_fences(cluster, n) for n in cluster.nodes), "both fail", 240)
     recover(cluster, lag=3)

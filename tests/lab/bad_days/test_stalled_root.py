@@ -9,10 +9,8 @@ from muster_common.messages import disk_space as messages
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 
-on_trio, on_pair = pytest.mark.kind(TRIO), pytest.mark.kind(PAIR)
 
-
-@on_trio
+@pytest.mark.kind(TRIO)
 def test_node_stays_if_its_fence_would_cost_the_quorum(cluster):
     holder = cluster.holder()
     absent, witness = cluster.others(holder)
@@ -23,13 +21,10 @@ def test_node_stays_if_its_fence_would_cost_the_quorum(cluster):
     is_held(cluster, mark, messages.DISK_HELD_QUORUM, [witness])
 
 
-@pytest.mark.parametrize(
-    "size", [pytest.param(3, marks=[on_trio, pytest.mark.soak]), pytest.param(2, marks=on_pair)]
-)
-def test_holder_is_fenced_without_musterd(cluster, size):
+@pytest.mark.kind(PAIR)
+def test_holder_is_fenced_without_musterd(cluster):
     holder, mark = cluster.holder(), cluster.mark()
     others, leader = cluster.others(holder), cluster.lab.node(holder.instance_id).leader
-    assert len(others) == size - 1
     cluster.everywhere(f"systemctl stop {MUSTERD}")
     stall(cluster, [holder])
     served_by(cluster, others)

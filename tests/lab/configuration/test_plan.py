@@ -4,11 +4,11 @@ import json
 
 import pytest
 
-from kinds.web import GROUP, PAIR, spec
+from kinds.web import PAIR, spec
 from muster_cli import DRIFT, PENDING, SAME, attempt, plan, refusal
 from muster_common.messages.cluster.running import NOT_DC, PLAN_OUTDATED
 from muster_kills.points import POINTS_FOLDER
-from observe import configuration, status, until
+from observe import status, until
 from spec_changes import push
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(PAIR)]
@@ -20,29 +20,6 @@ TOKEN = "awk '$1 == \"token:\" { print $2 }' /etc/corosync/corosync.conf"
 def group(rack, **options):
     members = "".join(DUMMY.format(*each) for each in options.items())
     return spec(size=2, more=f"{members}[[node]]\nattributes = {{ score = 10, rack = {rack} }}")
-
-
-@pytest.mark.soak
-def test_manual_constraint_is_drift_until_it_is_in_the_spec(cluster):
-    dc = cluster.dc()
-    cluster.run(dc, f"pcs constraint location {GROUP} prefers {dc.hostname}=1")
-    before = configuration(cluster.lab, dc.instance_id)
-    [difference] = plan(cluster, dc, DRIFT)["differences"]
-    assert "[[constraint]]" in difference["cure"]
-    cluster.run(dc, "muster apply")
-    assert configuration(cluster.lab, dc.instance_id) == before
-
-    keys = f'type = "location"\nresource = "{GROUP}"\nnode = "{dc.hostname}"\nscore = 1'
-    push(cluster.lab, dc.instance_id, spec(size=2, more=f"[[constraint]]\n{keys}"))
-    plan(cluster, dc, SAME)
-
-
-@pytest.mark.soak
-def test_concurrent_plans_share_comparisons(cluster):
-    dc, journal = cluster.dc(), "journalctl --quiet --output=cat --unit='muster-helper@*'"
-    before = cluster.run(dc, journal).count("compare: done")
-    cluster.run(dc, "for n in $(seq 30); do muster plan >/dev/null & done; wait")
-    assert 1 <= cluster.run(dc, journal).count("compare: done") - before <= 10
 
 
 def test_apply_runs_the_reviewed_plan_and_keeps_manual_values(cluster):

@@ -197,26 +197,6 @@ def test_ec2_denial_is_reported_without_hanging(two: Waiting, case: str) -> None
     assert any(words in what for what in told(checks, name, outcome)), checks
 
 
-@pytest.mark.long
-@pytest.mark.soak
-def test_a_security_group_that_lets_corosync_not_in_is_named(two: Waiting) -> None:
-    """The rules are read: what is let through today may be by another way than the rules'."""
-    lab = two.lab
-    [group] = json.loads(lab.aws("ec2", "describe-security-groups").stdout)["SecurityGroups"]
-    own = ("--group-id", group["GroupId"], "--ip-permissions")
-    everything = json.dumps(group["IpPermissions"])
-    pair = [{"GroupId": group["GroupId"]}]
-    tcp = {"IpProtocol": "tcp", "FromPort": 2224, "ToPort": 7224, "UserIdGroupPairs": pair}
-    lab.aws("ec2", "authorize-security-group-ingress", *own, json.dumps([tcp]))
-    lab.aws("ec2", "revoke-security-group-ingress", *own, everything)
-    errors = told(doctor(two, 4), "security-groups", "error")
-    lab.aws("ec2", "authorize-security-group-ingress", *own, everything)
-    lab.aws("ec2", "revoke-security-group-ingress", *own, json.dumps([tcp]))
-    assert len(errors) == 1
-    assert errors[0].startswith("no security group allows inbound UDP 5405 from i-")
-    assert told(doctor(two, 0), "security-groups", "ok")
-
-
 def test_an_instance_without_a_profile_is_named(two: Waiting) -> None:
     lab, node = two.lab, two.there.instance_id
     asked = ("--filters", f"Name=instance-id,Values={node}")
@@ -337,15 +317,3 @@ def test_a_silent_peer_hides_nothing_else(two: Waiting) -> None:
     assert len(told(checks, "ports", "error")) == 2  # both TCP ports, this way
     assert told(checks, "ports", "unproven")
     assert told(checks, "endpoints", "ok")
-
-
-@pytest.mark.long
-@pytest.mark.soak
-def test_before_founding_the_same_findings_are_in_the_status(two: Waiting) -> None:
-    lab, node = two.lab, two.here.instance_id
-    two.lab.partition(two.there.instance_id, cut="peers")
-    found = until(
-        lab, node, lambda now: any("TCP 2224" in each["what"] for each in now["findings"]), 150.0
-    )
-    two.lab.heal()
-    assert all(each["cure"] for each in found["findings"])

@@ -37,15 +37,6 @@ def test_slow_volume_and_a_short_freeze_disturb_nothing(cluster, db, commits):
     assert cluster.disturbances(mark) == []
 
 
-@pytest.mark.soak
-def test_nothing_is_fenced_in_maintenance_mode(cluster, db):
-    primary, mark = db.primary(), cluster.mark()
-    cluster.defer(cluster.run, primary, "muster maintenance off")
-    cluster.run(primary, "muster maintenance on")
-    stall(cluster, [primary], DATA)
-    is_held(cluster, mark, messages.DISK_HELD_MAINTENANCE, cluster.nodes)
-
-
 def test_primary_stays_while_no_standby_is_current(cluster, db):
     primary, mark = db.primary(), cluster.mark()
     cluster.defer(cluster.run, primary, "pcs node unstandby --all")

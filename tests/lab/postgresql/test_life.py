@@ -12,6 +12,7 @@ from observe import boot_id, ids, spec_as_user_data, wait_for
 from postgresql import BLOCK_REPLICATION, DIRECTORY, SYSTEM_ID, block_stream, journal, sh
 from postgresql_agents import BATCH
 from repairs import codes
+from replication import await_slots
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(POSTGRESQL)]
 
@@ -184,6 +185,7 @@ def test_every_row_survives_the_replacement_of_all_nodes(db, commits):
         assert [db.psql(each, SYSTEM_ID) for each in db.nodes] == [system_id] * 3
     assert set(ids(db.nodes)).isdisjoint(ids(original))
     db.assert_recovers(commits)
+    await_slots(db)  # none is left for a former member
 
 
 def replace_standby(db, *commands):

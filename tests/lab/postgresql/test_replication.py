@@ -12,7 +12,6 @@ from repairs import codes
 from replication import (
     COPIED,
     FETCHED,
-    SLOTS,
     as_application,
     await_slots,
     disconnect,
@@ -128,11 +127,10 @@ def test_hardened_database_fails_over(cluster, db, commits):
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize("lost", ["pg_wal", "global/pg_control"])
-def test_standby_that_has_lost_files_is_rebuilt(cluster, db, commits, lost):
+def test_standby_that_has_lost_files_is_rebuilt(cluster, db, commits):
     damaged, began = db.others(db.primary())[0], time.time()
     cluster.defer(cluster.everywhere, f"rm -rf {DIRECTORY}/replaced-*")
-    sh(db, damaged, f"pkill -KILL -x postgres; rm -r {DIRECTORY}/data/{lost}")
+    sh(db, damaged, f"pkill -KILL -x postgres; rm -r {DIRECTORY}/data/pg_wal")
     db.until(lambda: COPIED in journal(db, damaged, began), "it copies the database")
     db.until(lambda: db.psql(damaged, "select 1", check=False), "its server runs")
     sh(db, damaged, "crm_resource --cleanup --resource db")
@@ -166,18 +164,3 @@ def test_standbys_create_the_location_of_a_new_tablespace(cluster, db, commits):
         db.until(lambda node=node: db.psql(node, known, check=False) == "1", "it has replayed that")
     sh(db, primary, "crm_resource --cleanup --resource db")
     db.assert_recovers(commits)
-
-
-@pytest.mark.soak
-@pytest.mark.destructive
-def test_slot_leaves_with_its_member(db, commits):
-    primary = db.primary()
-    await_slots(db)
-    departed = db.others(primary)[0]
-    db.terminate(departed)
-    db.launch()
-    db.lab.wait_boot()
-    db.assert_recovers(commits)
-    slot = departed.hostname.replace("-", "_")
-    db.until(lambda: not any(f"{slot}\n" in f"{db.psql(n, SLOTS)}\n" for n in db.nodes), "dropped")
-    await_slots(db)

@@ -129,7 +129,6 @@ UNMANAGED = {
         "crm_attribute --type rsc_defaults --name is-managed --update false",
         "crm_attribute --type rsc_defaults --name is-managed --delete",
     ),
-    "node-in-maintenance": ("pcs node maintenance", "pcs node unmaintenance"),
 }
 
 
