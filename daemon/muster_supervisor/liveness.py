@@ -5,6 +5,7 @@ import socket
 import time
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import ExitStack, suppress
+from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import NamedTuple
 
@@ -72,7 +73,10 @@ def _is_served(call: socket.socket | None, deadline: float) -> bool:
 
 
 def processes(unit: str, programs: tuple[str, ...], proc: Path = _PROC) -> Iterator[Process]:
-    """Yield these programs' processes in a unit, which also holds those of resource agents."""
+    """Yield these programs' processes in a unit, which also holds those of resource agents.
+
+    The unit's name may have a `*`.
+    """
     names = {program[:_COMM] for program in programs}
     for folder in _list_candidates(unit, proc):
         with suppress(OSError):  # it has exited
@@ -80,7 +84,7 @@ def processes(unit: str, programs: tuple[str, ...], proc: Path = _PROC) -> Itera
             if name.partition("(")[2] not in names:
                 continue
             groups = (folder / "cgroup").read_text(errors="replace").splitlines()
-            if any(group.endswith(f"/{unit}") for group in groups):
+            if any(fnmatchcase(group.rpartition("/")[2], unit) for group in groups):
                 fields = rest.split()  # from the third field of proc_pid_stat(5)
                 yield Process(int(folder.name), fields[0] == "T", int(fields[19]))
 

@@ -13,7 +13,7 @@ VALID = 40  # seconds; the supervisor looks every ten
 KILLED, MISSED = "killed", "no-process"  # the replies
 
 _POSTGRESQL = ("postgres", "postmaster")
-# Agents whose daemons stay in Pacemaker's control group -> the names of those daemons.
+# Agents that start daemons without a service unit -> the names of those daemons.
 _PROGRAMS = {
     "ocf:heartbeat:apache": ("apache2", "httpd"),
     "ocf:heartbeat:nginx": ("nginx",),
@@ -23,7 +23,7 @@ _PROGRAMS = {
 
 
 class Processes(NamedTuple):
-    """Those of a resource: all of a systemd unit, or these programs in Pacemaker's unit."""
+    """Those of a resource: all of a systemd unit, or these programs of its agent."""
 
     unit: str = ""
     programs: tuple[str, ...] = ()

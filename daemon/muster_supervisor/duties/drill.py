@@ -12,6 +12,9 @@ from muster_supervisor.duty import Duty
 from muster_supervisor.host import ANSWER, Host
 from muster_supervisor.observation import Observation
 
+# Where agents start their daemons. `find_processes` has ruled out a second database.
+_DAEMON_UNITS = (PACEMAKER, "muster-postgresql-*.scope")
+
 
 class DrillKill(Duty):
     """Performs each request at most once."""
@@ -53,9 +56,10 @@ class DrillKill(Duty):
         if found.unit:
             words = ("systemctl", "kill", "--signal=SIGKILL", "--", found.unit)
             return self.host.run(words, timeout=ANSWER).code == 0
-        has_processes = bool(self.host.processes(PACEMAKER, found.programs))
-        self.host.signal(PACEMAKER, found.programs, signal.SIGKILL)
-        return has_processes
+        units = [unit for unit in _DAEMON_UNITS if self.host.processes(unit, found.programs)]
+        for unit in units:
+            self.host.signal(unit, found.programs, signal.SIGKILL)
+        return bool(units)
 
 
 def _runs_on(status: Element, resource: str, node: str) -> bool:

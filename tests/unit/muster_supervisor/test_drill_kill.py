@@ -4,8 +4,10 @@ from xml.etree import ElementTree
 
 import pytest
 
+from muster_agent.postgresql.processes import systemd_command
 from muster_common.host.runner import RunResult
 from muster_common.pacemaker import kill_request
+from muster_supervisor import liveness
 from muster_supervisor.duties.drill import DrillKill
 from muster_supervisor.loop import Worker
 from muster_supervisor.observation import Observation, Ring
@@ -64,10 +66,31 @@ def test_nothing_but_a_working_known_service_is_killed(other):
     assert turns(status(**other)) == ["--delete", "--update=no-process"]
 
 
-@pytest.mark.parametrize(("processes", "reply"), [([(7,)], "killed"), ([], "no-process")])
-def test_daemon_of_an_agent_is_killed_only_in_pacemakers_unit(monkeypatch, processes, reply):
+[SCOPE] = [word.partition("=")[2] for word in systemd_command("db") if word.startswith("--unit=")]
+
+
+@pytest.mark.parametrize(
+    ("unit", "reply"),
+    [
+        pytest.param(f"{SCOPE}.scope", "killed", id="the agent's scope"),
+        ("pacemaker.service", "killed"),
+        ("muster-postgresql-db-beside.service", "no-process"),
+        ("postgresql@15-main.service", "no-process"),
+    ],
+)
+def test_only_the_server_that_the_agent_has_started_is_killed(monkeypatch, tmp_path, unit, reply):
+    (tmp_path / "7").mkdir()
+    (tmp_path / "7/stat").write_text("7 (postgres) S" + " 1" * 20)
+    (tmp_path / "7/cgroup").write_text(f"0::/system.slice/{unit}\n")
     sent = []
-    monkeypatch.setattr(ScriptedHost, "processes", lambda *_: processes)
-    monkeypatch.setattr(ScriptedHost, "signal", lambda _, *arguments: sent.append(arguments))
+
+    def find(_, unit, programs):
+        return list(liveness.processes(unit, programs, tmp_path))
+
+    def send(host, unit, programs, signal):
+        sent.extend((each.pid, signal) for each in find(host, unit, programs))
+
+    monkeypatch.setattr(ScriptedHost, "processes", find)
+    monkeypatch.setattr(ScriptedHost, "signal", send)
     assert turns(status("db"))[-1] == f"--update={reply}"
-    assert sent == [("pacemaker.service", ("postgres", "postmaster"), 9)]
+    assert sent == ([(7, 9)] if reply == "killed" else [])
