@@ -90,6 +90,8 @@ def _next_change(
     last: ReplicaChange | None, resource: ReplicaSet, replica: Replica, now: float | None
 ) -> ReplicaChange:
     promoted = resource.nodes(ReplicaState.PROMOTED)
+    if last and not promoted and replica.is_current and _still_leads(resource, last.promoted):
+        promoted = last.promoted
     is_running = replica.state is not ReplicaState.STOPPED
     if last is None or last.promoted != promoted or (is_running and not last.is_running):
         is_reported = any(not report.topic for report in replica.reports)
@@ -98,6 +100,16 @@ def _next_change(
     inherited = last.inherited_score if last.inherited_score == replica.score else None
     is_confirmed = inherited is None and _is_confirmed(resource, replica)
     return ReplicaChange(promoted, is_running, None if is_confirmed else last.at, inherited)
+
+
+def _still_leads(resource: ReplicaSet, nodes: tuple[str, ...]) -> bool:
+    """Return True if only these nodes have the highest score, and nothing bars them.
+
+    Pacemaker records a reload as a start, so a primary looks unpromoted until its next monitor.
+    """
+    best = max(one.score or 0 for one in resource.replicas)
+    leaders = {one.node: one.state for one in resource.replicas if one.score == best}
+    return leaders == dict.fromkeys(nodes, ReplicaState.READY)
 
 
 def _is_confirmed(resource: ReplicaSet, replica: Replica) -> bool:

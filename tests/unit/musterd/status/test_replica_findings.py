@@ -160,6 +160,26 @@ def test_move_that_restarts_the_former_primary_raises_no_alarm(cluster):
     assert cluster.findings == NO_REPLICA
 
 
+@pytest.mark.parametrize("agent", [PAF, "ocf:muster:postgresql"])
+@pytest.mark.parametrize(
+    ("meanwhile", "then", "expected"),
+    [
+        ({"a": 1001}, "a", {}),
+        ({"a": 1001}, "c", SETTLING),
+        ({"a": 1001, "stopped": "a"}, "a", SETTLING),
+        ({"a": 1}, "a", SETTLING),
+    ],
+    ids=["reload", "switchover", "restart", "election"],
+)
+def test_only_a_reload_of_the_primary_leaves_its_replicas_confirmed(
+    cluster, agent, meanwhile, then, expected
+):
+    cluster.see(agent, a=1001, b=1000, c=1000)
+    cluster.see(agent, "nobody", b=1000, c=1000, **meanwhile)
+    cluster.see(agent, then, a=1001, b=1000, c=1000)
+    assert cluster.findings == expected
+
+
 def test_replica_that_stops_is_an_error_at_once(cluster):
     cluster.see(DRBD, a=10000, b=10000)
     cluster.see(DRBD, stopped="b", a=10000, b=None)
