@@ -1,14 +1,13 @@
 """The options of ocf:muster:awsaddress. The agent and the validation of the spec share this."""
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 from ipaddress import IPv4Address
+from typing import NamedTuple
 
 AGENT = "ocf:muster:awsaddress"
 
 
-@dataclass(frozen=True)
-class Address:
+class Address(NamedTuple):
     """The resource's options.
 
     Attributes:

@@ -3,7 +3,6 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
-from xml.etree import ElementTree
 
 from muster_agent import ocf
 from muster_common import process
@@ -11,6 +10,8 @@ from muster_common.pacemaker import live
 from muster_common.pacemaker.attributes import FENCE_ERROR, PROBING
 
 if TYPE_CHECKING:
+    from xml.etree.ElementTree import Element
+
     from muster_common.corosync.quorumtool import Membership
 
 TOOLS = "/usr/sbin"
@@ -85,7 +86,9 @@ def report_fence_error(target: str, error: str) -> None:
     _run(*live.publish(FENCE_ERROR + target, error or None))
 
 
-def _status() -> ElementTree.Element | None:
+def _status() -> "Element | None":
+    from xml.etree import ElementTree
+
     try:
         return ElementTree.fromstring(_run(*live.query_status()))  # noqa: S314 - root's
     except ElementTree.ParseError:

@@ -21,6 +21,10 @@ def main() -> int:
     is_claimed = action == "start" and claimed.adopt()
     if is_claimed and not ocf.parameter("allocation_id") and not ocf.parameter("elastic_ip"):
         return ocf.SUCCESS
+    if action == "stop":
+        from muster_agent.address import stopping
+
+        return stopping.stop()
     if action == "claim":
         from muster_agent.address import claim
 
@@ -39,17 +43,15 @@ def main() -> int:
 
 def _perform(action: str, *, is_claimed: bool) -> int:
     from muster_agent.address import actions, readiness
+    from muster_common import address_options
     from muster_common.errors import AgentError
 
     try:
-        address = actions.read_options()
-        if action != "stop":
-            actions.check(address)
+        address = address_options.parse(ocf.parameter)
+        actions.check(address)
         match action:
             case "start":
                 actions.start(address, is_claimed=is_claimed)
-            case "stop":
-                actions.stop(address)
             case "validate-all":
                 readiness.check()
             case "monitor" if not actions.running(address):

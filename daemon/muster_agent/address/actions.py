@@ -1,9 +1,4 @@
-"""Start, stop and the thorough monitor of one address.
-
-Start takes over the address in one step, even from another node. So stop only removes it from the
-kernel, which ends the traffic, and leaves EC2 unchanged: a move needs no second call, and no EC2
-failure can prevent a node from releasing an address.
-"""
+"""The actions of one address that call EC2: its start, its release and the thorough monitor."""
 
 import math
 import re
@@ -11,7 +6,7 @@ import sys
 import time
 from xml.etree.ElementTree import Element
 
-from muster_agent import cluster, handover, ocf
+from muster_agent import cluster, ocf
 from muster_agent.address import grace, kernel, monitor
 from muster_agent.ec2 import Ec2, Ec2Error
 from muster_common import address_options, polling
@@ -32,11 +27,6 @@ _REJECTED = {REFUSED.code, THROTTLED.code, AWS_SERVICE_FAILED.code}  # EC2 accep
 _NO_TABLE = "InvalidRouteTableID.NotFound"
 _POLL = 1.0
 _TIMEOUT = 60.0  # seconds, if Pacemaker passes no timeout
-
-
-def read_options() -> Address:
-    """Return the resource's options without validating them."""
-    return address_options.parse(ocf.parameter)
 
 
 def check(address: Address) -> None:
@@ -70,24 +60,8 @@ def start(address: Address, *, is_claimed: bool = False) -> None:
     grace.begin(address.ip)
 
 
-def stop(address: Address) -> None:
-    """Remove the address from the kernel, and from EC2 too if its resource is disabled.
-
-    Raises:
-        AgentError: the kernel still has it.
-    """
-    if not address_options.is_address(address.ip):
-        return  # cannot be configured; an invalid option must not get the node fenced
-    handover.prepare()
-    # Query this first: once the address is removed, any delay prolongs the outage.
-    release = not address.route_tables and cluster.disabled()
-    try:
-        for held in kernel.holding(address.ip):
-            kernel.delete(address.ip, held)
-    except OSError as failed:
-        raise _failed(messages.AGENT_KERNEL_REFUSED, address, failed) from None
-    if not release:
-        return
+def release(address: Address) -> None:
+    """Unassign a stopped address in EC2, or print a warning."""
     try:
         metadata, until = Metadata(), time.monotonic() + _RELEASE
         _, eni = find_interface(metadata, address, until)
@@ -149,7 +123,12 @@ def _answer(address: Address, interface: str) -> None:
         kernel.add(address.ip, interface)
         kernel.announce(address.ip, interface)
     except OSError as failed:
-        raise _failed(messages.AGENT_KERNEL_REFUSED, address, failed) from None
+        raise describe_kernel_error(address, failed) from None
+
+
+def describe_kernel_error(address: Address, why: OSError) -> AgentError:
+    """Return the error for an address that the kernel did not add or remove."""
+    return _failed(messages.AGENT_KERNEL_REFUSED, address, why)
 
 
 def _still_assigned(address: Address) -> str:

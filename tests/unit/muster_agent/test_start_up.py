@@ -32,6 +32,13 @@ def test_a_monitor_loads_neither_libraries_nor_the_catalogue() -> None:
     assert shared == {"muster_common", "muster_common.aws", "muster_common.aws.imds"}
 
 
+def test_the_stop_of_an_address_loads_nothing_for_ec2() -> None:
+    command = [sys.executable, "-IS", "-c", LOADED.replace("__main__", "stopping")]
+    loaded = set(subprocess.check_output(command, text=True).split())
+    assert "muster_agent.address.kernel" in loaded
+    assert loaded & {"dataclasses", "http.client", "ssl", "xml"} == set()
+
+
 def test_a_fence_loads_nothing_that_only_its_failure_or_a_proxy_needs() -> None:
     command = [sys.executable, "-IS", "-c", LOADED.replace("address", "fence")]
     done = subprocess.run(command, capture_output=True, text=True, check=True)
