@@ -34,7 +34,7 @@ from typing_extensions import override
 from muster_common.aws import aws_errors, imds
 from muster_common.errors import CloudError, CloudErrorKind
 from muster_common.messages import aws as messages
-from musterd.adapters.aws import clock_skew
+from musterd.adapters.aws import clock_skew, shared_tls
 
 if TYPE_CHECKING:
     from botocore.client import BaseClient
@@ -84,7 +84,7 @@ class Aws:
         self._region = region
         self._deadline = deadline
         self._executor = ThreadPoolExecutor(max_workers=_THREADS, thread_name_prefix="aws")
-        self._session = _create_session()
+        self._session, self._tls = _create_session(), shared_tls.create_context()
         self._ec2: dict[str, tuple[EC2Client, float]] = {}  # by role; creation time (monotonic)
         self._kept: dict[str, BaseClient] = {}  # by service
         self._making = threading.Lock()  # botocore's clients are thread-safe, creating them is not
@@ -121,19 +121,24 @@ class Aws:
             if self._session.get_credentials() is None:
                 raise NoCredentialsError
             keys = self._assumed(role) if role else (None, None, None)
-            client = self._session.create_client(
+            client = self._create_client(
                 "ec2",
-                region_name=self._region,
-                config=self._config,
                 aws_access_key_id=keys[0],
                 aws_secret_access_key=keys[1],
                 aws_session_token=keys[2],
             )
         return cast("EC2Client", client)
 
+    def _create_client(self, service: str, **keys: Any) -> "BaseClient":
+        client = self._session.create_client(
+            service, region_name=self._region, config=self._config, **keys
+        )
+        shared_tls.use(client, self._tls)
+        return client
+
     def _assumed(self, role: str) -> tuple[str, str, str]:
         """Return the credentials of a role: key id, secret key and session token."""
-        made = self._session.create_client("sts", region_name=self._region, config=self._config)
+        made = self._create_client("sts")
         given = cast("STSClient", made).assume_role(
             RoleArn=role, RoleSessionName="muster", DurationSeconds=ROLE_SECONDS
         )["Credentials"]
@@ -142,9 +147,7 @@ class Aws:
     def route53(self) -> "BaseClient":
         """Create a client for Route 53, which is one service for all regions of a partition."""
         with self._making:
-            return self._session.create_client(
-                "route53", region_name=self._region, config=self._config
-            )
+            return self._create_client("route53")
 
     def auto_scaling(self) -> Any:
         """Return the client of EC2 Auto Scaling. Raises NoCredentialsError, as `ec2` does."""
@@ -159,17 +162,13 @@ class Aws:
             if service not in self._kept:
                 if self._session.get_credentials() is None:
                     raise NoCredentialsError
-                self._kept[service] = self._session.create_client(
-                    service, region_name=self._region, config=self._config
-                )
+                self._kept[service] = self._create_client(service)
             return self._kept[service]
 
     def secrets_manager(self) -> "SecretsManagerClient":
         """Create a Secrets Manager client."""
         with self._making:
-            client = self._session.create_client(
-                "secretsmanager", region_name=self._region, config=self._config
-            )
+            client = self._create_client("secretsmanager")
         return cast("SecretsManagerClient", client)
 
     async def run(self, work: Callable[[], Answer], doing: str) -> Answer:

@@ -140,7 +140,7 @@ def _parsed(name: str, value: str) -> Tokens:
 def _ask(aws: Aws, name: str, new: Token | None, *, last: bool) -> str | None:
     """Return the value, new if there was no secret; None when it has to be read again.
 
-    The client is not kept: it is seldom needed and takes some MiB.
+    The client is not kept: it is seldom needed.
     """
     client = aws.secrets_manager()
     try:

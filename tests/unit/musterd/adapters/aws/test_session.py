@@ -1,11 +1,15 @@
 """musterd's session with a wrong clock, an untrusted certificate and unusable proxies."""
 
 import asyncio
+import os
+import shutil
+import ssl
 import threading
 import time
 import traceback
 
 import pytest
+from botocore.httpsession import DEFAULT_CA_BUNDLE
 
 from fake_ec2.faults import Fault
 from muster_common.errors import CloudError
@@ -48,6 +52,38 @@ async def test_an_untrusted_certificate_is_named(aws, monkeypatch):
     with pytest.raises(CloudError) as failed:
         await describe(aws)
     assert failed.value.code == messages.CERTIFICATE_UNTRUSTED.code
+
+
+@pytest.fixture
+def loaded_bundles(monkeypatch):
+    loaded, load = [], ssl.SSLContext.load_verify_locations
+    monkeypatch.setattr(
+        ssl.SSLContext,
+        "load_verify_locations",
+        lambda context, *locations: loaded.append(locations[0]) or load(context, *locations),
+    )
+    return loaded
+
+
+async def test_new_connections_and_clients_do_not_parse_the_authorities_again(loaded_bundles, aws):
+    await describe(aws)
+    aws.ec2().close()
+    await describe(aws)
+    aws.renew_credentials()
+    await describe(aws)
+    assert loaded_bundles == [os.environ["AWS_CA_BUNDLE"]]
+
+
+async def test_an_authority_that_is_added_to_the_bundle_needs_no_restart(
+    aws, monkeypatch, tmp_path
+):
+    right, bundle = os.environ["AWS_CA_BUNDLE"], shutil.copy(DEFAULT_CA_BUNDLE, tmp_path)
+    monkeypatch.setenv("AWS_CA_BUNDLE", bundle)
+    with pytest.raises(CloudError) as failed:
+        await describe(aws)
+    assert failed.value.code == messages.CERTIFICATE_UNTRUSTED.code
+    shutil.copy(right, bundle)
+    assert "Reservations" in await describe(aws)
 
 
 @pytest.mark.parametrize("sign", "/#?@:")
