@@ -371,6 +371,11 @@ bench-apply: venv lab-deps deb $(if $(OLDER),,$(RELEASED))
 bench-observation: venv lab-deps deb
 	$(ON_LAB) tests/bench/observation.py $(BENCH)
 
+# What a node adds to its root disk per day, at rest and while it flaps.
+.PHONY: bench-writes
+bench-writes: venv lab-deps deb
+	$(ON_LAB) tests/bench/writes.py $(BENCH)
+
 CHAOS_PYTHON := PYTHONPATH=tests/bench:tests/lab/support:tests/fakes:tools $(BIN)/python
 option = $(if $(filter command line,$(origin $(1))),--$(2)='$($(1))')
 # Random faults and planned work under a recording client: SEED=N. contributing/chaos.md has the options.

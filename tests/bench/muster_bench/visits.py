@@ -28,8 +28,9 @@ async def visit(address):
             writer.close()
     except (OSError, TimeoutError):
         return
-    if " 200 " in page.partition("\\n")[0]:
-        print(time.time(), page.rpartition("\\n\\r\\n")[2].split()[-1], flush=True)
+    words = page.rpartition("\\n\\r\\n")[2].split()  # none if the server stopped after the headers
+    if words and " 200 " in page.partition("\\n")[0]:
+        print(time.time(), words[-1], flush=True)
 
 async def main():
     visits = set()
