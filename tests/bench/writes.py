@@ -25,7 +25,7 @@ LOGS, ROTATED = "logs of Pacemaker, Corosync and pcsd", "the same, after logrota
 SIZES = {
     LOGS: _sum_sizes("/var/log/pacemaker", "/var/log/corosync", "/var/log/pcsd"),
     "scheduler inputs and copies of the CIB": _sum_sizes("/var/lib/pacemaker"),
-    "muster's state and history": _sum_sizes("/var/lib/muster*"),
+    "muster's state": _sum_sizes("/var/lib/muster*"),
     # Its files grow in steps of megabytes.
     "the journal's text, with the service's": "journalctl --quiet | wc --bytes",
 }
