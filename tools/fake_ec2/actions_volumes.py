@@ -131,7 +131,7 @@ async def describe_volumes(request: Request) -> Answer:
     fields: dict[str, Values[Volume]] = {
         "attachment.device": lambda one: [each.device for each in one.attachments.values()],
         "attachment.instance-id": lambda one: list(one.attachments),
-        "attachment.status": lambda one: ["attached" for _ in one.attachments],
+        "attachment.status": lambda one: [each.state for each in one.attachments.values()],
         "availability-zone": lambda one: [one.zone],
         "multi-attach-enabled": lambda one: [one.multi_attach],
         "size": lambda one: [one.size],
@@ -173,10 +173,17 @@ async def detach_volume(request: Request) -> Answer:
         raise AwsError(
             "IncorrectState", f"Volume '{volume.volume_id}' is not attached to {instance_id}"
         )
-    attachment = volume.attachments.pop(instance_id)
-    estate.changed()
-    await request.lifecycle.apply_volumes(estate.instance(instance_id))
-    return _attachment(volume, instance_id, attachment) | {"State": "detaching"}
+    attachment, instance = volume.attachments[instance_id], estate.instance(instance_id)
+
+    async def finish() -> None:
+        if volume.attachments.get(instance.instance_id) is attachment:
+            del volume.attachments[instance.instance_id]
+            estate.changed()
+            await request.lifecycle.apply_volumes(instance)
+
+    attachment.state = "detaching"
+    await request.lifecycle.run_after(estate.detach_seconds, finish)
+    return _attachment(volume, instance_id, attachment)
 
 
 def _check_attachment(estate: Estate, volume: Volume, instance: Instance, device: str) -> None:
@@ -225,7 +232,7 @@ def _attachment(volume: Volume, instance_id: str, attachment: Attachment) -> vie
         "VolumeId": volume.volume_id,
         "InstanceId": instance_id,
         "Device": attachment.device,
-        "State": "attached",
+        "State": attachment.state,
         "AttachTime": attachment.attached,
         "DeleteOnTermination": attachment.delete_on_termination,
     }

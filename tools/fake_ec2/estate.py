@@ -113,6 +113,7 @@ class Estate:
         self.volume_seconds = volume_seconds
         self.snapshot_seconds = 3 * volume_seconds  # `pending`; on AWS, minutes to hours
         self.snapshot_interval = 15 * volume_seconds  # between two snapshots of one volume
+        self.detach_seconds = 0.0  # `detaching`
         self.modifying_seconds = 2 * volume_seconds
         self.optimizing_seconds = 10 * volume_seconds  # on AWS, minutes to hours
         self.snapshots_fail = self.modifications_fail = False

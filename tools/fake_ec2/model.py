@@ -401,6 +401,7 @@ class Attachment:
     attached: datetime
     is_root: bool = False
     delete_on_termination: bool = False
+    state: str = "attached"
 
 
 @dataclass(frozen=True)
