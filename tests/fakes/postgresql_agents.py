@@ -82,6 +82,12 @@ class Agents:
         def set_score(_pacemaker, node, score, _view=None):
             self.set(f"{node}.{SCORE}", score)
 
+        def swap(pacemaker, record, view):
+            if self.record != view.record:
+                raise StepError("cibadmin: No such device or address")
+            pacemaker.write(record)
+
+        monkeypatch.setattr(Pacemaker, "swap", swap)
         monkeypatch.setattr(Pacemaker, "read", lambda _: self.view())
         monkeypatch.setattr(Pacemaker, "publish", publish)
         monkeypatch.setattr(Pacemaker, "note", lambda *_: None)

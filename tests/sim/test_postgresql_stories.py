@@ -3,7 +3,7 @@
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, replay
+from muster_agent.postgresql import configuration, election, replay
 from muster_agent.postgresql.pacemaker import NEVER, OVERRIDE
 from muster_agent.postgresql.rules import Position, Record
 from muster_sim.postgresql import faults
@@ -134,6 +134,22 @@ def candidate_that_was_catching_up_does_not_overwrite_the_record_of_a_restore(sc
     scene.a.power_off()
     restored = Record(scene.record.system_id, "ff", "c", floor=Position(9, 1), timeline=9)
     with patched([(replay, "unblock", commit_restore)]):  # a step of the catch-up
+        assert scene.act("b", "promote") == ocf.ERR_GENERIC
+    assert scene.record == restored
+
+
+@story
+def candidate_does_not_overwrite_a_restore_that_commits_at_the_last_moment(scene):
+    def commit_restore(server):
+        server.pacemaker.write(restored)
+        return "ee"
+
+    scene.halt()
+    scene.kernel.sleep(1)
+    scene["b"]  # the script would end with the node that it acts as
+    scene.a.power_off()
+    restored = Record(scene.record.system_id, "ff", "c", floor=Position(9, 1), timeline=9)
+    with patched([(election, "new_generation", commit_restore)]):
         assert scene.act("b", "promote") == ocf.ERR_GENERIC
     assert scene.record == restored
 

@@ -76,6 +76,11 @@ def create_or_modify_from_input(section: str) -> Command:
     return ("cibadmin", "--modify", "--allow-create", "--scope", section, "--xml-pipe")
 
 
+def modify_at(xpath: str, element: Element) -> Command:
+    """Merge an element into the one at a path, in one step; it fails if the path has none."""
+    return ("cibadmin", "--modify", "--xpath", xpath, "--xml-text", _text(element))
+
+
 def replace(section: str, element: Element) -> Command:
     """Replace the element with the same id."""
     return ("cibadmin", "--replace", "--scope", section, "--xml-text", _text(element))

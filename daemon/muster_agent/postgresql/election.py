@@ -148,12 +148,10 @@ def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple
             raise StepError(f"it did not catch up with {source}")
         replay.unblock(server)
         known[node] = server.state().position or known[node]
-    if source != node and pacemaker.read().record != record:  # a restore needs no primary
-        raise StepError("the record of the database has changed meanwhile")
     # As a voter, one that is off the record could pass for a standby of the new timeline.
     min_copies, online = server.options.min_copies, set(view.online) - astray
     record = rules.promoted(record, node, known, min_copies, new_generation(server), online)
-    pacemaker.write(record)
+    pacemaker.swap(record, view)  # a restore may have committed meanwhile: it needs no primary
     # Checked after the write: a majority that lacks it would take the same timeline again.
     if not view.is_quorate():
         raise StepError("this node has lost quorum")

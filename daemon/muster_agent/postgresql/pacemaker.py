@@ -42,6 +42,7 @@ class View:
     record: Record | None
     is_in_maintenance: bool = False  # the cluster, this node or the resource
     edition: int = 1
+    record_text: str = ""  # as it is stored
 
     @property
     def online(self) -> list[str]:
@@ -99,7 +100,7 @@ class Pacemaker:
             or is_false(meta.get("is-managed", ""))
         )
         name = properties.get("cluster-name", "")
-        return View(name, members, record, is_held, cib_reader.stored_edition(root))
+        return View(name, members, record, is_held, cib_reader.stored_edition(root), text or "")
 
     def attribute(self, view: View, node: str, name: str) -> str | None:
         """Return one of the resource's attributes on a member; None unless that is online."""
@@ -149,6 +150,11 @@ class Pacemaker:
     def write(self, record: Record) -> None:
         """Replace the record. Only the promoted instance may, which Pacemaker keeps unique."""
         TOOLS.run(live.create_or_modify("crm_config", self._set(record)))
+
+    def swap(self, record: Record, view: View) -> None:
+        """Replace the record only if it is still the view's, however late the request arrives."""
+        unchanged = f"""[@id='{self._name}'][nvpair/@value='{view.record_text}']"""
+        TOOLS.run(live.modify_at(f"//cluster_property_set{unchanged}", self._set(record)))
 
     def claim(self, record: Record, old: Record | None) -> None:
         """Write the record only if `old` is still the current one."""

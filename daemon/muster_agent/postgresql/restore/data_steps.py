@@ -80,7 +80,7 @@ def prepare(server: Server, point: str, time: float | None) -> Document:
 
 
 def switch(server: Server, generation: str) -> Document:
-    """Commit the prepared copy. After an error, the present data is still the database."""
+    """Commit the prepared copy. An error means that it was not, or says that this is unknown."""
     copy, runtime = RestoredCopy(server, INCOMING), server.runtime
     try:
         if server.markers.read_mode().is_promoted:
@@ -89,7 +89,8 @@ def switch(server: Server, generation: str) -> Document:
             with copy.lock():
                 restoration.switch_without_primary(server)
     except (StepError, OSError):
-        if _read_record(server).generation != generation:
+        record = restoration.read_outcome(server).record
+        if record is None or record.generation != generation:
             with suppress(StepError, OSError):
                 _discard(server, copy)
             raise
@@ -137,7 +138,7 @@ def _discard(server: Server, copy: RestoredCopy) -> None:
 
 
 def _require_uncommitted(server: Server) -> None:
-    view = server.pacemaker.read()
+    view = restoration.read_outcome(server)
     if restoration.is_committed(server, view.record):
         raise StepError("a restore has taken effect, and this node has yet to install its data")
     if not view.is_settled():

@@ -31,6 +31,7 @@ from muster_common import atomic_files
 from muster_common.postgresql_options import COPIES_TOPIC
 
 _PLAN = "plan.json"  # in the copy's folder, once that is complete
+_EXPECTED = "expected.json"  # the record that a commit replaces, from before it is sent
 _SHUTDOWN = 120.0  # seconds
 
 
@@ -85,8 +86,10 @@ def _switch(server: Server, generation: str, until: float) -> None:
         raise StepError("the request has expired")
     _stop_other_jobs(server)
     # If a power cut reverts the commit, no promotion may take this timeline.
-    record = _require_unchanged(server, plan)[1]
-    server.pacemaker.write(replace(record, archived=plan.record.timeline))
+    view, record = _require_unchanged(server, plan)
+    server.pacemaker.swap(
+        replace(record, archived=max(record.archived, plan.record.timeline)), view
+    )
     try:
         _retire(server)
         _commit(server, plan)
@@ -139,6 +142,21 @@ def is_committed(server: Server, record: Record | None) -> bool:
     return False
 
 
+def read_outcome(server: Server) -> View:
+    """Return the state, once this node's commit has arrived or can no longer take effect.
+
+    A write that has timed out, or whose process was killed, may still be on its way. Any other
+    change of the record makes it fail. Raises StepError if that change does not arrive either.
+    """
+    view, sent = server.pacemaker.read(), RestoredCopy(server, INCOMING).folder / _EXPECTED
+    if sent.exists() and view.record == (expected := Record.loads(sent.read_text("utf-8"))):
+        with suppress(StepError):
+            server.pacemaker.swap(replace(expected, archived=expected.last_timeline + 1), view)
+        if (view := server.pacemaker.read()).record == expected:
+            raise StepError("the CIB takes no change, so the restore may still take effect")
+    return view
+
+
 def publish_copies(server: Server, view: View | None) -> None:
     """Tell status and `muster data` which restored copies take up space here."""
     names = [name for name in (BESIDE, INCOMING) if (server.directory / name).exists()]
@@ -186,9 +204,10 @@ def _commit(server: Server, plan: Plan) -> None:
     written = (path.name for path in wal.glob(f"{timeline:08X}" + "?" * 16) if path.name < current)
     tablespaces.run("touch", *(wal / f"archive_status/{x}.ready" for x in (history, *written)))
     tablespaces.run("sync", wal / history, wal / "archive_status")
-    view = _require_unchanged(server, plan)[0]
+    view, record = _require_unchanged(server, plan)
+    atomic_files.replace(plan.copy.folder / _EXPECTED, record.dumps().encode(), 0o644)
     log(f"{server.resource}: replacing timeline {note.timeline} by the restored {timeline}")
-    server.pacemaker.write(plan.record)
+    server.pacemaker.swap(plan.record, view)
     with suppress(StepError):  # their promotion would be refused anyway
         for name in sorted(view.members.keys() - {server.node}):
             server.pacemaker.set_score(name, NEVER, view)
@@ -196,7 +215,7 @@ def _commit(server: Server, plan: Plan) -> None:
 
 def _resume(server: Server) -> None:
     """Start the data that the record names. If that fails, Pacemaker recovers the instance."""
-    record = server.pacemaker.read().record  # even a write that has failed may have arrived
+    record = read_outcome(server).record
     if record is not None and complete(server, record):
         configuration.write_replication(server, voters=record.voters)
         server.markers.forget_database()

@@ -86,6 +86,14 @@ class SimPacemaker(Pacemaker):
     def write(self, record):
         self._change(record.dumps(), lambda cib: setattr(cib, "record", record))
 
+    def swap(self, record, view):
+        def modify(cib):
+            if cib.record != view.record:
+                raise StepError("cibadmin: No such device or address")
+            cib.record = record
+
+        self._change(record.dumps(), modify)
+
     def claim(self, record, old):
         def create(cib):
             if cib.record is not None and (old is None or cib.record.generation != old.generation):

@@ -62,7 +62,7 @@ def play_cluster(monkeypatch, record, *, is_settled=True, is_in_maintenance=Fals
     view = View("c", {"a": Member("1", True, True, dict(attributes))}, record, is_in_maintenance)
     monkeypatch.setattr(Pacemaker, "read", lambda _: view)
     monkeypatch.setattr(Pacemaker, "note", lambda *_: None)
-    monkeypatch.setattr(Pacemaker, "write", lambda *_: pytest.fail("it has written the record"))
+    monkeypatch.setattr(Pacemaker, "swap", lambda *_: pytest.fail("it has written the record"))
     monkeypatch.setattr(View, "is_settled", lambda _: is_settled)
 
 
@@ -151,3 +151,82 @@ def test_outdated_request_stops_nothing(node, prepare, monkeypatch, request_text
     restoration.switch_primary(node, request_text)
     assert node.markers.read_memo(Memo.RESTORE_FAILURE)
     assert read_ages(node.data) == ["old", "old"]
+
+
+class SlowCib:
+    """After `prompt` writes, the next `late` ones time out, and wait for `deliver`."""
+
+    def __init__(self, monkeypatch, *, prompt, late):
+        self.record, self.waiting, self.started = FORMER, [], []
+        self._is_late = iter([False] * prompt + [True] * late)
+        self.before_write = lambda: None
+        play_cluster(monkeypatch, FORMER)
+        control = {"Latest checkpoint's REDO WAL file": ""}
+        for owner, name, stand_in in (
+            (Pacemaker, "read", lambda _: View("c", {}, self.record)),
+            (Pacemaker, "write", lambda _, record: self._send(record, None)),
+            (Pacemaker, "swap", lambda _, record, view: self._send(record, view.record)),
+            (Server, "control", lambda _: control),
+            (restoration, "_retire", lambda _: None),
+            (restoration, "as_postgres", lambda *_: None),
+            (restoration, "output", lambda _: None),
+            (restoration.configuration, "write_replication", lambda *_, **__: None),
+            (restoration.startup, "start", lambda x, **_: self.started.extend(read_ages(x.data))),
+        ):
+            monkeypatch.setattr(owner, name, stand_in)
+
+    def deliver(self):
+        while self.waiting:
+            self._apply(*self.waiting.pop(0))
+
+    def _apply(self, record, expected):
+        if matches := expected in {None, self.record}:
+            self.record = record
+        return matches
+
+    def _send(self, record, expected):
+        if next(self._is_late, False):
+            self.waiting.append((record, expected))
+            raise StepError("cibadmin: timed out")
+        self.before_write()
+        if not self._apply(record, expected):
+            raise StepError("cibadmin: No such device or address")
+
+
+@pytest.fixture
+def prepared(node, prepare):
+    prepare()
+    wal = RestoredCopy(node, INCOMING).server.data / "pg_wal"
+    (wal / "archive_status").mkdir(parents=True)
+    (wal / "00000002.history").touch()
+    return node
+
+
+@pytest.mark.parametrize(("overtakes", "age"), [(True, "new"), (False, "old")])
+def test_server_starts_on_the_data_that_the_record_names_after_a_late_commit(
+    prepared, monkeypatch, overtakes, age
+):
+    cib = SlowCib(monkeypatch, prompt=1, late=1)
+    if overtakes:
+        cib.before_write = cib.deliver
+    restoration.switch_primary(prepared, "bb inf")
+    cib.deliver()
+    assert (cib.started, cib.record.generation) == ([age, age], storage.generation(prepared))
+
+
+def test_nothing_starts_or_is_deleted_while_a_commit_may_arrive(prepared, monkeypatch):
+    cib = SlowCib(monkeypatch, prompt=1, late=9)
+    restoration.switch_primary(prepared, "bb inf")
+    with pytest.raises(StepError):
+        data_steps.clean_up(prepared)
+    cib.deliver()
+    assert restoration.complete(prepared, cib.record)
+    assert (cib.started, read_ages(prepared.data)) == ([], ["new", "new"])
+
+
+def test_commit_does_not_overwrite_a_promotion(prepared, monkeypatch):
+    cib, promoted = SlowCib(monkeypatch, prompt=1, late=0), replace(FORMER, primary="b", timeline=2)
+    cib.before_write = lambda: setattr(cib, "record", promoted)
+    with pytest.raises(StepError):
+        restoration.switch_without_primary(prepared)
+    assert cib.record == promoted

@@ -50,7 +50,7 @@ def pid_of(server, condition):
 def promote(members, candidate, monkeypatch):
     view = View("postgres", {name: Member(name, True, True, {}) for name in "abc"}, members.record)
     monkeypatch.setattr(Pacemaker, "read", lambda _: view)
-    for name in ("write", "set_score"):
+    for name in ("swap", "set_score"):
         monkeypatch.setattr(Pacemaker, name, lambda *_: None)
     election.promote(candidate, time.monotonic() + 60)
 
