@@ -109,7 +109,8 @@ def undo_from_a_workstation_that_is_lost(owner):
     owner.type("muster wait --cluster db --for healthy --timeout 10m")
 
 
-def test_database_grows_is_restored_and_outlives_its_nodes_without_a_login(tmp_path):
+@pytest.fixture
+def created(tmp_path):
     init, providers, apply, _ = block_with("docs/quickstart.md", "muster init postgresql")
     with workstation(tmp_path, "year", extra=postgresql.PACKAGES) as (lab, shell):
         type_in(shell, init)
@@ -118,44 +119,45 @@ def test_database_grows_is_restored_and_outlives_its_nodes_without_a_login(tmp_p
         owner.type(providers)
         owner.type(apply)
         with committing(lab, [owner.db.address], owner.db.login()) as commits:
-            owner.sql("create table orders as select generate_series(1, 1000) as n")
-            owner.type("muster data snapshot --cluster db --label first-orders")
-            grow_a_nearly_full_disk(owner, commits)
-            [point] = owner.status()["restore_points"]
-            assert point["id"] in owner.read("muster data list --cluster db")
+            yield lab, owner, commits
 
-            commits.wait_for_commits()
-            intact = time.time()
-            moment = datetime.fromtimestamp(intact, UTC).isoformat()
-            owner.sql("drop table orders")
-            fetch_a_table_from_a_copy(owner, moment)
 
-            began = time.time()
-            owner.type(f"muster data restore --cluster db --time {moment}")
-            restored = time.time()
-            assert owner.sql("select count(*) from orders") == "1000"
-            owner.assert_rows(commits, without=(intact - 1, began, restored))
+def test_database_grows_is_restored_and_outlives_its_nodes_without_a_login(created):
+    lab, owner, commits = created
+    owner.sql("create table orders as select generate_series(1, 1000) as n")
+    owner.type("muster data snapshot --cluster db --label first-orders")
+    grow_a_nearly_full_disk(owner, commits)
+    [point] = owner.status()["restore_points"]
+    assert point["id"] in owner.read("muster data list --cluster db")
 
-            undoing = time.time()
-            undo_from_a_workstation_that_is_lost(owner)
-            before_undo = [row for row in commits.acknowledged() if row.at < undoing]
-            stopped, _ = longest_pause(before_undo, began)
-            undone = (stopped + 0.001, undoing, time.time())
-            print(f"pauses of the restore and the undo: {commits.pauses(began)}")
-            assert owner.sql("select to_regclass('orders')") == ""
-            owner.assert_rows(commits, without=undone)
+    commits.wait_for_commits()
+    intact = time.time()
+    moment = datetime.fromtimestamp(intact, UTC).isoformat()
+    owner.sql("drop table orders")
+    fetch_a_table_from_a_copy(owner, moment)
 
-            old = scaled.settled(lab, timeout=300)
-            volumes = scaled.aws(lab, "ec2 describe-volumes", "Volumes[].VolumeId", DATA_VOLUMES)
-            owner.edit(
-                'module "cluster" {', f'module "cluster" {{\nimage_id = "{scaled.NEXT_IMAGE}"'
-            )
-            owner.type(apply)
-            scaled.settled(lab, without=old, timeout=1200)
-            owner.assert_rows(commits, without=undone)
+    began = time.time()
+    owner.type(f"muster data restore --cluster db --time {moment}")
+    restored = time.time()
+    assert owner.sql("select count(*) from orders") == "1000"
+    owner.assert_rows(commits, without=(intact - 1, began, restored))
 
-        states = scaled.aws(
-            lab, "ec2 describe-volumes", "Volumes[].State", "--volume-ids", *volumes
-        )
-        assert states == ["available"] * 3
-        assert (scaled.fences(lab), scaled.denied(lab)) == ([], set())
+    undoing = time.time()
+    undo_from_a_workstation_that_is_lost(owner)
+    before_undo = [row for row in commits.acknowledged() if row.at < undoing]
+    stopped, _ = longest_pause(before_undo, began)
+    undone = (stopped + 0.001, undoing, time.time())
+    print(f"pauses of the restore and the undo: {commits.pauses(began)}")
+    assert owner.sql("select to_regclass('orders')") == ""
+    owner.assert_rows(commits, without=undone)
+
+    old = scaled.settled(lab, timeout=300)
+    volumes = scaled.aws(lab, "ec2 describe-volumes", "Volumes[].VolumeId", DATA_VOLUMES)
+    owner.edit('module "cluster" {', f'module "cluster" {{\nimage_id = "{scaled.NEXT_IMAGE}"')
+    owner.type("tofu -chdir=db apply")
+    scaled.settled(lab, without=old, timeout=1200)
+    owner.assert_rows(commits, without=undone)
+
+    states = scaled.aws(lab, "ec2 describe-volumes", "Volumes[].State", "--volume-ids", *volumes)
+    assert states == ["available"] * 3
+    assert (scaled.fences(lab), scaled.denied(lab)) == ([], set())
