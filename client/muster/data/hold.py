@@ -8,6 +8,7 @@ from contextlib import contextmanager, suppress
 from muster.cluster import under_way
 from muster.cluster.programs import pacemaker
 from muster.errors import ClientError
+from muster_common.pacemaker import cluster_state, live
 from muster_common.safety import activity
 from muster_common.safety.holds import Action
 from muster_common.safety.marks import Mark
@@ -15,18 +16,34 @@ from muster_common.safety.marks import Mark
 _POLL = 5.0  # seconds
 
 
-def require_calm() -> None:
-    """Raise ClientError if a restore has to wait."""
+def require_calm(action: Action = Action.RESTORE) -> None:
+    """Raise ClientError if a restore, or its cleanup, has to wait."""
     status = pacemaker().status(fence_history=True)
-    under_way.require_no_hold(Action.RESTORE, activity.of_status(status))
+    under_way.require_no_hold(action, activity.of_status(status))
+
+
+def open_mark() -> Mark:
+    """Return this node's mark of a restore. Once renewed, it outlasts the step."""
+    tools = pacemaker()
+    return Mark(tools, activity.Kind.RESTORE, tools.node_name())
+
+
+def outrank_absent_members() -> None:
+    """Keep a returning member from reverting the next change of the CIB. Raises ClientError.
+
+    Pacemaker takes the CIB with the most changes, which may be that of a node that ran alone.
+    """
+    tools = pacemaker()
+    cluster = cluster_state.read(tools.status())
+    if cluster is not None and cluster.quorate and cluster.offline:
+        tools.run(live.set_admin_epoch(int(tools.cib().get("admin_epoch", "0")) + 1))
 
 
 @contextmanager
 def restoring() -> Iterator[None]:
     """Make other planned work wait while the block runs. Raises as `require_calm`."""
     require_calm()
-    tools, has_ended = pacemaker(), threading.Event()
-    mark = Mark(tools, activity.Kind.RESTORE, tools.node_name())
+    mark, has_ended = open_mark(), threading.Event()
 
     def renew() -> None:
         while not has_ended.wait(_POLL):

@@ -81,7 +81,10 @@ class Site(Protocol):
     """The cluster, from one of its members or from a workstation."""
 
     def run(self, kind: str, step: str, arguments: Document, node: str = "") -> Document:
-        """Run one of a kind's `STEPS` on a member; without `node` on any, the same each time."""
+        """Run one of a kind's `STEPS` on a member; without `node` on any, the same each time.
+
+        From a workstation, `node` can also be an instance id.
+        """
 
     def connect(self) -> Aws:
         """Return the account, with the operator's credentials."""

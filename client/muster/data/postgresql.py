@@ -24,6 +24,7 @@ from muster_api.json_fields import Document, flag, number, rows, text, texts
 from muster_common import postgresql_options
 from muster_common.aws import imds
 from muster_common.pacemaker import cib_reader
+from muster_common.safety.holds import Action
 
 KIND = "postgresql"
 _AGENT = "/usr/lib/ocf/resource.d/muster/postgresql"
@@ -34,7 +35,7 @@ _FAILURES = {
     "list": "cannot read the archive of {}",
     "snapshot": "cannot back up {}",
     "prepare": "{} was not restored, and has its present data",
-    "switch": "{} was not restored",
+    "switch": "the restore of {} has not completed",
     "await": "{} was restored, but its state is unknown",
     "beside": "cannot restore a copy of {}",
     "cleanup": "cannot delete the restored copies of {}",
@@ -224,9 +225,15 @@ def _restore(arguments: Document, say: Say) -> Document:
         plan = {"store": arguments["store"], "generation": text(prepared, "generation")}
         seconds = _PATIENCE + 3 * (time.monotonic() - began)
         say("switching to the restored data")
+        hold.outrank_absent_members()
         _ask_agent("switch", plan)
         say("waiting for the archive, and for a standby's copy")
         return _ask_agent("await", {**plan, "seconds": seconds})
+
+
+def _clean_up(arguments: Document, _say: Say) -> Document:
+    hold.require_calm(Action.CLEAN_UP)
+    return _ask_agent("cleanup", arguments)
 
 
 def _serve_beside(arguments: Document, say: Say) -> Document:
@@ -242,7 +249,8 @@ def _read_instance_id() -> str:
 
 
 STEPS: Mapping[str, Step] = {
-    **{step: partial(_ask_agent, step) for step in ("locate", "snapshot", "cleanup")},
+    **{step: partial(_ask_agent, step) for step in ("locate", "snapshot")},
+    "cleanup": _clean_up,
     "list": _list,
     "restore": _restore,
     "beside": _serve_beside,

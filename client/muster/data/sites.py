@@ -11,7 +11,7 @@ from muster.cluster.programs import pacemaker
 from muster.data import kinds
 from muster.errors import ClientError
 from muster.jobs.protocol import Request
-from muster.workstation import operations
+from muster.workstation import instances, operations
 from muster.workstation.jobs import Job
 from muster_api.constants import Exit
 from muster_api.json_fields import Document, decode, number, part, text
@@ -71,7 +71,7 @@ class WorkstationSite(_Terminal):
     def run(self, kind: str, step: str, arguments: Document, node: str = "") -> Document:
         """Run a step on a member, and raise its error here."""
         cluster = self._cluster
-        instance_ids = self._members.get(node, []) if node else self._chosen or self._ranked
+        instance_ids = self._locate(node) if node else self._chosen or self._ranked
         job = Job(cluster.aws, cluster.name, instance_ids)
         if not node:
             self._chosen = [job.instance_id, *(x for x in self._ranked if x != job.instance_id)]
@@ -99,11 +99,18 @@ class WorkstationSite(_Terminal):
         region = ("--region", self._options.region) if self._options.region else ()
         return shlex.join(("muster", "data", *words, "--cluster", self._cluster.name, *region))
 
+    def _locate(self, node: str) -> list[str]:
+        return [node] if node in self._running else self._members.get(node, [])
+
     def _adapt(self, fix: str) -> str:
         """Return a node's advice for this machine, if it is one command of `muster data`."""
         words = fix.split()
         is_own = words[:3] == ["sudo", "muster", "data"] and shlex.join(words) == fix
         return self.format_command(*words[3:]) if is_own else fix
+
+    @property
+    def _running(self) -> list[str]:
+        return instances.running(instances.of_cluster(self._cluster.aws, self._cluster.name))
 
     @cached_property
     def _ranked(self) -> list[str]:

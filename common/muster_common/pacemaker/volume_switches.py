@@ -5,6 +5,7 @@ restore's entry. The entries are in a property set that `plan`, `export` and `re
 """
 
 import json
+import re
 from collections.abc import Iterator
 from contextlib import suppress
 from copy import deepcopy
@@ -65,6 +66,13 @@ def read(cib: Element, disk: str) -> list[VolumeSwitch]:
 def read_volumes(cib: Element) -> dict[str, str]:
     """Return disk -> the volume that its store mounts."""
     return {disk: nvme.to_volume_id(device) for disk, device, _ in _find_stores(cib)}
+
+
+def list_configured(cib: Element) -> list[str]:
+    """Return the volumes whose devices are in the options of any resource."""
+    values = (x.get("value", "") for x in cib.iterfind("configuration/resources//nvpair"))
+    links = re.findall(rf"{re.escape(nvme.LINK_PREFIX)}vol[0-9a-f]+", " ".join(values))
+    return sorted({*map(nvme.to_volume_id, links)})
 
 
 def is_restored(cib: Element, disk: str) -> bool:

@@ -46,6 +46,7 @@ class Action(StrEnum):
     DRILL = "run a drill"
     APPLY = "apply a plan"
     RESTORE = "restore data"
+    CLEAN_UP = "clean up after a restore"
     ROLL = "replace the next instance in `muster image roll`"
 
 
@@ -114,6 +115,7 @@ COMMANDS: Mapping[Action, tuple[Kind, ...]] = {
         *(Kind.RESTORE, Kind.APPLY, Kind.DRILL, Kind.ROLL),
         *(Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCE, Kind.START_OR_STOP),
     ),
+    Action.CLEAN_UP: (Kind.RESTORE, Kind.APPLY, Kind.DRILL, Kind.NO_QUORUM),
     Action.ROLL: (Kind.DRILL, Kind.APPLY, Kind.RESTORE),
 }
 """What an administrator starts."""

@@ -18,6 +18,7 @@ from workstation import Workstation
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(DATA)]
 
+CIB = "/var/lib/pacemaker/cib/cib.xml"
 CREATE = 'create = { size = 4, iops = 100, format = "xfs" }'
 
 
@@ -61,9 +62,9 @@ class Operator:
             "Volumes[].VolumeId",
         )
 
-    def mounted(self):
+    def mounted(self, node=None):
         query = "crm_resource --resource data-mount --get-parameter device"
-        return nvme.to_volume_id(self.cluster.run(self.holder(), query))
+        return nvme.to_volume_id(self.cluster.run(node or self.holder(), query))
 
 
 @pytest.fixture
@@ -86,9 +87,11 @@ def test_restore_survives_a_lost_workstation_a_power_cut_and_other_nodes(cluster
     cluster.run(holder, "rm -f /root/before.tar.gz; muster backup --output /root/before.tar.gz")
     away = cluster.others(holder)[0]
     cluster.run(away, "pcs cluster stop")
+    # As if it had run alone, and had been changed more often than the cluster.
+    cluster.run(away, f"CIB_file={CIB} cibadmin --modify --xml-text '<cib epoch=\"9999\"/>'")
 
     with operator.start("restore", "--yes") as process:
-        cluster.until(lambda: operator.mounted() != old or process.poll(), "the commit", 240)
+        cluster.until(lambda: operator.mounted(holder) != old or process.poll(), "the commit", 240)
         process.send_signal(signal.SIGKILL)
         print(process.stdout.read())
     cluster.settle()
@@ -130,6 +133,7 @@ def test_copy_beside_the_service_leaves_it_alone_and_can_be_named_in_the_spec(cl
     directory, name = re.search(r"mounted at (\S+) on (\S+),", printed).groups()
     beside = cluster.named(name)
     cluster.run(beside, f"rm {directory}/var/lib/mysql/app/committed.ibd")
+    cluster.run(beside, f"ln -s /etc {directory}/link; test ! -e {directory}/link/passwd")
     assert cluster.disturbances(mark) == []
     cluster.run(beside, f"muster move db {name}")  # both have one UUID
     assert (operator.holder(), operator.rows()) == (beside, {1, 2})

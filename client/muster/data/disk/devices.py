@@ -3,21 +3,24 @@
 import errno
 import os
 import time
+from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
 from muster.cluster.programs import output, pacemaker
+from muster.data import hold
+from muster.data.disk import switching
 from muster.data.model import Say
 from muster.errors import ClientError, FailedError
 from muster_api.json_fields import Document, decode, rows, text, texts
 from muster_common import nvme, polling
 from muster_common.data_directories import FILE_SYSTEMS, MOUNTS
 from muster_common.host import mounts
-from muster_common.pacemaker import volume_switches
 
 BESIDE = "/mnt/muster-restored"  # a copy is mounted below it, by the disk's name
 _TRIAL = "/run/muster-restore"
 _AGENT = "/usr/lib/ocf/resource.d/muster/data"
+_NO_LINKS = 0x2000  # ST_NOSYMFOLLOW in statfs(2); an older kernel ignores the option
 _APPEARS = 90.0  # seconds
 _RECOVERY = 1200.0  # seconds to replay a journal; a new volume reads its blocks from S3
 
@@ -44,15 +47,14 @@ def await_unused(arguments: Document, _say: Say) -> Document:
 
 def examine(arguments: Document, _say: Say) -> Document:
     """Mount a volume for a moment, and ask the data agent if the services could start on it."""
-    disk, volume = text(arguments, "disk"), text(arguments, "volume")
+    with hold.restoring():  # two runs of one restore share their volume
+        _examine(text(arguments, "disk"), text(arguments, "volume"))
+    return {}
+
+
+def _examine(disk: str, volume: str) -> None:
     device, point = _await_device(volume), Path(_TRIAL, disk)
-    # Two runs of one restore share their volume, and the other one may be ahead.
-    if volume in volume_switches.read_volumes(pacemaker().cib()).values():
-        raise ClientError(
-            f"{volume} is already in service",
-            why="another restore has completed in the meantime",
-            fix="sudo muster data list",
-        )
+    switching.require_unconfigured(pacemaker().cib(), volume)
     _mount(device, point, "ro")  # that still replays the journal, which shortens the outage
     try:
         reply = decode(output(_AGENT, "examine", f"{MOUNTS}/{disk}", str(point), seconds=_RECOVERY))
@@ -62,18 +64,33 @@ def examine(arguments: Document, _say: Say) -> Document:
         raise ClientError("the data agent's answer is not understood", fix="reinstall muster")
     for objection in rows(reply, "objections"):
         raise FailedError(f"the service could not start on {volume}", why=text(objection, "what"))
-    return {}
 
 
 def mount_beside(arguments: Document, _say: Say) -> Document:
     """Mount a copy so that none of its links or devices leads to the service's own files."""
     device, point = _await_device(text(arguments, "volume")), Path(BESIDE, text(arguments, "disk"))
-    if not _list_mount_points(device):
+    if point.resolve() not in _list_mount_points(device):
         try:
             _mount(device, point, "nosymfollow")
         except ClientError:  # before Linux 5.10 or util-linux 2.38
             _mount(device, point, "rw")
+    if not os.statvfs(point).f_flag & _NO_LINKS and (link := next(_find_exits(point), None)):
+        _unmount(device, point)
+        raise ClientError(
+            f"the copy is not mounted: its link {str(link)!r} leads to this node's own files",
+            why="ignoring links needs Linux 5.10 and util-linux 2.38",
+            fix=f"`muster data cleanup`; then mount {text(arguments, 'volume')} on another machine",
+        )
     return {"directory": str(point)}
+
+
+def _find_exits(point: Path) -> Iterator[Path]:
+    """Yield the symbolic links that lead out of a directory."""
+    top = point.resolve()
+    for folder, folders, files in os.walk(top):
+        for path in (Path(folder, name) for name in (*folders, *files)):
+            if path.is_symlink() and not Path(os.path.realpath(path)).is_relative_to(top):
+                yield path
 
 
 def release(arguments: Document, _say: Say) -> Document:

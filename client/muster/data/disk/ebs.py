@@ -103,8 +103,8 @@ class Ebs:
         listed = {
             x["VolumeId"]: x for tags in marks for x in self._list_volumes(_filter_tags(tags))
         }
-        listed.pop(self._disk.volume, None)
-        return sorted(listed.values(), key=lambda each: each["CreateTime"])
+        others = (each for name, each in listed.items() if name not in self._disk.configured)
+        return sorted(others, key=lambda each: each["CreateTime"])
 
     def create(self, snapshot: DiskSnapshot, purpose: str) -> str:
         """Return the id of a new volume with a snapshot's data, and the present one's settings."""
@@ -144,6 +144,21 @@ class Ebs:
             return None if volume["State"] == "creating" else volume
 
         _await(read, f"volume {volume_id} is not available")
+
+    def await_detachments(self, volume_id: str) -> Answer:
+        """Return a volume once no instance is about to lose it; {} if EC2 does not list it."""
+
+        def read() -> Answer | None:
+            volume = self.describe(volume_id) or {}
+            states = {each["State"] for each in volume.get("Attachments", [])}
+            return None if states & {"detaching", "busy"} else volume
+
+        return _await(read, f"volume {volume_id} is still being detached")
+
+    def list_stopped(self, instance_ids: Collection[str]) -> set[str]:
+        """Return those of the instances that are off, and so have mounted nothing."""
+        instances = self._list_instances(instance_ids)
+        return {each["InstanceId"] for each in instances if each["State"]["Name"] == "stopped"}
 
     def attach(self, volume_id: str, instance_ids: Collection[str]) -> None:
         """Attach a volume to those of the instances that run or are stopped, under free names."""

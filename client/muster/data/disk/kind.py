@@ -19,6 +19,9 @@ STEPS: Mapping[str, Step] = {
     "begin": switching.begin,
     "switch": switching.switch,
     "withdraw": switching.withdraw,
+    "begin-cleanup": switching.begin_cleanup,
+    "continue-cleanup": switching.continue_cleanup,
+    "end-cleanup": switching.end_cleanup,
     "flush": devices.flush,
     "await-unused": devices.await_unused,
     "examine": devices.examine,
@@ -102,10 +105,11 @@ def plan_cleanup(site: Site, store: DataStore) -> Change:
     work = DiskRestore(site, store.name)
 
     def perform() -> list[str]:
-        if used := work.tidy(ends_beside=True):
+        if obstacles := work.tidy(ends_beside=True):
             raise ClientError(
-                f"a node still uses {', '.join(used)}",
-                fix=f"end the programs and shells below {devices.BESIDE}; then this command again",
+                "; ".join(obstacles),
+                fix=f"end the programs and shells below {devices.BESIDE}, unmount what you have"
+                " mounted, or stop an instance that does not answer; then this command again",
             )
         return _describe_volumes(work)
 

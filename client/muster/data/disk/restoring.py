@@ -4,14 +4,14 @@ Before the step `switch` the service is untouched, and after it nothing is neede
 new volume. The volume in service has the disk's tags at every moment.
 """
 
-from collections.abc import Sequence
+from contextlib import suppress
 
 from muster.aws import Answer, tag
 from muster.data.disk import ebs
 from muster.data.disk.ebs import Ebs
 from muster.data.disk.state import DiskSnapshot, DiskState
 from muster.data.model import Site
-from muster.errors import ClientError, FailedError
+from muster.errors import ClientError, FailedError, UnreachableError
 from muster_api.json_fields import Document, part, text, texts
 
 KIND = "shared-disk"
@@ -55,7 +55,7 @@ class DiskRestore:
         instance_id = self._find_instance(node)
         volume = self._provide(snapshot, ebs.BESIDE)
         self.ebs.attach(volume, [instance_id])
-        directory = text(self.run("mount-beside", node, volume=volume), "directory")
+        directory = text(self.run("mount-beside", instance_id, volume=volume), "directory")
         return [
             f"{snapshot.point.id} is mounted at {directory} on {node}, until that node reboots",
             f"  log in:  aws ssm start-session --target {instance_id}",
@@ -63,23 +63,41 @@ class DiskRestore:
         ]
 
     def tidy(self, *, ends_beside: bool) -> list[str]:
-        """Make tags and attachments follow the CIB; return the volumes that are still in use."""
-        self.disk = disk = DiskState.of_document(self.run("withdraw"))
-        self.ebs = Ebs(self._site.connect(), disk)
-        if not disk.is_named and self.ebs.describe(disk.volume) is not None:
-            self.ebs.mark(disk.volume, ebs.DISK)
-        others = [x for x in self.ebs.list_others() if ends_beside or not is_beside(x)]
-        for volume in others:
-            if tag(volume, ebs.DISK) and not disk.is_named:
-                self.ebs.unmark(volume["VolumeId"])
-        attached = [each["VolumeId"] for each in others if ebs.list_instance_ids(each)]
-        replies = [self.run("release", node, volumes=attached) for node in disk.online if attached]
-        used = {volume for reply in replies for volume in texts(reply, "used")}
-        members = self._list_member_instances()
-        for volume in others:
-            if volume["VolumeId"] not in used:  # somebody else's instance keeps it
-                self.ebs.detach(volume, members.intersection(ebs.list_instance_ids(volume)))
-        return sorted(used)
+        """Make tags and attachments follow the CIB; return a sentence for each that stays."""
+        self.disk = disk = DiskState.of_document(self.run("begin-cleanup"))
+        try:
+            self.ebs = Ebs(self._site.connect(), disk)
+            if not disk.is_named and self.ebs.describe(disk.volume) is not None:
+                self.ebs.mark(disk.volume, ebs.DISK)
+            others = [x for x in self.ebs.list_others() if ends_beside or not is_beside(x)]
+            for volume in others:
+                if tag(volume, ebs.DISK) and not disk.is_named:
+                    self.ebs.unmark(volume["VolumeId"])
+            return [obstacle for volume in others for obstacle in self._release(volume)]
+        finally:
+            with suppress(ClientError):  # the mark expires
+                self.run("end-cleanup")
+
+    def _release(self, volume: Answer) -> list[str]:
+        """Detach a volume from the members that are proven not to use it."""
+        volume_id, obstacles = volume["VolumeId"], {}
+        attached = self._list_member_instances().intersection(ebs.list_instance_ids(volume))
+        for instance in sorted(attached - self.ebs.list_stopped(attached)):
+            try:
+                if texts(self.run("release", instance, volumes=[volume_id]), "used"):
+                    obstacles[instance] = "still uses it"
+            except ClientError:
+                obstacles[instance] = "does not say if it uses it"
+        if unused := attached - obstacles.keys():
+            # No mark is written while a resource has failed, and a slow step outlasts one.
+            present = DiskState.of_document(self.run("continue-cleanup"))
+            if volume_id in present.configured:
+                raise ClientError(
+                    f"{volume_id} has gone into service in the meantime",
+                    fix=self._site.format_command("cleanup", self._name),
+                )
+            self.ebs.detach(volume, unused)
+        return [f"{volume_id} stays attached to {x}, which {why}" for x, why in obstacles.items()]
 
     def _begin(self, source: str) -> str:
         return text(self.run("begin", old=self.disk.volume, source=source), "id")
@@ -100,7 +118,8 @@ class DiskRestore:
     def _prepare(self, volume: str) -> None:
         """Return once every member could mount a volume, and the service could start on it."""
         members = self._list_member_instances()
-        if others := sorted({*ebs.list_instance_ids(self.ebs.describe(volume) or {})} - members):
+        attached = {*ebs.list_instance_ids(self.ebs.await_detachments(volume))}
+        if others := sorted(attached - members):
             raise ClientError(
                 f"{volume} is attached to {', '.join(others)}, which is not a member",
                 why="two machines that mount a volume destroy its data",
@@ -108,18 +127,31 @@ class DiskRestore:
                 f" `aws ec2 detach-volume --volume-id {volume} --instance-id {others[0]}`",
             )
         self.ebs.attach(volume, members)
-        for node in self.disk.online:
-            self.run("await-unused", node, volume=volume)
+        # A member without Pacemaker keeps its mounts.
+        online = {self.disk.instances.get(node, node) for node in self.disk.online}
+        for member in sorted(online | (attached - self.ebs.list_stopped(attached))):
+            self._require_unused(volume, member)
         try:
             self.run("examine", volume=volume)
         except ClientError as error:
             if error.exit != FailedError.exit:
                 raise
-            self.tidy(ends_beside=False)
+            with suppress(ClientError):
+                self.tidy(ends_beside=False)
             raise FailedError(
                 f"{error.what}, so nothing was changed",
                 why=error.why,
                 fix=f"look at it with --beside, or choose another point: {self._list_command}",
+            ) from error
+
+    def _require_unused(self, volume: str, member: str) -> None:
+        try:
+            self.run("await-unused", member, volume=volume)
+        except UnreachableError as error:
+            raise UnreachableError(
+                f"{member} does not say if it has mounted {volume}, so nothing was changed",
+                why=error.why,
+                fix="repair or stop that instance; then this command again",
             ) from error
 
     def _switch(self, switch_id: str, volume: str) -> list[str]:
@@ -139,7 +171,7 @@ class DiskRestore:
             f"  delete it: aws ec2 delete-volume --volume-id {old}   (it is billed until then)",
         ]
         try:
-            lines += describe_used(self.tidy(ends_beside=False))
+            lines += (f"warning: {each}" for each in self.tidy(ends_beside=False))
         except ClientError as error:
             cleanup = self._site.format_command("cleanup", self._name)
             lines += [f"warning: {old} is not yet released: {error.what}", f"  next: {cleanup}"]
@@ -173,8 +205,3 @@ class DiskRestore:
 def is_beside(volume: Answer) -> bool:
     """Return True for the volume of a restore beside the service."""
     return tag(volume, ebs.PURPOSE) == ebs.BESIDE
-
-
-def describe_used(volumes: Sequence[str]) -> list[str]:
-    """Return a warning for each volume that could not be detached."""
-    return [f"warning: {each} stays attached, because a node still uses it" for each in volumes]

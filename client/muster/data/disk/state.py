@@ -27,6 +27,7 @@ class DiskState:
     Attributes:
         name: its name in the spec.
         volume: the one in service.
+        configured: the volumes that any resource has, of other disks too.
         is_named: the spec names a volume by its id.
         create: the spec's table of that name.
         tags: by which nodes, and a new cluster, find the volume in service.
@@ -40,6 +41,7 @@ class DiskState:
 
     name: str
     volume: str
+    configured: Sequence[str]
     is_named: bool
     create: Document
     tags: Mapping[str, str]
@@ -58,6 +60,7 @@ class DiskState:
         return cls(
             name=text(spec, "name"),
             volume=text(document, "volume"),
+            configured=texts(document, "configured"),
             is_named=bool(text(spec, "volume")),
             create=part(spec, "create"),
             tags={key: text(tags, key) for key in tags},

@@ -20,6 +20,7 @@ from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import ClusterResource, ResourceState
 from muster_common.pacemaker import cluster_state, data_ledger, live, volume_switches
 from muster_common.pacemaker.volume_switches import VolumeSwitch
+from muster_common.safety.holds import Action
 
 _KEPT = 20  # completed entries of a disk
 _START = 1800.0  # seconds for the stop, and the start with the service's own recovery
@@ -40,6 +41,7 @@ def describe(arguments: Document, _say: Say) -> Document:
     return {
         "spec": spec,
         "volume": volume_switches.read_volumes(cib).get(disk),
+        "configured": volume_switches.list_configured(cib),
         "users": list_users(cib, disk),
         "holder": next((x.node for x in cluster.resources if x.id == f"{disk}-mount"), ""),
         "online": members,
@@ -69,14 +71,34 @@ def withdraw(arguments: Document, say: Say) -> Document:
     """Keep all pending switches from taking effect; then return as `describe`."""
     for each in volume_switches.read(pacemaker().cib(), text(arguments, "disk")):
         if not each.new:
+            hold.outrank_absent_members()  # one that was cut off may have committed it alone
             pacemaker().run(live.delete_at(each.path))
     return describe(arguments, say)
+
+
+def begin_cleanup(arguments: Document, say: Say) -> Document:
+    """As `continue_cleanup`, unless other work may be changing the volume."""
+    hold.require_calm(Action.CLEAN_UP)
+    return continue_cleanup(arguments, say)
+
+
+def continue_cleanup(arguments: Document, say: Say) -> Document:
+    """Make restores and applies wait for a mark's lifetime; then `withdraw`."""
+    hold.open_mark().renew(time.time())
+    return withdraw(arguments, say)
+
+
+def end_cleanup(_arguments: Document, _say: Say) -> Document:
+    """Let them go ahead."""
+    hold.open_mark().remove()
+    return {}
 
 
 def switch(arguments: Document, say: Say) -> Document:
     """Put a prepared volume into service; return the resources that have not started on it."""
     disk, tools = text(arguments, "disk"), pacemaker()
     with hold.restoring():
+        hold.outrank_absent_members()
         cluster, before = _read_cluster(), tools.cib()
         switches = volume_switches.read(before, disk)
         pending = next((x for x in switches if x.id == text(arguments, "id") and not x.new), None)
@@ -87,6 +109,7 @@ def switch(arguments: Document, say: Say) -> Document:
                 fix="sudo muster data list",
             )
         _require_switchable(before, cluster, disk, pending.old)
+        require_unconfigured(before, text(arguments, "new"))
         if unchecked := sorted({*cluster.online} - {*texts(arguments, "checked")}):
             raise ClientError(
                 f"{', '.join(unchecked)} has joined in the meantime", fix="the same command again"
@@ -105,6 +128,16 @@ def switch(arguments: Document, say: Say) -> Document:
     resources = _list_affected(before, _read_cluster(), disk)
     down = (x for x in resources if x.state is not ResourceState.STARTED)
     return {"down": {each.id: "disabled" if each.disabled else "failed" for each in down}}
+
+
+def require_unconfigured(cib: Element, volume: str) -> None:
+    """Raise ClientError if Pacemaker may mount a volume."""
+    if volume in volume_switches.list_configured(cib):
+        raise ClientError(
+            f"{volume} is already in service",
+            why="another restore has completed in the meantime, or another resource has it",
+            fix="sudo muster data list",
+        )
 
 
 def _read_cluster() -> ClusterState:

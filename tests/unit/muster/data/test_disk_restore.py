@@ -20,14 +20,15 @@ import pytest
 import aws_contract
 import iam_contract
 from fake_ec2 import Policy, testing
-from fake_ec2.model import ACCOUNT
+from fake_ec2.model import ACCOUNT, State
 from fake_ec2.policy import fill
 from fake_ec2.testing import aws, ca_directory, machines, region, running, timing
 from muster.aws import Aws
 from muster.backup import merging
+from muster.data import hold
 from muster.data.disk import devices, ebs, kind, switching
 from muster.data.model import DataStore, RestoreRequest
-from muster.errors import ClientError, FailedError
+from muster.errors import ClientError, FailedError, UnreachableError
 from muster_common import nvme
 from muster_common.errors import HelperError
 from muster_common.model.cluster import ClusterState
@@ -68,7 +69,8 @@ class World:
         nodes = "".join(f'<node uname="{name}"/>' for name in self.instances)
         self.live = XML(CIB.format(nodes=nodes, hosts=hosts, device=nvme.to_link(volume)))
         self.online, self.named, self.db = [*self.instances], None, {}
-        self.calls, self.used, self.before = [], set(), {}
+        self.calls, self.used, self.before = [], {}, {}
+        self.silent, self.is_marked = set(), False
         self.left = None  # changes until the power cut
         self._aws = Aws(region.estate.region)
 
@@ -88,10 +90,16 @@ class World:
         self.before.pop(step, lambda: None)()
         if kind.STEPS[step].__module__ != devices.__name__:
             return json.loads(json.dumps(kind.STEPS[step](arguments, print)))
-        if "volume" in arguments:
-            attached = self.estate.volumes[arguments["volume"]].attachments
-            assert self.instances[node or "a"] in attached
-        return {"used": sorted(self.used.intersection(arguments.get("volumes", ())))}
+        instance = self.instances.get(node or "a", node)
+        [name] = (name for name, each in self.instances.items() if each == instance)
+        if name in self.silent:
+            raise UnreachableError("no answer")
+        used = self.used.get(name, set())
+        if volume := arguments.get("volume"):
+            assert instance in self.estate.volumes[volume].attachments
+            if volume in used:
+                raise ClientError("in use")
+        return {"used": sorted(used.intersection(arguments.get("volumes", ())))}
 
     def connect(self):
         return self._aws
@@ -106,12 +114,25 @@ class World:
     def read_cluster(self):
         values = {"state": ResourceState.STARTED, "node": "a", **self.db}
         db = ClusterResource("db", "systemd:db", "", **values)
-        return ClusterState("a", True, tuple(self.online), (), (db,), ())
+        offline = tuple(self.instances.keys() - {*self.online})
+        return ClusterState("a", True, tuple(self.online), offline, (db,), ())
+
+    def require_calm(self, _action=None):
+        if self.is_marked:
+            raise ClientError("a restore is under way")
+
+    def renew(self, _now):
+        self.is_marked = self.db.get("state") is not ResourceState.FAILED
+
+    def remove(self):
+        self.is_marked = False
 
     def change_cib(self, command):
         self.tick()
         section = self.live.find("configuration/crm_config")
-        if "--xpath" in command:
+        if "admin_epoch" in command[-1]:
+            self.live.attrib.update(XML(command[-1]).attrib)
+        elif "--xpath" in command:
             name, value = re.search(r"@id='(.*)'\]\[@value='(.*)'", command[-1]).groups()
             section[0][:] = [
                 x for x in section[0] if (x.get("id"), x.get("value")) != (name, value)
@@ -191,6 +212,7 @@ async def world(region, aws, running, monkeypatch):
     world = World(region, made["VolumeId"])
     tools = SimpleNamespace(
         cib=lambda: deepcopy(world.live),
+        status=lambda: None,
         node_name=lambda: "a",
         run=world.change_cib,
         push_difference=world.push_difference,
@@ -202,8 +224,10 @@ async def world(region, aws, running, monkeypatch):
 
     monkeypatch.setattr(ebs, "POLL", 0.01)
     monkeypatch.setattr(switching, "pacemaker", lambda *_: tools)
-    monkeypatch.setattr(switching, "_read_cluster", world.read_cluster)
-    monkeypatch.setattr(switching, "hold", SimpleNamespace(require_calm=str, restoring=nullcontext))
+    monkeypatch.setattr(switching.cluster_state, "read", lambda _: world.read_cluster())
+    monkeypatch.setattr(hold, "pacemaker", lambda: tools)
+    monkeypatch.setattr(hold, "require_calm", world.require_calm)
+    monkeypatch.setattr(hold, "Mark", lambda *_: world)
     monkeypatch.setattr(switching.root_helper, "describe_shared_disks", describe_disks)
     with aws_contract.heard(world.hear):
         await asyncio.to_thread(world.snapshot, "first")
@@ -343,10 +367,108 @@ def test_service_that_does_not_start_is_an_error_with_the_way_back(world):
 
 @in_thread
 def test_volume_that_a_node_still_uses_is_not_detached(world):
-    world.used = {world.first}
+    world.used = {name: {world.first} for name in world.online}
     world.restore()
     refusal(world.clean_up)
     assert len(world.estate.volumes[world.first].attachments) == 3
+
+
+@in_thread
+def test_mount_on_a_member_without_pacemaker_is_neither_detached_nor_mounted_again(world):
+    world.online.remove("c")
+    world.used = {"c": {world.first}}
+    world.restore()
+    refusal(world.clean_up)
+    assert [*world.estate.volumes[world.first].attachments] == [world.instances["c"]]
+    refusal(world.undo)
+    assert world.volume != world.first
+
+
+@in_thread
+def test_silent_member_holds_an_undo_until_it_is_stopped_but_no_restore(world):
+    world.online.remove("c")
+    world.silent = {"c"}
+    world.restore()
+    refusal(world.clean_up)
+    refusal(world.undo)
+    world.estate.instances[world.instances["c"]].state = State.STOPPED
+    world.undo()
+    assert (world.volume, world.attached) == (world.first, {world.first})
+
+
+def restore_without_its_cleanup(world):
+    world.used = {name: {world.first} for name in world.online}
+    world.restore()
+    world.used = {}
+
+
+@in_thread
+def test_cleanup_and_other_work_wait_for_each_other(world):
+    restore_without_its_cleanup(world)
+    world.is_marked = True
+    refusal(world.clean_up)
+    assert world.is_marked
+    world.is_marked, world.before["release"] = False, lambda: refusal(world.undo)
+    world.clean_up()
+    assert (world.before, world.is_marked) == ({}, False)
+
+
+@in_thread
+def test_cleanup_without_a_mark_does_not_detach_what_an_undo_has_put_into_service(world):
+    restore_without_its_cleanup(world)
+    world.db = {"state": ResourceState.FAILED}
+    world.before["release"] = lambda: refusal(world.undo)  # the service is yet to start
+    refusal(world.clean_up)
+    assert (world.volume, world.attached) == (world.first, {world.first})
+
+
+@in_thread
+def test_undo_waits_for_a_detachment_that_an_interrupted_cleanup_has_begun(world):
+    restore_without_its_cleanup(world)
+    world.estate.detach_seconds = 2
+    ids = {"VolumeId": world.first, "InstanceId": world.instances["b"]}
+    world.connect().call("ec2", "detach_volume", **ids)
+    world.undo()
+    assert len(world.estate.volumes[world.first].attachments) == 3
+
+
+@in_thread
+def test_replaced_volume_that_another_resource_has_is_left_to_that(world):
+    restore_without_its_cleanup(world)
+    device = DEVICE.format(device=nvme.to_link(world.first))
+    world.live.find("configuration/resources").append(XML(f"<primitive>{device}</primitive>"))
+    world.clean_up()
+    assert len(world.estate.volumes[world.first].attachments) == 3
+    refusal(world.undo)
+    assert volume_switches.read_volumes(world.live)["data"] != world.first
+
+
+@in_thread
+def test_cib_of_a_restore_outranks_that_of_an_absent_member(world):
+    world.restore()
+    assert world.live.get("admin_epoch") is None
+    world.online.remove("c")
+    world.undo()
+    assert world.live.get("admin_epoch") == "1"
+
+
+@pytest.mark.parametrize(
+    ("target", "stays"), [("/var/lib/mysql", False), ("../../live", False), ("../other", True)]
+)
+def test_copy_whose_links_are_followed_is_mounted_only_if_none_leaves_it(
+    tmp_path, monkeypatch, target, stays
+):
+    mounted = []
+    (tmp_path / "data/srv").mkdir(parents=True)
+    (tmp_path / "data/srv/link").symlink_to(target)
+    monkeypatch.setattr(devices, "BESIDE", tmp_path)
+    monkeypatch.setattr(devices, "_await_device", Path)
+    monkeypatch.setattr(devices, "_list_mount_points", lambda _: mounted)
+    monkeypatch.setattr(devices, "_mount", lambda _, point, _option: mounted.append(point))
+    monkeypatch.setattr(devices, "_unmount", lambda *_: mounted.clear())
+    with nullcontext() if stays else pytest.raises(ClientError):
+        devices.mount_beside({"disk": "data", "volume": "vol-1"}, print)
+    assert bool(mounted) is stays
 
 
 @in_thread

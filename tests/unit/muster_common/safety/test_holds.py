@@ -23,6 +23,7 @@ from disturbed import OWN, TARGET, in_musterd, observation
 from fake_node import MEMBERS
 from formed import NEWCOMER, TAGS, digest, form, with_members
 from muster.data import hold
+from muster.data.disk import switching
 from muster.drill import live as drill
 from muster.errors import ClientError
 from muster.image import roll
@@ -340,6 +341,12 @@ def start_restore(kind):
         return reaches(hold, "Mark", hold.restoring().__enter__)
 
 
+def start_cleanup(kind):
+    tools = Mock(status=lambda **_: disturbed.status(kind))
+    with patch.object(hold, "pacemaker", lambda: tools):
+        return reaches(hold, "Mark", partial(switching.begin_cleanup, {}, print))
+
+
 # --- PostgreSQL's agent ---
 
 
@@ -355,6 +362,7 @@ OTHERS = {
     Action.RESTORE_QUORUM: restore_quorum,
     Action.DRILL: start_drill,
     Action.RESTORE: start_restore,
+    Action.CLEAN_UP: start_cleanup,
     Action.ROLL: lambda kind: not roll._holds({"activities": [*reported(kind)["activities"]]}),
 }
 
@@ -409,6 +417,8 @@ FORBIDDEN = {
 FORBIDDEN[Kind.RESTORE] = {*FORBIDDEN[Kind.APPLY], Action.APPLY}
 for _kind in (Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCE, Kind.START_OR_STOP, *MARKED):
     FORBIDDEN[_kind] = {*FORBIDDEN[_kind], Action.RESTORE}
+for _kind in (Kind.NO_QUORUM, Kind.RESTORE, Kind.APPLY, Kind.DRILL):
+    FORBIDDEN[_kind] = {*FORBIDDEN[_kind], Action.CLEAN_UP}
 for _kind in (  # a restart of the database needs a complete cluster that nobody else works on
     *(Kind.NO_QUORUM, Kind.OFFLINE, Kind.START_OR_STOP, Kind.FENCE, Kind.STANDBY),
     *(Kind.MAINTENANCE, Kind.REBOOT, Kind.LEAVE, *MARKED),
