@@ -56,7 +56,7 @@ def find_stores(site: Site, typed: str) -> list[DataStore]:
         return selected
     raise ClientError(
         f"{typed} is not a store of the cluster",
-        why=f"it has {_join_names(stores)}",
+        why=f"the stores are: {_join_names(stores)}. A restore point is named with --point",
         fix=site.format_command("list"),
     )
 
