@@ -30,7 +30,7 @@ class OptionError(ValueError):
 
 @dataclass(frozen=True)
 class Options:
-    """The resource's options; docs/postgresql.md explains them. "" means the default."""
+    """The resource's options; docs/reference/postgresql.md explains them. "" means the default."""
 
     directory: str
     port: int = PORT

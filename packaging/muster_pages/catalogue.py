@@ -14,7 +14,6 @@ from muster_pages import (
     schema,
     spec_schema,
     terraform,
-    troubleshooting,
 )
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -34,7 +33,6 @@ PAGES: dict[str, Callable[[], str]] = {
     "docs/reference/api.md": reference.api,
     "contributing/adr/README.md": reference.decisions,
     "docs/reference/messages.md": messages.page,
-    "docs/troubleshooting.md": troubleshooting.page,
     holds.ADDRESS: holds.page,
     terraform.ADDRESS: terraform.readme,
 }

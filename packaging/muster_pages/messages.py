@@ -43,7 +43,7 @@ def _subject(message: Message) -> str:
 
 
 def _entry(message: Message) -> str:
-    lines = [f"**{message.code}** ({message.severity}): {plain(message.what)}"]
+    lines = [f"### {message.code}\n\n**{message.severity}:** {plain(message.what)}"]
     lines += [f"- why: {plain(message.why)}"] if message.why else []
     lines += [f"- fix: {plain(message.fix)}"] if message.fix else []
     return "\n".join(lines) + "\n"

@@ -96,7 +96,7 @@ def test_ansible_examples_are_playbooks(block: str, tmp_path: Path) -> None:
             assert load(Tags(), tmp_path / "none.toml", file).spec.cluster.name == "web"
 
 
-def test_operations_lists_every_unit() -> None:
+def test_reference_lists_every_unit() -> None:
     units = {path.name for path in (ROOT / "units").iterdir() if path.is_file()}
-    table = GUIDES["docs/operations.md"].partition("## The systemd units")[2]
+    table = GUIDES["docs/reference/units.md"]
     assert set(re.findall(r"`([\w@-]+\.(?:service|socket))`", table)) == units

@@ -3,6 +3,7 @@
 import json
 import re
 import subprocess
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -69,6 +70,7 @@ def commands(text):
                 yield words
 
 
+@cache
 def anchors(path):
     headings = re.findall(r"^#+ (.+)$", prose(path.read_text(encoding="utf-8")), re.MULTILINE)
     return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
@@ -161,13 +163,22 @@ def test_each_check_finds_a_mistake(check, text):
     assert len(list(check(text, ROOT / "README.md"))) == 1
 
 
-def test_the_readme_lists_every_page():
-    readme = (ROOT / "README.md").read_text(encoding="utf-8")
-    pages = [f"docs/{page.name}" for page in (ROOT / "docs").glob("*.md")]
-    assert [page for page in pages if f"({page})" not in readme] == []
+# What released packages name in messages, units, manual pages, schemas and generated files.
+RELEASED = """
+auto-scaling.md automatic-recovery.md aws.md cli.md clients.md configuration.md image.md journal.md
+messages.md monitoring.md operations.md#other-programs operations.md#remote-nodes postgresql.md
+recovery.md replacing-nodes.md security.md#node-states upgrading.md#from-020 upgrading.md#from-030
+user-data.md workloads.md#copies zone-loss.md#risks
+"""
+
+
+def test_pages_that_releases_cite_exist():
+    links = "".join(f"[a](docs/{name})" for name in RELEASED.split())
+    assert list(broken_links(links, ROOT / "README.md")) == []
 
 
 def test_pages_that_messages_and_units_cite_exist():
     sources = [name for name in FILES if re.match(r"(common|daemon|client)/.*\.py$|units/", name)]
     text = "".join((ROOT / name).read_text(encoding="utf-8") for name in sources)
-    assert {page for page in re.findall(r"docs/[\w/-]+\.md", text) if page not in FILES} == set()
+    links = "".join(f"[a]({name})" for name in re.findall(r"docs/[\w/-]+\.md[#\w-]*", text))
+    assert list(broken_links(links, ROOT / "README.md")) == []

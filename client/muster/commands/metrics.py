@@ -10,7 +10,7 @@ EXAMPLE = """examples:
   muster metrics > /var/lib/prometheus/node-exporter/muster.prom
 
 packaging/monitoring has a timer for the second command, alerting rules and a
-dashboard; docs/monitoring.md lists the metrics."""
+dashboard; docs/reference/metrics.md lists the metrics."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:

@@ -11,7 +11,7 @@ INSTANCE_HOUR = {"t3.small": 0.0208, "t4g.small": 0.0168}
 _BALANCER_HOUR = 0.0225
 _GP3_GIB, _IO2_GIB, _IO2_IOPS = 0.08, 0.125, 0.065  # a month
 _SECRET = 0.40  # a month
-_MONITORING = 3.80  # a month, for three nodes; see docs/monitoring.md
+_MONITORING = 3.80  # a month, for three nodes; see docs/reference/metrics.md
 
 _HOURS, _NODES = 730, 3
 _ROOT_GIB = {"debian": 8, "rhel": 10}  # of the stock images

@@ -1,6 +1,6 @@
 """The database's archive in S3: WAL and backups, kept by pgBackRest.
 
-docs/postgresql.md lists what each step could destroy, and what prevents it.
+docs/reference/postgresql.md lists what each step could destroy, and what prevents it.
 """
 
 import json

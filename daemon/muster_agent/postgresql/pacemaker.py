@@ -176,7 +176,7 @@ class Pacemaker:
 
 
 def report(state: str, message: Message | None = None, detail: object = "") -> str:
-    """Return a value of the attribute `REPLICA` (docs/workloads.md)."""
+    """Return a value of the attribute `REPLICA` (docs/reference/workloads.md)."""
     text = " ".join(redact(str(detail)).split())[:300]
     return state if message is None else f"{state};{message.code};{text}"
 

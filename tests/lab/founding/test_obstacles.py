@@ -43,7 +43,7 @@ UNITS = {
     "/etc/systemd/system/backup.timer": "[Timer]\nOnActiveSec=1h\n",
     "/etc/systemd/system/backup.service": "[Service]\nType=oneshot\nExecStart=/bin/true\n",
 }
-# $1: the proxy. As docs/image.md has it.
+# $1: the proxy. As docs/reference/image.md has it.
 BY_PROXY = """
 for unit in musterd muster-helper@ pacemaker; do
     install -D -m 0644 /dev/stdin "/etc/systemd/system/$unit.service.d/proxy.conf" <<END

@@ -27,13 +27,16 @@ PAGES = (
     "quickstart",
     "reference/aws-cli",
     "operations",
+    "reference/operations",
     "backups",
     "recovery",
     "reference/journal",
     "upgrading",
     "reference/security-peers",
 )
-OF_POSTGRESQL = ("SECRET=muster/postgres/db", "sudo -u postgres psql")  # these begin whole blocks
+# These begin whole blocks.
+OF_POSTGRESQL = ("SECRET=muster/postgres/db", "sudo -u postgres psql")
+OF_EFS = ("VAULT=", "JOB=")
 # What is run elsewhere, by its first words.
 ELSEWHERE = {
     "make demo": "tooling/test_demo.py",
@@ -51,6 +54,8 @@ ELSEWHERE = {
     ),
     "sudo sh -c '(echo pacemaker": "security/test_root_distrust.py, on every member",
     **dict.fromkeys(OF_POSTGRESQL, "postgresql/test_break_in.py"),
+    **dict.fromkeys(("muster data ", "muster logs --cluster"), "terraform/test_tutorial.py"),
+    **dict.fromkeys(OF_EFS, "terraform/test_kept_data.py"),
     "sudo muster token rotate": "operations/test_token_rotation.py",
     "sudo muster join --cluster web": "founding/test_user_data.py, with join.yaml",
 }
@@ -90,7 +95,11 @@ def planned() -> list[str]:
 
     The others stand below them in the table, and are run by test_drill.py and in membership/.
     """
-    table = page("operations").partition("## Planned work")[2].partition("| measure a move")[0]
+    table = (
+        page("reference/operations")
+        .partition("## Planned work")[2]
+        .partition("| measure a move")[0]
+    )
     return re.findall(r"`((?:sudo|muster) [^`]*)`", table)
 
 
@@ -109,6 +118,7 @@ class QuickStart:
         names = {"NODE": last.hostname, "ID": ident, "GROUP": "networking-group"}
         names |= {"ROLE": "muster-node", "musterd/NAME": "musterd/web"}
         command = command.replace("INSTANCE...", " ".join(self.nodes))
+        command = command.replace("i-0123456789abcdef0", last.instance_id)
         for word, meant in names.items():
             command = re.sub(rf"(?<![\w$\"/]){word}(?![\w=])", meant, command)
         return command.replace("+deb12_", f"+deb{suite().release}_")
@@ -196,7 +206,7 @@ def test_commands_of_the_guides_succeed(web: QuickStart) -> None:
         for name in PAGES
         for block in blocks(name, "sh")
         if block not in SETUP
-        for command in ([block] if block.startswith(OF_POSTGRESQL) else commands(block))
+        for command in ([block] if block.startswith(OF_POSTGRESQL + OF_EFS) else commands(block))
     ]
     skipped = set()
     for name, command in typed:

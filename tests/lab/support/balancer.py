@@ -1,4 +1,4 @@
-"""A Network Load Balancer in the lab, created by the commands of docs/clients.md."""
+"""A Network Load Balancer in the lab, created by the commands of docs/reference/clients.md."""
 
 import json
 from dataclasses import dataclass

@@ -187,7 +187,7 @@ def test_every_label_that_is_watched_exists(name: str) -> None:
 
 
 def test_every_metric_is_documented() -> None:
-    page = (ROOT / "docs" / "monitoring.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/reference/metrics.md").read_text(encoding="utf-8")
     assert {name for name in families() if f"`{name}" not in page} == set()
 
 
