@@ -77,7 +77,7 @@ test: venv test-deps postgresql-deps
 .PHONY: test-more
 test-more: venv test-deps postgresql-deps
 	+@$(IN_PARALLEL) --output-sync=target test-debs $(FAKE_EC2_TESTS)
-	+@$(IN_PARALLEL) test-quick lab-images QUICK='tests $(FIRST_TESTS:%=--ignore %) --ignore tests/sim'
+	+@$(IN_PARALLEL) test-quick lab-images docs QUICK='tests $(FIRST_TESTS:%=--ignore %) --ignore tests/sim'
 	+@$(IN_PARALLEL) --jobs=3 test-life-only test-lab test-sim SIMULATED='tests/sim $(FIRST_SEEDS:%=--ignore %)'
 
 # One cluster's life on real nodes, with the scripts of every release's manual. Part of `make test-more`.
@@ -283,6 +283,25 @@ lab-cockpit: cockpit-deb deb venv cockpit-deps
 
 ## Generated files
 
+SITE := tools/muster_site
+SITE_TOOLS := build/site-tools
+# The manual as a site with search, in build/site. A broken link or anchor fails it.
+.PHONY: docs
+docs: $(SITE_TOOLS)/.ready
+	rm -rf build/site
+	$(SITE_TOOLS)/bin/sphinx-build --quiet --fail-on-warning --fresh-env --conf-dir $(SITE) \
+	    --doctree-dir $(SITE_TOOLS)/doctrees . build/site
+	@echo 'open build/site/index.html'
+
+$(SITE_TOOLS)/.ready: pyproject.toml $(SITE)/package-lock.json
+	@command -v npm >/dev/null && $(PYTHON) -c 'import ensurepip' 2>/dev/null \
+	    || $(MAKE) --no-print-directory lab-deps WANTED='npm python3-venv'
+	$(PYTHON) -m venv $(@D)
+	$(@D)/bin/pip install --quiet --disable-pip-version-check --upgrade 'pip>=25.1'
+	$(@D)/bin/pip install --quiet --disable-pip-version-check --group docs
+	cp $(SITE)/package*.json $(@D) && cd $(@D) && npm ci --ignore-scripts --no-audit --no-fund
+	touch $@
+
 # Updates the versions of the bundled libraries. Commit the result.
 .PHONY: lock
 lock: venv
@@ -434,7 +453,7 @@ bench-cli: venv lab-deps deb
 bench-crowd: venv lab-deps deb
 	$(ON_LAB) tests/bench/crowd.py $(BENCH)
 
-# Records what an administrator sees on a real cluster into docs/captures; needs tmux.
+# Runs the demo, and draws its failover for the README.
 .PHONY: captures
 captures: venv lab-deps deb
 	$(ON_LAB) tests/lab/support/captures.py
