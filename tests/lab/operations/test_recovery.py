@@ -36,7 +36,7 @@ BY_HAND = (
     "pcs constraint colocation add report with networking-group -100",
 )
 RESOURCES = {"vip-10-0-0-68", "web", "queue", "report"}
-BACKUP = commands(blocks("backups", "sh")[0])
+[BACKUP] = (commands(each) for each in blocks("backups", "sh") if "muster backup --output" in each)
 TAKE, RESTORE = (commands(block) for block in blocks("recovery", "sh")[-2:])
 ARCHIVE = "/root/web.tar.gz"
 NOTHING: Mapping[str, str] = {}
