@@ -1,0 +1,75 @@
+"""A recipe that changes data or membership is run from its page by a test, or says that it is not.
+
+A recipe is a section with such a command in a shell block or in numbered steps.
+"""
+
+import re
+from pathlib import Path
+
+import pytest
+
+from guides import blocks, commands
+
+ROOT = Path(__file__).parents[2]
+DISCLAIMER = "No test runs"
+CHANGES = re.compile(
+    r"muster (data (restore|undo)|restore|leave|join|adopt|image roll)(?! --check| --dry-run)"
+    r"|accept-data-loss|stonith confirm|quorum unblock|cluster (node remove|destroy)"
+    r"|terminate-instance|start-instance-refresh|start-restore-job|delete-(volume|file-system) -"
+    r"|tofu .*(destroy|-replace)|mkfs|(cp|mv|rm) .*/var/lib/muster-data"
+)
+# A page, or one of its sections -> the test that takes the commands from it.
+RUN_BY = {
+    "tutorial.md": "terraform/test_tutorial.py",
+    "backups.md: EFS": "terraform/test_kept_data.py",
+    "recovery.md: Form the cluster again": "lab/operations/test_recovery.py",
+}
+AS_IN_TUTORIAL = "backups.md: A shared disk"
+
+
+def find_recipes(text):
+    """Yield the heading and the text of each section that is a recipe."""
+    text = re.sub(r"(?s)```.*?```", lambda block: block[0].replace("\n#", "\n #"), text)
+    for section in re.split(r"(?m)^#+ ", text):
+        steps = re.findall(r"(?m)(?s:```sh\n.*?```)|^\$ .*|^\d+\. .*(?:\n +.*)*", section)
+        if CHANGES.search("\n".join(steps)):
+            yield section.partition("\n")[0], " ".join(section.split())
+
+
+RECIPES = {
+    f"{page.relative_to(ROOT / 'docs')}: {heading}": text
+    for page in sorted(ROOT.glob("docs/**/*.md"))
+    for heading, text in find_recipes(page.read_text(encoding="utf-8"))
+}
+
+
+def test_every_recipe_is_run_or_says_that_it_is_not():
+    unlisted = [name for name in RECIPES if not {name, name.partition(":")[0]} & RUN_BY.keys()]
+    assert [name for name in unlisted if DISCLAIMER not in RECIPES[name]] == [AS_IN_TUTORIAL]
+
+
+def test_restore_of_a_shared_disk_has_the_tutorials_commands():
+    tutorial = {command for block in blocks("tutorial", "sh") for command in commands(block)}
+    [block] = [each for each in blocks("backups", "sh") if "muster data undo" in each]
+    assert set(commands(block)) <= tutorial
+
+
+@pytest.mark.parametrize("name", RUN_BY)
+def test_listed_recipe_exists_and_its_test_reads_the_page(name):
+    assert any(recipe.startswith(name) for recipe in RECIPES)
+    page = name.partition(".md")[0]
+    source = (ROOT / "tests" / RUN_BY[name]).read_text(encoding="utf-8")
+    assert f'"docs/{page}.md"' in source or f'blocks("{page}"' in source
+
+
+@pytest.mark.parametrize(
+    ("text", "count"),
+    [
+        ("```sh\n# first\nmuster data undo\n```", 1),
+        ("1. Run\n   `sudo muster leave NODE`.", 1),
+        ("```sh\nsudo muster leave --check NODE\n```", 0),
+        ("`muster leave` needs quorum.", 0),
+    ],
+)
+def test_recipes_are_recognized(text, count):
+    assert [heading for heading, _ in find_recipes(f"## Task\n\n{text}\n")] == ["Task"] * count
