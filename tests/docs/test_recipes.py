@@ -22,6 +22,8 @@ CHANGES = re.compile(
 RUN_BY = {
     "tutorial.md": "terraform/test_tutorial.py",
     "backups.md: EFS": "terraform/test_kept_data.py",
+    "postgresql.md: Restore to a point in time": "terraform/test_postgresql_year.py",
+    "postgresql.md: Restore beside the database": "terraform/test_postgresql_year.py",
     "recovery.md: Form the cluster again": "lab/operations/test_recovery.py",
 }
 AS_IN_TUTORIAL = "backups.md: A shared disk"

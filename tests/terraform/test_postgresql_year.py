@@ -65,6 +65,11 @@ class Owner:
         assert not any(row.number in present for row in acknowledged if since + 2 < row.at < until)
 
 
+def read_recipe(words, moment=""):
+    """Return the last command of the guide's block with these words, for the given time."""
+    return re.sub(r'--time ".*?"', f"--time {moment}", block_with("docs/postgresql.md", words)[-1])
+
+
 def grow_a_nearly_full_disk(owner, commits):
     began = time.time()
     for node in scaled.members(owner.lab):
@@ -78,7 +83,7 @@ def grow_a_nearly_full_disk(owner, commits):
 
 
 def fetch_a_table_from_a_copy(owner, moment):
-    said = owner.read(f"muster data restore --cluster db --time {moment} --beside")
+    said = owner.read(read_recipe("--beside", moment))
     node, port = re.search(r"--target (\S+) .* portNumber=(\d+)", said.replace("\n", " ")).groups()
 
     def query(sql):
@@ -91,7 +96,7 @@ def fetch_a_table_from_a_copy(owner, moment):
     escape = f"copy (select 1) to '{VOLUME}/db/data/escaped'"
     superuser = ("runuser", "-u", "postgres", "--", "psql", "-h", socket, "-p", port, "-c", escape)
     assert "Read-only" in owner.lab.run(node, *superuser, check=False).stderr
-    owner.type("muster data cleanup --cluster db")
+    owner.type(read_recipe("data cleanup"))
     assert owner.lab.run(node, "test", "-e", socket, check=False).returncode
 
 
@@ -101,7 +106,7 @@ def undo_from_a_workstation_that_is_lost(owner):
         return owner.lab.outside(*query, check=False).stdout.strip() == "t"
 
     owner.type(
-        "muster data undo --cluster db --yes 2> progress &"
+        f"{read_recipe('data undo')} --yes 2> progress &"
         " until grep -q 'restoring a backup' progress; do kill -0 $!; sleep 0.5; done;"
         " kill -KILL $!"
     )
@@ -137,7 +142,7 @@ def test_database_grows_is_restored_and_outlives_its_nodes_without_a_login(creat
     fetch_a_table_from_a_copy(owner, moment)
 
     began = time.time()
-    owner.type(f"muster data restore --cluster db --time {moment}")
+    owner.type(read_recipe("--point", moment))
     restored = time.time()
     assert owner.sql("select count(*) from orders") == "1000"
     owner.assert_rows(commits, without=(intact - 1, began, restored))
