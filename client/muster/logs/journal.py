@@ -12,7 +12,7 @@ from muster_api.json_fields import Document, decode
 POSTGRESQL = ("--identifier=postgresql", "--identifier=muster-postgresql")
 _FIELDS = "--output-fields=MESSAGE,SYSLOG_IDENTIFIER,_COMM,_PID"
 _SEARCHED = 30_000  # entries, for those of Pacemaker and the agents
-_DAEMONS = re.compile(r"pacemaker-(execd|controld|remoted|fenced)|muster-.*")
+_DAEMONS = re.compile(r"pacemaker-(execd|controld|remoted|fenced)|muster-(?!operate).*")
 _ROUTINE = re.compile(r"notice: (Initiating|Requesting local|Result of notify .*: ok$)")
 
 

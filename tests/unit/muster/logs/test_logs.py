@@ -141,6 +141,12 @@ def test_group_has_its_units_agents_and_results_in_order_of_time(node):
     assert node.messages("nginx.service") == node.messages("web")
 
 
+def test_log_does_not_end_with_the_command_that_reads_it(node):
+    node.write("unit")
+    node.write("runs muster logs --lines=1 -- web", "muster-operate", _TRANSPORT="syslog")
+    assert node.messages("web", "-n", "1") == ["unit"]
+
+
 def test_timer_has_the_log_of_its_service(node):
     node.write("ran", "job")
     assert node.messages("job") == ["ran"]
