@@ -122,6 +122,57 @@ def standby_that_somebody_has_promoted_is_not_elected_after_the_next_primary_eit
     assert scene.world.has_all_commits(scene.a.database)
 
 
+def promote_by_hand(scene, *, in_batch=False):
+    """Leave b down, on a timeline of its own that is longer, and lacks the last commit."""
+    scene.halt()
+    scene.world.check_primary = lambda _: None
+    scene["b"].request_promotion()
+    scene.kernel.sleep(1)
+    scene.b.postmaster.has_batch = in_batch
+    for _ in range(6):
+        scene.b.postmaster.checkpoint()
+    scene["b"].kill()
+    scene.commit()
+
+
+@story
+def standby_that_somebody_has_promoted_gets_no_vote_by_its_silence(scene):
+    promote_by_hand(scene)
+    scene["a"].stop(10)
+    scene["a"].start()
+    scene.kernel.sleep(1)
+    assert scene.act("c", "promote") == ocf.SUCCESS
+    scene["b"].start()
+    scene.c.power_off()
+    scene.kernel.sleep(15)
+    assert scene.act("b", "promote") == ocf.ERR_GENERIC
+    assert scene.act("a", "promote") == ocf.SUCCESS
+    assert scene.world.has_all_commits(scene.a.database)
+
+
+@story
+def standby_that_somebody_has_promoted_is_not_elected_while_it_is_closed(scene):
+    promote_by_hand(scene, in_batch=True)
+    scene["b"].start()
+    scene.a.power_off()
+    scene.kernel.sleep(15)
+    assert scene["b"].is_closed
+    assert scene.act("b", "promote") == ocf.ERR_GENERIC
+
+
+@story
+def standby_that_somebody_has_promoted_is_not_elected_beside_a_closed_one(scene):
+    promote_by_hand(scene)
+    faults.run_batch(scene.world, scene.a)
+    scene.kernel.sleep(1)
+    scene["b"].start()
+    scene.a.power_off()
+    assert scene.act("c", "stop") == scene.act("c", "start") == ocf.SUCCESS
+    scene.kernel.sleep(30)
+    assert scene["c"].is_closed
+    assert scene.act("b", "promote") == ocf.ERR_GENERIC
+
+
 @story
 def candidate_that_was_catching_up_does_not_overwrite_the_record_of_a_restore(scene):
     def commit_restore(server):

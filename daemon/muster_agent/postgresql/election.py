@@ -81,6 +81,20 @@ def _is_off_record(server: Server, record: Record, name: str, known: dict[str, P
     return any(rules.has_diverged(each, known[name], history) for each in on_record)
 
 
+def combine(
+    server: Server, record: Record, queried: dict[str, Position], published: dict[str, Position]
+) -> dict[str, Position]:
+    """Return the positions that count, now that those of closed servers can be compared too."""
+    heard, astray = published | queried, set[str]()
+    if published and any(each.timeline == record.timeline for each in heard.values()):
+        astray = {name for name in heard if _is_off_record(server, record, name, heard)}
+    queried, published = (
+        {name: each for name, each in given.items() if name not in astray}
+        for given in (queried, published)
+    )
+    return rules.attainable(server.node, queried, published)
+
+
 def obstacles(
     pacemaker: Pacemaker, view: View, record: Record, known: dict[str, Position]
 ) -> set[str]:
@@ -185,7 +199,7 @@ def _gather(
             if node not in queried and server.is_opening:
                 answers |= _read_own_position(server)
                 awaited |= {node} - answers.keys()
-            known = rules.attainable(node, queried, answers)
+            known = combine(server, record, queried, answers)
         is_late = server.runtime.monotonic() > began + (_INQUIRY if awaited else _PATIENCE)
         missing = obstacles(pacemaker, view, record, known)
         # The override gives up only on those that do not answer.

@@ -164,9 +164,11 @@ def promoted(
     """Return the record once a candidate has caught up. `generation` is an unused one."""
     own = positions[node]
     abandons = missing_holders(record, node, positions)
-    # A demoted primary is still restarting, and the next commit may need it.
     others = (record.holders & {*positions, *(() if abandons else online)}) - {node}
     is_alone = not others and min_copies == 1 and not record.is_new
+    # A demoted primary is still restarting, and the next commit may need it. A silent standby may
+    # have been promoted by hand, to the number that is taken now, so it votes once it streams.
+    others &= {*positions, record.primary}
     return replace(
         record,
         generation=generation if abandons else record.generation,

@@ -403,7 +403,7 @@ class Standby:
             return self._reported or report("current")
         published = inquiry.read_positions(pacemaker, view, record)
         published |= {node: on_disk} if on_disk else {}
-        known = rules.attainable(node, queried, published)
+        known = election.combine(self._server, record, queried, published)
         missing = election.obstacles(pacemaker, view, record, known)
         ahead = missing & {*published, *queried} - known.keys()
         if not missing and node in queried:

@@ -56,6 +56,8 @@ def assert_takes_over(agents, successor, others, rows):
     assert agents.record.generation == generation
     everyone = (successor, *others)
     agents.monitor_until(lambda: all(agents.rows(each) == rows for each in others), *everyone)
+    # A standby that the election has not heard gets its vote from a monitor of the primary.
+    agents.monitor_until(lambda: len(agents.record.voters.names) == len(others), *everyone)
     agents.commit(successor, 99)
     agents.monitor_until(lambda: not any(agents.cib.glob(f"?.{WAL_END}")), *everyone)
     assert not any(agents.cib.glob(f"?.{WAL_QUESTION}"))
