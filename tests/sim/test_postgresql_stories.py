@@ -3,11 +3,12 @@
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, election, replay
+from muster_agent.postgresql import configuration, election, replay, startup, storage
+from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.pacemaker import NEVER, OVERRIDE
-from muster_agent.postgresql.rules import Position, Record
+from muster_agent.postgresql.rules import Position, Record, format_lsn
 from muster_sim.postgresql import faults
-from muster_sim.postgresql.database import RUN
+from muster_sim.postgresql.database import RUN, name_history
 from muster_sim.postgresql.node import patched
 from muster_sim.postgresql.scene import Scene
 
@@ -261,6 +262,27 @@ def nobody_copies_after_a_promotion_has_failed_with_its_history_written(scene):
     scene.cluster.prefer(None)
     scene.life.await_health()
     assert not scene.world.counts["copies"]
+
+
+@story
+def job_of_an_earlier_release_that_waits_for_an_abandoned_timeline_is_replaced(scene):
+    scene.halt()
+    assert scene.act("b", "stop") == scene.act("b", "start") == ocf.SUCCESS
+    server, (timeline, lsn) = scene["b"], scene.b.database.end
+    server.markers.job(Task.JOIN).stop()
+    history = f"{timeline}\t{format_lsn(lsn)}\tno recovery target specified\n".encode()
+    contents = scene.b.files.contents
+    scene.b.files.put(name_history(timeline + 1), contents[name_history(timeline)] + history)
+    configuration.write_replication(server, "a")
+    startup.start(server, reads_archive=False)
+    server.markers.job(Task.JOIN).start(lambda: scene.kernel.sleep(1e6))
+    (server.directory / "staging").mkdir()
+    assert scene.act("b", "monitor") == ocf.SUCCESS
+    scene.kernel.sleep(30)
+    assert not scene.b.postmaster.is_streaming  # a copy is not interrupted
+    storage.clear_staging(server, {})
+    assert scene.act("b", "monitor") == ocf.SUCCESS
+    scene.wait(lambda: scene.b.postmaster and scene.b.postmaster.is_streaming)
 
 
 @story

@@ -215,6 +215,10 @@ class Instance:
         due = jobs.find_due(self._mode, vitals, ascii(self._given), stamps, now)
         for task, subject in due.items():
             if task is Task.JOIN:
+                # That of 0.4.0 waits for good behind the history of a failed promotion.
+                is_copying = (self._server.directory / "staging").exists()
+                if self._markers.has_old_joiner and not vitals.replication and not is_copying:
+                    self._joining.stop()
                 self._joining.start(self._join)
                 continue
             with suppress(OSError):  # a full /run is no failure of the database
@@ -285,6 +289,8 @@ class Instance:
     def _join(self) -> None:
         from muster_agent.postgresql.standby import Standby
 
+        with suppress(OSError):
+            self._markers.mark_joiner()
         Standby(self._server).run()
 
     def _probe(self) -> None:

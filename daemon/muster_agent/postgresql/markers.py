@@ -18,6 +18,7 @@ from muster_agent.postgresql.runtime import Runtime
 
 _PROMOTED, _ELECTED, _FOLLOWING = "promoted", "elected", "following"
 _CHANGING, _UNRESPONSIVE, _YIELDING = "changing", "unresponsive", "yielding"
+_JOINER = "joiner"
 _HEAD_START = 2.0  # seconds for which a primary is new
 _IN_PLACE = 300.0  # seconds for which a primary may be silent while it restarts for its settings
 
@@ -150,6 +151,15 @@ class Markers:
     def job(self, task: Task) -> Job:
         """Return the job for a task, running or not."""
         return self.runtime.job(self.folder / task.lock)
+
+    def mark_joiner(self) -> None:
+        """Note that a release after 0.4.0 runs the standby's job."""
+        (self.folder / _JOINER).touch()
+
+    @property
+    def has_old_joiner(self) -> bool:
+        """Whether the standby's job runs, and was started before the upgrade."""
+        return not (self.folder / _JOINER).exists() and self.job(Task.JOIN).is_running
 
     def read_stamps(self) -> dict[Task, Stamp]:
         """Return the stamps of the periodic jobs that have completed a run."""
