@@ -46,14 +46,18 @@ class RingId:
             self.prepare()
             _exchange(max(files, key=lambda file: file.stat().st_mtime_ns), self._spare)
             self._raise_parked(_read_number(self._spare))
-        if (used := _read_number(self._in_memory)) + LEAD // 2 > _read_number(self._spare):
-            self._raise_parked(used)
+        self._keep_lead()
 
     def restore(self) -> None:
         """Let Corosync write to its disk again."""
         for file in self._list_files():
             if file.is_symlink() and self._spare.is_file() and not self._spare.is_symlink():
+                self._keep_lead()  # a start of Corosync has used it up
                 _exchange(file, self._spare)
+
+    def _keep_lead(self) -> None:
+        if (used := _read_number(self._in_memory)) + LEAD // 2 > _read_number(self._spare):
+            self._raise_parked(used)
 
     def _list_files(self) -> list[Path]:
         return list(self._folder.glob("ringid_[0-9]*"))

@@ -140,6 +140,15 @@ def test_ring_id_is_in_memory_while_the_disk_is_full_and_never_falls(node):
     assert number_in(node.ring) > number
 
 
+def test_ring_id_does_not_fall_if_a_boot_has_made_room(node):
+    node.turn(ROOMY)
+    node.turn(FULL)
+    used = number_in(node.ring.with_name(ring_id.SPARE)) + 8
+    node.store(used)
+    node.turn(ROOMY)
+    assert number_in(node.ring) >= used
+
+
 def test_ring_id_stays_on_the_disk_if_run_is_full_too(node):
     node.turn(FULL, run=FULL)
     assert not node.ring.is_symlink()
