@@ -46,6 +46,7 @@ class Standing:
     has_resources: bool = False
     serving: bool = False
     has_peers: bool = False
+    is_rejoining: bool = False  # started after a fatal error, with its resources still active
 
 
 @dataclass(frozen=True)
@@ -70,6 +71,7 @@ class Memory:
     pauses: Mapping[str, Pause] = field(default_factory=dict)  # of the other kinds of restart
     standing: Standing = Standing()
     quorate_since: float | None = None  # during a fault
+    is_pending: bool = False  # it is rejoining, and peers with quorum may have seen it do so
 
 
 @dataclass(frozen=True)
@@ -86,9 +88,9 @@ class Decision:
 
 def decide(memory: Memory, seen: Observation) -> Decision:
     """Return the decision for a new observation."""
-    if _may_have_been_fenced(memory.standing, seen):
+    if _may_have_been_fenced(memory.standing, seen) or _has_left_while_pending(memory, seen):
         seen = replace(seen, fault=Fault.FENCED)
-    memory = _updated(memory, seen)
+    memory = replace(_updated(memory, seen), is_pending=_is_pending(memory, seen))
     if seen.fault is Fault.FENCED:
         return _reboot(memory, seen)
     lasted = seen.now - memory.since
@@ -109,6 +111,8 @@ def decide(memory: Memory, seen: Observation) -> Decision:
         return decision
     if remedy is Remedy.START_COROSYNC and is_paused(memory, COROSYNC, seen.now):
         return decision
+    if seen.fatal and memory.standing.has_resources:
+        memory = replace(memory, standing=replace(memory.standing, is_rejoining=True))
     return replace(decision, memory=_after(memory, remedy, seen.now), remedy=remedy)
 
 
@@ -157,6 +161,33 @@ def _may_have_been_fenced(standing: Standing, seen: Observation) -> bool:
         return False
     is_unexplained = seen.fatal and not seen.has_other_cause
     return is_unexplained or (seen.options.fabric_fencing and standing.has_resources)
+
+
+def _is_pending(memory: Memory, seen: Observation) -> bool:
+    if not memory.standing.is_rejoining:
+        return False
+    if (ring := seen.ring) is None:
+        return memory.is_pending
+    signals = seen.peer_signals.items()
+    working = {peer for peer, one in signals if one in {Signal.OK, Signal.RESTARTED}}
+    votes = ring.total - sum(count for node, count in ring.votes.items() if node not in working)
+    return bool(working) and (memory.is_pending or votes >= ring.quorum)
+
+
+def _has_left_while_pending(memory: Memory, seen: Observation) -> bool:
+    """Return True if the peers may take this node for cleanly stopped, and start its resources.
+
+    A new DC fences a node that it has never seen, and waits for one that is only in the ring. If
+    that one leaves before it has joined, nobody fences it (unpack.c).
+    """
+    if not (memory.is_pending and memory.standing.is_rejoining):
+        return False
+    if holds.reason(Action.REBOOT_UNCERTAIN, seen.options.activities) is not None:
+        return False
+    if (ring := seen.ring) is None:
+        return COROSYNC in seen.silent
+    # Peers that leave the ring while their machines respond have probably failed again.
+    return (not ring.quorate or len(ring.votes) == 1) and not seen.reaches_majority
 
 
 def _awaits_quorum(memory: Memory, seen: Observation) -> bool:

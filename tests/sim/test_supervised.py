@@ -5,7 +5,9 @@ import pytest
 from muster_common.safety import holds
 from muster_common.safety.activity import Kind
 from muster_common.safety.holds import Action
+from muster_sim.supervised.cib import Member
 from muster_sim.supervised.life import live, new_life
+from muster_sim.supervised.world import TOKEN
 from muster_supervisor import own_fence, rules
 
 
@@ -238,6 +240,30 @@ def test_vote_of_a_peer_that_is_about_to_end_does_not_start_the_holder(monkeypat
     assert interruptions(script) == []
     monkeypatch.setattr(rules, "QUORUM_HOLDS", 0.0)
     assert interruptions(script) != []
+
+
+def test_holder_that_leaves_before_it_has_joined_again_is_no_second_writer():
+    def script(life, a, b, c):
+        world = life.world
+        memory_returns_after(30, 60, 60)(life, a, b, c)
+        life.clock.sleep(65)
+        life.clock.wait(lambda: world.is_ready(b) and world.is_ready(c), 50)
+        assert (a.ended, world.cib.members["a"].state) == ("error", "pending")
+        life.referee.reboots = lambda _: None
+        world.leave_ring(a)
+        life.clock.sleep(TOKEN - 1)
+        world.cib.members["a"] = Member()  # Pacemaker does not fence a pending node that leaves
+
+    assert interruptions(script) == ["a is off"]
+
+
+def test_second_shortage_after_the_recovery_interrupts_no_service():
+    def script(life, *nodes):
+        for _ in range(2):
+            memory_returns_after(30, 60, 60)(life, *nodes)
+            life.clock.sleep(200)
+
+    assert interruptions(script) == []
 
 
 def test_holder_that_has_memory_last_costs_one_failover():

@@ -26,6 +26,7 @@ from muster_supervisor.view_doubt import ViewDoubt
 from muster_supervisor.view_lag import ViewLag
 
 ALERT = 3.0  # seconds between turns while a peer hangs: its kill depends on this node's verdict
+PENDING = 1.0  # the same while this node could leave the ring without being fenced
 LAG = 15.0  # seconds; crm_mon itself delays a change by two
 NOTICE = 1.5  # seconds for musterd to log a kill; this node may be fenced for it
 LAST_PROBE = 0.5  # seconds for the daemons to avert a kill
@@ -81,6 +82,8 @@ class StackWatch(Duty):
                 self._lag.reset()
                 self._repair(Fault.VIEW_STALE, Remedy.KILL, WATCH[1])
         self._save()
+        if self._memory.is_pending and seen.ring is not None:
+            return PENDING
         # Nodes with a common fault start together, or the first ones would fence the last.
         is_common = decision.hold in {Hold.SHARED_MEMORY, Hold.PEERS_DOWN}
         is_alert = is_common or decision.remedy is Remedy.START_COROSYNC or is_in_doubt
@@ -102,7 +105,8 @@ class StackWatch(Duty):
             suspended=any(process.suspended for process in processes),
             relieves_peers=self._relieves_peers(seen),
             lacks_memory=lacks_memory,
-            reaches_majority=bool(seen.fault) and self._reaches_majority(),
+            reaches_majority=bool(seen.fault or self._memory.is_pending)
+            and self._reaches_majority(),
         )
         return rules.decide(self._memory, examined)
 
@@ -166,6 +170,7 @@ class StackWatch(Duty):
                 has_resources=successor.runs_resources(status, name)
                 or (outdated and known.has_resources),
                 serving=name in successor.serving_nodes(status) or (outdated and known.serving),
+                is_rejoining=outdated and known.is_rejoining,
             )
 
     def _change_standing(self, **fields: bool) -> None:

@@ -266,6 +266,34 @@ def test_pacemaker_does_not_wait_for_peers_that_are_gone_or_cannot_fence(change)
     assert remedies((seen, 30), standing=SERVING) == {20: Remedy.START}
 
 
+DOWN = replace(ENDED, silent=("corosync",))
+PENDING = replace(ENDED, ring=WHOLE, signals={1: Signal.RESTARTED, 3: Signal.OK})
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "reboots"),
+    [
+        (PENDING, DOWN, True),
+        (PENDING, replace(ENDED, ring=ALONE, reaches_majority=False), True),
+        (PENDING, replace(ENDED, ring=ALONE), False),  # the peers have failed again
+        (PENDING, ENDED, False),  # only the query has failed
+        (PENDING, replace(DOWN, options=Options(maintenance=True)), False),
+        (replace(PENDING, signals={1: Signal.OK, 3: Signal.HUNG}), DOWN, False),
+    ],
+)
+@pytest.mark.parametrize("seconds", [10, 70], ids=["waiting", "starting"])
+def test_holder_that_leaves_working_peers_before_it_has_joined_is_rebooted(
+    before, after, reboots, seconds
+):
+    periods = (DOWN, 30), (before, seconds), (after, 10)
+    assert (Remedy.REBOOT in remedies(*periods, standing=SERVING).values()) is reboots
+    assert Remedy.REBOOT not in remedies(*periods, standing=IDLE).values()
+
+
+def test_holder_whose_corosync_ends_before_those_of_its_peers_is_not_rebooted():
+    assert remedies((PENDING, 10), (DOWN, 10), standing=SERVING) == {}
+
+
 def test_hung_replica_is_not_restarted_into_a_cluster_without_quorum():
     seen = replace(HUNG, ring=ALONE, reaches_majority=True)
     assert hold_of(seen, standing=replace(IDLE, has_resources=True)) is Hold.PEERS_DOWN
