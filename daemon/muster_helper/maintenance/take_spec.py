@@ -93,7 +93,8 @@ def _take(found: Snapshot, cluster: str, *, is_remote: bool) -> Iterator[str]:
     if cib.spec_offer(found.again().cib) != offer:  # it was withdrawn during that wait
         return
     host.reach("take-spec:middle")
-    spec_file.write(host, offer.content, backup=own != offer.seen)  # it may have been edited
+    is_edited = digest(spec_file.read(host)) != offer.seen  # also during that wait
+    spec_file.write(host, offer.content, backup=is_edited)
     _publish_digest(host, offer.new)
     yield f"{path} is the one that root has spread"
 

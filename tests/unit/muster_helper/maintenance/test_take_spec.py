@@ -111,6 +111,19 @@ def test_member_that_reports_a_moment_later_is_awaited(node, monkeypatch, is_wit
     assert node.paths.spec.read_bytes() == (before if is_withdrawn else NEW)
 
 
+def test_edit_during_the_wait_for_a_member_is_backed_up(node, monkeypatch):
+    seen, edited = offer(node), b"# an administrator's edit\n"
+
+    def report(*_):
+        node.held[OTHER] = seen
+        return node.paths.spec.write_bytes(edited)
+
+    monkeypatch.setattr(take_spec.polling, "pause", report)
+    take(node.host(), ASKED)
+    assert node.paths.spec.read_bytes() == NEW
+    assert edited in [file.read_bytes() for file in node.paths.spec.parent.glob("muster.toml?*")]
+
+
 def test_locally_changed_file_is_not_replaced(node: Telling) -> None:
     node.held[OTHER] = offer(node)
     node.paths.spec.write_bytes(changed := b'[cluster]\nname = "web"\n')
