@@ -168,10 +168,17 @@ def _is_pending(memory: Memory, seen: Observation) -> bool:
         return False
     if (ring := seen.ring) is None:
         return memory.is_pending
-    signals = seen.peer_signals.items()
-    working = {peer for peer, one in signals if one in {Signal.OK, Signal.RESTARTED}}
-    votes = ring.total - sum(count for node, count in ring.votes.items() if node not in working)
-    return bool(working) and (memory.is_pending or votes >= ring.quorum)
+    working = _find_peers(seen, Signal.OK, Signal.RESTARTED)
+    return bool(working) and (memory.is_pending or _have_quorum(ring, working))
+
+
+def _find_peers(seen: Observation, *signals: Signal) -> set[int]:
+    return {peer for peer, signal in seen.peer_signals.items() if signal in signals}
+
+
+def _have_quorum(ring: Ring, members: set[int]) -> bool:
+    others = sum(votes for node, votes in ring.votes.items() if node not in members)
+    return ring.total - others >= ring.quorum
 
 
 def _has_left_while_pending(memory: Memory, seen: Observation) -> bool:
@@ -186,8 +193,7 @@ def _has_left_while_pending(memory: Memory, seen: Observation) -> bool:
         return False
     if (ring := seen.ring) is None:
         return COROSYNC in seen.silent
-    # Peers that leave the ring while their machines respond have probably failed again.
-    return (not ring.quorate or len(ring.votes) == 1) and not seen.reaches_majority
+    return not ring.quorate or len(ring.votes) == 1
 
 
 def _awaits_quorum(memory: Memory, seen: Observation) -> bool:
@@ -195,7 +201,9 @@ def _awaits_quorum(memory: Memory, seen: Observation) -> bool:
 
     The peers run, so they probably have the same fault. If they have quorum, they fence this node.
     """
-    since = memory.quorate_since
+    since, restarted = memory.quorate_since, _find_peers(seen, Signal.RESTARTED)
+    if seen.ring and restarted and _have_quorum(seen.ring, {seen.ring.own_id, *restarted}):
+        return False  # their votes last, and until it has joined they would not fence it
     has_quorum = since is not None and (not seen.fatal or seen.now - since >= QUORUM_HOLDS)
     is_waiting_safe = seen.reaches_majority and seen.options.fencing
     return memory.standing.has_resources and is_waiting_safe and not has_quorum

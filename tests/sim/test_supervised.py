@@ -1,5 +1,7 @@
 """The real supervisors amid faults and planned work; and what goes wrong without each hold."""
 
+from dataclasses import replace
+
 import pytest
 
 from muster_common.safety import holds
@@ -242,7 +244,12 @@ def test_vote_of_a_peer_that_is_about_to_end_does_not_start_the_holder(monkeypat
     assert interruptions(script) != []
 
 
-def test_holder_that_leaves_before_it_has_joined_again_is_no_second_writer():
+def test_holder_that_leaves_before_it_has_joined_again_is_no_second_writer(monkeypatch):
+    awaits = rules._awaits_quorum  # without the peers' signals, it stays pending for a minute
+    monkeypatch.setattr(
+        rules, "_awaits_quorum", lambda memory, seen: awaits(memory, replace(seen, signals={}))
+    )
+
     def script(life, a, b, c):
         world = life.world
         memory_returns_after(30, 60, 60)(life, a, b, c)

@@ -105,8 +105,7 @@ class StackWatch(Duty):
             suspended=any(process.suspended for process in processes),
             relieves_peers=self._relieves_peers(seen),
             lacks_memory=lacks_memory,
-            reaches_majority=bool(seen.fault or self._memory.is_pending)
-            and self._reaches_majority(),
+            reaches_majority=bool(seen.fault) and self._reaches_majority(),
         )
         return rules.decide(self._memory, examined)
 

@@ -275,7 +275,7 @@ PENDING = replace(ENDED, ring=WHOLE, signals={1: Signal.RESTARTED, 3: Signal.OK}
     [
         (PENDING, DOWN, True),
         (PENDING, replace(ENDED, ring=ALONE, reaches_majority=False), True),
-        (PENDING, replace(ENDED, ring=ALONE), False),  # the peers have failed again
+        (PENDING, replace(ENDED, ring=ALONE), True),  # only Corosync's port may be blocked
         (PENDING, ENDED, False),  # only the query has failed
         (PENDING, replace(DOWN, options=Options(maintenance=True)), False),
         (replace(PENDING, signals={1: Signal.OK, 3: Signal.HUNG}), DOWN, False),
@@ -288,6 +288,12 @@ def test_holder_that_leaves_working_peers_before_it_has_joined_is_rebooted(
     periods = (DOWN, 30), (before, seconds), (after, 10)
     assert (Remedy.REBOOT in remedies(*periods, standing=SERVING).values()) is reboots
     assert Remedy.REBOOT not in remedies(*periods, standing=IDLE).values()
+
+
+@pytest.mark.parametrize(("signal", "starts"), [(Signal.RESTARTED, True), (Signal.OK, False)])
+def test_holder_joins_restarted_peers_at_once(signal, starts):
+    periods = (DOWN, 30), (replace(PENDING, signals={1: signal}), 10)
+    assert (Remedy.START in remedies(*periods, standing=SERVING).values()) is starts
 
 
 def test_holder_whose_corosync_ends_before_those_of_its_peers_is_not_rebooted():
