@@ -110,7 +110,6 @@ def test_readme_ends_in_a_passed_drill_and_a_new_image_rolls_with_one_move(tmp_p
             wait_until(lab, visits.answers, "nginx answers", 30)
 
 
-@pytest.mark.soak
 def test_quick_start_of_postgresql_ends_in_a_passed_drill(tmp_path):
     with drilled(tmp_path, "docs/quickstart.md", "postgresql", postgresql.PACKAGES) as (lab, _):
         assert denied(lab) == set()
