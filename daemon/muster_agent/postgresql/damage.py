@@ -23,6 +23,7 @@ _DAMAGE = re.compile(
     r").*)"
 )
 _NO_LOCATION = re.compile(r'FATAL:  directory "(/.*)" does not exist')
+_NO_SEGMENT = re.compile(r"FATAL:  requested WAL segment pg_wal/([0-9A-F]{24}) has already been")
 
 
 def in_log(text: str) -> str:
@@ -42,7 +43,15 @@ def find_missing_location(server: Server) -> Path | None:
     return next((each for each in locations if not os.path.lexists(each)), None)
 
 
+def find_missing_segment(server: Server) -> str:
+    """Return the segment in which replay has last looked in vain for a prepared transaction."""
+    names: list[str] = _NO_SEGMENT.findall(_read_log(server))
+    return names[-1] if names else ""
+
+
 def _read_log(server: Server) -> str:
     since = max(server.runtime.wall() - _RECENT, (server.data / "PG_VERSION").stat().st_ctime)
     query = ("--identifier=postgresql", f"--since=@{since:.0f}", "--output=cat", "--lines=1000")
-    return programs.run(["journalctl", *query], 10).stdout
+    # With --since and without --reverse, systemd 252 prints the oldest of those lines.
+    lines = programs.run(["journalctl", "--reverse", *query], 10).stdout.splitlines()
+    return "\n".join(reversed(lines))

@@ -23,6 +23,7 @@ from muster_agent.postgresql import (
     storage,
     strays,
     tablespaces,
+    timelines,
     wal,
     wal_end,
 )
@@ -240,6 +241,8 @@ class Standby:
             # Only a restore needs instance metadata now; the primary configures it again.
             with suppress(*((OSError,) if record.timeline else ())):
                 archive.configure()
+        if record.timeline == 0:  # a monitor may have seen the last failure before its job did
+            self._supply_missing()
         configuration.write_replication(server, record.primary)
         try:
             startup.start(server, reads_archive=record.timeline == 0)
@@ -264,10 +267,8 @@ class Standby:
         return self._replace(self._rebuild.rewind, record)
 
     def _fail(self, why: object, primary: State | None) -> str:
-        """End the job, unless a new directory or a copy would cure the server's failure."""
-        # Without a primary, as in a restore, only the WAL knows of a new tablespace.
-        if (location := damage.find_missing_location(self._server)) is not None:
-            storage.prepare_locations(self._server, {"": location})
+        """End the job, unless a missing file or a copy would cure the server's failure."""
+        if self._supply_missing():
             self._has_run = self._is_opening = False
             return COPYING
         # After a copy by this job, Pacemaker's pauses come before the next one.
@@ -276,6 +277,14 @@ class Standby:
         log(f"{self._server.resource}: the data is damaged: {error}")
         self._is_damaged = True
         return COPYING
+
+    def _supply_missing(self) -> bool:
+        # Without a primary, as in a restore, only the WAL knows of a new tablespace.
+        if (location := damage.find_missing_location(self._server)) is not None:
+            storage.prepare_locations(self._server, {"": location})
+            return True
+        segment = damage.find_missing_segment(self._server)
+        return bool(segment) and timelines.supply_last_segment(self._server.data, segment)
 
     def _follow(self, record: Record, state: State, primary: State) -> str | None:
         server = self._server

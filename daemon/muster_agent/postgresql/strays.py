@@ -6,7 +6,7 @@ A standby aims at the newest timeline that it has a history of, and then follows
 import re
 from pathlib import Path
 
-from muster_agent.postgresql import rules, wal, wal_end
+from muster_agent.postgresql import rules, timelines, wal, wal_end
 from muster_agent.postgresql.programs import as_postgres, log, output
 from muster_agent.postgresql.server import Server
 
@@ -38,5 +38,7 @@ def remove(server: Server, source: wal.Source) -> bool:
         return True
     for number, path in find(server, source, end.position.timeline).items():
         log(f"{server.resource}: removing the history of the abandoned timeline {number}")
-        output(as_postgres(["rm", "-f", "--", path], 30))
+        # The server's search would end at a number that only this timeline has skipped.
+        skipped = timelines.list_skipped(server.data, number)
+        output(as_postgres(["rm", "-f", "--", *skipped, path], 30))
     return not has_namesake(server, source, end.position.timeline)

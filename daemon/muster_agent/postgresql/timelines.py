@@ -8,6 +8,7 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import cached_property
+from itertools import takewhile
 from pathlib import Path
 from typing import NamedTuple
 
@@ -83,11 +84,39 @@ def reserve(data: Path, numbers: Iterable[int]) -> None:
         output(as_postgres(["touch", "--", *paths], 30))
 
 
+def list_skipped(data: Path, timeline: int) -> list[Path]:
+    """Return the reservations just below a timeline, the lowest first."""
+    paths = (data / "pg_wal" / name_history(number) for number in range(timeline - 1, 1, -1))
+    return sorted(takewhile(lambda path: path.exists() and not path.stat().st_size, paths))
+
+
 def release(data: Path) -> None:
     """Remove what a failed promotion has reserved, or the server refuses to start."""
     newest = read_newest(data).timeline
     if unused := [path for path in _list_histories(data) if parse_timeline(path.name) > newest]:
         output(as_postgres(["rm", "-f", "--", *unused], 30))
+
+
+def supply_last_segment(data: Path, name: str) -> bool:
+    """Copy a timeline's last segment from its successor, which begins with the same records.
+
+    Replay from an archive fetches only the successor's. But at the checkpoint that follows a
+    restore, PostgreSQL reads the open prepared transactions under the former name.
+
+    Returns:
+        False if the segment exists, or no timeline of the history continues it.
+    """
+    history, wal, timeline = read_newest(data), data / "pg_wal", parse_timeline(name)
+    later = (each for each in (*history.ends, history.timeline) if each > timeline)
+    sources = [path for each in later if (path := wal / f"{each:08X}{name[8:]}").exists()]
+    if (wal / name).exists() or timeline not in history.ends or not sources:
+        return False
+    incoming, done = wal / "muster-incoming", wal / f"archive_status/{name}.done"
+    output(as_postgres(["touch", "--", done], 30))  # the archive has another file of this name
+    output(as_postgres(["cp", "--", sources[0], incoming]))
+    output(as_postgres(["sync", "--", incoming, done.parent]))
+    output(as_postgres(["mv", "--", incoming, wal / name], 30))
+    return True
 
 
 def _list_histories(data: Path) -> list[Path]:

@@ -155,7 +155,9 @@ def _remove(node, words):
 
 def _read_journal(node, words):
     since = float(_find_option(words, "--since").lstrip("@"))
-    return "".join(f"{line}\n" for time, line in node.journal if time >= since - 1)
+    journal = reversed(node.journal) if "--reverse" in words else node.journal
+    lines = [f"{line}\n" for time, line in journal if time >= since - 1]
+    return "".join(lines[: int(_find_option(words, "--lines"))])  # as systemd 252 does
 
 
 _PROGRAMS = {

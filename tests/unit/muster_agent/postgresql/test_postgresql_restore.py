@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from muster_agent.postgresql import demotion, startup, storage
+from muster_agent.postgresql import damage, demotion, startup, storage
 from muster_agent.postgresql.archive import Archive, ArchiveError
 from muster_agent.postgresql.pacemaker import Pacemaker
 from muster_agent.postgresql.restore import copies, data_steps, restoration
@@ -100,6 +100,30 @@ def test_loss_of_all_nodes_does_not_return_to_a_backup_that_a_restore_has_left(
     monkeypatch.setattr(Archive, "maintain", lambda *_: None)  # no backup of the restored data
     assert operator.type("restore", "--point", "before-upgrade", "--yes") == Exit.OK
     assert agents.rows(replace_all_nodes(agents)) == [1]
+
+
+def test_archive_is_restorable_after_a_restore_with_a_prepared_transaction(
+    agents, operator, monkeypatch
+):
+    members = agents.members
+    monkeypatch.setattr(damage, "_read_log", lambda x: (members.root / f"{x.node}.log").read_text())
+    for each in (agents.b, agents.c, agents.a):
+        each.query("ALTER SYSTEM SET max_prepared_transactions = 2")
+        members.stop(each)
+        members.start(each, standby=each is not agents.a)
+    assert operator.type("snapshot") == Exit.OK
+    time.sleep(1)
+    agents.a.query("BEGIN; INSERT INTO public.t VALUES (1); PREPARE TRANSACTION 'open'")
+    moment = now()
+    insert(agents.a, 2)
+    assert operator.type("restore", "--time", moment, "--yes") == Exit.OK
+    agents.a.query("COMMIT PREPARED 'open'")
+    await_archive(agents.a)
+    restored = replace_all_nodes(agents)
+    assert agents.rows(restored) == [1]
+    insert(restored, 3)
+    restored.query("CHECKPOINT")
+    await_archive(restored)
 
 
 def cut_switch(agents, monkeypatch, member, owner, name, call):
