@@ -3,7 +3,7 @@
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, election, replay, startup, storage
+from muster_agent.postgresql import configuration, damage, election, replay, startup, storage
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.pacemaker import NEVER, OVERRIDE
 from muster_agent.postgresql.rules import Position, Record, format_lsn
@@ -305,6 +305,15 @@ def after_a_forced_promotion_only_a_node_with_other_wal_copies(scene):
         assert scene.act(name, "stop") == scene.act(name, "start") == ocf.SUCCESS
     scene.wait(lambda: len(scene.b.postmaster.senders) == 2)
     assert [node.database is data for node, data in kept.items()] == [False, True]
+
+
+@story
+def error_at_the_end_of_a_long_log_is_found(scene):
+    segment, server = "000000020000000000000007", scene["b"]
+    error = f"FATAL:  requested WAL segment pg_wal/{segment} has already been removed"
+    lines = [*["LOG:  restored log file"] * 2000, error]
+    scene.b.journal += [(server.runtime.wall(), line) for line in lines]
+    assert damage.find_missing_segment(server) == segment
 
 
 @pytest.mark.parametrize("script", STORIES)

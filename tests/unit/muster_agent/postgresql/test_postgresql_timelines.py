@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, primary, timelines
+from muster_agent.postgresql import configuration, primary, programs, timelines
 from muster_agent.postgresql.catalog import Backup, Catalog
 from muster_agent.postgresql.rules import Position
 from muster_agent.postgresql.timelines import History, Replacement
@@ -83,6 +83,21 @@ def test_timeline_that_inherits_an_older_restore_is_still_abandoned():
 def test_only_segments_of_the_own_history_close_a_gap(segments, own, missing):
     archived = catalog("1:255", segments, own)
     assert archived.find_missing(own, archived.backups[0].end) == missing
+
+
+def test_last_segment_comes_only_from_the_own_history_and_is_never_archived(tmp_path, monkeypatch):
+    monkeypatch.setattr(timelines, "as_postgres", lambda argv, *_: programs.run(argv, 30))
+    wal, names = tmp_path / "pg_wal", {n: History(n).name_segment(7, SIZE) for n in range(1, 5)}
+    (wal / "archive_status").mkdir(parents=True)
+    (wal / timelines.name_history(4)).write_text(history(4, (1, 7)).text)
+    (wal / names[3]).write_text("abandoned")
+    assert not timelines.supply_last_segment(tmp_path, names[1])
+    (wal / names[4]).write_text("own")
+    assert not timelines.supply_last_segment(tmp_path, names[2])
+    assert timelines.supply_last_segment(tmp_path, names[1])
+    assert (wal / names[1]).read_text() == "own"
+    assert (wal / f"archive_status/{names[1]}.done").exists()
+    assert not timelines.supply_last_segment(tmp_path, names[1])
 
 
 def test_missing_history_is_a_gap():
