@@ -93,4 +93,7 @@ def versions() -> str:
 
 def _journal(since: float, units: Sequence[str]) -> str:
     words = ("journalctl", "--utc", "--quiet", "--output=short-precise", f"--lines={LINES}")
-    return output(*words, f"--since=@{since:.0f}", *(f"--unit={unit}" for unit in units))
+    matches = [f"--unit={unit}" for unit in units]
+    text = output(*words, f"--since=@{since:.0f}", *matches)
+    # With --since, systemd 252 cuts off the newest entries instead of the oldest.
+    return output(*words, *matches) if len(text.splitlines()) >= LINES else text
