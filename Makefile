@@ -427,7 +427,7 @@ selinux: venv softdog-deps deb
 # Forms clusters and kills something at each point of each verb, a minute each.
 .PHONY: kill-matrix
 kill-matrix: venv lab-deps deb
-	MUSTER_ALL_CELLS=1 $(BIN)/pytest -v -m long tests/lab/kills/test_kill_matrix.py
+	MUSTER_ALL_CASES=1 $(BIN)/pytest -v -m long tests/lab/kills/test_kill_matrix.py
 
 # Upgrades a running cluster from the last release, or from OLDER=FILE, under a client.
 .PHONY: upgrade-from

@@ -1,15 +1,7 @@
-"""200 concurrent callers during a founding: all get a response, and memory stays bounded."""
-
-from collections.abc import Iterator
-
-import pytest
+"""The table and the verdict of `make bench-crowd`."""
 
 from muster_bench import crowd
 from muster_bench.crowd import ASKED, QUIET, SIDES, Crowded
-from muster_lab.client import CHECKOUT, Lab
-from muster_lab.image import newest_package
-
-ROOM = 70e6 / 2**20 + crowd.GROWTH  # MiB: an idle daemon's limit, plus the growth under load
 
 
 def rounds(quiet: float, asked: float, **changes: object) -> dict[str, list[Crowded]]:
@@ -34,22 +26,3 @@ def test_each_promise_is_held_against_the_figures() -> None:
     assert "30.0 MiB larger" in large
     [failed] = crowd.wrongs(rounds(40.0, 40.0, errors=("no answer",)))
     assert "1 calls failed, among them: no answer" in failed
-
-
-@pytest.fixture
-def lab() -> Iterator[Lab]:
-    lab = Lab("crowdtest")
-    yield lab
-    lab.down()
-
-
-@pytest.mark.lab
-@pytest.mark.long
-@pytest.mark.soak
-@pytest.mark.timeout(600)
-def test_no_status_call_fails_during_a_founding(lab: Lab) -> None:
-    """The seconds are `make bench-crowd`'s: one founding on a busy machine says nothing of them."""
-    found = crowd.run(lab, lab.prepare(package=newest_package(CHECKOUT)), SIDES[ASKED])
-    assert found.calls >= crowd.CROWD
-    assert found.errors == ()
-    assert found.memory < ROOM

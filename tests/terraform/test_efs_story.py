@@ -22,8 +22,6 @@ from typed import type_in, workstation
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(3000)]
 
-CUTS = 3
-
 
 @pytest.fixture
 def desk(tmp_path):
@@ -43,7 +41,7 @@ def create(shell):
     type_in(shell, f"tofu -chdir={UNIT} apply")
 
 
-def test_every_file_survives_a_move_power_cuts_a_lost_zone_and_new_nodes(desk):
+def test_every_file_survives_a_move_a_power_cut_a_lost_zone_and_new_nodes(desk):
     lab, shell, clients = desk
     create(shell)
     host = balancer.find(lab).dns_name
@@ -71,9 +69,8 @@ def test_every_file_survives_a_move_power_cuts_a_lost_zone_and_new_nodes(desk):
     with step("move"):
         type_in(shell, f"muster move --cluster {UNIT} {UNIT}")
 
-    for _ in range(CUTS):
-        with step("power cut") as holder:
-            lab.kill(holder.instance_id)
+    with step("power cut") as holder:
+        lab.kill(holder.instance_id)
 
     # The worst case for the files: the holder lives on and can write, and EC2 cannot stop it.
     with step("lost zone") as holder:

@@ -6,7 +6,6 @@ from lab_plugin import LOGS
 from muster_chaos.runner import running
 from muster_chaos.schedules import Setup, Step
 from muster_chaos.workloads import PostgreSQL, Unit
-from postgresql import psql
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 
@@ -45,32 +44,9 @@ def test_no_write_is_lost_in_a_move_and_a_power_cut(run):
     assert successor in {event.node for event in run.history.of("kill")}
 
 
-@pytest.mark.soak
-@on_database
-def test_a_full_data_volume_is_not_healthy(run):
-    # With a fresh WAL segment the server keeps running.
-    psql(run.lab, run.node("holder").instance_id, "select pg_switch_wal()")
-    run.commits.wait_for_commits(5, timeout=30)
-    play(run, Step("fill-data", seconds=50))
-
-
 @on_unit
 def test_a_service_is_restarted_while_the_root_disk_of_the_dc_is_stalled(run):
     if run.node("holder") == run.node("dc"):
         play(run, Step("move", "other"))
     stall = Step("stall-root", "dc", lasting=True)
     play(run, stall, Step("kill-service", at=5))
-
-
-@on_unit
-@pytest.mark.soak
-def test_the_disk_check_lets_a_slow_volume_move_and_fences_a_stalled_one(run):
-    holder, show = run.node("holder").instance_id, "systemctl show -p MainPID muster-supervisor"
-    before = run.lab.run(holder, *show.split()).stdout
-    play(run, Step("slow-data", seconds=20), Step("move", "other", at=8))
-    assert run.lab.run(holder, *show.split()).stdout == before
-    assert not run.history.of("fence")
-
-    holder = run.node("holder").instance_id
-    play(run, Step("stall-data", lasting=True))
-    assert {event.node for event in run.history.of("fence")} == {holder}

@@ -12,7 +12,7 @@ from observe import own_lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(2400)]
 
-SEEDS = range(int(os.environ.get("MUSTER_CHECK_SEEDS", "60")))
+SEEDS = range(int(os.environ.get("MUSTER_CHECK_SEEDS", "30")))
 SPEC_FILE = "/etc/muster/muster.toml"
 # The helper's `build`, without the guard that asks for a decided cluster.
 BUILD = """

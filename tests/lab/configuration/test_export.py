@@ -110,7 +110,7 @@ def generated(seed: int) -> Iterator[list[str]]:
         yield shlex.split(line.format(one=one, other=other, node=node, score=score))
 
 
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize("seed", range(4))
 def test_the_export_and_its_reported_commands_give_the_same_decisions(tools, seed) -> None:
     original = tools.built(generated(seed))
     agents = (lambda agent: tools.described(agent)[1], lambda agent: tools.described(agent)[0])

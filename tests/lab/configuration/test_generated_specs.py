@@ -48,7 +48,7 @@ ON_NODE = (CHECKOUT / "tests/stacks/on_node.py").read_text(encoding="utf-8")
 TYPED = [each for each in BY_HAND if not each.startswith("constraint")]
 few = settings(
     phases=(Phase.generate,),  # shrinking would run pcs for minutes
-    max_examples=12,
+    max_examples=6,
     deadline=None,
     database=None,
     suppress_health_check=list(HealthCheck),

@@ -1,33 +1,25 @@
 """A founding that is killed at any point converges to exactly one cluster, unaided."""
 
-import os
-import subprocess
-from hashlib import sha256
+from operator import attrgetter
 
 import pytest
 
+import rotation
 from muster_kills.cells import Cell, Victim, cells
 from muster_kills.proof import one_cluster
 from muster_kills.run import run, run_all_points
-from muster_lab.client import CHECKOUT, Lab
+from muster_lab.client import Lab
 from observe import decides, following, ids, leads, own_lab, steps, tags, wait_for
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
 
 SIZE = 3
-
-
-def choose_cells():
-    """Return a few cells for the gate and more for the soak, which depend on the commit."""
-    commit = subprocess.run(["git", "rev-parse", "HEAD"], cwd=CHECKOUT, capture_output=True).stdout
-    shuffled = sorted(cells(), key=lambda cell: sha256(commit + cell.key.encode()).digest())
-    in_gate = [next(cell for cell in shuffled if cell.victim is victim) for victim in Victim]
-    others = [cell for cell in shuffled if cell not in in_gate]
-    in_soak = others if "MUSTER_ALL_CELLS" in os.environ else others[:8]
-    return [
-        *(pytest.param(cell, id=cell.key) for cell in in_gate),
-        *(pytest.param(cell, id=cell.key, marks=pytest.mark.soak) for cell in in_soak),
-    ]
+KEY = attrgetter("key")
+CELLS = [
+    cell
+    for victim in Victim
+    for cell in rotation.choose([each for each in cells() if each.victim is victim], 1, KEY)
+]
 
 
 @pytest.fixture
@@ -36,7 +28,7 @@ def lab():
         yield started
 
 
-@pytest.mark.parametrize("cell", choose_cells())
+@pytest.mark.parametrize("cell", CELLS, ids=KEY)
 def test_killed_at_a_point(lab: Lab, cell: Cell) -> None:
     run(lab, cell)
 

@@ -1,7 +1,7 @@
 """Each of packaging/examples builds the cluster of a public guide, and so does its export.
 
-Real agents run if this machine has their dependencies; the others are stubs. Each example has its
-own lab: `-k nginx`.
+Real agents run if this machine has their dependencies; the others are stubs. tests/recorded has
+the commands of all examples. If those of one change, run it: `MUSTER_ALL_CASES=1` and `-k nginx`.
 """
 
 import json
@@ -15,6 +15,7 @@ import pytest
 
 import debian_packages
 import played_agents
+import rotation
 from cib_meaning import meaning
 from example_specs import with_distribution_agent
 from muster.client import goals
@@ -161,7 +162,7 @@ def prepared(lab: Lab, name: str) -> Workload:
     return Workload(name, lab, text, load(Tags(), filled.with_name("none.toml"), filled).spec)
 
 
-@pytest.fixture(params=GUIDES)
+@pytest.fixture(params=rotation.choose(GUIDES, 2))
 def workload(request: pytest.FixtureRequest) -> Iterator[Workload]:
     """The healthy cluster of one example."""
     with own_lab("examples") as lab:
