@@ -404,7 +404,7 @@ chaos: venv lab-deps deb
 	    $(call option,WORKLOAD,workload) $(call option,ONLY,only) $(call option,WITHOUT,without) \
 	    $(call option,PACKAGE,package) $(call option,REPLAY,replay) $(call option,SHORTEN,shorten) $(CHAOS))
 
-# The outage and the recovery after each of about twenty single faults, with real timers.
+# The outage and the recovery after single faults, with real timers.
 .PHONY: bench-faults
 bench-faults: venv lab-deps deb
 	$(CHAOS_PYTHON) tests/bench/faults.py $(BENCH)

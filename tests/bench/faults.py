@@ -18,6 +18,11 @@ FAULTS = {
     "unit": (*_BOTH, *_STACK, "hang", "partition", "stall-root", "fill-root", "aws-down"),
     "postgresql": _BOTH,
 }
+# `bench-failover` and `bench-postgresql` measure these in several rounds.
+ELSEWHERE = {
+    "unit": {"power-cut", "hang", "kill-service", "freeze-service"},
+    "postgresql": {"power-cut"},
+}
 HEAD = """| service | fault on its node | outage, s | recovery, s | fenced nodes | violations |
 |---|---|---|---|---|---|"""
 
@@ -51,12 +56,13 @@ def _rows(name: str, faults: Sequence[str], package: Path | None) -> Iterator[st
 def main() -> None:
     """Measure, print the table, and write it if requested."""
     parser = options.parser("faults", __doc__, "faults")
-    parser.add_argument("--only", nargs="+", choices=FAULTS["unit"], default=FAULTS["unit"])
+    parser.add_argument("--only", nargs="+", choices=FAULTS["unit"])
     asked = parser.parse_args()
     os.environ.setdefault("MUSTER_LAB", asked.name)
     lines = [f"One run of each; load average before the first {os.getloadavg()[0]:.1f}.", "", HEAD]
     for name, faults in FAULTS.items():
-        lines += _rows(name, [fault for fault in faults if fault in asked.only], asked.deb)
+        wanted = asked.only or set(faults) - ELSEWHERE[name]
+        lines += _rows(name, [fault for fault in faults if fault in wanted], asked.deb)
     print(text := "\n".join(lines))
     if asked.write:
         tables.write("faults", text)
