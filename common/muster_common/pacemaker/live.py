@@ -246,6 +246,21 @@ def _command_failed(command: Command, why: str) -> Exception:
     return failing_with(COMMAND_FAILED(command=" ".join(command[:2])))(command, why)
 
 
+def _read_cause(ran: RunResult) -> str:
+    """Return why a tool failed. With `--output-as=xml`, its errors are inside the document."""
+    from dataclasses import replace
+    from xml.etree import ElementTree
+
+    try:
+        status = ElementTree.fromstring(ran.out).find("status")  # noqa: S314 - Pacemaker's own
+    except ElementTree.ParseError:
+        status = None
+    if status is None:
+        return ran.words()
+    errors = "; ".join(error.text or "" for error in status.iterfind("errors/error"))
+    return replace(ran, out=errors or status.get("message", "")).words()
+
+
 class Tools:
     """Pacemaker's tools, run by the caller's runner.
 
@@ -368,7 +383,7 @@ class Tools:
         ran, saved = self._simulate(command, cib, saves=True)
         # Without its closing status, the saved CIB may be only a copy of the input.
         if "Revised Cluster Status" not in ran.out:
-            raise self._failure(command, ran.words())
+            raise self._failure(command, _read_cause(ran))
         return saved
 
     def _transition(self, cib: Element, *, saves: bool) -> tuple[tuple[Action, ...], Element]:
@@ -407,7 +422,7 @@ class Tools:
 
     def _checked(self, command: Command, ran: RunResult) -> str:
         if ran.code != 0:
-            raise self._failure(command, ran.words())
+            raise self._failure(command, _read_cause(ran))
         return ran.out
 
     def _xml(self, command: Command) -> Element:

@@ -31,6 +31,14 @@ def test_failed_query_raises_the_callers_error(result):
     assert (default.value.code, own.value.code) == (COMMAND_FAILED.code, STATE_NOT_SHOWN.code)
 
 
+def test_failure_in_xml_is_reported_without_markup():
+    document = Path(__file__).with_name("crm_mon-not-connected.xml").read_text()
+    for output in (document, '<r><status code="102" message="Not connected"/></r>'):
+        tools = live.Tools(answering(RunResult(102, output, "")), 1, lambda _, why: OSError(why))
+        with pytest.raises(OSError, match=r"^[^<]*(?i:connect)[^<]*$"):
+            tools.status()
+
+
 def test_only_none_deletes_an_attribute():
     assert live.set_attribute("a", "x", "")[-2:] == ("--update", "")
     assert live.publish("x", "")[-1] == "--update="
