@@ -27,6 +27,8 @@ pytestmark = [
 ]  # ten times slower than the machine
 
 EMULATOR = Path("/usr/bin/qemu-aarch64-static")
+# Graviton2's. Debian 13 would use the default one's pointer authentication, which is very slow.
+PROCESSOR = "neoverse-n1"
 # What musterd needs of its distribution to start.
 INCLUDED = "base-files,ca-certificates,dash,python3,python3-systemd,python3-yaml"
 FOLDERS = (tree.APPLICATION, tree.LIBRARIES)
@@ -58,7 +60,7 @@ class Emulated:
     def run(self, *command: str, stdin: str = "") -> str:
         """Run a program that the emulator can load: no script."""
         done = subprocess.run(
-            ["chroot", self.root, f"/{EMULATOR.name}", *command],
+            ["chroot", self.root, f"/{EMULATOR.name}", "-cpu", PROCESSOR, *command],
             env={"PATH": "/usr/sbin:/usr/bin", "LC_ALL": "C.UTF-8"},
             input=stdin,
             capture_output=True,
