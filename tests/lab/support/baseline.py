@@ -146,11 +146,12 @@ class Baseline:
     def _restore_cib(self, *, settings_only: bool = False) -> bool:
         """Return True if it differed. A patch, because a replacement starts an election."""
         dc = self.cluster.dc()
-        query = "cibadmin --query > /run/found.xml; cat /run/found.xml"
-        found = ElementTree.fromstring(self.cluster.run(dc, query))
+        found = ElementTree.fromstring(self.cluster.run(dc, "cibadmin --query"))
         wanted = restored(found, self.cib, settings_only=settings_only)
         if _canonical(wanted) == _canonical(found):
             return False
+        # Another order of attributes is a change too, and would write the old status back.
+        self.cluster.run(dc, "cat > /run/found.xml", _canonical(found))
         self.cluster.run(dc, _PATCH, _canonical(wanted))
         if not settings_only:
             self.cluster.settle()
