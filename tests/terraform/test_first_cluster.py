@@ -3,16 +3,13 @@
 muster is installed outside the checkout, and the nodes boot without it.
 """
 
-import json
 import os
 import re
 import subprocess
 import sys
-from contextlib import contextmanager
 
 import pytest
 
-import postgresql
 from clusters import Cluster
 from grown import assert_one_cluster
 from muster.init import bundle
@@ -21,18 +18,15 @@ from muster_lab.client import CHECKOUT
 from observe import wait_until
 from scaled import (
     NEXT_IMAGE,
-    aws,
     denied,
     fences,
     holders,
     images,
-    members,
     refresh_status,
     settled,
     uuid,
 )
-from stock import AGENT_BUCKET, AGENT_UNIT
-from typed import block_with, type_in, workstation
+from typed import block_with, destroy, drill_new_cluster, type_in, workstation
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
 
@@ -51,45 +45,15 @@ def install(folder, source):
     return folder / "bin"
 
 
-def assert_nodes_are_ready(lab):
-    assert len({node.zone for node in members(lab)}) == 3
-    for node in (each.instance_id for each in members(lab)):
-        lab.run(node, "systemctl", "is-active", AGENT_UNIT)
-        lab.run(node, "cloud-init", "status")
-        assert lab.run(node, "systemctl", "is-enabled", "musterd").stdout == "enabled\n"
-        checks = json.loads(lab.run(node, "muster", "doctor", "--json").stdout)["checks"]
-        assert [each for each in checks if each["outcome"] == "warning"] == []
-    assert denied(lab) == set()
-
-
-@contextmanager
-def drilled(tmp_path, page, service, extra=()):
-    """Type a page's commands, yield the lab and the shell, and destroy the cluster."""
-    typed = block_with(page, f"muster init {service}")
-    assert len(typed) <= 4
-    programs = install(tmp_path / "venv", "wheel")
-    with workstation(tmp_path, "first", extra=extra, programs=programs) as (lab, shell):
-        for command in typed:
-            type_in(shell, command)
-            if command.endswith(" apply"):
-                assert_nodes_are_ready(lab)
-        [file] = shell.folder.glob("muster-drill-*.json")
-        report, data = json.loads(file.read_text()), "unproven" if service == "nginx" else "kept"
-        assert (report["verdict"], report["data"]["result"]) == ("passed", data)
-        assert len(lab.nodes()) == 3
-        for node in members(lab):  # the crashed one has booted with muster's settings
-            lab.run(node.instance_id, "cloud-init", "status", "--wait")
-
-        yield lab, shell
-
-        type_in(shell, typed[1].replace(" init", " destroy"))
-        assert {node.state for node in lab.nodes()} == {"terminated"}
-        left = {*aws(lab, "s3api list-buckets", "Buckets[].Name")} - {AGENT_BUCKET}
-        assert len(left) == (service == "postgresql")  # its archive
-
-
 def test_readme_ends_in_a_passed_drill_and_a_new_image_rolls_with_one_move(tmp_path):
-    with drilled(tmp_path, "README.md", "nginx") as (lab, shell):
+    *creation, drill = block_with("README.md", "muster init nginx")
+    assert len(creation) <= 3
+    programs = install(tmp_path / "venv", "wheel")
+    with workstation(tmp_path, "first", programs=programs) as (lab, shell):
+        for command in creation:
+            type_in(shell, command)
+        assert drill_new_cluster(lab, shell, drill) == "unproven"
+
         old = settled(lab, timeout=120)
         cluster, fenced_before, moves = uuid(lab), fences(lab), len(holders(lab))
         main = shell.folder / "web/main.tf"
@@ -109,10 +73,7 @@ def test_readme_ends_in_a_passed_drill_and_a_new_image_rolls_with_one_move(tmp_p
         with visited(lab, ADDRESS) as visits:
             wait_until(lab, visits.answers, "nginx answers", 30)
 
-
-def test_quick_start_of_postgresql_ends_in_a_passed_drill(tmp_path):
-    with drilled(tmp_path, "docs/quickstart.md", "postgresql", postgresql.PACKAGES) as (lab, _):
-        assert denied(lab) == set()
+        assert destroy(lab, shell, "web") == set()
 
 
 @pytest.mark.no_nodes

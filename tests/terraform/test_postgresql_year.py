@@ -1,4 +1,4 @@
-"""A database's first year, from `muster init`: it grows, is restored, and outlives its nodes.
+"""A database's first year, from the quick start: it grows, is restored, and outlives its nodes.
 
 The operator types on a workstation, and the application connects to the address. The test enters a
 node only to fill its disk, and to reach the copy there, as Session Manager would.
@@ -15,9 +15,9 @@ import postgresql
 import scaled
 from muster_bench.commits import committing, longest_pause
 from observe import wait_until
-from typed import block_with, type_in, workstation
+from typed import block_with, destroy, drill_new_cluster, type_in, workstation
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3000)]
 
 VOLUME = "/var/lib/muster-data"
 DATA_VOLUMES = "--filters=Name=attachment.device,Values=/dev/sdf"
@@ -116,19 +116,21 @@ def undo_from_a_workstation_that_is_lost(owner):
 
 @pytest.fixture
 def created(tmp_path):
-    init, providers, apply, _ = block_with("docs/quickstart.md", "muster init postgresql")
+    init, providers, apply, drill = block_with("docs/quickstart.md", "muster init postgresql")
     with workstation(tmp_path, "year", extra=postgresql.PACKAGES) as (lab, shell):
         type_in(shell, init)
         owner = Owner(lab, shell)
         owner.edit("size_gib = 20 ", "size_gib = 1 ")
         owner.type(providers)
         owner.type(apply)
+        assert drill_new_cluster(lab, shell, drill) == "kept"
         with committing(lab, [owner.db.address], owner.db.login()) as commits:
             yield lab, owner, commits
 
 
 def test_database_grows_is_restored_and_outlives_its_nodes_without_a_login(created):
     lab, owner, commits = created
+    fenced = scaled.fences(lab)
     owner.sql("create table orders as select generate_series(1, 1000) as n")
     owner.type("muster data snapshot --cluster db --label first-orders")
     grow_a_nearly_full_disk(owner, commits)
@@ -165,4 +167,5 @@ def test_database_grows_is_restored_and_outlives_its_nodes_without_a_login(creat
 
     states = scaled.aws(lab, "ec2 describe-volumes", "Volumes[].State", "--volume-ids", *volumes)
     assert states == ["available"] * 3
-    assert (scaled.fences(lab), scaled.denied(lab)) == ([], set())
+    assert (scaled.fences(lab), scaled.denied(lab)) == (fenced, set())
+    assert len(destroy(lab, owner.shell, "db")) == 1  # its archive

@@ -18,8 +18,8 @@ from muster_lab.image import newest_package
 MARKERS = {"release-check": "long and not soak", "soak": "long and soak"}
 # The longest parts start first, so that the lanes end together. The others follow by their size.
 LONGEST = (
-    *("test", "kind-trio13", "kind-postgresql", "kind-trio", "kind-pair", "kills", "terraform"),
-    *("kind-fallback", "deployment", "founding", "kind-data", "kind-unarchived", "kind-features"),
+    *("terraform", "test", "kind-postgresql", "kind-trio", "kind-trio13", "kind-fallback"),
+    *("kind-data", "deployment", "kind-pair", "founding", "kind-unarchived", "kind-features"),
     "terraform-no-nodes",
 )
 # These would change what the tests do, and the results are kept by commit alone.

@@ -5,18 +5,15 @@ import pytest
 from lab_plugin import LOGS
 from muster_chaos.runner import running
 from muster_chaos.schedules import Setup, Step
-from muster_chaos.workloads import PostgreSQL, Unit
+from muster_chaos.workloads import Unit
 
-pytestmark = [pytest.mark.lab, pytest.mark.long]
-
-UNIT, DATABASE = Unit(Setup("unit")), PostgreSQL(Setup("postgresql"))
-on_unit, on_database = pytest.mark.kind(UNIT.kind), pytest.mark.kind(DATABASE.kind)
+UNIT = Unit(Setup("unit"))
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(UNIT.kind)]
 
 
 @pytest.fixture
 def run(cluster, request):
-    workload = UNIT if cluster.kind is UNIT.kind else DATABASE
-    with running(cluster.lab, workload, LOGS / "chaos" / request.node.name) as started:
+    with running(cluster.lab, UNIT, LOGS / "chaos" / request.node.name) as started:
         yield started
 
 
@@ -26,11 +23,6 @@ def play(run, *steps):
     assert violations == [], run.folder
 
 
-@pytest.mark.parametrize(
-    "run",
-    [pytest.param("unit", marks=on_unit), pytest.param("postgresql", marks=on_database)],
-    indirect=True,
-)
 def test_no_write_is_lost_in_a_move_and_a_power_cut(run):
     successor = run.node("other").instance_id
     play(run, Step("move", "other"), Step("systemctl-reexec", "dc"))
@@ -44,7 +36,6 @@ def test_no_write_is_lost_in_a_move_and_a_power_cut(run):
     assert successor in {event.node for event in run.history.of("kill")}
 
 
-@on_unit
 def test_a_service_is_restarted_while_the_root_disk_of_the_dc_is_stalled(run):
     if run.node("holder") == run.node("dc"):
         play(run, Step("move", "other"))

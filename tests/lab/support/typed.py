@@ -1,5 +1,6 @@
 """A workstation on which the manual's commands are typed, beside a lab with stock nodes."""
 
+import json
 import os
 import pty
 import shutil
@@ -14,8 +15,8 @@ from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
 from muster_lab.recipe import suite
 from opentofu import Tofu, provider_mirror
-from scaled import aws
-from stock import stock_lab
+from scaled import aws, denied, members
+from stock import AGENT_BUCKET, AGENT_UNIT, stock_lab
 
 
 @contextmanager
@@ -66,3 +67,30 @@ def type_in(shell, command):
     os.close(keyboard)
     print(f"$ {command}: exit code {process.returncode} after {time.monotonic() - began:.0f} s")
     assert process.returncode == 0, command
+
+
+def drill_new_cluster(lab, shell, command):
+    """Check the nodes in three zones, type a drill, and return its result for the data."""
+    assert len({node.zone for node in members(lab)}) == 3
+    for node in (each.instance_id for each in members(lab)):
+        lab.run(node, "systemctl", "is-active", AGENT_UNIT)
+        lab.run(node, "cloud-init", "status")
+        assert lab.run(node, "systemctl", "is-enabled", "musterd").stdout == "enabled\n"
+        checks = json.loads(lab.run(node, "muster", "doctor", "--json").stdout)["checks"]
+        assert [each for each in checks if each["outcome"] == "warning"] == []
+    assert denied(lab) == set()
+
+    type_in(shell, command)
+    [file] = shell.folder.glob("muster-drill-*.json")
+    report = json.loads(file.read_text())
+    assert (report["verdict"], len(lab.nodes())) == ("passed", 3)
+    for node in members(lab):  # the crashed one has booted with muster's settings
+        lab.run(node.instance_id, "cloud-init", "status", "--wait")
+    return report["data"]["result"]
+
+
+def destroy(lab, shell, folder):
+    """Destroy a cluster, and return the buckets that it has left."""
+    type_in(shell, f"tofu -chdir={folder} destroy")
+    assert {node.state for node in lab.nodes()} == {"terminated"}
+    return {*aws(lab, "s3api list-buckets", "Buckets[].Name")} - {AGENT_BUCKET}
