@@ -17,15 +17,17 @@ CLEAN_SHUTDOWN = ".clean-shutdown"
 
 # The stand-in for softdog starts with the first byte. Like a kernel's timer, it runs on during a
 # shutdown. systemd must leave the FIFO alone: at a reboot it would use it as its own watchdog.
+# That of Debian 13 creates no FIFO below /dev.
 _SYSTEMD_FILES = {
     "system/lab-watchdog.socket": """\
 [Unit]
 DefaultDependencies=no
 Before=sysinit.target
 [Socket]
-ListenFIFO=/dev/watchdog
+ListenFIFO=/run/lab-device/watchdog
 SocketMode=0600
-Symlinks=/dev/muster-watchdog
+ExecStartPost=ln -s /run/lab-device/watchdog /dev/watchdog
+ExecStartPost=ln -s /run/lab-device/watchdog /dev/muster-watchdog
 """,
     "system/lab-watchdog.service": """\
 [Unit]

@@ -1,8 +1,8 @@
 """A stand-in for softdog in a lab node, which has no kernel of its own.
 
-The node's /dev/watchdog is a FIFO, which systemd passes to this program as standard input. A byte
-arms or feeds the timer, and `V` disarms it. A FIFO has no ioctls, so a number on a line sets the
-timeout in seconds. On expiry it asks the lab's server to reset the node.
+The node's /dev/watchdog links to a FIFO, which systemd passes to this program as standard input. A
+byte arms or feeds the timer, and `V` disarms it. A FIFO has no ioctls, so a number on a line sets
+the timeout in seconds. On expiry it asks the lab's server to reset the node.
 
 This file is copied into each node, so it needs only the standard library.
 """
