@@ -10,6 +10,7 @@ import subprocess
 import sys
 from collections.abc import Callable, Iterator, Set
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -246,6 +247,11 @@ class Module:
 
 def modules(root: Path, *projects: str) -> list[Module]:
     """Parse the modules of the named projects, of all when none is named."""
+    parsed = _parse_once(root) if root == ROOT else _parse(root)
+    return [each for each in parsed if not projects or each.name.partition(".")[0] in projects]
+
+
+def _parse(root: Path) -> list[Module]:
     paths = {
         ".".join(path.relative_to(top).with_suffix("").parts).removesuffix(".__init__"): path
         for top in (root / folder for folder in source_tree.FOLDERS)
@@ -253,11 +259,17 @@ def modules(root: Path, *projects: str) -> list[Module]:
     }
     found = []
     for name, path in paths.items():
-        if not projects or name.partition(".")[0] in projects:
-            tree = ast.parse(path.read_text(encoding="utf-8"))
-            package = name if path.stem == "__init__" else name.rpartition(".")[0]
-            found.append(Module(name, tree, tuple(_imports(tree, package, paths.keys()))))
+        tree = ast.parse(path.read_text(encoding="utf-8"))
+        package = name if path.stem == "__init__" else name.rpartition(".")[0]
+        found.append(Module(name, tree, tuple(_imports(tree, package, paths.keys()))))
     return found
+
+
+_parse_once = cache(_parse)
+
+
+def teardown_module():
+    _parse_once.cache_clear()  # the trees would slow down every later garbage collection
 
 
 def _imports(tree: ast.Module, package: str, known: Set[str]) -> Iterator[Import]:
