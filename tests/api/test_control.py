@@ -60,7 +60,9 @@ class Sockets:
 
 
 @pytest.fixture
-async def sockets(tmp_path: Path) -> AsyncIterator[Sockets]:
+async def sockets(tmp_path: Path, monkeypatch) -> AsyncIterator[Sockets]:
+    if os.getuid():  # the admin socket serves only root
+        monkeypatch.setattr(control, "caller_of", lambda _request: Caller(os.getpid(), 0, 0))
     door = Door()
     paths = tmp_path / "status.sock", tmp_path / "admin.sock"
     runners = [
@@ -107,7 +109,7 @@ async def test_a_join_is_accepted_and_can_be_followed(sockets: Sockets) -> None:
     status, headers, text = await sockets.ask(sockets.admin, "POST", "/v1/join", b"{}")
     assert (status, headers["Location"]) == (202, "/v1/operations/0011")
     assert json.loads(text)["state"] == "running"
-    assert sockets.door.joins == [f"uid {os.getuid()}"]
+    assert sockets.door.joins == ["uid 0"]
     _, _, text = await sockets.ask(sockets.admin, "GET", headers["Location"])
     assert json.loads(text)["state"] == "done"
     assert (await sockets.problem(sockets.admin, "GET", "/v1/operations/77"))["status"] == 404
@@ -119,7 +121,7 @@ async def test_leave_takes_the_node_from_the_query(sockets: Sockets) -> None:
     assert (status, headers["Location"]) == (202, "/v1/operations/0012")
     assert json.loads(text)["detail"] == "ip-10-0-0-13"
     await sockets.ask(sockets.admin, "POST", "/v1/leave")
-    uid = f"uid {os.getuid()}"
+    uid = "uid 0"
     assert sockets.door.leaves == [("ip-10-0-0-13", uid), ("", uid)]
 
 
@@ -292,7 +294,7 @@ async def test_caller_of_a_change_is_logged(sockets: Sockets) -> None:
         await sockets.ask(sockets.admin, "POST", "/v1/join")
         await sockets.ask(sockets.admin, "GET", "/v1/status")
     (entry,) = entries
-    assert (entry["path"], entry["uid"], entry["status"]) == ("/v1/join", os.getuid(), 202)
+    assert (entry["path"], entry["uid"], entry["status"]) == ("/v1/join", 0, 202)
 
 
 async def test_a_malformed_request_leaves_no_traceback_and_none_of_its_bytes(

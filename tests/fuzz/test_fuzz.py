@@ -26,9 +26,9 @@ CROWD = 60.0  # MiB: 128 living connections, 256 KiB each, and some air
     [
         (attacks.peer, 500, ("200", "204", "400", "403", "404", "413")),
         (attacks.peer_tls, 40, ("400", "TLS alert or end")),
-        (attacks.helper, 500, ("understood", "refused")),
+        pytest.param(attacks.helper, 500, ("understood", "refused"), marks=pytest.mark.system),
         (attacks.token, 500, ("token read, secret read", "token refused, secret refused")),
-        (control, 120, ("200", "202", "404")),
+        pytest.param(control, 120, ("200", "202", "404"), marks=pytest.mark.system),
     ],
     ids=["peer", "peer-tls", "helper", "token", "control"],
 )
@@ -44,6 +44,7 @@ def test_growth_and_complaints_are_problems() -> None:
     assert Report("x", "y", complaints=["500"]).problems() == ["500"]
 
 
+@pytest.mark.system
 def test_helper_oracle_detects_a_traceback(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def broken(_request: object) -> None:
         raise KeyError("x")

@@ -72,6 +72,7 @@ async def audited(path: Path, method: str, target: str, body: bytes = b"") -> di
     return dict(entry)
 
 
+@pytest.mark.system
 async def test_caller_is_logged_for_every_outcome_of_a_change(
     sockets: tuple[Path, Path], door: Door, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -101,6 +102,7 @@ async def test_a_path_does_not_fill_the_log(sockets: tuple[Path, Path]) -> None:
     assert len(str(entry["path"])) == 200
 
 
+@pytest.mark.system
 async def test_unknown_operation_reveals_no_other_operations(
     sockets: tuple[Path, Path],
 ) -> None:
@@ -137,6 +139,7 @@ def open_folder() -> Iterator[Path]:
 
 
 @pytest.mark.parametrize("asking", [0, 65_533])
+@pytest.mark.system
 async def test_idle_connections_of_one_user_do_not_block_others(
     monkeypatch: pytest.MonkeyPatch, door: Door, open_folder: Path, asking: int
 ) -> None:
@@ -151,6 +154,7 @@ async def test_idle_connections_of_one_user_do_not_block_others(
     await runner.cleanup()
 
 
+@pytest.mark.system
 async def test_root_connections_are_never_evicted(
     monkeypatch: pytest.MonkeyPatch, door: Door, open_folder: Path
 ) -> None:
@@ -183,6 +187,7 @@ async def test_half_a_head_does_not_hold_a_connection(
     await runner.cleanup()
 
 
+@pytest.mark.system
 async def test_half_a_body_does_not_hold_a_handler(
     monkeypatch: pytest.MonkeyPatch, sockets: tuple[Path, Path]
 ) -> None:

@@ -105,6 +105,7 @@ def ask(node: FakeNode, verb: str, params: object) -> dict[str, Any]:
     return told
 
 
+@pytest.mark.system
 def test_changing_verbs_are_serialized_and_read_only_verbs_are_not(
     node: FakeNode, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -62,6 +62,7 @@ def ask(node: FakeNode, request: bytes) -> list[dict[str, Any]]:
         (json.dumps(PREPARE).encode() * 2 + b"\n", "not JSON"),
     ],
 )
+@pytest.mark.system
 def test_malformed_request_is_refused(node: FakeNode, request_line: bytes, why: str) -> None:
     before = node.snapshot()
     [answer] = ask(node, request_line)
@@ -79,12 +80,14 @@ def test_no_value_of_a_refused_request_is_repeated(
 
 
 @pytest.mark.parametrize("verb", list(Verb))
+@pytest.mark.system
 def test_every_verb_is_known(node: FakeNode, verb: Verb) -> None:
     line = json.dumps({"verb": verb, "params": {"nobody": "knows"}}).encode() + b"\n"
     [answer] = ask(node, line)
     assert answer["why"].startswith(f"{verb}: ")
 
 
+@pytest.mark.system
 def test_a_silent_caller_is_not_waited_for(node: FakeNode, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("muster_helper.connection._READ_TIMEOUT", 0.05)
     ours, theirs = socket.socketpair()

@@ -69,6 +69,7 @@ def test_the_ports_of_the_service_are_found():
     assert sockets().ports == (80, 443)
 
 
+@pytest.mark.system
 def test_the_real_ss_lists_the_listeners_of_one_address():
     with (
         socket.create_server(("127.0.0.5", 0)) as own,

@@ -129,6 +129,7 @@ def journal(events: list[Document], run: str) -> str:
     return "".join(line + "\n" for line in [*lines, json.dumps({"MESSAGE": "Started"})])
 
 
+@pytest.mark.system
 def test_journal_gives_the_same_timeline_after_a_restart(
     musterd: Musterd, context: Context, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -164,6 +165,7 @@ def test_after_a_reboot_the_journal_still_has_the_founding(monkeypatch: pytest.M
     assert sources.of_journal().marks == pictures.history(stories.founding()).marks
 
 
+@pytest.mark.system
 def test_missing_journal_suggests_a_fix(
     musterd: Musterd, context: Context, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -66,6 +66,7 @@ def play_cluster(monkeypatch, record, *, is_settled=True, is_in_maintenance=Fals
     monkeypatch.setattr(View, "is_settled", lambda _: is_settled)
 
 
+@pytest.mark.system
 def test_power_cut_at_any_step_after_the_commit_ends_with_the_new_data_and_keeps_the_old(
     node, prepare, monkeypatch
 ):
@@ -114,6 +115,7 @@ def test_copy_that_the_record_does_not_name_is_not_installed(node, prepare):
     ("record", "is_settled", "is_deleted"),
     [(FORMER, True, True), (FORMER, False, False), (RESTORED, True, False)],
 )
+@pytest.mark.system
 def test_cleanup_spares_a_copy_that_may_be_the_database(
     node, prepare, monkeypatch, record, is_settled, is_deleted
 ):
@@ -203,6 +205,7 @@ def prepared(node, prepare):
 
 
 @pytest.mark.parametrize(("overtakes", "age"), [(True, "new"), (False, "old")])
+@pytest.mark.system
 def test_server_starts_on_the_data_that_the_record_names_after_a_late_commit(
     prepared, monkeypatch, overtakes, age
 ):
@@ -214,6 +217,7 @@ def test_server_starts_on_the_data_that_the_record_names_after_a_late_commit(
     assert (cib.started, cib.record.generation) == ([age, age], storage.generation(prepared))
 
 
+@pytest.mark.system
 def test_nothing_starts_or_is_deleted_while_a_commit_may_arrive(prepared, monkeypatch):
     cib = SlowCib(monkeypatch, prompt=1, late=9)
     restoration.switch_primary(prepared, "bb inf")
@@ -224,6 +228,7 @@ def test_nothing_starts_or_is_deleted_while_a_commit_may_arrive(prepared, monkey
     assert (cib.started, read_ages(prepared.data)) == ([], ["new", "new"])
 
 
+@pytest.mark.system
 def test_commit_does_not_overwrite_a_promotion(prepared, monkeypatch):
     cib, promoted = SlowCib(monkeypatch, prompt=1, late=0), replace(FORMER, primary="b", timeline=2)
     cib.before_write = lambda: setattr(cib, "record", promoted)

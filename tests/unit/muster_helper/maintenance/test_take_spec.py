@@ -97,6 +97,7 @@ def test_silent_member_blocks_the_push_for_all(node: Telling) -> None:
 
 
 @pytest.mark.parametrize("is_withdrawn", [False, True])
+@pytest.mark.system
 def test_member_that_reports_a_moment_later_is_awaited(node, monkeypatch, is_withdrawn):
     before, seen = node.paths.spec.read_bytes(), offer(node)
 
@@ -111,6 +112,7 @@ def test_member_that_reports_a_moment_later_is_awaited(node, monkeypatch, is_wit
     assert node.paths.spec.read_bytes() == (before if is_withdrawn else NEW)
 
 
+@pytest.mark.system
 def test_edit_during_the_wait_for_a_member_is_backed_up(node, monkeypatch):
     seen, edited = offer(node), b"# an administrator's edit\n"
 

@@ -122,6 +122,7 @@ async def test_a_comparison_of_a_thousand_resources_is_taken(answering: Answerin
     assert len((await helper.compare(SurveyParams())).differences) == 1000
 
 
+@pytest.mark.system
 async def test_a_refusal_arrives_as_the_problem_that_the_helper_raised(
     answering: Answering, tmp_path: Path
 ) -> None:
