@@ -129,7 +129,9 @@ def conflict(spec: Spec, node: Node) -> Problems:
 @once
 def disagreement(state: NodeState) -> Problems:
     """Return the first obstacle to an election among the founders; empty if there is none."""
-    if state.node_stale or _renamed(state):
+    if state.node_stale:
+        return (phases.READING_METADATA(),)
+    if _renamed(state):
         return (phases.HOST_NAME_CHANGED(),)
     if mistaken := _mistakes(state):
         return mistaken

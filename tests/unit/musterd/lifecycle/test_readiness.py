@@ -11,7 +11,7 @@ from muster_common.messages.cluster.membership import (
     LINK_INTERFACE_MISSING,
     PACEMAKERS_DIFFER,
 )
-from muster_common.messages.phases import HOST_NAME_SHARED
+from muster_common.messages.phases import HOST_NAME_CHANGED, HOST_NAME_SHARED, READING_METADATA
 from muster_common.messages.tables.addresses import INTERFACES_DIFFER
 from muster_common.messages.values import VALUE_INVALID
 from muster_spec.spec.addresses import Address, AddressKind
@@ -143,3 +143,11 @@ def test_address_that_ec2_rules_out_prevents_the_election(fault):
 
     assert view(free) is not None
     assert view(replace(free, **fault)) is None
+
+
+def test_only_a_new_host_name_is_reported_as_one():
+    state = samples.founder()
+    after_join = replace(state, node_stale=True)
+    assert samples.codes(readiness.disagreement(after_join)) == (READING_METADATA.code,)
+    renamed = replace(state, node=replace(state.node, name="other"))
+    assert samples.codes(readiness.disagreement(renamed)) == (HOST_NAME_CHANGED.code,)
