@@ -38,6 +38,8 @@ def connect(
         tunnel.connect()
     except (OSError, HTTPException) as failed:
         tunnel.close()
+        # In Debian 12's Python, a frame has the proxy's open response, and thus the socket.
+        failed.__traceback__ = None
         raise OSError(f"cannot connect to proxy {host}:{port}: {failed}") from None
     return tunnel.sock
 

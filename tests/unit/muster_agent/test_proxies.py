@@ -1,5 +1,6 @@
 """The agents behind Debian's tinyproxy, which socat also serves over TLS; unusable proxy URLs."""
 
+import gc
 import socket
 import subprocess
 import time
@@ -101,6 +102,7 @@ async def test_a_proxy_that_fails_is_named(
     printed = capsys.readouterr().err
     assert message.code in printed
     assert not [part for part in ("Tulip", "Harbor") if part in printed]
+    gc.collect()  # warns of a socket that was left open
 
 
 @pytest.mark.parametrize(
