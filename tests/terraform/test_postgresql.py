@@ -59,6 +59,18 @@ def test_one_apply_creates_a_database_on_volumes_in_three_zones(db, tofu):
     for node in db.nodes:
         assert_database_is_on_its_volume(db, node)
     assert db.login()["password"] not in tofu.state()
+
+
+def test_crash_of_the_primary_loses_no_row(db, tofu):
+    with db.client() as commits:
+        lost = db.primary()
+        db.lab.kill(lost.instance_id)
+        assert db.primary().zone != lost.zone
+        commits.wait_for_commits(20)
+        db.healthy(900)
+        db.assert_nothing_lost(commits)
+        print(f"pauses: {commits.pauses(0)}")
+    assert_database_is_on_its_volume(db, lost)
     assert tofu.changes() == {}
 
 
@@ -73,8 +85,6 @@ def test_role_allows_the_archive_the_backups_and_all_else_that_nodes_call(db):
 
 
 def test_destroyed_cluster_returns_from_a_snapshot_of_a_kept_volume(db, tofu):
-    with db.client() as commits:
-        commits.wait_for_commits(20)
     count = ("select count(*) from committed", db.login()["dbname"])
     rows, volume = db.psql(db.primary(), *count), data_volume(db, db.primary())
     tofu.apply("-destroy", "-target=module.cluster")

@@ -22,6 +22,16 @@ OUTAGES = {
 }
 
 
+@pytest.fixture(
+    params=[
+        pytest.param("muster", marks=pytest.mark.kind(TRIO13)),
+        pytest.param("distribution", marks=[pytest.mark.kind(DISTRIBUTION), pytest.mark.soak]),
+    ]
+)
+def _either_agent():
+    """Run the test with muster's agents, and in the soak also with the distribution's."""
+
+
 def begin(cluster, outage):
     """Begin an outage, and probe a spare node during it, as after that node's return."""
     spare = cluster.others(cluster.holder())[0]
@@ -29,7 +39,7 @@ def begin(cluster, outage):
     cluster.run(spare, f"crm_resource --refresh --node {spare.hostname}")
 
 
-@pytest.mark.kind(TRIO13)
+@pytest.mark.usefixtures("_either_agent")
 def test_address_that_was_moved_in_ec2_is_taken_back(cluster):
     lab, mark = cluster.lab, cluster.mark()
     thief = cluster.others(cluster.holder())[0].instance_id
@@ -56,21 +66,26 @@ def test_failing_monitors_and_probes_of_the_distributions_agents_interrupt_nothi
 
 @pytest.mark.soak
 @pytest.mark.kind(TRIO13)
-def test_address_does_not_stay_with_a_node_that_cannot_start_it(cluster):
+@pytest.mark.parametrize("lost", ["api", "imds"])
+def test_address_does_not_stay_with_a_node_that_cannot_start_it(cluster, lost):
     lab, holder, mark = cluster.lab, cluster.holder(), cluster.mark()
     cut_off, other = cluster.others(holder)
-    lab.partition(cut_off.instance_id, cut="api")
+    if lost == "api":
+        lab.partition(cut_off.instance_id, cut="api")
+    else:
+        lab.fault("*", service="imds", status=503, caller=cut_off.instance_id)
     cluster.run(other, f"pcs constraint location {GROUP} prefers {cut_off.hostname}=50")
     cluster.run(other, f"pcs constraint location {GROUP} avoids {holder.hostname}")
     served_by(cluster, [other], 300)
     assert cluster.state().findall(f"failures/failure[@node='{cut_off.hostname}']")
+    lab.clear_faults()
     lab.heal()
     cluster.healthy(240)
     assert (disturbances_of(cluster, other, mark), went_down(cluster, mark)) == ([], [])
 
 
 @pytest.mark.soak
-@pytest.mark.kind(TRIO13)
+@pytest.mark.usefixtures("_either_agent")
 def test_long_outage_interrupts_nothing_and_leaves_no_failure(cluster):
     holder, mark = cluster.holder(), cluster.mark()
     begin(cluster, "silent")

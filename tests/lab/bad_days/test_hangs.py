@@ -159,12 +159,13 @@ def test_fenced_node_that_cannot_reboot_stays_out_and_reports_why(cluster):
 
 
 @pytest.mark.soak
-def test_dc_hangs_without_musterd_and_then_the_holder_crashes(cluster):
+@pytest.mark.parametrize("fault", [suspend, hang])
+def test_dc_hangs_without_musterd_and_then_the_holder_crashes(cluster, fault):
     dc = cluster.dc()
     place(cluster, holder := cluster.others(dc)[0])
     stays(lambda: cluster.holder() == holder, TURN)  # until the supervisor has seen that
     cluster.run(dc, f"systemctl stop {MUSTERD}")
-    hang(cluster, dc)
+    fault(cluster, dc)
     reported(cluster, "member-hung", [holder])
     cluster.lab.kill(holder.instance_id)
     booted_again(cluster, holder, None, RECOVERED)
