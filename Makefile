@@ -3,7 +3,8 @@
 #
 # SUITE=trixie has the lab's nodes run Debian 13: `make demo SUITE=trixie`.
 
-PYTHON ?= python3
+# The distribution's Python is the one that nodes run, and is faster than a default build of pyenv.
+PYTHON ?= $(shell /usr/bin/python3 -c 'import ensurepip, tomllib' 2>/dev/null && echo /usr/bin/)python3
 VENV := .venv
 BIN := $(VENV)/bin
 PACKAGES := PYTHONPATH=packaging $(BIN)/python -m muster_packages
@@ -212,7 +213,7 @@ scan: venv
 # mirror has only packages. It fails if it cannot look a library up.
 .PHONY: audit
 audit:
-	$(PYTHON) -m venv build/audit
+	$(PYTHON) -m venv --clear build/audit
 	build/audit/bin/pip install --quiet --disable-pip-version-check --upgrade 'pip>=25.1'
 	build/audit/bin/pip install --quiet --disable-pip-version-check --group audit
 	build/audit/bin/pip-audit --strict --disable-pip --require-hashes \
@@ -296,7 +297,7 @@ docs: $(SITE_TOOLS)/.ready
 $(SITE_TOOLS)/.ready: pyproject.toml $(SITE)/package-lock.json
 	@command -v npm >/dev/null && $(PYTHON) -c 'import ensurepip' 2>/dev/null \
 	    || $(MAKE) --no-print-directory lab-deps WANTED='npm python3-venv'
-	$(PYTHON) -m venv $(@D)
+	$(PYTHON) -m venv --clear $(@D)
 	$(@D)/bin/pip install --quiet --disable-pip-version-check --upgrade 'pip>=25.1'
 	$(@D)/bin/pip install --quiet --disable-pip-version-check --group docs
 	cp $(SITE)/package*.json $(@D) && cd $(@D) && npm ci --ignore-scripts --no-audit --no-fund
@@ -511,7 +512,7 @@ $(BIN)/pip:
 
 $(VENV)/.lab: pyproject.toml
 	@$(PYTHON) -c 'import ensurepip' 2>/dev/null || $(MAKE) --no-print-directory lab-deps
-	$(PYTHON) -m venv $(VENV)
+	test -x $(BIN)/pip || $(PYTHON) -m venv $(VENV)
 	$(BIN)/pip install --quiet --disable-pip-version-check --upgrade 'pip>=25.1'
 	$(BIN)/pip install --quiet --disable-pip-version-check --group lab --editable .
 	touch $@
