@@ -1,6 +1,7 @@
 """Settings and fixtures for all tests."""
 
 import ctypes
+import functools
 import gc
 import os
 import subprocess
@@ -9,6 +10,7 @@ from pathlib import Path
 
 import pytest
 import structlog
+from botocore.loaders import JSONFileLoader, Loader
 from hypothesis import HealthCheck, settings
 
 ROOT = Path(__file__).parents[1]
@@ -33,6 +35,22 @@ def pytest_configure(config: pytest.Config) -> None:
 def pytest_collection_finish() -> None:
     """Exclude the test modules and their libraries from garbage collection."""
     gc.freeze()
+
+
+@pytest.fixture(scope="session", autouse=True)
+def cached_aws_models() -> Iterator[None]:
+    """Each boto3 session would read botocore's models again, which takes most of a test's time."""
+
+    def cached(method):
+        builtin = functools.cache(functools.partial(method, JSONFileLoader()))
+        return lambda loader, path: (
+            builtin(path) if path.startswith(Loader.BUILTIN_DATA_PATH) else method(loader, path)
+        )
+
+    with pytest.MonkeyPatch.context() as patch:
+        for name in ("load_file", "exists"):
+            patch.setattr(JSONFileLoader, name, cached(getattr(JSONFileLoader, name)))
+        yield
 
 
 @pytest.fixture
