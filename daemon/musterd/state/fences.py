@@ -61,9 +61,18 @@ def noted(state: NodeState, before: ClusterState | None) -> NodeState:
             fences[instance_id] = Fence(abandoned[name], state.now)
         elif name in shown and (known is None or known.at < shown[name]):
             fences[instance_id] = Fence(shown[name], state.now)
+        elif known is not None and not known.started and _is_retry_due(name, before, cluster):
+            fences[instance_id] = replace(known, noticed=state.now)
         elif known is not None and known.started and before is not None and name in before.usable:
             fences[instance_id] = replace(known, returned=True)
     return evolve(state, fences=fences) if fences != state.fences else state
+
+
+def _is_retry_due(name: str, before: ClusterState | None, cluster: ClusterState | None) -> bool:
+    """Return True if a fence has just failed. Its retry succeeds at once while the node is off."""
+    if before is None or cluster is None or not cluster.quorate:
+        return False
+    return name in cluster.unclean and name in before.being_fenced - cluster.being_fenced
 
 
 def to_start(state: NodeState) -> Iterator[str]:

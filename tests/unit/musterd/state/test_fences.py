@@ -186,6 +186,15 @@ class TestStartOfFencedNode:
 
 
 class TestNoStart:
+    def test_node_stays_off_between_two_attempts_to_fence_it(self, member):
+        """The failover would wait for a boot and another stop."""
+        alone = replace(third_unclean(NAMES[0]), quorate=False, abandoned={NAMES[2]: AT})
+        pending = replace(third_unclean(*NAMES[:2]), dc=NAMES[0], resources=(SHARED_IP,))
+        state = seen(seen(member, alone), pending)
+        state = seen(state.at(state.now + 90), replace(pending, being_fenced=frozenset()))
+        assert to_start(state) == []
+        assert to_start(state, fences.DC_LATE) == [FENCED], "Pacemaker has given up"
+
     def test_node_stopped_manually_while_an_old_fence_stays_pending(self, member):
         stopped = replace(cluster(*NAMES[:2]), abandoned={NAMES[2]: AT})
         assert to_start(seen(seen(member, cluster(*NAMES[:3])), stopped), fences.DC_LATE) == []
