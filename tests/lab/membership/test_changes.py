@@ -5,6 +5,7 @@ import json
 import pytest
 
 from grown import assert_one_cluster, conductor_of
+from incidents import rotate_corosync_key
 from kinds.web import TRIO13
 from muster_kills.points import POINTS_FOLDER
 from observe import configuration, until, until_calls, wait_for
@@ -71,7 +72,7 @@ def test_corosync_key_and_pcs_token_are_rotated_while_the_cluster_runs(cluster):
     """With the commands of docs/reference/security-peers.md."""
     first, secrets = cluster.nodes[0], f"sha256sum /etc/corosync/authkey {TOKENS}"
     before = set(cluster.run(first, secrets).splitlines())
-    cluster.run(first, "pcs cluster authkey corosync")
+    rotate_corosync_key(cluster, first)
     for node in cluster.nodes:
         cluster.run(node, "pcs pcsd deauth; rm /var/lib/pcsd/known-hosts")
         cluster.run(node, "systemctl restart musterd")
