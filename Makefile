@@ -61,24 +61,23 @@ IN_PARALLEL := $(MAKE) --no-print-directory --jobs=2
 WORKERS := $(BIN)/pytest --dist loadfile --no-loadscope-reorder --durations 10 --numprocesses
 
 # What `make test` runs; `make test-more` runs all other tests that are not long.
-FIRST_TESTS := tests/unit tests/api tests/aws tests/docs tests/recorded tests/released $(wildcard tests/test_*.py)
+FIRST_TESTS := $(wildcard tests/test_*.py) tests/unit tests/api tests/aws tests/docs tests/recorded tests/released
 FIRST_SEEDS := tests/sim/test_seeds.py $(wildcard tests/sim/test_postgresql_*.py)
 FIRST_STEPS := $(addprefix tests/lab/life/,test_1_founding.py test_3_failures.py)
 
-# The checks, the unit tests, a few seeds, and one real cluster with a power cut. Three stages, whose
+# The checks, the unit tests, a few seeds, and one real cluster with a power cut. Two stages, whose
 # jobs keep both processors busy. The lab's nodes often wait, but their bursts can starve a test that
 # uses real time; only the simulation, in virtual time, runs beside them.
 .PHONY: test
-test: venv test-deps postgresql-deps
-	+@$(IN_PARALLEL) --output-sync=target deb check
-	+@$(IN_PARALLEL) test-quick lab-image QUICK='$(FIRST_TESTS)'
+test: lint test-deps postgresql-deps deb
+	+@$(IN_PARALLEL) check lab-image test-quick QUICK='$(FIRST_TESTS)'
 	+@$(IN_PARALLEL) test-life-only test-sim LIFE='$(FIRST_STEPS)' SIMULATED='$(FIRST_SEEDS)'
 
 # All other tests that are not long: packages, security, the simulation, and more real clusters.
 .PHONY: test-more
 test-more: venv test-deps postgresql-deps
-	+@$(IN_PARALLEL) --output-sync=target test-debs $(FAKE_EC2_TESTS)
-	+@$(IN_PARALLEL) test-quick lab-images docs QUICK='tests $(FIRST_TESTS:%=--ignore %) --ignore tests/sim'
+	+@$(MAKE) --no-print-directory test-debs
+	+@$(IN_PARALLEL) test-quick lab-images docs $(FAKE_EC2_TESTS) QUICK='tests $(FIRST_TESTS:%=--ignore %) --ignore tests/sim'
 	+@$(IN_PARALLEL) --jobs=3 test-life-only test-lab test-sim SIMULATED='tests/sim $(FIRST_SEEDS:%=--ignore %)'
 
 # One cluster's life on real nodes, with the scripts of every release's manual. Part of `make test-more`.
@@ -260,7 +259,8 @@ PACK_PAGE := PYTHONPATH=packaging $(BIN)/python -m muster_packages.cockpit
 cockpit: venv packaging-deps $(PAGE)/dist/index.js
 	@$(PACK_PAGE) deb rpm
 
-.PHONY: cockpit-deb
+.PHONY: cockpit-page cockpit-deb
+cockpit-page: $(PAGE)/dist/index.js
 cockpit-deb: lab-venv lab-deps $(PAGE)/dist/index.js
 	@$(PACK_PAGE) deb
 
@@ -270,7 +270,7 @@ $(PAGE)/dist/index.js: $(PAGE)/node_modules/.package-lock.json \
 
 $(PAGE)/node_modules/.package-lock.json: $(PAGE)/package-lock.json
 	@command -v npm >/dev/null || $(MAKE) --no-print-directory lab-deps WANTED=npm
-	cd $(PAGE) && npm ci
+	cd $(PAGE) && npm ci --no-audit --no-fund
 
 # The Cockpit page in this machine's Chromium. build/cockpit-captures has pictures afterwards.
 .PHONY: test-cockpit
