@@ -1,7 +1,6 @@
 """Settings and fixtures for all tests."""
 
 import ctypes
-import functools
 import gc
 import os
 import subprocess
@@ -10,7 +9,7 @@ from pathlib import Path
 
 import pytest
 import structlog
-from botocore.loaders import JSONFileLoader, Loader
+from botocore.loaders import create_loader
 from hypothesis import HealthCheck, settings
 
 ROOT = Path(__file__).parents[1]
@@ -40,16 +39,15 @@ def pytest_collection_finish() -> None:
 @pytest.fixture(scope="session", autouse=True)
 def cached_aws_models() -> Iterator[None]:
     """Each boto3 session would read botocore's models again, which takes most of a test's time."""
+    caches = {}
 
-    def cached(method):
-        builtin = functools.cache(functools.partial(method, JSONFileLoader()))
-        return lambda loader, path: (
-            builtin(path) if path.startswith(Loader.BUILTIN_DATA_PATH) else method(loader, path)
-        )
+    def create_shared_loader(search_path):
+        loader = create_loader(search_path)
+        loader._cache = caches.setdefault(tuple(loader.search_paths), {})
+        return loader
 
     with pytest.MonkeyPatch.context() as patch:
-        for name in ("load_file", "exists"):
-            patch.setattr(JSONFileLoader, name, cached(getattr(JSONFileLoader, name)))
+        patch.setattr("botocore.session.create_loader", create_shared_loader)
         yield
 
 

@@ -3,13 +3,13 @@
 import tomllib
 
 import pytest
-from pydantic import TypeAdapter
 
 from generated_specs import commands, problems
 from muster_common.messages.message import Message
 from muster_common.messages.tables import acls as messages
 from muster_common.messages.tables.common import CIB_ID_TWICE, CIB_REFERENCE_UNKNOWN
 from muster_common.redaction import command_line
+from muster_spec.shapes import adapter
 from muster_spec.spec.schema import Spec
 
 ON = "[property]\nenable-acl = true\n"
@@ -21,7 +21,7 @@ TAG = '[[tag]]\nid = "shop"\nresources = ["web"]\n'
 
 
 def spec(text: str) -> Spec:
-    return TypeAdapter(Spec).validate_python(
+    return adapter(Spec).validate_python(
         tomllib.loads('[cluster]\nname = "web"\nsize = 3\n' + text)
     )
 

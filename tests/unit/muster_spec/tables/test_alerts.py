@@ -3,13 +3,13 @@
 import tomllib
 
 import pytest
-from pydantic import TypeAdapter
 
 from generated_specs import commands, problems
 from muster_common.messages.message import Message
 from muster_common.messages.tables import common as messages
 from muster_common.messages.tables.alerts import ALERT_RECIPIENT_INVALID, ALERT_RECIPIENT_TWICE
 from muster_common.redaction import command_line
+from muster_spec.shapes import adapter
 from muster_spec.spec.schema import Spec
 
 MAIL = '[[alert]]\nid = "mail"\npath = "/opt/mail.sh"\n'
@@ -17,7 +17,7 @@ TO = '[[alert.recipient]]\nvalue = "a@example.com"\n'
 
 
 def spec(text: str) -> Spec:
-    return TypeAdapter(Spec).validate_python(
+    return adapter(Spec).validate_python(
         tomllib.loads('[cluster]\nname = "web"\nsize = 3\n' + text)
     )
 

@@ -5,13 +5,13 @@ from dataclasses import replace
 from itertools import pairwise
 
 import pytest
-from pydantic import TypeAdapter
 
 from generated_specs import commands, problems, without_keys
 from muster_common.messages.message import Message
 from muster_common.messages.tables import constraints as messages
 from muster_common.messages.tables.common import CIB_ID_TWICE, PATTERN_INVALID
 from muster_common.redaction import command_line
+from muster_spec.shapes import adapter
 from muster_spec.spec.constraints import Location
 from muster_spec.spec.schema import Cluster, Spec
 from muster_spec.tables.constraints import relations
@@ -45,7 +45,7 @@ GROUPED = "".join(
 
 
 def spec(text: str) -> Spec:
-    return TypeAdapter(Spec).validate_python(tomllib.loads(SPEC + text))
+    return adapter(Spec).validate_python(tomllib.loads(SPEC + text))
 
 
 def constrained(*keys: str) -> Spec:

@@ -3,7 +3,6 @@
 import tomllib
 
 import pytest
-from pydantic import TypeAdapter
 
 from generated_specs import live_cluster, made, problems
 from muster_common.messages.message import Message
@@ -14,6 +13,7 @@ from muster_common.messages.tables.quorum import (
     QUORUM_WITH_DEVICE,
 )
 from muster_common.model.config_diff import Part, Place
+from muster_spec.shapes import adapter
 from muster_spec.spec.schema import Spec
 from muster_spec.tables import corosync, quorum
 from muster_spec.tables.facts import NO_FACTS
@@ -38,7 +38,7 @@ wait_for_all = true
 
 
 def spec(text: str, size: int = 3) -> Spec:
-    return TypeAdapter(Spec).validate_python(
+    return adapter(Spec).validate_python(
         tomllib.loads(f'[cluster]\nname = "web"\nsize = {size}\n{text}')
     )
 

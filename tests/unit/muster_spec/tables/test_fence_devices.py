@@ -3,7 +3,6 @@
 import tomllib
 
 import pytest
-from pydantic import TypeAdapter
 
 from generated_specs import agents
 from generated_specs import commands as built
@@ -18,6 +17,7 @@ from muster_common.messages.tables.fencing import (
 from muster_common.redaction import command_line
 from muster_spec.plan.validate import validate
 from muster_spec.protocol.members import Member
+from muster_spec.shapes import adapter
 from muster_spec.spec.schema import Spec
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.fencing import levels, stonith
@@ -30,7 +30,7 @@ DISK = '[[shared_disk]]\nvolume = "vol-042a5652867304f09"\n'
 
 
 def spec(text: str) -> Spec:
-    return TypeAdapter(Spec).validate_python(
+    return adapter(Spec).validate_python(
         tomllib.loads('[cluster]\nname = "web"\nsize = 3\n' + text)
     )
 

@@ -3,18 +3,18 @@
 import tomllib
 
 import pytest
-from pydantic import TypeAdapter
 
 from generated_specs import commands, problems
 from muster_common.messages.message import Message
 from muster_common.messages.tables import nodes as messages
 from muster_common.messages.tables.common import OPTION_NAME_INVALID, OPTION_SECRET
+from muster_spec.shapes import adapter
 from muster_spec.spec.schema import Spec
 from muster_spec.tables import nodes
 
 
 def spec(text: str) -> Spec:
-    return TypeAdapter(Spec).validate_python(
+    return adapter(Spec).validate_python(
         tomllib.loads('[cluster]\nname = "web"\nsize = 3\n' + text)
     )
 

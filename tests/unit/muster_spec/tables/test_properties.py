@@ -3,7 +3,6 @@
 import tomllib
 
 import pytest
-from pydantic import TypeAdapter
 
 from generated_specs import commands, problems
 from muster_common.messages.message import Message
@@ -12,6 +11,7 @@ from muster_common.messages.tables.common import OPTION_NAME_INVALID, OPTION_SEC
 from muster_common.messages.tables.defaults import DEFAULT_NOT_SETTABLE
 from muster_common.messages.tables.defaults_sets import DEFAULTS_RULE_INVALID
 from muster_common.redaction import command_line
+from muster_spec.shapes import adapter
 from muster_spec.spec.schema import Spec
 
 CLUSTER = '[cluster]\nname = "web"\nsize = 3\n'
@@ -24,7 +24,7 @@ options = { device = "/dev/a/b", directory = "/srv", fstype = "gfs2" }
 
 
 def spec(text: str) -> Spec:
-    return TypeAdapter(Spec).validate_python(tomllib.loads(CLUSTER + text))
+    return adapter(Spec).validate_python(tomllib.loads(CLUSTER + text))
 
 
 def test_the_tables_add_to_the_values_of_muster_or_replace_them() -> None:
