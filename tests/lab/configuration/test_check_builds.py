@@ -99,6 +99,10 @@ def generated(seed):
         "resource-defaults-set": sometimes({"id": "s", "rule": pick(SET_RULES), "meta": {"x": 1}}),
         "acl_role": sometimes(role),
     }
+    if tables["acl_role"]:
+        tables["property"] = {**tables["property"], "enable-acl": True}
+    if seed == 0:  # most doubtful values are refused before they reach pcs
+        resources[0] |= {"agent": "ocf:pacemaker:Dummy", "clone": {"promotable": True}}
     tables["constraint"] = [each for each in tables["constraint"] if each]
     return {name: table for name, table in tables.items() if table}
 

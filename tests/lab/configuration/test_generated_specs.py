@@ -93,7 +93,9 @@ class Pcs:
         """Return what an agent recommends for its operations, as the helper finds it."""
 
         def run(words: list[str], timeout: float) -> SimpleNamespace:
-            return SimpleNamespace(out=self.lab.run(self.node, *words, timeout=timeout).stdout)
+            return SimpleNamespace(
+                code=0, out=self.lab.run(self.node, *words, timeout=timeout).stdout
+            )
 
         return agent_operations.described(cast(Host, SimpleNamespace(run=run)), agent)[1]
 
