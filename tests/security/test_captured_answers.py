@@ -133,7 +133,7 @@ class Node:
             monkeypatch.setattr(stores, constant, folder / constant)
 
     def run(self, words, **how):
-        self.ran.add(tuple(words))
+        self.ran.add(tuple(re.sub(r"/muster-\w{8}/", "/TEMPORARY/", word) for word in words))
         found = {
             "spec": {"cluster": {"name": "web"}},
             "surplus": [{"kind": "resource", "id": "old"}],

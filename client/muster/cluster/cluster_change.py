@@ -12,12 +12,13 @@ import re
 from collections.abc import Callable
 from contextlib import suppress
 
+from muster.cluster.programs import run_pcs_as_patch
 from muster.cluster.trusted import NOTHING, Command, Trusted
 from muster.errors import ClientError
 from muster_api.constants import Work
 from muster_common import process
 from muster_common.health_checks import STOP_WAIT
-from muster_common.pacemaker import live
+from muster_common.pacemaker import live, pcs_patch
 from muster_common.pacemaker.attributes import ACCEPTS_LOSS, ACKNOWLEDGED, LEAVES, REBOOTS
 from muster_common.paths import HELPER_STATE, REMOTE_WITHDRAWN
 from muster_common.redaction import command_line, redact
@@ -46,12 +47,16 @@ def run(words: Command, show: Show = lambda _line: None) -> None:
     """
     line = command_line(words)  # the arguments may include a pushed spec
     show(f"+ {line}")
-    awaits_resources = " ".join(words).startswith(_AWAIT_RESOURCES)
+    timeout = STOP_WAIT if " ".join(words).startswith(_AWAIT_RESOURCES) else _TIMEOUT
     try:
-        done = process.run(words, timeout=STOP_WAIT if awaits_resources else _TIMEOUT)
-        if done.returncode == 0:
+        if pcs_patch.is_needed(words):
+            ran = run_pcs_as_patch(words, timeout)
+            code, why = ran.code, ran.words()
+        else:
+            done = process.run(words, timeout=timeout)
+            code, why = done.returncode, process.describe_failure(done)
+        if code == 0:
             return
-        why = process.describe_failure(done)
     except OSError as error:
         why = str(error)
     raise ClientError(

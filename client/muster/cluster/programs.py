@@ -47,6 +47,13 @@ def pacemaker(seconds: float = SECONDS) -> live.Tools:
     return live.Tools(_run, seconds, _failure)
 
 
+def run_pcs_as_patch(words: Sequence[str], seconds: float) -> "RunResult":
+    """Run a command of `pcs_patch`. Raises ClientError."""
+    from muster_common.pacemaker import pcs_patch
+
+    return pcs_patch.run(_run, pacemaker(), words, seconds)
+
+
 def _run(
     argv: Sequence[str],
     *,

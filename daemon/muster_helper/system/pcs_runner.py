@@ -5,6 +5,7 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 
 from muster_common.host.runner import ENVIRONMENT, HardenedRunner, RunResult, timeout_error
+from muster_common.pacemaker import live, pcs_patch
 from muster_helper.system.pcs_forkserver import Forks
 
 
@@ -31,10 +32,12 @@ class PcsRunner(HardenedRunner):
         pcs 0.10 answers `stonith op` with its usage, and changes a fence device's operations by
         `resource op`, which pcs 0.12 refuses for a fence device.
         """
+        if pcs_patch.is_needed(argv):
+            return pcs_patch.run(self, live.Tools(self, timeout), argv, timeout)
         run = partial(super().__call__, timeout=timeout, stdin=stdin, environment=environment)
         ran = run(argv)
         match argv:
-            case ["pcs", "stonith", "op", *rest] | ["pcs", "-f", _, "stonith", "op", *rest]:
+            case ["pcs", "-f", _, "stonith", "op", *rest]:
                 if ran.code != 0 and "Usage: pcs stonith" in ran.out + ran.err:
                     return run([*argv[: -len(rest) - 2], "resource", "op", *rest])
         return ran

@@ -9,7 +9,7 @@ import pytest
 from clusters import Cluster
 from grown import assert_one_cluster, conductor_of, holder_of
 from muster_common.messages.cluster.spreading import SPEC_INHERITED
-from observe import ids, said, stops, until, wait_for, wait_until
+from observe import count_replacements, ids, said, stops, until, wait_for, wait_until
 from scripting import playbook, scripts
 from spec_changes import FILE, push, repairs, write
 from vault import ADDRESS, CLUSTER, Vault, launch, serves, tag_interfaces
@@ -21,11 +21,13 @@ DATABASE = '[[resource]]\nid = "db"\nagent = "ocf:pacemaker:Stateful"\nclone.pro
 
 @pytest.fixture(autouse=True)
 def undisturbed(web: Cluster) -> Iterator[None]:
-    """No change here may restart or move the site."""
+    """No change here may restart or move the site, or revert what an agent has written."""
     holder = holder_of(web, ADDRESS)
     started = ("systemctl", "show", "--value", "--property=InvocationID", "nginx")
     before = said(web.lab, holder.instance_id, *started)
+    replacements = count_replacements(web.lab, holder.instance_id)
     yield
+    assert count_replacements(web.lab, holder.instance_id) == replacements
     assert holder_of(web, ADDRESS) == holder
     assert said(web.lab, holder.instance_id, *started) == before
     assert serves(web.lab, ADDRESS)

@@ -413,3 +413,11 @@ def epoch(lab: Lab, node: str) -> str:
 def moments(calls: Sequence[Call]) -> list[float]:
     """Return the times of the calls' responses, in seconds."""
     return [datetime.fromisoformat(call.at).timestamp() for call in calls]
+
+
+def count_replacements(lab: Lab, node: str) -> int:
+    """Return how often the whole configuration was replaced, which reverts concurrent writes."""
+    line = "Completed cib_replace operation for section configuration"
+    return int(
+        lab.run(node, "grep", "-ac", line, "/var/log/pacemaker/pacemaker.log", check=False).stdout
+    )

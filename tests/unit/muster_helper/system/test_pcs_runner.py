@@ -22,9 +22,9 @@ def commands_run(monkeypatch, line, *answers):
     return seen
 
 
-@pytest.mark.parametrize("start", ["pcs", "pcs -f cib.xml"])
 @pytest.mark.parametrize("rest", ["op remove stonith monitor", "op add a monitor interval=9s"])
-def test_pcs_without_stonith_op_gets_resource_op(monkeypatch, start, rest):
+def test_pcs_without_stonith_op_gets_resource_op(monkeypatch, rest):
+    start = "pcs -f cib.xml"
     seen = commands_run(monkeypatch, f"{start} stonith {rest}", USAGE, DONE)
     assert seen == [f"{start} stonith {rest}", f"{start} resource {rest}"]
 
@@ -32,10 +32,10 @@ def test_pcs_without_stonith_op_gets_resource_op(monkeypatch, start, rest):
 @pytest.mark.parametrize(
     ("line", "answer"),
     [
-        ("pcs stonith op remove a monitor", DONE),
-        ("pcs stonith op remove a monitor", REFUSED),
-        ("pcs stonith delete a", USAGE),
-        ("pcs stonith update stonith op monitor", USAGE),
+        ("pcs -f cib.xml stonith op remove a monitor", DONE),
+        ("pcs -f cib.xml stonith op remove a monitor", REFUSED),
+        ("pcs -f cib.xml stonith delete a", USAGE),
+        ("pcs -f cib.xml stonith update stonith op monitor", USAGE),
     ],
 )
 def test_nothing_else_is_run_twice(monkeypatch, line, answer):
