@@ -104,8 +104,10 @@ def _wait(state: NodeState, node: Member) -> float:
     shown = state.cluster
     if shown is None or shown.dc != state.own_name or node.name in shown.abandoned:
         return DC_LATE
-    if not shown.quorate:  # nothing recovers until the node is back; its fence may be unfinished
-        return DC_LATE if node.name in shown.unclean else SETTLED
+    if node.name in shown.unclean:  # its fence is unfinished
+        return DC_LATE
+    if not shown.quorate:  # nothing recovers until the node is back
+        return SETTLED
     return RECOVERED if any(map(_is_awaited, shown.resources)) else SETTLED
 
 

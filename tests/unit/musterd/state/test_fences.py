@@ -189,7 +189,7 @@ class TestNoStart:
     def test_node_stays_off_between_two_attempts_to_fence_it(self, member):
         """The failover would wait for a boot and another stop."""
         alone = replace(third_unclean(NAMES[0]), quorate=False, abandoned={NAMES[2]: AT})
-        pending = replace(third_unclean(*NAMES[:2]), dc=NAMES[0], resources=(SHARED_IP,))
+        pending = replace(third_unclean(*NAMES[:2]), dc=NAMES[0])
         state = seen(seen(member, alone), pending)
         state = seen(state.at(state.now + 90), replace(pending, being_fenced=frozenset()))
         assert to_start(state) == []
