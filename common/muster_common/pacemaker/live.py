@@ -101,6 +101,11 @@ def delete_at(xpath: str) -> Command:
     return ("cibadmin", "--delete", "--xpath", xpath)
 
 
+def upgrade_schema() -> Command:
+    """Raise the CIB's schema, as pcs does for a feature that needs it."""
+    return ("cibadmin", "--upgrade", "--force")
+
+
 def set_admin_epoch(epoch: int) -> Command:
     """Set the part of the CIB's version that outranks the others."""
     return ("cibadmin", "--modify", "--xml-text", f'<cib admin_epoch="{epoch}"/>')

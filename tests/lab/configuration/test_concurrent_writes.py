@@ -8,6 +8,7 @@ from observe import count_replacements
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 
 DUMMY = "ocf:pacemaker:Dummy"
+BLOCKED = f"pcs resource create stuck {DUMMY} op_sleep=4 op stop timeout=2s on-fail=block"
 # The helper's runner, with another writer between its read and its write.
 RACE = """
 import subprocess, sys
@@ -52,8 +53,13 @@ def test_changes_and_deletions_never_replace_the_configuration(cluster, kind):
     changed = cluster.run(dc, "cibadmin --query --scope configuration")
     assert [line for line, effect in commands.items() if effect not in changed] == []
 
+    cluster.run(dc, BLOCKED)
     cluster.settle()
-    cluster.run(dc, "muster apply --prune together one two spare")
+    refused = cluster.run(dc, "! muster apply --prune stuck 2>&1")
+    assert "not stopped: stuck" in refused
+    cluster.run(dc, "crm_resource -r stuck --delete-parameter op_sleep; crm_resource --cleanup")
+    cluster.settle()
+    cluster.run(dc, "muster apply --prune together one two spare stuck")
     pruned = cluster.run(dc, "cibadmin --query --scope configuration")
     assert not any(f'id="{name}"' in pruned for name in ("one", "two-clone", "ordered", "spare"))
     assert count_replacements(cluster.lab, dc.instance_id) == before

@@ -1,0 +1,78 @@
+"""pcs works on a copy of the CIB, and a deletion waits for the resource's stop."""
+
+from pathlib import Path
+
+import pytest
+
+from muster_common.host.runner import RunResult
+from muster_common.pacemaker import live, pcs_patch
+
+PRIMITIVE = '<primitive id="a" provider="pacemaker" type="{}" />'
+CIB = (
+    '<cib epoch="7"><configuration><nodes /><resources><!-- note -->{}</resources></configuration>'
+    '<status><node_state uname="far" remote_node="true" /></status></cib>'
+)
+
+
+class Cluster:
+    def __init__(self, *, runs=True, stops=True, refuses=False, agent="Dummy"):
+        self.runs, self.stops, self.refuses = runs, stops, refuses
+        self.primitive, self.changes, self.compared = PRIMITIVE.format(agent), [], []
+
+    def __call__(self, argv, **_options):
+        match argv:
+            case ["pcs", "-f", file, *_]:
+                Path(file).write_text(Path(file).read_text().replace(self.primitive, ""))
+                return RunResult(int(self.refuses), "", "")
+            case ["crm_diff", *_, before, "--new", after]:
+                self.compared = [Path(before).read_text(), Path(after).read_text()]
+                return RunResult(1, "<diff/>", "")
+            case ["cibadmin", "--query", *_]:
+                return RunResult(0, CIB.format(self.primitive), "")
+            case ["crm_mon", *_]:
+                node = '<node name="n"/>' if self.runs else ""
+                shown = f'<r><resources><resource id="a">{node}</resource></resources></r>'
+                return RunResult(0, shown, "")
+            case ["pcs", _, "disable", *_]:
+                self.runs = not self.stops
+        self.changes.append(argv[0])
+        return RunResult(0, "", "")
+
+    def run(self, line):
+        assert pcs_patch.is_needed(line.split())
+        return pcs_patch.run(self, live.Tools(self, 1), line.split(), 1).code
+
+
+def test_patch_keeps_comments_and_omits_version_and_status():
+    cluster = Cluster()
+    assert (cluster.run("pcs stonith update a x=1"), cluster.changes) == (0, ["cibadmin"])
+    shown = [[word in text for word in ("note", "epoch", "status")] for text in cluster.compared]
+    assert shown == [[True, False, False]] * 2
+
+
+def test_first_utilization_of_a_remote_node_creates_its_entry():
+    cluster = Cluster()
+    cluster.run("pcs node utilization far cpu=2")
+    assert ['uname="far" type="remote"' in text for text in cluster.compared] == [False, True]
+
+
+@pytest.mark.parametrize(
+    ("state", "code", "changes"),
+    [
+        ({}, 0, ["pcs", "cibadmin"]),
+        ({"runs": False}, 0, ["cibadmin"]),
+        ({"stops": False}, 1, ["pcs"]),
+        ({"refuses": True}, 1, []),
+        ({"agent": "remote"}, 0, ["pcs", "cibadmin", "crm_resource", "crm_node"]),
+    ],
+)
+def test_only_a_valid_deletion_stops_and_only_a_stopped_resource_is_deleted(state, code, changes):
+    cluster = Cluster(**state)
+    assert (cluster.run("pcs resource delete a"), cluster.changes) == (code, changes)
+
+
+@pytest.mark.parametrize(
+    "line", ["pcs -f x resource update a", "pcs resource group add g a", "pcs node standby n"]
+)
+def test_other_commands_run_directly(line):
+    assert not pcs_patch.is_needed(line.split())
