@@ -37,7 +37,7 @@ LAYERS = {
         replicas tcp_probe
         pacemaker
         pacemaker.live
-        safety
+        safety pacemaker.pcs_patch
     """,
     "muster_spec": """
         shapes

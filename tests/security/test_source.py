@@ -53,6 +53,7 @@ ARGUED = {
     ' "--no-sync")',
     # ADR 51: here it limits the cleanup to one resource, instead of its group or clone.
     'only = ("--force",) if alone else ()',
+    'return ("cibadmin", "--upgrade", "--force")',  # ADR 81: pcs would run it on the live CIB
     'FORCE = "--force"',  # in the comments of an export; muster never runs these commands
     '_BESIDE_ONE_ALIKE = "--force"',
     '_UNREACHABLE = ("--skip-offline", "--force")',
