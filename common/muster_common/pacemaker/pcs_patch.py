@@ -6,6 +6,7 @@ They write back what they have read seconds before, and so revert the agents' re
 import re
 import tempfile
 from collections.abc import Sequence
+from copy import deepcopy
 from pathlib import Path
 from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
@@ -58,6 +59,18 @@ def run(runner: Runner, tools: live.Tools, argv: Sequence[str], timeout: float) 
         tools.attempt(live.wait_for_idle(30))
         tools.attempt(live.forget_node(node))
     return ran
+
+
+def restore_comments(tools: live.Tools, *cibs: Element) -> list[bytes]:
+    """Serialize CIBs that were parsed without comments, with those of the live groups and sets."""
+    current, copies = _parse(tools.run(live.query_cib())), deepcopy(cibs)
+    for ordered in (*current.iter("group"), *current.iter("resource_set")):
+        path = f".//{ordered.tag}[@id='{ordered.get('id')}']"
+        for position, child in enumerate(ordered):
+            if callable(child.tag):  # a comment's tag is its factory
+                for each in (each for cib in copies for each in cib.iterfind(path)):
+                    each.insert(position, child)
+    return [ElementTree.tostring(cib) for cib in copies]
 
 
 def _parse(text: str) -> Element:

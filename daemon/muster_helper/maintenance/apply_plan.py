@@ -18,7 +18,7 @@ from muster_common.messages.cluster.running import (
     RESTART_NOT_ALLOWED,
 )
 from muster_common.model.config_diff import PlannedCommand
-from muster_common.pacemaker import data_ledger, live
+from muster_common.pacemaker import data_ledger, live, pcs_patch
 from muster_common.redaction import command_line
 from muster_common.safety import holds
 from muster_common.safety.activity import Kind
@@ -133,7 +133,8 @@ def _run_as_one(found: Snapshot, commands: list[PlannedCommand]) -> None:
     )
     for problem in data.find_missing_volumes(host, changed, found.cib):
         refuse(problem)
-    push_cib.push(host, ElementTree.tostring(found.cib), ElementTree.tostring(changed))
+    tools = live.Tools(host.run, _TIMEOUT)
+    push_cib.push(host, *pcs_patch.restore_comments(tools, found.cib, changed))
     host.reach("apply:middle")
 
 

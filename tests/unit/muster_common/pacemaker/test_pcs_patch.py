@@ -1,6 +1,7 @@
 """pcs works on a copy of the CIB, and a deletion waits for the resource's stop."""
 
 from pathlib import Path
+from xml.etree.ElementTree import fromstring
 
 import pytest
 
@@ -48,6 +49,14 @@ def test_patch_keeps_comments_and_omits_version_and_status():
     assert (cluster.run("pcs stonith update a x=1"), cluster.changes) == (0, ["cibadmin"])
     shown = [[word in text for word in ("note", "epoch", "status")] for text in cluster.compared]
     assert shown == [[True, False, False]] * 2
+
+
+def test_new_group_member_is_positioned_after_the_live_comments():
+    cluster = Cluster()
+    cluster.primitive = '<group id="g"><!--n--><mount /></group>'
+    wanted = fromstring('<cib><group id="g"><mount /><service /></group></cib>')
+    [restored] = pcs_patch.restore_comments(live.Tools(cluster, 1), wanted)
+    assert b"<!--n--><mount /><service />" in restored
 
 
 def test_first_utilization_of_a_remote_node_creates_its_entry():
