@@ -14,6 +14,7 @@ from muster_cli import SAME, plan
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 
 IDLE = "ip-10-0-0-13"  # a founder
+NOT_STARTED = frozenset({"resource-unmanaged-down"})
 # These would get in the way of the other tests of FEATURES.
 INTRUSIVE = f"""
 [founding]
@@ -98,7 +99,7 @@ def test_founded_cluster_matches_its_tables(cluster):
 
 @pytest.mark.soak
 @pytest.mark.timeout(1200)
-@pytest.mark.kind(Kind("tables", spec(more=TABLES + INTRUSIVE), address=None))
+@pytest.mark.kind(Kind("tables", spec(more=TABLES + INTRUSIVE), address=None, errors=NOT_STARTED))
 def test_cluster_is_founded_in_maintenance_mode_and_then_changed_and_enlarged(cluster):
     node = cluster.nodes[0]
     assert "maintenance-mode" in cluster.codes(node)
