@@ -37,7 +37,8 @@ def results(report):
 
 def reconfigure(cluster, script):
     cluster.run(cluster.dc(), f"pcs resource disable {rabbitmq.UNIT} --wait=120")
-    cluster.everywhere(script)
+    # As if it came from the image. RabbitMQ owns the file, so a new edit would count as its own.
+    cluster.everywhere(f"{script}; touch --date=yesterday {SETTINGS}")
     cluster.lab.sync()
     cluster.run(cluster.dc(), f"pcs resource enable {rabbitmq.UNIT} --wait=180")
     cluster.healthy()
