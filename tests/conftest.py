@@ -38,7 +38,7 @@ def pytest_collection_finish() -> None:
 
 @pytest.fixture(scope="session", autouse=True)
 def cached_aws_models() -> Iterator[None]:
-    """Each boto3 session would read botocore's models again, which takes most of a test's time."""
+    """Each boto3 session would parse botocore's models again, which is slow."""
     caches = {}
 
     def create_shared_loader(search_path):
