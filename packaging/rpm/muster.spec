@@ -139,7 +139,10 @@ fi
 exit 0
 
 %changelog
-* Tue Dec 29 2026 muster maintainers <muster@localhost> - 0.4.0-%{muster_release}
+* Thu Dec 31 2026 muster maintainers <muster@localhost> - 0.5.0-%{muster_release}
+- See CHANGELOG.md
+
+* Tue Dec 29 2026 muster maintainers <muster@localhost> - 0.4.0-1
 - See CHANGELOG.md
 
 * Sun Dec 27 2026 muster maintainers <muster@localhost> - 0.3.0-1

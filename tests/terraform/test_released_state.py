@@ -104,16 +104,26 @@ async def test_depends_on_with_a_newer_spec_gives_one_error_with_the_advice(regi
     assert "launch_after" in refused.stderr
 
 
-async def test_state_of_0_4_0_keeps_its_resources(region, tmp_path):
-    tofu = root("0.4.0", region, tmp_path)
-    shutil.copyfile(RELEASED / "0.4.0" / "main.tfstate.json", tofu.folder / "terraform.tfstate")
+def load_state_with_efs(release, file_system_id, region, scratch):
+    tofu = root(release, region, scratch)
+    shutil.copyfile(RELEASED / release / "main.tfstate.json", tofu.folder / "terraform.tfstate")
     used = region.efs.create({"CreationToken": "stack"})
-    used.file_system_id = "fs-f8dceb460b1490690"
+    used.file_system_id = file_system_id
     used.tags = {"muster:cluster": "ci", "muster:efs": "files"}
     region.estate.file_systems = {used.file_system_id: used}
+    return tofu
+
+
+async def test_state_of_0_4_0_keeps_its_resources(region, tmp_path):
+    tofu = load_state_with_efs("0.4.0", "fs-f8dceb460b1490690", region, tmp_path)
     backups = ("aws_cloudformation_stack", "aws_iam_role", "aws_iam_role_policy")
     assert await changes(tofu, "-refresh=false") == {
         **{f"module.cluster.{each}.efs_backups[0]": "create" for each in backups},
         "module.cluster.aws_dlm_lifecycle_policy.snapshots[0]": "update",  # a tag with its interval
         "module.cluster.aws_iam_role_policy.node": "update",
     }
+
+
+async def test_state_of_0_5_0_keeps_its_resources(region, tmp_path):
+    tofu = load_state_with_efs("0.5.0", "fs-2c97fa71bccc5879c", region, tmp_path)
+    assert await changes(tofu, "-refresh=false") == {}
