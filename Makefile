@@ -7,6 +7,8 @@
 PYTHON ?= $(shell /usr/bin/python3 -c 'import ensurepip, tomllib' 2>/dev/null && echo /usr/bin/)python3
 VENV := .venv
 BIN := $(VENV)/bin
+# Most of the installed modules are never imported; the others are compiled at their first use.
+PIP_INSTALL := pip install --quiet --disable-pip-version-check --no-compile
 PACKAGES := PYTHONPATH=packaging $(BIN)/python -m muster_packages
 SUITE ?= $(or $(MUSTER_SUITE),bookworm)
 export MUSTER_SUITE := $(SUITE)
@@ -62,8 +64,10 @@ WORKERS := $(BIN)/pytest --dist loadfile --no-loadscope-reorder --durations 10 -
 
 # What `make test` runs; `make test-more` runs all other tests that are not long.
 FIRST_TESTS := $(wildcard tests/test_*.py) tests/unit tests/api tests/aws tests/docs tests/recorded tests/released
-FIRST_SEEDS := tests/sim/test_seeds.py $(wildcard tests/sim/test_postgresql_*.py)
+FIRST_SEEDS := tests/sim/test_seeds.py tests/sim/test_life.py $(wildcard tests/sim/test_postgresql_*.py)
 FIRST_STEPS := $(addprefix tests/lab/life/,test_1_founding.py test_3_failures.py)
+# The later steps need the history of the failures, but not these.
+NOT_REPEATED := $(addprefix tests/lab/life/,test_1_founding.py test_3_failures.py::test_an_outage_of_the_api)
 
 # The checks, the unit tests, a few seeds, and one real cluster with a power cut. Two stages, whose
 # jobs keep both processors busy. The lab's nodes often wait, but their bursts can starve a test that
@@ -78,7 +82,8 @@ test: lint test-deps postgresql-deps deb
 test-more: venv test-deps postgresql-deps
 	+@$(MAKE) --no-print-directory test-debs
 	+@$(IN_PARALLEL) test-quick lab-images docs $(FAKE_EC2_TESTS) QUICK='tests $(FIRST_TESTS:%=--ignore %) --ignore tests/sim'
-	+@$(IN_PARALLEL) --jobs=3 test-life-only test-lab test-sim SIMULATED='tests/sim $(FIRST_SEEDS:%=--ignore %)'
+	+@$(IN_PARALLEL) --jobs=3 test-life-only test-lab test-sim SIMULATED='tests/sim $(FIRST_SEEDS:%=--ignore %)' \
+	    LIFE='tests/lab/life $(NOT_REPEATED:%=--deselect %)'
 
 # One cluster's life on real nodes, with the scripts of every release's manual. Part of `make test-more`.
 .PHONY: test-life
@@ -213,8 +218,8 @@ scan: venv
 .PHONY: audit
 audit:
 	$(PYTHON) -m venv --clear build/audit
-	build/audit/bin/pip install --quiet --disable-pip-version-check --upgrade 'pip>=25.1'
-	build/audit/bin/pip install --quiet --disable-pip-version-check --group audit
+	build/audit/bin/$(PIP_INSTALL) --upgrade 'pip>=25.1'
+	build/audit/bin/$(PIP_INSTALL) --group audit
 	build/audit/bin/pip-audit --strict --disable-pip --require-hashes \
 	    --progress-spinner off --requirement packaging/requirements.lock
 
@@ -298,8 +303,8 @@ $(SITE_TOOLS)/.ready: pyproject.toml $(SITE)/package-lock.json
 	@command -v npm >/dev/null && $(PYTHON) -c 'import ensurepip' 2>/dev/null \
 	    || $(MAKE) --no-print-directory lab-deps WANTED='npm python3-venv'
 	$(PYTHON) -m venv --clear $(@D)
-	$(@D)/bin/pip install --quiet --disable-pip-version-check --upgrade 'pip>=25.1'
-	$(@D)/bin/pip install --quiet --disable-pip-version-check --group docs
+	$(@D)/bin/$(PIP_INSTALL) --upgrade 'pip>=25.1'
+	$(@D)/bin/$(PIP_INSTALL) --group docs
 	cp $(SITE)/package*.json $(@D) && cd $(@D) && npm ci --ignore-scripts --no-audit --no-fund
 	touch $@
 
@@ -513,12 +518,12 @@ $(BIN)/pip:
 $(VENV)/.lab: pyproject.toml
 	@$(PYTHON) -c 'import ensurepip' 2>/dev/null || $(MAKE) --no-print-directory lab-deps
 	test -x $(BIN)/pip || $(PYTHON) -m venv $(VENV)
-	$(BIN)/pip install --quiet --disable-pip-version-check --upgrade 'pip>=25.1'
-	$(BIN)/pip install --quiet --disable-pip-version-check --group lab --editable .
+	$(BIN)/$(PIP_INSTALL) --upgrade 'pip>=25.1'
+	$(BIN)/$(PIP_INSTALL) --group lab --editable .
 	touch $@
 
 $(VENV)/.ready: $(VENV)/.lab
-	$(BIN)/pip install --quiet --disable-pip-version-check --group dev
+	$(BIN)/$(PIP_INSTALL) --group dev
 	touch $@
 
 # Fast if nothing is missing. Fetches the package lists only if a package is unknown.
