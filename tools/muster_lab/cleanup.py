@@ -19,7 +19,7 @@ def sweep(layout: Layout) -> None:
     Raises:
         MachineError: something could not be removed.
     """
-    groups = cgroups.named(layout.prefix)
+    groups = _list_groups(layout)
     # A process that waits for a stalled disk cannot be killed.
     for pid in {os.getpid()}.union(*map(cgroups.processes, groups)):
         for mount in loop_mounts.open_all(layout, pid):
@@ -27,7 +27,7 @@ def sweep(layout: Layout) -> None:
                 mount.thaw()
     for group in groups:
         cgroups.end(group)
-    for path in NETNS.glob(f"{layout.prefix}*"):
+    for path in _list_namespaces(layout):
         _kill_inhabitants(path)
         run_now("ip", "netns", "delete", path.name)
     volumes.detach(layout)  # first: after an unmount, the path of a backing file is unknown
@@ -42,8 +42,8 @@ def sweep(layout: Layout) -> None:
 
 def leftovers(layout: Layout) -> list[str]:
     """Return descriptions of the lab's remaining resources; empty after a successful `sweep`."""
-    groups = [f"cgroup {each}" for each in sorted(cgroups.named(layout.prefix))]
-    spaces = [f"namespace {each.name}" for each in sorted(NETNS.glob(f"{layout.prefix}*"))]
+    groups = [f"cgroup {each}" for each in _list_groups(layout)]
+    spaces = [f"namespace {each.name}" for each in _list_namespaces(layout)]
     folders = [f"folder {each}" for each in (layout.disks, layout.run) if each.exists()]
     mounts = [
         f"mount {line.split()[1]}"
@@ -52,6 +52,14 @@ def leftovers(layout: Layout) -> list[str]:
     ]
     loops = [f"loop device {each}" for each in volumes.attached(layout)]
     return groups + spaces + folders + mounts + loops
+
+
+def _list_groups(layout: Layout) -> list[str]:
+    return sorted(filter(layout.owns, cgroups.named(layout.prefix)))
+
+
+def _list_namespaces(layout: Layout) -> list[Path]:
+    return sorted(each for each in NETNS.glob("*") if layout.owns(each.name))
 
 
 def _kill_inhabitants(namespace: Path) -> None:

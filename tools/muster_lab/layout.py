@@ -17,6 +17,7 @@ DEFAULT_NAME = "muster"
 
 # No hyphen: it ends the name in `NAME-aws`, so no lab's prefix can be part of another's.
 _NAME = re.compile(r"[a-z][a-z0-9]{0,15}")
+_PART = "aws|vpc|bastion|internet|i-[0-9a-f]+"
 
 
 @dataclass(frozen=True)
@@ -70,6 +71,10 @@ class Layout:
     def namespace(self, what: str) -> str:
         """Return the network namespace of `aws`, `vpc`, `bastion`, `internet` or an instance."""
         return f"{self.prefix}{what}"
+
+    def owns(self, name: str) -> bool:
+        """Return True if the lab could have given a namespace or a cgroup this name."""
+        return re.fullmatch(f"{self.prefix}({_PART})", name) is not None
 
     def namespace_path(self, what: str) -> Path:
         """Return iproute2's path for the namespace of `what`."""

@@ -168,5 +168,5 @@ def attached(layout: Layout) -> list[str]:
     """Return the loop devices that are backed by a lab's files."""
     listed = run_now("losetup", "--list", "--noheadings", "--output", "NAME,BACK-FILE")
     rows = [line.split(None, 1) for line in listed.splitlines()]
-    inside = f"{folder(layout)}/"
+    inside = f"{folder(layout).resolve()}/"
     return [row[0] for row in rows if len(row) > 1 and row[1].startswith(inside)]
