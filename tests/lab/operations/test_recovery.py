@@ -12,7 +12,7 @@ from guides import blocks, commands
 from muster_lab.client import Lab
 from observe import Document, bring, ids, own_lab, spec_as_user_data, status, until, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
 
 TAGS = {"muster:cluster": "web"}
 SPEC = """[cluster]
