@@ -20,7 +20,7 @@ ON_LAB := PYTHONPATH=tests/bench:tests/lab/support:tools $(BIN)/python
 # The commit of the last release, and its package for Debian 12, from which an upgrade is tested.
 LAST_RELEASE := 63d17361
 RELEASED := build/released/$(LAST_RELEASE).deb
-export PATH := $(PATH):$(CURDIR)/build/tofu/bin
+export PATH := $(PATH):$(CURDIR)/build/tofu/bin:$(CURDIR)/build/gitea/bin
 
 # Packages for this machine; the lab's nodes have their own. For the demo, and for all lab work:
 LAB_PACKAGES := binutils dpkg iproute2 mmdebstrap nftables openssl python3-venv systemd util-linux \
@@ -150,19 +150,17 @@ $(FAKE_EC2_PASSED):
 test-terraform: tofu venv test-deps deb
 	$(BIN)/pytest -m long tests/terraform
 
-.PHONY: tofu
-tofu:
-	@for tool in tofu packer actionlint jq; do command -v $$tool >/dev/null || { \
-	    echo "$$tool is not in PATH. To get OpenTofu (1.11 or later) and the other tools, run:"; \
-	    echo '    micromamba create -y -p build/tofu -c conda-forge opentofu terraform-provider-{aws,external} packer actionlint jq'; \
-	    exit 1; } >&2; done
-
-.PHONY: gitea
-gitea:
-	@command -v gitea >/dev/null || { \
-	    echo 'gitea is not in PATH. To get it in build/gitea/bin, run:'; \
-	    echo '    micromamba create -y --no-deps -p build/gitea -c conda-forge gitea'; \
-	    exit 1; } >&2
+# Programs that Debian lacks come from conda-forge, unless they are in PATH.
+.PHONY: tofu gitea
+tofu: PROGRAMS := tofu packer actionlint jq
+tofu: FROM_CONDA := opentofu terraform-provider-aws terraform-provider-external packer actionlint jq
+gitea: PROGRAMS := gitea
+gitea: FROM_CONDA := --no-deps gitea
+tofu gitea:
+	@which $(PROGRAMS) >/dev/null && exit 0; \
+	command -v micromamba >/dev/null || { \
+	    echo 'these tests need $(PROGRAMS) in PATH. Or install micromamba, and run: make $@' >&2; exit 1; }; \
+	micromamba create --yes --quiet --prefix '$(CURDIR)/build/$@' --channel conda-forge $(FROM_CONDA)
 
 GATE = PYTHONPATH=tools MUSTER_OLDER=$(abspath $(RELEASED)) $(BIN)/python -m muster_gate $@ \
     $(PART) $(if $(STATUS),--status)
@@ -526,7 +524,8 @@ $(VENV)/.ready: $(VENV)/.lab
 	$(BIN)/$(PIP_INSTALL) --group dev
 	touch $@
 
-# Fast if nothing is missing. Fetches the package lists only if a package is unknown.
+# Fast if nothing is missing. Fetches the package lists only if a package is unknown. A new cockpit-ws
+# would offer a login to this machine on port 9090; the tests need only its program.
 .PHONY: lab-deps packaging-deps test-deps cockpit-deps softdog-deps
 lab-deps: WANTED := $(LAB_PACKAGES)
 packaging-deps: WANTED := $(LAB_PACKAGES) $(PACKAGING_PACKAGES)
@@ -542,17 +541,20 @@ lab-deps packaging-deps test-deps cockpit-deps softdog-deps:
 	echo "installing$$missing"; \
 	install='apt-get install --yes --quiet --no-install-recommends'; \
 	export DEBIAN_FRONTEND=noninteractive; \
-	$$install $$missing || { apt-get update && $$install $$missing; }
+	$$install $$missing || { apt-get update && $$install $$missing; } || exit; \
+	case $$missing in *cockpit-ws*) systemctl stop cockpit.socket; systemctl disable cockpit.socket;; esac
 
 # The agent's tests start servers of their own. Debian's package would create and start one too,
 # unless this file exists during its installation.
 NO_DEFAULT_SERVER := /etc/postgresql-common/createcluster.d/muster-tests.conf
+# An existing server is enough, and the installation of another version could restart it.
+INITDB := /usr/lib/postgresql/*/bin/initdb
 # A recipe that names $(MAKE) itself would also run with --dry-run.
-INSTALL_POSTGRESQL = $(MAKE) --no-print-directory lab-deps WANTED="postgresql pgbackrest"
+INSTALL_POSTGRESQL = $(MAKE) --no-print-directory lab-deps WANTED="$(if $(wildcard $(INITDB)),,postgresql) pgbackrest"
 
 .PHONY: postgresql-deps
 postgresql-deps:
-	@ls /usr/lib/postgresql/*/bin/initdb /usr/bin/pgbackrest >/dev/null 2>&1 && exit 0; \
+	@ls $(INITDB) /usr/bin/pgbackrest >/dev/null 2>&1 && exit 0; \
 	set -e; trap 'rm -f $(NO_DEFAULT_SERVER)' EXIT; trap 'exit 1' HUP INT TERM; \
 	mkdir -p $(dir $(NO_DEFAULT_SERVER)); \
 	echo 'create_main_cluster = false' > $(NO_DEFAULT_SERVER); \

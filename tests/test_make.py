@@ -1,4 +1,4 @@
-"""`make help` lists the documented targets."""
+"""`make help` lists the documented targets, and dependencies leave the host's services alone."""
 
 import re
 import subprocess
@@ -28,3 +28,22 @@ def test_upgrade_without_an_older_package_is_refused_before_anything_is_built(ol
     done = make("upgrade-from", f"OLDER={older}", "--dry-run")
     assert (done.returncode, done.stdout) == (2, "")
     assert "make upgrade-from OLDER=FILE" in done.stderr
+
+
+@pytest.mark.parametrize("status", ["installed", "not-installed"])
+def test_only_a_newly_installed_cockpit_is_disabled(tmp_path, monkeypatch, status):
+    printed = {"dpkg-query": status, "apt-get": "", "systemctl": "$*"}
+    for program, text in printed.items():
+        (tmp_path / program).write_text(f"#!/bin/sh\necho {text}\n")
+        (tmp_path / program).chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    is_disabled = "disable cockpit.socket" in make("cockpit-deps").stdout
+    assert is_disabled == (status != "installed")
+
+
+@pytest.mark.parametrize(
+    ("initdb", "wanted"), [("/bin/sh", ["pgbackrest"]), ("none", ["postgresql", "pgbackrest"])]
+)
+def test_existing_postgresql_gets_no_second_version(initdb, wanted):
+    recipe = make("postgresql-deps", f"INITDB={initdb}", "--dry-run").stdout
+    assert re.search(r'WANTED="(.*)"', recipe)[1].split() == wanted

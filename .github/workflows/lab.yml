@@ -49,10 +49,6 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - if: inputs.arguments
-        name: Install OpenTofu and the other tools of the long tests
-        shell: bash
-        run: micromamba create -y -p "$PWD/build/tofu" -c conda-forge opentofu terraform-provider-{aws,external} packer actionlint jq
       - name: Run the tests
         timeout-minutes: 340 # a job ends after six hours, and the logs must be saved before that
         shell: bash

@@ -43,7 +43,7 @@ curl -fsS --retry 30 --retry-delay 1 --retry-all-errors -u {LOGIN} {URL}/api/v1/
 def install(cluster):
     """Put the program from PATH, its account, its directories and its unit on every node."""
     program = shutil.which("gitea")
-    assert program, "gitea is not in PATH: `make gitea` says how to get it"
+    assert program, "gitea is not in PATH: `make gitea` installs it in build/gitea/bin"
     for node in cluster.nodes:
         shutil.copy(program, cluster.lab.witness(node.instance_id))
     cluster.everywhere(_INSTALL)
