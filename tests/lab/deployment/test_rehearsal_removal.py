@@ -55,6 +55,9 @@ def create_network(aws, estate, name, tags):
     template = {"LaunchTemplateName": name, "LaunchTemplateData": data}
     aws.call("ec2", "create_launch_template", **template, **tagged("launch-template"))
     aws.call("ec2", "run_instances", MinCount=1, MaxCount=1, **data)
+    zone = estate.subnets[subnets[0]].zone
+    volume = aws.call("ec2", "create_volume", AvailabilityZone=zone, Size=1, **tagged("volume"))
+    aws.call("ec2", "create_snapshot", VolumeId=volume["VolumeId"], **tagged("snapshot"))
     aws.call(
         "autoscaling",
         "create_auto_scaling_group",
