@@ -1,7 +1,7 @@
 """Support tools: the report, sos, and the restore of a local backup."""
 
 import re
-import tarfile
+import subprocess
 
 import pytest
 
@@ -56,8 +56,8 @@ def test_no_output_and_no_report_has_a_secret(cluster, tmp_path):
 
     archive = lab.layout.disks / node.instance_id / "upper/root/report.tar.gz"
     assert archive.stat().st_mode & 0o777 == 0o600
-    with tarfile.open(archive) as opened:
-        opened.extractall(tmp_path / "report", filter="data")
+    (tmp_path / "report").mkdir()
+    subprocess.run(["tar", "-xf", archive, "-C", tmp_path / "report"], check=True)
     [report] = (tmp_path / "report").iterdir()
     assert HIDDEN in (report / "cib.xml").read_text()
     assert 'missing">' not in (report / "index.html").read_text()
