@@ -8,10 +8,10 @@ import shutil
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from muster_agent.postgresql import configuration
+from muster_agent.postgresql import configuration, wal_end
 from muster_agent.postgresql.archive import ArchiveError
 from muster_agent.postgresql.programs import StepError, log
-from muster_agent.postgresql.rules import Position, parse_lsn
+from muster_agent.postgresql.rules import Position, has_diverged, parse_lsn
 from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.timelines import History
 
@@ -62,7 +62,11 @@ def complete_rewind(server: Server, source: Source) -> None:
     """Provide the WAL without which rewound data never starts. Raises StepError or ArchiveError."""
     label = server.data / "backup_label"
     start = re.search(rb"START WAL LOCATION: (\S+)", label.read_bytes()) if label.exists() else None
-    if start is None:  # there was nothing to rewind
+    if start is None:  # pg_rewind found nothing to do
+        # Before PostgreSQL 16, it overlooks a timeline that has no checkpoint yet.
+        reached = wal_end.parse_minimum(server.control())
+        if reached.timeline and has_diverged(reached, source.end, source.history):
+            raise StepError(f"pg_rewind did not discard the WAL of timeline {reached.timeline}")
         return
     removed = source.missing(parse_lsn(start[1].decode()), source.end.lsn)
     folder = server.data / "pg_wal"

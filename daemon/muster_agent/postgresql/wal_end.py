@@ -90,6 +90,13 @@ def is_consistent(control: Mapping[str, str], lsn: int) -> bool:
     return control["Backup start location"] == "0/0" and lsn >= parse_lsn(control[_MINIMUM])
 
 
+def parse_minimum(control: Mapping[str, str]) -> Position:
+    """Return the minimum recovery point; its timeline is 0 in a primary's pg_control."""
+    return Position(
+        int(control["Min recovery ending loc's timeline"]), parse_lsn(control[_MINIMUM])
+    )
+
+
 def end_of_record(start: int, length: int, page: int, segment: int) -> int:
     """Return where a record ends; the header of each further page interrupts it. Pure."""
     while length > (room := page - start % page):
@@ -101,7 +108,7 @@ def end_of_record(start: int, length: int, page: int, segment: int) -> int:
 def _read_timelines(server: Server, control: Mapping[str, str]) -> dict[int, int]:
     """Return the timelines that recovery follows, with the position at which each begins."""
     first = int(control["Latest checkpoint's TimeLineID"])
-    reached = max(first, int(control["Min recovery ending loc's timeline"]))
+    reached = max(first, parse_minimum(control).timeline)
     timelines, number = {first: 0}, first + 1
     while (history := server.data / f"pg_wal/{number:08X}.history").exists():
         ends = rules.timeline_ends(history.read_text("utf-8", "replace"))

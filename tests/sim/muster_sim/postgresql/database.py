@@ -92,6 +92,7 @@ Latest checkpoint location: {format_lsn(self.checkpoint)}
 Latest checkpoint's TimeLineID: {self.checkpoint_timeline}
 Latest checkpoint's REDO WAL file: {segment}
 Minimum recovery ending location: {format_lsn(self.minimum.lsn)}
+Min recovery ending loc's timeline: {self.minimum.timeline}
 Backup start location: 0/0
 Bytes per WAL segment: {SEGMENT}
 max_connections setting: {self.limit}

@@ -110,6 +110,10 @@ def _rewind(node, words):
     timeline = source.data.checkpoint_timeline
     if own.end.timeline == timeline or own.is_prefix_of(source.data):
         return "no rewind required"
+    if own.checkpoint_timeline != own.end.timeline:  # PostgreSQL 15 overlooks the newer one
+        if own.checkpoint_timeline == timeline:
+            return "no rewind required"
+        raise StepError("could not find previous WAL record")
     pairs = enumerate(zip(own.wal, source.data.wal, strict=False))
     fork = next(lsn for lsn, (ours, theirs) in pairs if ours != theirs)
     if (checkpoint := own.find_checkpoint(fork)) <= own.oldest:

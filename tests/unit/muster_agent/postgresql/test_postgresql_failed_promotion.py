@@ -1,5 +1,8 @@
 """A failed or forced promotion costs no copy that is not needed."""
 
+import os
+import signal
+
 import pytest
 
 from muster_agent import ocf
@@ -57,6 +60,7 @@ def test_server_that_has_ended_on_its_new_timeline_is_rewound(agents, monkeypatc
     def promote_and_crash(server):
         request(server)
         wait_for(lambda: server.state().is_primary)
+        server.query("CHECKPOINT", timeout=60)  # without it, pg_rewind needs PostgreSQL 16
         server.kill()
 
     agents.commit(a, 1)
@@ -71,6 +75,20 @@ def test_server_that_has_ended_on_its_new_timeline_is_rewound(agents, monkeypatc
     agents.boot(b)
     agents.monitor_until(lambda: {"a", "b"} <= c.standbys().keys(), a, b, c)
     assert not any(agents.members.root.glob("?/replaced-*/base"))
+
+
+def test_standby_follows_again_after_a_manual_promotion_and_a_crash_before_its_checkpoint(agents):
+    """Before PostgreSQL 16, pg_rewind overlooks the new timeline, and finds nothing to do."""
+    a, b, c = agents.a, agents.b, agents.c
+    [[pid]] = b.query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
+    os.kill(int(pid), signal.SIGSTOP)
+    b.query("SELECT pg_promote()", timeout=60)
+    b.query("INSERT INTO public.t VALUES (9)")
+    agents.crash(b)
+    agents.commit(a, 1)
+    agents.boot(b)
+    agents.monitor_until(lambda: agents.rows(b) == [1], a, b, c)
+    assert agents.rows(a) == agents.rows(c) == [1]
 
 
 def test_demotion_of_a_refused_candidate_does_not_wait_for_a_standby_that_is_ahead(agents):
