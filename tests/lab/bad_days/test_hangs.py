@@ -22,6 +22,8 @@ from repairs import repaired, repairs, reported
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO13)]
 
 RECOVERED = 300.0  # seconds
+# Without their short-lived children, such as the one that writes the CIB.
+DAEMONS = "$(pgrep --parent 1,$(pgrep --oldest pacemakerd) ^pacemaker)"
 # A hang that SIGCONT does not end: a debugger holds every daemon until it is killed.
 HOLD = """
 import ctypes, os, sys
@@ -41,12 +43,12 @@ umount /usr/sbin/pacemakerd; exit ${failed:-0}"""
 
 
 def suspend(cluster, node):
-    cluster.run(node, "kill -STOP $(pgrep '^pacemaker')")
+    cluster.run(node, f"kill -STOP {DAEMONS}")
 
 
 def hang(cluster, node):
     cluster.defer(cluster.run, node, "systemctl stop debugger || true")
-    command = f"python3 -c '{HOLD}' $(pgrep '^pacemaker')"
+    command = f"python3 -c '{HOLD}' {DAEMONS}"
     cluster.run(node, f"systemd-run --collect --unit=debugger {command}")
 
 

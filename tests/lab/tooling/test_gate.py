@@ -41,7 +41,9 @@ def repository(tmp_path, monkeypatch):
 
 def commit(tests, make_test="true"):
     Path("subject/test_it.py").write_text(HEADER + tests)
-    Path("Makefile").write_text(f"release-check-needs soak-needs test-more:\ntest:\n\t{make_test}\n")
+    Path("Makefile").write_text(
+        f"release-check-needs soak-needs test-more:\ntest:\n\t{make_test}\n"
+    )
     subprocess.run(["git", "add", "."], check=True)
     author = ["-c", "user.name=Test", "-c", "user.email=test@example.org"]
     subprocess.run(["git", *author, "commit", "-qm", "test"], check=True)
