@@ -238,6 +238,7 @@ def nobody_copies_after_a_candidate_has_crashed_in_its_promotion(scene):
 @story
 def candidate_that_has_crashed_on_its_new_timeline_is_rewound(scene):
     def crash(server):
+        server.checkpoint()  # without it, PostgreSQL 15 needs a copy
         scene.world.commit()
         faults.cut_power(scene.world, server.node)
         del scene.world.note_promotion

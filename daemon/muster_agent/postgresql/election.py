@@ -164,6 +164,7 @@ def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple
         known[node] = server.state().position or known[node]
     # As a voter, one that is off the record could pass for a standby of the new timeline.
     min_copies, online = server.options.min_copies, set(view.online) - astray
+    record = rules.reserve_timeline(record, view.members.keys() - known.keys())
     record = rules.promoted(record, node, known, min_copies, new_generation(server), online)
     pacemaker.swap(record, view)  # a restore may have committed meanwhile: it needs no primary
     # Checked after the write: a majority that lacks it would take the same timeline again.

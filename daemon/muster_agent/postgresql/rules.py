@@ -54,7 +54,7 @@ class Record:
         floor: no node is promoted before it has this position.
         timeline: at most the primary's; 0 until the first promotion in this cluster.
         is_new: the database was created or restored here, and has acknowledged no commit since.
-        archived: the highest timeline that the archive is known to have, if it is not this one's.
+        archived: the highest timeline that the archive has or that is reserved, if not this one's.
     """
 
     system_id: str
@@ -153,6 +153,17 @@ def most_advanced(record: Record, node: str, positions: Mapping[str, Position]) 
     return max(known, key=lambda name: (positions[name], name == node))
 
 
+def reserve_timeline(record: Record, unheard: Collection[str]) -> Record:
+    """Count a number as used if a silent standby may have taken it in a manual promotion.
+
+    Two timelines with one number and one beginning are the same to PostgreSQL, so that standby
+    would later replay the primary's WAL over its own changes.
+    """
+    if record.timeline and set(unheard) - {record.primary}:
+        return replace(record, archived=max(record.archived, record.timeline + 1))
+    return record
+
+
 def promoted(
     record: Record,
     node: str,
@@ -167,7 +178,7 @@ def promoted(
     others = (record.holders & {*positions, *(() if abandons else online)}) - {node}
     is_alone = not others and min_copies == 1 and not record.is_new
     # A demoted primary is still restarting, and the next commit may need it. A silent standby may
-    # have been promoted by hand, to the number that is taken now, so it votes once it streams.
+    # have been promoted by hand, so it votes once it streams.
     others &= {*positions, record.primary}
     return replace(
         record,

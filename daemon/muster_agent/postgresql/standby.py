@@ -324,8 +324,10 @@ class Standby:
         """Return the remedy for WAL that the primary lacks; None if there is no such WAL."""
         if strays.has_namesake(self._server, source, position.timeline):
             return self._rebuild.copy  # pg_rewind goes by the numbers
-        has_diverged = rules.has_diverged(position, source.end, source.history)
-        return self._rebuild.rewind if has_diverged else None
+        if not rules.has_diverged(position, source.end, source.history):
+            return None
+        has_same_number = position.timeline == source.end.timeline
+        return self._rebuild.copy if has_same_number else self._rebuild.rewind
 
     def _restart(self, why: str) -> str:
         """Stop a server that does not stream; the next step starts it."""

@@ -254,3 +254,18 @@ def test_model_notices_a_broken_rule(monkeypatch, rule, broken):
     with pytest.raises(AssertionError):  # noqa: PT012
         for seed in range(400):
             Model(seed).live()
+
+
+@pytest.mark.parametrize(
+    ("record", "unheard", "timeline"),
+    [
+        (RECORD, "", 2),
+        (RECORD, "a", 2),
+        (RECORD, "c", 3),
+        (replace(RECORD, archived=4), "c", 5),
+        (replace(RECORD, timeline=0), "c", 2),
+    ],
+)
+def test_promotion_skips_the_number_that_a_silent_standby_may_have_taken(record, unheard, timeline):
+    reserved = rules.reserve_timeline(record, unheard)
+    assert rules.promoted(reserved, "b", at(b=200), 2, "new").timeline == timeline

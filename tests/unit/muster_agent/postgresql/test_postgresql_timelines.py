@@ -8,6 +8,7 @@ from muster_agent import ocf
 from muster_agent.postgresql import configuration, primary, programs, timelines
 from muster_agent.postgresql.catalog import Backup, Catalog
 from muster_agent.postgresql.rules import Position
+from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.timelines import History, Replacement
 from postgresql_archive import await_archive, elect, replace_all_nodes
 from postgresql_servers import wait_for
@@ -188,3 +189,43 @@ def test_server_starts_after_a_crash_between_reservation_and_promotion(agents):
     agents.commit(agents.a, 1)
     agents.monitor_until(lambda: agents.rows(b) == [1], b)
     assert not any(b.directory.glob("replaced-*"))
+
+
+@pytest.mark.long
+def test_unreachable_standby_that_was_promoted_by_hand_at_the_same_position_is_repaired(agents):
+    """With one number and one history, it would replay the primary's WAL over its own rows."""
+    a, b, c = agents.a, agents.b, agents.c
+    agents.commit(a, 1)
+    assert agents.act(a, "demote") == ocf.SUCCESS
+    agents.monitor_until(lambda: agents.rows(a) and a.state().position == b.state().position, a)
+    b.query("SELECT pg_promote(); CHECKPOINT; INSERT INTO public.t VALUES (9)", timeout=60)
+    agents.crash(b)
+    assert agents.act(c, "promote") == ocf.SUCCESS
+    agents.monitor_until(lambda: "a" in c.standbys(), a, c)
+    c.query("CHECKPOINT", timeout=60)
+    agents.commit(c, 2)
+    c.query("INSERT INTO public.batch SELECT generate_series(1, 2000)")
+    agents.boot(b)
+    agents.monitor_until(lambda: agents.rows(b) == [1, 2], a, b, c)
+
+
+@pytest.mark.long
+def test_standby_with_more_wal_under_the_primarys_timeline_number_copies(agents, monkeypatch):
+    """pg_rewind would find nothing to do, and the primary can pass that WAL meanwhile."""
+    a, b, c, request = agents.a, agents.b, agents.c, Server.request_promotion
+
+    def promote_both(server):
+        b.query("SELECT pg_promote(); CHECKPOINT", timeout=60)
+        b.query("INSERT INTO public.t SELECT generate_series(1, 5000)")
+        agents.crash(b)
+        request(server)
+
+    assert agents.act(a, "demote") == ocf.SUCCESS
+    agents.monitor_until(lambda: agents.rows(a) == [] and a.state().position, a)
+    monkeypatch.setattr(Server, "request_promotion", promote_both)
+    assert agents.act(c, "promote") == ocf.SUCCESS
+    assert agents.record.timeline == 2
+    agents.boot(b)
+    agents.monitor_until(lambda: agents.rows(b) == [], a, b, c)
+    [former] = b.directory.glob("replaced-*")
+    assert (former / "base").exists()
