@@ -201,7 +201,7 @@ def agents(members, monkeypatch):
     try:
         yield made
     finally:
-        print(*(f"{each.name}: {each.read_text()}" for each in made.cib.iterdir()), sep="\n")
+        print(*(f"{each.name}: {made.get(each.name)}" for each in made.cib.iterdir()), sep="\n")
         for lock in members.root.glob("run/*/*.lock"):
             Job(lock).stop()
         for session in made.sessions:
