@@ -6,7 +6,8 @@ locals {
   uses_efs  = length(local.efs_names) + length(local.outline.efs.given) > 0
 
   # Id -> name in the spec, for every file system with this cluster's tags. The tagging API can be hours
-  # late, so its ids are never used.
+  # late, so EFS itself confirms the tags before a node starts. No for_each may depend on this list: the
+  # cluster's name can be unknown when planning (ADR 82).
   tagged_efs = {
     for each in flatten(data.aws_resourcegroupstaggingapi_resources.efs[*].resource_tag_mapping_list) :
     basename(each.resource_arn) => each.tags["muster:efs"]
@@ -37,13 +38,6 @@ data "aws_resourcegroupstaggingapi_resources" "efs" {
   }
 }
 
-# EFS itself is up to date, but this fails unless exactly one matches. The error quotes the first line.
-data "aws_efs_file_system" "kept" { # AWS still lists tags that were just changed or deleted. Try again later.
-  for_each = { for name, tags in local.efs_tags : name => tags if length(local.listed_efs[name]) == 1 }
-
-  tags = each.value
-}
-
 # `destroy` would delete an aws_efs_file_system with its data, and prevent_destroy would block every
 # `destroy`. A stack can be deleted without its file system.
 resource "aws_cloudformation_stack" "efs" {
@@ -51,7 +45,7 @@ resource "aws_cloudformation_stack" "efs" {
 
   # The digest separates names that differ only in characters that a stack's name cannot have.
   name       = "${substr(replace("muster-${var.name}-efs-${each.key}", "/[^A-Za-z0-9]/", "-"), 0, 100)}-${substr(sha256("${var.name}/${each.key}"), 0, 8)}"
-  parameters = { Kept = lookup({ for name, kept in data.aws_efs_file_system.kept : name => kept.id }, each.key, "none") }
+  parameters = { Kept = concat(local.listed_efs[each.key], ["none"])[0] }
   tags       = local.tags
 
   template_body = jsonencode({
@@ -121,7 +115,8 @@ resource "aws_vpc_security_group_ingress_rule" "efs" {
   tags                         = local.tags
 }
 
-resource "aws_efs_mount_target" "this" {
+# An error quotes the first line.
+resource "aws_efs_mount_target" "this" { # If the file system was just deleted, AWS still lists it: destroy, and apply later.
   for_each = local.mount_targets
 
   file_system_id  = local.efs_ids[each.value.name]
@@ -150,7 +145,7 @@ locals {
 
 # If the tagging API has missed a file system, the stack has made an empty one. No node may start on that.
 data "aws_efs_file_system" "only" { # Two file systems have this cluster's tags. Remove them from the new, empty one; then destroy and apply.
-  for_each = { for name, tags in local.efs_tags : name => tags if length(local.listed_efs[name]) == 0 }
+  for_each = local.efs_tags
 
   file_system_id = lookup(local.untagged_efs, each.key, null)
   tags           = contains(keys(local.untagged_efs), each.key) ? null : each.value
@@ -178,7 +173,7 @@ resource "terraform_data" "efs_ready" {
   lifecycle {
     precondition {
       condition     = length(local.untagged_efs) == 0
-      error_message = "The cluster uses a file system without its tags, which the next cluster would not find. To change to the one that has the tags, destroy and apply; that deletes no file system. To keep this one, move the tags back: ${join("; ", [for name, id in local.untagged_efs : "aws efs tag-resource --resource-id ${id} --tags Key=muster:cluster,Value=${var.name} Key=muster:efs,Value=${name}"])}"
+      error_message = "The cluster uses a file system without its tags, which the next cluster would not find. To change to the one that has the tags, destroy and apply; that deletes no file system. AWS can take hours to list moved tags, so if this error returns, do that later. To keep this one, move the tags back: ${join("; ", [for name, id in local.untagged_efs : "aws efs tag-resource --resource-id ${id} --tags Key=muster:cluster,Value=${var.name} Key=muster:efs,Value=${name}"])}"
     }
 
     precondition {

@@ -185,19 +185,22 @@ def file_system(region, name, tags):
     return created
 
 
-async def test_tags_that_were_moved_count_before_the_tagging_api_shows_them(region, tmp_path):
+async def test_no_node_starts_on_a_file_system_whose_tags_were_just_moved(region, tmp_path):
     old, restored = file_system(region, "old", TAGS), file_system(region, "restored", {})
     region.efs.delay_index()
     old.tags, restored.tags = {}, dict(TAGS)
 
     def check():
         cluster = Cluster(region, tmp_path, spec=on("files", "efs"))
-        cluster.changed().apply()
+        refused = cluster.changed().run("apply", "-auto-approve", codes=(1,))
+        assert (old.file_system_id in refused.stderr, region.estate.instances) == (True, {})
+        cluster.tofu.apply("-destroy")
+        region.efs.update_index()
+        cluster.tofu.apply()
         assert cluster.user_data()["muster"]["efs-ids"] == {"files": restored.file_system_id}
         region.efs.delete(old.file_system_id)
         assert cluster.tofu.changes() == {}
 
-        region.efs.update_index()
         restored.tags.clear()
         assert f"--resource-id {restored.file_system_id}" in cluster.refusal()
         file_system(region, "third", TAGS)
@@ -209,7 +212,7 @@ async def test_tags_that_were_moved_count_before_the_tagging_api_shows_them(regi
 
 
 @pytest.mark.soak
-async def test_deleted_file_system_that_is_still_listed_binds_no_cluster(region, tmp_path):
+async def test_deleted_file_system_that_is_still_listed_starts_no_node(region, tmp_path):
     deleted = file_system(region, "deleted", TAGS)
     region.efs.delay_index()
     region.efs.delete(deleted.file_system_id)
@@ -217,7 +220,8 @@ async def test_deleted_file_system_that_is_still_listed_binds_no_cluster(region,
     def check():
         cluster = Cluster(region, tmp_path, spec=on("files", "efs"))
         refused = cluster.changed().run("apply", "-auto-approve", codes=(1,))
-        assert "Try again later" in refused.stderr
+        assert ("apply later" in refused.stderr, region.estate.instances) == (True, {})
+        cluster.tofu.apply("-destroy")
         region.efs.update_index()
         region.efs.delay_index()  # nor is the new one listed
         cluster.tofu.apply()
