@@ -8,7 +8,16 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
-from muster_agent.postgresql import replaced, scores, sessions, slots, storage, tablespaces, wal
+from muster_agent.postgresql import (
+    replaced,
+    scores,
+    sessions,
+    slots,
+    storage,
+    tablespaces,
+    timelines,
+    wal,
+)
 from muster_agent.postgresql.archive import ArchiveError
 from muster_agent.postgresql.pacemaker import HOLDING, REPLICA, report
 from muster_agent.postgresql.programs import StepError, log, output
@@ -94,6 +103,21 @@ class Rebuild:
         """Discard the WAL that the primary lacks; nothing in it was acknowledged."""
         return self._attempt(record, self._rewind)
 
+    def invalidate(self, record: Record) -> str:
+        """Keep data that cannot be rewound from starting, until a copy has replaced it.
+
+        If that copy failed, the server would replay the primary's WAL over its own changes.
+        """
+        self._stop_diverged(record)
+        storage.invalidate(self._server)
+        return report("copying")
+
+    def _stop_diverged(self, record: Record) -> None:
+        self._server.stop(60)
+        # After a restore or a forced promotion, this WAL may have acknowledged commits.
+        if (now := self._pacemaker.read().record) is None or now.generation != record.generation:
+            raise _PostponedError("the database has changed meanwhile")
+
     def _attempt(self, record: Record, work: Callable[[Record], None]) -> str:
         if record.primary != self._primary:
             self._primary, self._attempts, self._due = record.primary, 0, 0.0
@@ -149,6 +173,7 @@ class Rebuild:
         output(server.runtime.watch(copy, 3, observe))
         if system_id(target) != record.system_id:
             raise StepError(f"{record.primary} sent another database")
+        timelines.reserve_skipped(target)
 
     def _publish_progress(self, record: Record) -> None:
         query = _PROGRESS.format(slots.name(self._server.node))
@@ -273,10 +298,7 @@ class Rebuild:
         if int(timeline) != server.state(record.primary).replayed.timeline:
             raise _PostponedError(f"it waits for a checkpoint on {record.primary}")
         self._publish(progress("it is being rewound"))
-        server.stop(60)
-        # After a restore or a forced promotion, this WAL may have acknowledged commits.
-        if (now := self._pacemaker.read().record) is None or now.generation != record.generation:
-            raise _PostponedError("the database has changed meanwhile")
+        self._stop_diverged(record)
         aside = storage.keep_last_wal(server)
         log(f"rewinding to {record.primary}; keeping the former WAL in {aside}")
         storage.invalidate(server)

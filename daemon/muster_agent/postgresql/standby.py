@@ -211,10 +211,12 @@ class Standby:
         return is_prefix
 
     def _replace(self, attempt: Callable[[Record], str], record: Record) -> str:
-        """Copy or rewind the data. Either may stop the server."""
+        """Copy, rewind or invalidate the data. Each may stop the server."""
         completed = self._rebuild.completed
-        outcome = attempt(record)
-        self._has_run = self._server.is_running
+        try:
+            outcome = attempt(record)
+        finally:
+            self._has_run = self._server.is_running
         if self._rebuild.completed > completed:
             self._began, self._catch_up = self._runtime.monotonic(), wal.CatchUp(self._server)
             self._has_copied |= attempt == self._rebuild.copy
@@ -323,11 +325,11 @@ class Standby:
     ) -> Callable[[Record], str] | None:
         """Return the remedy for WAL that the primary lacks; None if there is no such WAL."""
         if strays.has_namesake(self._server, source, position.timeline):
-            return self._rebuild.copy  # pg_rewind goes by the numbers
+            return self._rebuild.invalidate  # pg_rewind goes by the numbers
         if not rules.has_diverged(position, source.end, source.history):
             return None
         has_same_number = position.timeline == source.end.timeline
-        return self._rebuild.copy if has_same_number else self._rebuild.rewind
+        return self._rebuild.invalidate if has_same_number else self._rebuild.rewind
 
     def _restart(self, why: str) -> str:
         """Stop a server that does not stream; the next step starts it."""

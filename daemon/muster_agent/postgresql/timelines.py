@@ -84,6 +84,12 @@ def reserve(data: Path, numbers: Iterable[int]) -> None:
         output(as_postgres(["touch", "--", *paths], 30))
 
 
+def reserve_skipped(data: Path) -> None:
+    """Add the reservations that a copy lacks: its standbys ask for them. Raises StepError."""
+    history = read_newest(data)
+    reserve(data, (each for each in range(2, history.timeline) if each not in history.ends))
+
+
 def list_skipped(data: Path, timeline: int) -> list[Path]:
     """Return the reservations just below a timeline, the lowest first."""
     paths = (data / "pg_wal" / name_history(number) for number in range(timeline - 1, 1, -1))

@@ -5,11 +5,12 @@ from dataclasses import replace
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, primary, programs, timelines
+from muster_agent.postgresql import configuration, primary, programs, storage, timelines
 from muster_agent.postgresql.catalog import Backup, Catalog
 from muster_agent.postgresql.rules import Position
 from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.timelines import History, Replacement
+from muster_common.messages import postgresql as messages
 from postgresql_archive import await_archive, elect, replace_all_nodes
 from postgresql_servers import wait_for
 
@@ -220,12 +221,37 @@ def test_standby_with_more_wal_under_the_primarys_timeline_number_copies(agents,
         agents.crash(b)
         request(server)
 
+    def fail_copy(*_):
+        raise programs.StepError("the connection was lost")
+
     assert agents.act(a, "demote") == ocf.SUCCESS
     agents.monitor_until(lambda: agents.rows(a) == [] and a.state().position, a)
     monkeypatch.setattr(Server, "request_promotion", promote_both)
     assert agents.act(c, "promote") == ocf.SUCCESS
     assert agents.record.timeline == 2
+    with monkeypatch.context() as patch:
+        patch.setattr(storage, "stage", fail_copy)
+        agents.boot(b)
+        agents.monitor_until(lambda: agents.code(b) == messages.STEP_FAILED.code, a, b, c)
+        assert (b.is_running, storage.is_usable(b, agents.record)) == (False, False)
+        agents.crash(b)
+    agents.monitor_until(lambda: "a" in c.standbys(), a, c)
+    c.query("INSERT INTO public.batch SELECT generate_series(1, 20000)", timeout=60)
     agents.boot(b)
     agents.monitor_until(lambda: agents.rows(b) == [], a, b, c)
     [former] = b.directory.glob("replaced-*")
     assert (former / "base").exists()
+
+
+@pytest.mark.long
+def test_copy_has_the_history_file_of_a_skipped_timeline(agents):
+    """A returning standby asks its primary for every number, and does not stream without one."""
+    a, b = agents.a, agents.b
+    agents.crash(agents.c)
+    assert agents.act(a, "demote") == ocf.SUCCESS
+    assert elect(agents, b).state().replayed.timeline == 3
+    agents.crash(a)
+    storage.invalidate(a)
+    agents.boot(a)
+    agents.monitor_until(lambda: agents.rows(a) == [] and "a" in b.standbys(), a, b)
+    assert a.query("SELECT size FROM pg_ls_waldir() WHERE name = '00000002.history'") == [["0"]]
