@@ -13,7 +13,7 @@ from fake_ec2.testing import region as region
 from fake_ec2.testing import timing as timing
 from opentofu import MODULE, Tofu
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(2400)]
+pytestmark = pytest.mark.timeout(2400)
 
 KEY = f"arn:aws:kms:eu-west-1:{ACCOUNT}:key/1234abcd"
 POLICY = f"arn:aws:iam::{ACCOUNT}:policy/other"
@@ -45,6 +45,7 @@ HARMLESS = {
     "root_volume_gib": 20,
     "secret_key_arn": KEY,
     "security_group_ids": ["sg-1"],
+    "service_port_ranges": [{"from": 5000, "to": 5010, "protocol": "udp"}],
     "service_ports": [80, 443],
     "snapshots": {"every_hours": 1},
     "spec_file": "muster.toml",
@@ -133,6 +134,7 @@ def test_every_variable_has_a_case():
     assert set(re.findall(r'(?m)^variable "(\w+)"', text)) - changed == elsewhere
 
 
+@pytest.mark.long
 async def test_a_change_destroys_only_what_it_names(region, tmp_path):
     def check():
         cluster = Cluster(region, tmp_path)
@@ -152,6 +154,7 @@ async def test_a_change_destroys_only_what_it_names(region, tmp_path):
     await asyncio.to_thread(check)
 
 
+@pytest.mark.long
 @pytest.mark.soak
 async def test_a_group_survives_changes_and_founds_with_its_lowered_size(region, tmp_path):
     def check():
@@ -163,6 +166,7 @@ async def test_a_group_survives_changes_and_founds_with_its_lowered_size(region,
     await asyncio.to_thread(check)
 
 
+@pytest.mark.long
 @pytest.mark.soak
 async def test_a_client_keeps_its_rules_while_others_come_and_go(region, tmp_path):
     def rules(slot, action):
