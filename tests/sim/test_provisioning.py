@@ -85,7 +85,7 @@ async def test_a_dns_name_has_a_record_before_pacemaker_moves_it(seed: int, boot
     region.cluster.wanted += ("dns-db.example.com",)
     assert await region.until(lambda: bool(region.cluster.configured_at), LONG)
     [first] = region.estate.records["db.example.com"]
-    assert first in {node.address for node in region.nodes}
+    assert first not in {"", *(node.address for node in region.nodes)}  # no probe finds it running
     assert await region.until(lambda: formed(region), LONG)
 
 

@@ -29,6 +29,10 @@ HOLDERS_DOUBTED = 10.0  # while EC2 and Pacemaker disagree on the holder: the ad
 REACH_EVERY = 20.0  # seconds between probes of a reachable address
 REACH_MISSED = 5.0  # and of an unreachable one
 
+# With a member's address, the probe would find the name running there. Pacemaker ignores that
+# result in its transition, and starts the name on a second node. This one is reserved (RFC 5737).
+_NOBODY = "192.0.2.1"
+
 
 def _allocations_due(state: NodeState) -> Due:
     """Yield the spec's Elastic IPs whose allocation EC2 has not confirmed yet."""
@@ -201,7 +205,7 @@ async def _read_names(
             # The record of a running name may have been deleted externally.
             runs_on = queries.floating_node(state, name.name)
             there = (member.address for member in state.members if member.name == runs_on)
-            await zones.create_record(name, next(there, node.address))
+            await zones.create_record(name, next(there, _NOBODY))
             record = await zones.record_of(name)
         records[name.name] = record
         resolved[name.name] = await tools.ports.network.resolve(name.name)

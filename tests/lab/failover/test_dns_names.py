@@ -4,6 +4,7 @@ import json
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import partial
 
 import pytest
 
@@ -67,20 +68,21 @@ def named() -> Iterator[Named]:
             subnet = subnets[place]["SubnetId"]
             nodes += lab.launch(1, tags=tags("web", 3), user_data=data, subnet_id=subnet)
         wait_for(lab, "healthy", [node.instance_id for node in nodes])
+        # This would not end if Pacemaker had recorded the name as running on two nodes.
+        lab.run(nodes[0].instance_id, "crm_resource", "--wait")
         yield Named(lab, nodes)
 
 
-def agreed(now: Document) -> bool:
+def agreed_on(holder: Node, now: Document) -> bool:
     [name] = now["names"]
-    return bool(name["agrees"])
+    return bool(name["agrees"]) and name["node"] == holder.hostname
 
 
 def test_the_name_leads_to_the_service_from_the_start(named: Named) -> None:
     """The agent's probe finds a record, so no node claims to run the name beside another one."""
-    now = until(named.lab, named.nodes[0].instance_id, agreed, 120.0)
+    [holder] = [node for node in named.nodes if named.leads_to(node)]
+    now = until(named.lab, named.nodes[0].instance_id, partial(agreed_on, holder), 120.0)
     [name] = now["names"]
-    [holder] = [node for node in named.nodes if node.hostname == name["node"]]
-    assert named.leads_to(holder)
     assert name["views"] == dict.fromkeys(("pacemaker", "route53", "resolver"), holder.hostname)
     for node in named.nodes:
         journal = named.lab.run(node.instance_id, "journalctl", "--no-pager").stdout
@@ -96,8 +98,9 @@ def test_the_name_follows_a_failover(named: Named) -> None:
         f"until dig +short {NAME} | grep -v '^{lost.address}$' | grep -q .; do sleep 0.2; done"
     )
     named.lab.outside("sh", "-c", question, timeout=300.0)
-    now = until(named.lab, others[0].instance_id, agreed, 180.0)
-    assert now["names"][0]["node"] in {node.hostname for node in others}
+    [holder] = [node for node in others if named.leads_to(node)]
+    now = until(named.lab, others[0].instance_id, partial(agreed_on, holder), 180.0)
+    assert now["names"][0]["views"]["route53"] == holder.hostname
 
 
 def test_plan_is_empty_and_export_returns_the_dns_name(named: Named) -> None:
