@@ -53,6 +53,7 @@ TESTIMONY        transient     supervisor         supervisors                   
 UNARMED          transient     watchdog           musterd                       once it is armed
 UNDER_WAY        transient     client, helper     musterd, helper, supervisor   at the end; expires
 UNIT_NOTICES     transient     supervisor         musterd                       with their cause
+UNUSABLE         transient     database           database                      after the copy
 WAL_END          transient     database           database                      with a primary
 WAL_QUESTION     transient     database           database                      after the promotion
 
@@ -150,6 +151,9 @@ STORE_QUERY, STORE_REPLY = "muster-store-query", "muster-store-reply"
 
 HOLDING = "muster-holding-"
 """With a database's id: the data that a node holds."""
+
+UNUSABLE = "muster-unusable-"
+"""With a database's id: `true` if that data may not be started, as after a failed rewind."""
 
 WAL_END, WAL_QUESTION = "muster-wal-end-", "muster-wal-question-"
 """With a database's id: the position of a server that cannot be queried, and a request for it."""

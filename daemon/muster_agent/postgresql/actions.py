@@ -301,6 +301,8 @@ class Instance:
         with suppress(StepError, OSError):
             if not server.is_running:
                 scores.rate_self(cluster, scores.Fitness.DOWN)
+            if storage.generation(server) == storage.REWINDING:
+                cluster.publish(pacemaker.UNUSABLE, "true")
             cluster.publish(pacemaker.HOLDING, storage.holding(server))
 
     def _stop_jobs(self) -> None:

@@ -19,7 +19,7 @@ from muster_common.replicas.model import TOPIC
 PRIMARY, VOTER, NEVER = "1001", "1000", "-INFINITY"  # promotion scores
 # Prefixes of node attributes; the resource's id follows.
 SCORE, REPLICA = SCORE_PREFIX, REPORT_PREFIX
-HOLDING, OVERRIDE = attributes.HOLDING, attributes.OVERRIDE
+HOLDING, OVERRIDE, UNUSABLE = attributes.HOLDING, attributes.OVERRIDE, attributes.UNUSABLE
 _TIMEOUT = 10.0  # seconds
 
 

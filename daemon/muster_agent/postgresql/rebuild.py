@@ -3,7 +3,7 @@
 import errno
 import shutil
 from collections import Counter
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -19,7 +19,7 @@ from muster_agent.postgresql import (
     wal,
 )
 from muster_agent.postgresql.archive import ArchiveError
-from muster_agent.postgresql.pacemaker import HOLDING, REPLICA, report
+from muster_agent.postgresql.pacemaker import HOLDING, REPLICA, UNUSABLE, report
 from muster_agent.postgresql.programs import StepError, log, output
 from muster_agent.postgresql.replaced import format_size
 from muster_agent.postgresql.rules import NO_DATA, Record
@@ -32,7 +32,9 @@ _HEADROOM = 1.1
 _RESERVE, _KEPT_FREE = 0.1, 0.2  # shares of a volume that stay free during a copy, and after it
 _COPIED = "copying;progress;copied "
 _CHECKING = "copying;progress;it checks that the primary's data can be read"
-_WORKING = (_COPIED, _CHECKING)
+_REWINDING = "copying;progress;it is being rewound"
+_REPLACING = (_COPIED, _REWINDING)
+_WORKING = (*_REPLACING, _CHECKING)
 _SIZES = "SELECT oid, pg_tablespace_size(oid) FROM pg_tablespace"
 _PROGRESS = """SELECT backup_streamed, backup_total FROM pg_stat_progress_basebackup
 JOIN pg_stat_activity USING (pid) WHERE application_name = '{}' AND backup_total > 0"""
@@ -70,13 +72,16 @@ def is_redundant(record: Record, node: str, generation: str, primary: State) -> 
     )
 
 
-def is_last_standby(record: Record, node: str, holdings: Mapping[str, str | None]) -> bool:
+def is_last_standby(
+    record: Record, node: str, holdings: Mapping[str, str | None], unusable: Collection[str] = ()
+) -> bool:
     """Return True if a node must keep its data while no standby streams. Pure.
 
-    That is the last by name of the standbys that have data. A fixed order needs no claim, which
-    could be late or lost. `holdings` are those of the other standbys that are online.
+    That is the last by name of the standbys that have usable data, or else any data. An order needs
+    no claim, which could be late or lost. `holdings` are those of the other online standbys.
     """
-    return not any(name > node and held == record.system_id for name, held in holdings.items())
+    others = [name for name, held in holdings.items() if held == record.system_id]
+    return node == max([node, *others], key=lambda name: (name not in unusable, name))
 
 
 def progress(text: str, state: str = "copying") -> str:
@@ -257,8 +262,9 @@ class Rebuild:
         others = [name for name in view.online if name not in {server.node, record.primary}]
         holdings = {name: pacemaker.attribute(view, name, HOLDING) for name in others}
         reports = [pacemaker.attribute(view, name, REPLICA) or "" for name in others]
-        is_last = is_last_standby(record, server.node, holdings)
-        if not is_last and not any(each.startswith(_COPIED) for each in reports):
+        unusable = [name for name in view.online if pacemaker.attribute(view, name, UNUSABLE)]
+        is_last = is_last_standby(record, server.node, holdings, unusable)
+        if not is_last and not any(each.startswith(_REPLACING) for each in reports):
             return
         if any(each == report("copying") or each.startswith(_WORKING) for each in reports):
             self._due = self._server.runtime.monotonic() + _FIRST_PAUSE
@@ -297,7 +303,7 @@ class Rebuild:
         # Before PostgreSQL 16, pg_rewind takes the source's timeline from its last checkpoint.
         if int(timeline) != server.state(record.primary).replayed.timeline:
             raise _PostponedError(f"it waits for a checkpoint on {record.primary}")
-        self._publish(progress("it is being rewound"))
+        self._publish(_REWINDING)
         self._stop_diverged(record)
         aside = storage.keep_last_wal(server)
         log(f"rewinding to {record.primary}; keeping the former WAL in {aside}")

@@ -35,6 +35,7 @@ from muster_agent.postgresql.pacemaker import (
     PRIMARY,
     REPLICA,
     SCORE,
+    UNUSABLE,
     View,
     report,
 )
@@ -122,9 +123,7 @@ class Standby:
             return self._reported or COPYING
         if record is not None and restoration.complete(server, record):
             self._has_run = server.is_running
-        held = storage.holding(server)
-        if self._pacemaker.attribute(view, server.node, HOLDING) != held:
-            self._pacemaker.publish(HOLDING, held)
+        self._publish_holding(view)
         if point := storage.unmounted(server):
             return report("waiting", messages.UNMOUNTED, point)
         own = storage.own_system_id(server)
@@ -147,6 +146,14 @@ class Standby:
         if not server.is_running:
             return self._start(record, primary)
         return self._with_running_server(view, record, primary)
+
+    def _publish_holding(self, view: View) -> None:
+        server, record = self._server, view.record
+        held = storage.holding(server)
+        is_unusable = record and held == record.system_id and not storage.is_usable(server, record)
+        for name, value in ((UNUSABLE, "true" if is_unusable else None), (HOLDING, held)):
+            if (self._pacemaker.attribute(view, server.node, name) or None) != value:
+                self._pacemaker.publish(name, value)
 
     def _with_running_server(self, view: View, record: Record, primary: State | None) -> str | None:
         server = self._server
@@ -238,7 +245,7 @@ class Standby:
         if primary is not None:  # the replay of CREATE TABLESPACE fails without the location
             storage.prepare_locations(server, tablespaces.of_member(server, record.primary))
             if not self._remove_strays(record, primary):
-                return self._replace(self._rebuild.copy, record)
+                return self._replace(self._rebuild.invalidate, record)
         if (archive := configuration.archive(server)) is not None:
             # Only a restore needs instance metadata now; the primary configures it again.
             with suppress(*((OSError,) if record.timeline else ())):

@@ -17,6 +17,7 @@ from muster_agent.postgresql import (
     storage,
     tablespaces,
 )
+from muster_agent.postgresql.actions import Instance
 from muster_agent.postgresql.pacemaker import HOLDING, REPLICA, Pacemaker
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rebuild import Rebuild
@@ -136,6 +137,12 @@ def test_one_standby_with_data_is_always_the_last(holdings, is_last):
     assert rebuild.is_last_standby(RECORD, "c", holdings) == is_last
 
 
+@pytest.mark.parametrize(("unusable", "last"), [("", "c"), ("a", "c"), ("c", "a"), ("ac", "c")])
+def test_last_standby_is_one_with_usable_data_if_there_is_any(unusable, last):
+    for node, other in ("ac", "ca"):
+        assert rebuild.is_last_standby(RECORD, node, {other: "7"}, {*unusable}) == (node == last)
+
+
 @pytest.fixture
 def outdated(members, resize):
     """Return the members. Both standbys lack removed WAL, and room for a second database."""
@@ -197,6 +204,35 @@ def test_last_standby_keeps_its_data_until_the_other_streams(outdated, monkeypat
     assert attempt(c) == ""
     assert not has_own_data(c)
     outdated.follow(c, outdated.a)
+
+
+@pytest.mark.long
+def test_unusable_data_is_deleted_before_the_last_usable_copy(outdated, monkeypatch):
+    b, c = outdated.b, outdated.c
+    outdated.stop(c)
+    storage.invalidate(c)  # as after a failed rewind
+    with monkeypatch.context() as during:
+        during.setattr(Rebuild, "copy", lambda *_: "waiting")
+        Standby(c).step()
+    assert attempt(b) == messages.NO_ROOM.code
+    assert attempt(c) == ""
+    assert (rows(b, "old"), has_own_data(b), has_own_data(c)) == (1000, True, False)
+
+
+@pytest.mark.long
+def test_unusable_data_of_a_stopped_instance_counts_as_no_copy(outdated):
+    Instance(outdated.c, 60).stop()
+    storage.invalidate(outdated.c)
+    Instance(outdated.c, 60).monitor(is_probe=True)
+    assert attempt(outdated.b) == messages.NO_ROOM.code
+    assert has_own_data(outdated.b)
+
+
+@pytest.mark.long
+def test_standby_keeps_its_data_while_the_other_is_rewound(outdated):
+    Pacemaker("c", "c").publish(REPLICA, rebuild.progress("it is being rewound"))
+    assert attempt(outdated.b) == "progress"
+    assert has_own_data(outdated.b)
 
 
 @pytest.mark.long

@@ -211,7 +211,10 @@ def test_unreachable_standby_that_was_promoted_by_hand_at_the_same_position_is_r
 
 
 @pytest.mark.long
-def test_standby_with_more_wal_under_the_primarys_timeline_number_copies(agents, monkeypatch):
+@pytest.mark.parametrize("forks_earlier", [False, True])
+def test_standby_with_more_wal_under_the_primarys_timeline_number_copies(
+    agents, monkeypatch, forks_earlier
+):
     """pg_rewind would find nothing to do, and the primary can pass that WAL meanwhile."""
     a, b, c, request = agents.a, agents.b, agents.c, Server.request_promotion
 
@@ -219,6 +222,8 @@ def test_standby_with_more_wal_under_the_primarys_timeline_number_copies(agents,
         b.query("SELECT pg_promote(); CHECKPOINT", timeout=60)
         b.query("INSERT INTO public.t SELECT generate_series(1, 5000)")
         agents.crash(b)
+        if forks_earlier:
+            (b.data / "pg_wal/00000002.history").write_text("1\t0/1000000\tby hand\n")
         request(server)
 
     def fail_copy(*_):
