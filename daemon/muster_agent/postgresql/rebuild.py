@@ -78,10 +78,10 @@ def is_last_standby(
     """Return True if a node must keep its data while no standby streams. Pure.
 
     That is the last by name of the standbys that have usable data, or else any data. An order needs
-    no claim, which could be late or lost. `holdings` are those of the other online standbys.
+    no claim, which could be late or lost. `holdings` are those of the online standbys.
     """
-    others = [name for name, held in holdings.items() if held == record.system_id]
-    return node == max([node, *others], key=lambda name: (name not in unusable, name))
+    holders = [name for name, held in holdings.items() if held == record.system_id]
+    return node == max(holders, key=lambda name: (name not in unusable, name), default=node)
 
 
 def progress(text: str, state: str = "copying") -> str:
@@ -261,6 +261,7 @@ class Rebuild:
         view = pacemaker.read()
         others = [name for name in view.online if name not in {server.node, record.primary}]
         holdings = {name: pacemaker.attribute(view, name, HOLDING) for name in others}
+        holdings[server.node] = storage.own_system_id(server)
         reports = [pacemaker.attribute(view, name, REPLICA) or "" for name in others]
         unusable = [name for name in view.online if pacemaker.attribute(view, name, UNUSABLE)]
         is_last = is_last_standby(record, server.node, holdings, unusable)

@@ -127,6 +127,8 @@ def test_full_volume_is_cleared_only_with_proof(members, resize, monkeypatch):
     [
         ({}, True),
         ({"a": "7"}, True),
+        ({"a": "7", "c": "unreadable"}, False),
+        ({"a": "none", "c": "unreadable"}, True),
         ({"d": "none"}, True),
         ({"d": None}, True),
         ({"d": "8"}, True),
@@ -134,13 +136,14 @@ def test_full_volume_is_cleared_only_with_proof(members, resize, monkeypatch):
     ],
 )
 def test_one_standby_with_data_is_always_the_last(holdings, is_last):
-    assert rebuild.is_last_standby(RECORD, "c", holdings) == is_last
+    assert rebuild.is_last_standby(RECORD, "c", {"c": "7", **holdings}) == is_last
 
 
 @pytest.mark.parametrize(("unusable", "last"), [("", "c"), ("a", "c"), ("c", "a"), ("ac", "c")])
 def test_last_standby_is_one_with_usable_data_if_there_is_any(unusable, last):
-    for node, other in ("ac", "ca"):
-        assert rebuild.is_last_standby(RECORD, node, {other: "7"}, {*unusable}) == (node == last)
+    holdings = dict.fromkeys("ac", "7")
+    for node in holdings:
+        assert rebuild.is_last_standby(RECORD, node, holdings, {*unusable}) == (node == last)
 
 
 @pytest.fixture
@@ -226,6 +229,17 @@ def test_unusable_data_of_a_stopped_instance_counts_as_no_copy(outdated):
     Instance(outdated.c, 60).monitor(is_probe=True)
     assert attempt(outdated.b) == messages.NO_ROOM.code
     assert has_own_data(outdated.b)
+
+
+@pytest.mark.long
+def test_standby_without_its_control_file_is_not_the_last(outdated):
+    """The other one does not count it, so each would wait for the other."""
+    b, c = outdated.b, outdated.c
+    outdated.stop(c)
+    (c.data / "global/pg_control").unlink()
+    assert attempt(c) == ""
+    assert attempt(b) == "progress"
+    assert (has_own_data(b), has_own_data(c)) == (True, False)
 
 
 @pytest.mark.long
