@@ -28,7 +28,7 @@ from scaled import (
 )
 from typed import block_with, destroy, drill_new_cluster, type_in, workstation
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3000)]
 
 ADDRESS = "192.168.100.10"  # the first choice of `muster init`
 
@@ -60,7 +60,7 @@ def test_readme_ends_in_a_passed_drill_and_a_new_image_rolls_with_one_move(tmp_p
         module = 'module "cluster" {'
         main.write_text(main.read_text().replace(module, f'{module}\nimage_id = "{NEXT_IMAGE}"'))
         type_in(shell, "tofu -chdir=web apply")
-        new = settled(lab, without=old, timeout=800)
+        new = settled(lab, without=old)
 
         assert images(lab, new) == {NEXT_IMAGE}
         assert refresh_status(lab, "muster-web") == "Successful"

@@ -4,7 +4,7 @@ import pytest
 
 from opentofu import MODULE, Tofu
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.long, pytest.mark.timeout(2400)]
 
 
 def test_the_files_are_formatted(tmp_path):

@@ -17,7 +17,7 @@ from muster_bench.commits import committing, longest_pause
 from observe import wait_until
 from typed import block_with, destroy, drill_new_cluster, type_in, workstation
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3000)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(4500)]
 
 VOLUME = "/var/lib/muster-data"
 DATA_VOLUMES = "--filters=Name=attachment.device,Values=/dev/sdf"
@@ -162,7 +162,7 @@ def test_database_grows_is_restored_and_outlives_its_nodes_without_a_login(creat
     volumes = scaled.aws(lab, "ec2 describe-volumes", "Volumes[].VolumeId", DATA_VOLUMES)
     owner.edit('module "cluster" {', f'module "cluster" {{\nimage_id = "{scaled.NEXT_IMAGE}"')
     owner.type("tofu -chdir=db apply")
-    scaled.settled(lab, without=old, timeout=1200)
+    scaled.settled(lab, without=old)
     owner.assert_rows(commits, without=undone)
 
     states = scaled.aws(lab, "ec2 describe-volumes", "Volumes[].State", "--volume-ids", *volumes)

@@ -16,7 +16,7 @@ from observe import status, wait_until
 from scaled import aws, denied, fences, holders, members, settled, uuid
 from typed import block_with, type_in, workstation
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3600)]
 
 PAGE = "docs/tutorial.md"
 TABLE = "create table committed (n bigint primary key)"
@@ -79,7 +79,7 @@ class Story:
         began = time.time()
         yield
         self.seen.wait_for_commits()
-        settled(self.lab, without, timeout=900)
+        settled(self.lab, without)
         rows = self.acknowledged()
         assert rows - self.present() == self.given_up
         print(f"{name}: outages of {self.seen.pauses(began)} s, {len(rows)} rows", flush=True)

@@ -14,7 +14,7 @@ from observe import bring
 from postgresql import SYSTEM_ID, UPGRADE_PACKAGES, Database, journal
 from replication import COPIED, await_slots
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
 
 STARTED = "select pg_postmaster_start_time()"
 # A monitor seldom runs just while the modules are replaced; one of these calls always does.

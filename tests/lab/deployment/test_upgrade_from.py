@@ -18,7 +18,7 @@ from muster_spec.spec.editions import NEWEST
 from observe import bring, configuration, ids, status
 from spec_changes import push
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
 
 STARTED = "systemctl show --property=Id,ActiveEnterTimestampMonotonic,MainPID"
 

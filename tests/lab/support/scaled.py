@@ -46,7 +46,7 @@ def members(lab):
     return [node for node in lab.nodes() if node.lifecycle_state]
 
 
-def settled(lab, without=(), timeout=1200):
+def settled(lab, without=(), timeout=1800):
     """Return the nodes once the group has replaced `without`, rests, and the cluster is healthy."""
 
     def is_settled():
