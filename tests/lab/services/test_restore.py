@@ -122,8 +122,12 @@ def test_restore_survives_a_lost_workstation_a_power_cut_and_other_nodes(cluster
 
     operator.run("undo", "--yes")
     assert (operator.rows(), operator.tagged()) == ({1, 2}, [old])
-    [point] = status(lab, holder.instance_id)["restore_points"]
-    assert (bool(point["id"]), point["overdue"]) == (True, False)
+
+    def points():
+        listed = status(lab, holder.instance_id)["restore_points"]
+        return [(bool(point["id"]), point["overdue"]) for point in listed]
+
+    cluster.until(lambda: points() == [(True, False)], "status shows the volume's snapshot")
     assert new in operator.run("list")
 
 

@@ -9,7 +9,8 @@ from muster_common.messages import restore_points as messages
 from muster_common.model.cloud import Volume, VolumeSnapshot
 from muster_spec.spec.resources import Data, Resource
 from muster_spec.spec.shared_disks import SharedDisk
-from musterd.state.node_state import SharedDisks
+from musterd.actions.snapshots import SNAPSHOTS
+from musterd.state.node_state import SharedDisks, Topic
 from musterd.status import snapshots
 
 HOUR, NOW, VOLUME = 3600, 1_800_000_000, "vol-00000001"
@@ -59,6 +60,14 @@ def test_newest_complete_snapshot_is_shown_and_a_late_one_is_warned_of(state, ne
 def test_nothing_is_claimed_before_ec2_has_answered():
     state = replace(with_disk(), snapshots={})
     assert [*snapshots.list_statuses(state, NOW), *snapshots.findings(state, NOW)] == []
+
+
+def test_snapshots_of_a_restored_volume_are_read_at_once_unless_ec2_refuses():
+    known = with_disk()
+    restored = replace(known, snapshots={"vol-former": (taken(1),)})
+    refused = replace(restored, troubles={Topic("snapshots"): "denied"})
+    intervals = [dict(SNAPSHOTS.when_due(state))[""] for state in (known, restored, refused)]
+    assert intervals == [60, 0, 60]
 
 
 def test_two_tagged_volumes_are_an_unfinished_restore():
