@@ -68,6 +68,8 @@ FIRST_SEEDS := tests/sim/test_seeds.py tests/sim/test_life.py $(wildcard tests/s
 FIRST_STEPS := $(addprefix tests/lab/life/,test_1_founding.py test_3_failures.py)
 # The later steps need the history of the failures, but not these.
 NOT_REPEATED := $(addprefix tests/lab/life/,test_1_founding.py test_3_failures.py::test_an_outage_of_the_api)
+# .ci/run omits these to stay within 30 minutes. The release gate runs them.
+BESIDE_LIFE := test-lab test-sim
 
 # The checks, the unit tests, a few seeds, and one real cluster with a power cut. Two stages, whose
 # jobs keep both processors busy. The lab's nodes often wait, but their bursts can starve a test that
@@ -82,7 +84,7 @@ test: lint test-deps postgresql-deps deb
 test-more: venv test-deps postgresql-deps
 	+@$(MAKE) --no-print-directory test-debs
 	+@$(IN_PARALLEL) test-quick lab-images docs $(FAKE_EC2_TESTS) QUICK='tests $(FIRST_TESTS:%=--ignore %) --ignore tests/sim'
-	+@$(IN_PARALLEL) --jobs=3 test-life-only test-lab test-sim SIMULATED='tests/sim $(FIRST_SEEDS:%=--ignore %)' \
+	+@$(IN_PARALLEL) --jobs=3 test-life-only $(BESIDE_LIFE) SIMULATED='tests/sim $(FIRST_SEEDS:%=--ignore %)' \
 	    LIFE='tests/lab/life $(NOT_REPEATED:%=--deselect %)'
 
 # One cluster's life on real nodes, with the scripts of every release's manual. Part of `make test-more`.

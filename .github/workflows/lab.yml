@@ -1,4 +1,4 @@
-# .ci/run with real nodes: `make test` and `make test-more`, or on request the release gate or the soak.
+# .ci/run with real nodes: `make test` and most of `make test-more`, or on request the release gate or the soak.
 name: lab
 
 on:
