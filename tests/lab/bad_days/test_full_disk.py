@@ -35,6 +35,15 @@ def separate_state(cluster, nodes):
     cluster.healthy(60)
 
 
+def wait_for_alarm(cluster, member, message, node):
+    """Check code and node in one read: a delayed hello can hide the alarm until the next one."""
+    cluster.until(
+        lambda: f" of {node.hostname} " in finding(cluster.lab, member, message).get("what", ""),
+        f"{member.hostname} reports {message.code} of {node.hostname}",
+        60,
+    )
+
+
 def test_every_member_reports_a_shortage_while_the_cluster_still_works(cluster):
     lab, holder, mark = cluster.lab, cluster.holder(), cluster.mark()
     other = cluster.others(holder)[0]
@@ -53,8 +62,8 @@ def test_every_member_reports_a_shortage_while_the_cluster_still_works(cluster):
         lab.fill_disk(holder.instance_id, leave=leave)
         cluster.run(other, each(COROSYNC, command))
         for message, node in ((space, holder), (shortage, other)):
-            reported(cluster, message.code, timeout=60)
-            assert f" of {node.hostname} " in finding(lab, holder, message)["what"]
+            for member in cluster.nodes:
+                wait_for_alarm(cluster, member, message, node)
     lab.repair_disks()
     cluster.run(other, each(COROSYNC, REPAIR))
     cluster.healthy(60)
