@@ -1,0 +1,1 @@
+"""Removes guards of data one at a time, and checks that tests notice (contributing/guards.md)."""
