@@ -275,8 +275,6 @@ def test_a_script_imports_the_client_with_the_systems_python(unpacked, tmp_path)
     assert (done.returncode, done.stderr) == (0, "")
 
 
-@pytest.mark.long
-@pytest.mark.timeout(1800)
 def test_the_same_sources_give_the_same_package(sources: Checkout, tmp_path: Path) -> None:
     """Whatever the folder they lie in, whenever it is built."""
     snapshot = tmp_path  # nobody edits it while the test runs

@@ -224,8 +224,6 @@ def test_hang_of_all_nodes_costs_at_most_one_failover():
     assert seen in ([], ["Pacemaker fences a", "a is off"])
 
 
-@pytest.mark.long
-@pytest.mark.timeout(1800)
 def test_holder_that_has_memory_first_waits_for_quorum(monkeypatch):
     script = memory_returns_after(30, 200, 200)
     assert interruptions(script) == []
@@ -233,8 +231,6 @@ def test_holder_that_has_memory_first_waits_for_quorum(monkeypatch):
     assert "Pacemaker: stop db on a" in interruptions(script)
 
 
-@pytest.mark.long
-@pytest.mark.timeout(1800)
 def test_vote_of_a_peer_that_is_about_to_end_does_not_start_the_holder(monkeypatch):
     def script(life, a, b, c):
         life.fill_memory(a, 10)
@@ -268,8 +264,6 @@ def test_holder_that_leaves_before_it_has_joined_again_is_no_second_writer(monke
     assert interruptions(script) == ["a is off"]
 
 
-@pytest.mark.long
-@pytest.mark.timeout(1800)
 def test_second_shortage_after_the_recovery_interrupts_no_service():
     def script(life, *nodes):
         for _ in range(2):
