@@ -1,4 +1,4 @@
-"""Runs the Arm packages in a minimal Arm Debian under QEMU (`make emulated`).
+"""Runs the Arm packages in a minimal Arm Debian under QEMU.
 
 QEMU is invoked explicitly, so the kernel needs no binfmt_misc; emulated programs start no others.
 """

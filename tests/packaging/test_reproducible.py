@@ -8,7 +8,7 @@ from tempfile import TemporaryDirectory
 
 import pytest
 
-pytestmark = [pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.long, pytest.mark.timeout(1800)]
 
 ROOT = Path(__file__).resolve().parents[2]
 GOALS = (("deb", "RELEASE=13", "ARCH=amd64"), ("rpm", "RELEASE=9", "ARCH=x86_64"))

@@ -5,14 +5,14 @@ import re
 import shutil
 import subprocess
 import sys
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
 
 from muster_packages import libraries, rpm, tree
 from muster_packages.checkout import Checkout
-from muster_packages.distribution import RHEL_8, Target, debian
+from muster_packages.distribution import RHEL_8, debian
 
 # Two builds, of five seconds each on a quiet machine.
 pytestmark = [pytest.mark.system, pytest.mark.timeout(400)]
@@ -171,25 +171,6 @@ def test_preset_enables_every_installable_unit(unpacked: Unpacked) -> None:
     optional = {"muster-imds-guard.service"}  # an administrator's choice, as on Debian
     assert set(re.findall(r"^enable (\S+)$", preset, re.MULTILINE)) == wanted - optional
     assert set(re.findall(r"^disable (\S+)$", preset, re.MULTILINE)) == optional
-
-
-@pytest.mark.long
-def test_the_same_sources_give_the_same_package(unpacked: Unpacked, sources: Checkout) -> None:
-    """In whatever folder they lie, whenever it is built."""
-    root = sources.build / "rpm-reproduced"
-    shutil.rmtree(root, ignore_errors=True)
-    for entry in (*tree.PACKAGES, "units", "packaging", "docs"):
-        shutil.copytree(sources.root / entry, root / entry, dirs_exist_ok=True)
-    for entry in ("README.md", "CHANGELOG.md"):
-        shutil.copyfile(sources.root / entry, root / entry)
-    library = libraries.build(sources, Target(RHEL_8))
-    (root / "build").mkdir()
-    (root / "build" / library.name).symlink_to(library)
-    package = rpm.build(replace(sources, root=root))
-    again = package.read_bytes()
-    subprocess.run(["sha256sum", "-c", f"{package}.sha256"], cwd=package.parent, check=True)
-    shutil.rmtree(root)
-    assert again == unpacked.package.read_bytes()
 
 
 # --- life -------------------------------------------------------------------------------------
