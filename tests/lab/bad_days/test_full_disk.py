@@ -36,7 +36,10 @@ def separate_state(cluster, nodes):
 
 
 def wait_for_alarm(cluster, member, message, node):
-    """Check code and node in one read: a delayed hello can hide the alarm until the next one."""
+    """Check code and node in one read: a delayed hello can hide the alarm until the next one.
+
+    That race is an expected failure in tests/unit/musterd/status/test_disk_space.py.
+    """
     cluster.until(
         lambda: f" of {node.hostname} " in finding(cluster.lab, member, message).get("what", ""),
         f"{member.hostname} reports {message.code} of {node.hostname}",

@@ -98,6 +98,20 @@ def prune(cluster, spec):
     cluster.settle()
 
 
+def failures_until_active(cluster, service):
+    """Return the failed operations. Pacemaker calls a killed unit started until its monitor."""
+    failures = set()
+
+    def is_active():
+        node = where(cluster, service)
+        state = node and cluster.run(node, f"systemctl is-active {service} || true")
+        failures.update(each.get("op_key") for each in cluster.state().iterfind("failures/failure"))
+        return state == "active"
+
+    cluster.until(is_active, f"{service} runs")
+    return failures
+
+
 def at_path(path):
     return SPEC.replace('on = "data" }', f'on = "data", path = "{path}" }}')
 
@@ -251,9 +265,8 @@ def test_mistyped_path_never_gives_the_database_the_images_files(cluster):
     print(cluster.run(node, "muster history"))
 
 
-@pytest.mark.soak
 @pytest.mark.timeout(1200)
-def test_only_a_directory_that_was_never_used_is_given_up_without_a_request(cluster):
+def test_only_a_directory_that_was_never_used_is_given_up_without_a_request(cluster, request):
     def spec(directory):
         data = NOTES_DATA.replace("/srv/notes", directory) if directory else ""
         return SPEC + NOTES.replace("notes", "diary") + data
@@ -278,10 +291,15 @@ def test_only_a_directory_that_was_never_used_is_given_up_without_a_request(clus
     assert cluster.disturbances(mark) == []
 
     prune(cluster, spec("") + 'fresh_start = { "/srv/diary" = "local" }\n')
-    cluster.until(lambda: where(cluster, "diary"), "it runs again after the unmount has ended it")
+    failures = failures_until_active(cluster, "diary")
     assert cluster.run(where(cluster, "diary"), "findmnt /srv/diary || true") == ""
     assert "/srv/diary" in list_fresh_starts(cluster, cluster.dc())[-1]
     cluster.configure(SPEC)
+
+    reason = "--prune of a directory kills its service instead of stopping it"
+    # Marked only here, so that a failure above is not taken for the known one.
+    request.applymarker(pytest.mark.xfail(strict=True, raises=AssertionError, reason=reason))
+    assert failures == set()
 
 
 @pytest.mark.timeout(1200)

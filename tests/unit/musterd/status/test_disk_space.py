@@ -12,10 +12,11 @@ from muster_common.model.disks import Alarm, DiskHold, Filesystem, NodeDisks, Tr
 from muster_common.model.supervision import Supervision
 from muster_spec.protocol.disk_space import DiskAlarm, alarms
 from musterd.adapters.node import filesystems
+from musterd.events.peers import HelloReceived
 from musterd.interfaces.peer_protocol import hello_body, read_hello
 from musterd.status import disk_space
 from musterd.status.hello import hello_of
-from samples import NAMES, NOW, decision, founder, heard
+from samples import IDS, NAMES, NOW, decision, founder, heard
 
 GIB = 1024**3
 MEMBER = replace(founder(), membership=decision().membership, formed=True)
@@ -41,6 +42,25 @@ def test_a_shortage_is_a_finding_here_and_on_a_peer(found, message):
     shown = disk_space.findings(heard(state, 2, disk_alarms=sent))
     wanted = [(message.code, name) for name in NAMES[:2]] if message else []
     assert [(one.code, one.params["node"]) for one in shown] == wanted
+
+
+LATE_HELLO = pytest.mark.xfail(
+    strict=True, raises=AssertionError, reason="a late hello hides a peer's disk alarm"
+)
+
+
+@pytest.mark.parametrize("arrivals", [(0, 1), pytest.param((1, 0), marks=LATE_HELLO)])
+def test_a_peers_alarm_stays_whichever_hello_arrives_last(arrivals):
+    """A request and a response can cross, because they use different connections."""
+    peer = replace(MEMBER, node=replace(MEMBER.node, instance_id=IDS[1], name=NAMES[1]))
+    full = replace(
+        peer.at(NOW + 1), disk_alarms=(DiskAlarm("/run", "space", 100, is_critical=True),)
+    )
+    sent, state = [hello_body(hello_of(each)) for each in (peer, full)], MEMBER
+    for index in arrivals:
+        state = HelloReceived(IDS[1], read_hello(sent[index])).reduce(state, NOW + 2)
+    shown = [(one.code, one.params["node"]) for one in disk_space.findings(state)]
+    assert shown == [(messages.DISK_FULL.code, NAMES[1])]
 
 
 def test_an_old_or_unknown_report_is_not_shown():
