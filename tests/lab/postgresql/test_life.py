@@ -16,7 +16,6 @@ from replication import await_slots
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(POSTGRESQL)]
 
-PREFER = """<rsc_location id="prefer" rsc="db-clone" role="Promoted" score="500" node="{}"/>"""
 CLAIM = """
 import sys
 sys.path.insert(0, "/usr/lib/muster/app")
@@ -48,26 +47,6 @@ def test_record_is_not_replaced_by_a_claim_on_a_stale_read(db):
         ran = db.lab.run(node.instance_id, "python3", "-c", CLAIM.format(old), check=False)
         assert "StepError" in ran.stderr
         assert sh(db, node, read) == before
-
-
-def test_after_a_power_cut_the_successor_catches_up_and_the_former_primary_is_rewound(db, commits):
-    lost, began = db.primary(), time.time()
-    behind, ahead = db.others(lost)
-    block_stream(db, behind, lost)
-    commits.wait_for_commits(timeout=120)
-    block_stream(db, ahead, lost)
-    db.psql(lost, "set synchronous_commit = local; create table unacknowledged (); checkpoint")
-    db.lab.kill(lost.instance_id)
-    sh(db, behind, f"cibadmin --create -o constraints -X '{PREFER.format(behind.hostname)}'")
-    assert db.primary() == behind
-    for node in (behind, ahead):
-        sh(db, node, "iptables -F INPUT")
-    db.assert_recovers(commits)
-    assert "streaming the last commits" in journal(db, behind, began)
-    assert "rewinding to" in journal(db, lost, began)
-    assert "copying the database" not in journal(db, lost, began)
-    assert db.psql(lost, "select to_regclass('unacknowledged')") == ""
-    assert sh(db, lost, f"ls {DIRECTORY}/replaced-*/0*")
 
 
 def test_partitioned_primary_acknowledges_nothing_that_its_successor_lacks(db, commits):

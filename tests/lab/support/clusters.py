@@ -47,7 +47,7 @@ class Kind:
     name: str
     spec: str = field(default="", repr=False)
     size: int = 3
-    suite: str = "bookworm"
+    suite: str | None = "bookworm"
     packages: Sequence[str] = ()
     files: Mapping[str, str] = field(default_factory=dict, repr=False)
     boot: str = ""

@@ -27,3 +27,5 @@ def _unblock(cluster):
 
 POSTGRESQL = database_kind("postgresql", f'{EXAMPLE}options = {{ archive = "{ARCHIVE}" }}\n')
 UNARCHIVED = database_kind("unarchived", EXAMPLE, suite="bookworm")
+# On the release that SUITE= selects, so that CI needs no second package and base image.
+POSTGRESQL_IN_CI = database_kind("pg-ci", POSTGRESQL.spec, suite=None)

@@ -17,7 +17,7 @@ from muster_api.constants import Exit
 from postgresql_archive import await_archive, elect, replace_all_nodes
 from postgresql_restores import Monitoring, Operator
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.slow, pytest.mark.system, pytest.mark.timeout(1500)]
 
 
 class PowerCut(BaseException):

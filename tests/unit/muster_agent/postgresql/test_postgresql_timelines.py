@@ -116,7 +116,8 @@ def promote_by_hand_as_in_an_earlier_release(agents, member):
     agents.crash(member)
 
 
-@pytest.mark.long
+@pytest.mark.slow
+@pytest.mark.system
 @pytest.mark.usefixtures("repository")
 def test_restore_ignores_a_timeline_that_the_cluster_has_not_promoted(agents):
     agents.commit(agents.a, 1)
@@ -166,7 +167,8 @@ def test_timeline_that_no_standby_has_seen_is_not_used_again(agents):
     assert agents.rows(replace_all_nodes(agents)) == [1, 2]
 
 
-@pytest.mark.long
+@pytest.mark.slow
+@pytest.mark.system
 def test_restore_passes_a_reserved_number_that_the_archive_lacks(agents, repository):
     agents.set("record", replace(agents.record, archived=3).dumps())
     agents.crash(agents.a)

@@ -1,0 +1,43 @@
+"""The primary loses power under a committing client, and every acknowledged row survives."""
+
+import time
+
+import pytest
+
+from kinds.databases import POSTGRESQL, POSTGRESQL_IN_CI
+from postgresql import DIRECTORY, block_stream, journal, sh
+
+pytestmark = pytest.mark.lab
+
+PREFER = """<rsc_location id="prefer" rsc="db-clone" role="Promoted" score="500" node="{}"/>"""
+
+
+@pytest.fixture(
+    params=[
+        pytest.param("ci", marks=pytest.mark.kind(POSTGRESQL_IN_CI)),
+        pytest.param("trixie", marks=[pytest.mark.long, pytest.mark.kind(POSTGRESQL)]),
+    ]
+)
+def _either_cluster():
+    """Run the test in CI, and in the gate also on Debian 13."""
+
+
+@pytest.mark.usefixtures("_either_cluster")
+def test_after_a_power_cut_the_successor_catches_up_and_the_former_primary_is_rewound(db, commits):
+    lost, began = db.primary(), time.time()
+    behind, ahead = db.others(lost)
+    block_stream(db, behind, lost)
+    commits.wait_for_commits(timeout=120)
+    block_stream(db, ahead, lost)
+    db.psql(lost, "set synchronous_commit = local; create table unacknowledged (); checkpoint")
+    db.lab.kill(lost.instance_id)
+    sh(db, behind, f"cibadmin --create -o constraints -X '{PREFER.format(behind.hostname)}'")
+    assert db.primary() == behind
+    for node in (behind, ahead):
+        sh(db, node, "iptables -F INPUT")
+    db.assert_recovers(commits)
+    assert "streaming the last commits" in journal(db, behind, began)
+    assert "rewinding to" in journal(db, lost, began)
+    assert "copying the database" not in journal(db, lost, began)
+    assert db.psql(lost, "select to_regclass('unacknowledged')") == ""
+    assert sh(db, lost, f"ls {DIRECTORY}/replaced-*/0*")
