@@ -17,9 +17,11 @@ unexport PYTHONDONTWRITEBYTECODE
 # What runs on the lab's nodes without being a test.
 ON_LAB := PYTHONPATH=tests/bench:tests/lab/support:tools $(BIN)/python
 
-# The commit of the last release, and its package for Debian 12, from which an upgrade is tested.
-LAST_RELEASE := 63d17361
+# The commit of the last release, and its package for Debian 12, beside which benchmarks measure.
+LAST_RELEASE := 2caf553e
 RELEASED := build/released/$(LAST_RELEASE).deb
+# The gate tests upgrades from these.
+UPGRADED_FROM := 63d17361 $(LAST_RELEASE)
 export PATH := $(PATH):$(CURDIR)/build/tofu/bin:$(CURDIR)/build/gitea/bin
 
 # Packages for this machine; the lab's nodes have their own. For the demo, and for all lab work:
@@ -53,104 +55,79 @@ demo: lab-venv lab-deps deb
 	fi
 	tests/lab/demo
 
-# The tests of the lab's AWS region. They prove the region, not muster, so `make test-more` leaves
-# them out until a file below tools/fake_ec2 changes: the stamp's name is the hash of its contents.
-FAKE_EC2_PASSED := build/fake-ec2-passed-$(shell find tools/fake_ec2 -name '*.py' \
-    | LC_ALL=C sort | xargs sha256sum | sha256sum | cut -c1-16)
-FAKE_EC2_TESTS ?= $(FAKE_EC2_PASSED)
-
 IN_PARALLEL := $(MAKE) --no-print-directory --jobs=2
-WORKERS := $(BIN)/pytest --dist loadfile --no-loadscope-reorder --durations 10 --numprocesses
+# With --keep-going, which .ci/run uses, a failure does not prevent the recipe's next command.
+OR_FAIL = || $(if $(findstring k,$(firstword -$(MAKEFLAGS))),failed=1,exit)
+PYTEST := $(BIN)/pytest --durations 10 $(MUSTER_GATE_OPTIONS)
+WORKERS := $(PYTEST) --dist loadfile --no-loadscope-reorder --numprocesses
+# For tests that share no fixtures.
+SPREAD := $(PYTEST) --dist worksteal --numprocesses 2
+QUICK := -m 'not lab and not long and not slow'
 
-# What `make test` runs; `make test-more` runs all other tests that are not long.
+# What `make test` runs; .ci/run adds all other tests that are not long.
 FIRST_TESTS := $(wildcard tests/test_*.py) tests/unit tests/api tests/aws tests/docs tests/recorded tests/released
 FIRST_SEEDS := tests/sim/test_seeds.py tests/sim/test_life.py $(wildcard tests/sim/test_postgresql_*.py)
 FIRST_STEPS := $(addprefix tests/lab/life/,test_1_founding.py test_3_failures.py)
 # The later steps need the history of the failures, but not these.
 NOT_REPEATED := $(addprefix tests/lab/life/,test_1_founding.py test_3_failures.py::test_an_outage_of_the_api)
-# .ci/run omits these to stay within 30 minutes. The release gate runs them.
-BESIDE_LIFE := test-lab test-sim
 
-# The checks, the unit tests, a few seeds, and one real cluster with a power cut. Two stages, whose
+# The checks, the unit tests, a few seeds, and one real cluster with a power cut. Two steps, whose
 # jobs keep both processors busy. The lab's nodes often wait, but their bursts can starve a test that
 # uses real time; only the simulation, in virtual time, runs beside them.
 .PHONY: test
-test: lint test-deps postgresql-deps deb
-	+@$(IN_PARALLEL) check lab-image test-quick QUICK='$(FIRST_TESTS)'
-	+@$(IN_PARALLEL) test-life-only test-sim LIFE='$(FIRST_STEPS)' SIMULATED='$(FIRST_SEEDS)'
-
-# All other tests that are not long: packages, security, the simulation, and more real clusters.
-.PHONY: test-more
-test-more: venv test-deps postgresql-deps
-	+@$(MAKE) --no-print-directory test-debs
-	+@$(IN_PARALLEL) test-quick lab-images docs $(FAKE_EC2_TESTS) QUICK='tests $(FIRST_TESTS:%=--ignore %) --ignore tests/sim'
-	+@$(IN_PARALLEL) --jobs=3 test-life-only $(BESIDE_LIFE) SIMULATED='tests/sim $(FIRST_SEEDS:%=--ignore %)' \
-	    LIFE='tests/lab/life $(NOT_REPEATED:%=--deselect %)'
-
-# One cluster's life on real nodes, with the scripts of every release's manual. Part of `make test-more`.
-.PHONY: test-life
-test-life: venv test-deps deb
-	@$(MAKE) --no-print-directory test-life-only
-
-# Lint and the unit tests of the pure code: the inner loop.
-.PHONY: test-unit
-test-unit: lint
-	$(WORKERS) 2 --quiet tests/unit/muster_common \
-	    $(addprefix tests/unit/musterd/,election events lifecycle operations preflight state status)
+test: venv test-deps postgresql-deps deb
+	+@failed=0; \
+	$(IN_PARALLEL) lint $(OR_FAIL); \
+	$(IN_PARALLEL) stage-unit scan types stage-image $(OR_FAIL); \
+	$(IN_PARALLEL) stage-cluster stage-seeds $(OR_FAIL); \
+	exit $$failed
 
 # The checks and all quick tests that need neither root nor apt.
 .PHONY: test-rootless
-test-rootless: check $(FAKE_EC2_TESTS)
+test-rootless: check stage-region
 	$(WORKERS) auto -m 'not lab and not long and not system'
 
-.PHONY: test-debs test-quick test-life-only test-lab test-sim lab-image lab-images
-test-debs: lab-venv lab-deps
-	@$(PACKAGES) deb $(SUITE)
-	@$(MAKE) --no-print-directory cockpit-deb
+# The stages of `make test`. Each step of a cluster builds on the one before, so a failure ends it.
+.PHONY: stage-unit stage-image stage-cluster stage-seeds
+stage-unit:
+	$(WORKERS) 3 $(QUICK) $(FIRST_TESTS)
 
-test-quick:
-	$(WORKERS) 3 -m 'not lab and not long' $(QUICK)
-
-# The release gate has another lab running, and sets ONE_LAB.
-IN_TURN := $(if $(ONE_LAB),flock --close Makefile)
-
-# Each step builds on the one before, so the first failure ends it.
-LIFE := tests/lab/life
-test-life-only:
-	$(IN_TURN) $(BIN)/pytest --exitfirst --durations 10 $(LIFE)
-
-# These two print at their end, so that they do not mix with the life's progress.
-AT_END = > build/$@.log 2>&1; code=$$?; cat build/$@.log; exit $$code
-test-lab:
-	@mkdir -p build
-	$(IN_TURN) $(BIN)/pytest --durations 10 -m 'lab and not long' \
-	    $(addprefix --ignore tests/,lab/life sim unit) $(AT_END)
-
-# The life takes longest, so the simulation yields to the nodes. Its tests share no fixtures.
-test-sim:
-	@mkdir -p build
-	nice -n 5 $(BIN)/pytest --dist worksteal --durations 10 --numprocesses 2 $(SIMULATED) $(AT_END)
-
-lab-image:
+stage-image:
 	@tests/lab/lab image > /dev/null
 
-lab-images:
+stage-cluster:
+	$(PYTEST) --exitfirst $(FIRST_STEPS)
+
+# It prints at its end, so that it does not mix with the cluster's progress.
+stage-seeds:
+	@mkdir -p build
+	nice -n 5 $(SPREAD) $(FIRST_SEEDS) > build/$@.log 2>&1; code=$$?; cat build/$@.log; exit $$code
+
+# The further stages of .ci/run. tests/ci/test_stages.py fails if they leave a test out.
+.PHONY: stage-packages stage-images stage-rest stage-region stage-slow stage-simulation stage-lab stage-life
+stage-packages: deb cockpit-deb
+
+stage-images:
 	@tests/lab/lab image --cockpit > /dev/null
+	@$(ON_LAB) tests/lab/support/ci_images.py
 
-# The tests of the fake AWS region.
-.PHONY: test-fake-ec2
-test-fake-ec2: venv
-	$(BIN)/pytest tools/fake_ec2
-	@mkdir -p build && rm -f build/fake-ec2-passed-* && touch $(FAKE_EC2_PASSED)
+stage-rest:
+	$(WORKERS) 3 $(QUICK) tests $(FIRST_TESTS:%=--ignore %) --ignore tests/sim
 
-$(FAKE_EC2_PASSED):
-	@$(MAKE) --no-print-directory test-fake-ec2
+stage-region: venv
+	$(PYTEST) tools/fake_ec2
 
-# The Terraform module, with mocks and on the lab; needs OpenTofu. Without a provider beside `tofu`,
-# `tofu init` downloads one.
-.PHONY: test-terraform
-test-terraform: tofu venv test-deps deb
-	$(BIN)/pytest -m long tests/terraform
+stage-slow:
+	$(SPREAD) -m 'slow and not long' tests/unit
+
+stage-simulation:
+	nice -n 5 $(SPREAD) tests/sim $(FIRST_SEEDS:%=--ignore %)
+
+stage-lab:
+	$(PYTEST) -m 'lab and not long' $(addprefix --ignore tests/,lab/life sim unit)
+
+stage-life:
+	$(PYTEST) --exitfirst tests/lab/life $(NOT_REPEATED:%=--deselect %)
 
 # Programs that Debian lacks come from conda-forge, unless they are in PATH.
 .PHONY: tofu gitea
@@ -164,27 +141,20 @@ tofu gitea:
 	    echo 'these tests need $(PROGRAMS) in PATH. Or install micromamba, and run: make $@' >&2; exit 1; }; \
 	micromamba create --yes --quiet --prefix '$(CURDIR)/build/$@' --channel conda-forge $(FROM_CONDA)
 
-GATE = PYTHONPATH=tools MUSTER_OLDER=$(abspath $(RELEASED)) $(BIN)/python -m muster_gate $@ \
-    $(PART) $(if $(STATUS),--status)
-
-# All tests that a release needs, on one commit; continues after an interruption. PART='NAME...'
-# selects parts, and STATUS=1 only prints the results so far.
+# .ci/run, the long tests and a third of the soak, on one commit; continues after an interruption.
+# PART='NAME...' selects parts, and STATUS=1 only prints the results so far.
 .PHONY: release-check
 release-check: venv
-	@$(GATE)
+	@PYTHONPATH=tools $(BIN)/python -m muster_gate $(PART) $(if $(STATUS),--status)
 
-# The long tests that block no release; hours. It takes the options of release-check.
-.PHONY: soak
-soak: venv
-	@$(GATE)
-
-.PHONY: release-check-needs soak-needs
-soak-needs: gitea release-check-needs softdog-deps
-release-check-needs: tofu test-deps postgresql-deps packaging-deps cockpit-deps cockpit $(RELEASED)
+# Installs and builds what the long tests need, so that pytest can run any of them.
+.PHONY: long-deps
+long-deps: tofu gitea test-deps postgresql-deps packaging-deps cockpit-deps softdog-deps cockpit \
+    $(UPGRADED_FROM:%=build/released/%.deb)
 	@for suite in bookworm trixie; do \
 	    $(PACKAGES) deb $$suite && MUSTER_SUITE=$$suite tests/lab/lab image > /dev/null || exit; \
 	done
-	@$(MAKE) --no-print-directory lab-images
+	@$(MAKE) --no-print-directory stage-images
 
 # A released commit builds its package with its own code.
 build/released/%.deb: | $(BIN)/pip
@@ -205,7 +175,11 @@ coverage: venv $(if $(filter 0,$(shell id -u)),postgresql-deps)
 
 # Lint, types and the scan for banned constructs.
 .PHONY: check
-check: lint scan
+check: lint scan types
+
+# mypy on the source.
+.PHONY: types
+types: venv
 	$(BIN)/mypy
 
 # Banned constructs in the source. `lint` also has bandit's rules (ruff's S).
@@ -252,11 +226,6 @@ packages: venv packaging-deps
 	@$(PACKAGES) all
 	$(BIN)/pytest -m long tests/packaging/test_linters.py tests/packaging/test_targets.py
 
-# Starts the packages for Arm in a small Debian under QEMU. Ten minutes.
-.PHONY: emulated
-emulated: venv packaging-deps
-	$(BIN)/pytest -m long tests/packaging/test_emulated.py
-
 PAGE := client/cockpit-muster
 PACK_PAGE := PYTHONPATH=packaging $(BIN)/python -m muster_packages.cockpit
 # The page for Cockpit, as .deb and .rpm. It is built with the versions of package-lock.json.
@@ -276,16 +245,6 @@ $(PAGE)/dist/index.js: $(PAGE)/node_modules/.package-lock.json \
 $(PAGE)/node_modules/.package-lock.json: $(PAGE)/package-lock.json
 	@command -v npm >/dev/null || $(MAKE) --no-print-directory lab-deps WANTED=npm
 	cd $(PAGE) && npm ci --no-audit --no-fund
-
-# The Cockpit page in this machine's Chromium. build/cockpit-captures has pictures afterwards.
-.PHONY: test-cockpit
-test-cockpit: cockpit cockpit-deps
-	$(BIN)/pytest -m 'long and not lab' tests/cockpit
-
-# The Cockpit page on real nodes.
-.PHONY: lab-cockpit
-lab-cockpit: cockpit-deb deb venv cockpit-deps
-	$(BIN)/pytest -m lab tests/cockpit
 
 ## Generated files
 
@@ -420,29 +379,10 @@ bench-faults: venv lab-deps deb
 softdog: venv softdog-deps deb
 	$(BIN)/pytest -m long -s tests/lab/zone_loss/test_softdog.py
 
-# The generated mount of EFS against Linux's NFS server, in a guest under QEMU.
-.PHONY: nfs
-nfs: venv softdog-deps deb
-	$(BIN)/pytest -m long -s tests/lab/workloads/test_real_nfs.py
-
 # The agents in a guest that enforces SELinux: POLICY=DIRECTORY with the policy's source.
 .PHONY: selinux
 selinux: venv softdog-deps deb
 	$(ON_LAB) tests/selinux/record.py $(POLICY)
-
-# Forms clusters and kills something at each point of each verb, a minute each.
-.PHONY: kill-matrix
-kill-matrix: venv lab-deps deb
-	MUSTER_ALL_CASES=1 $(BIN)/pytest -v -m long tests/lab/kills/test_kill_matrix.py
-
-# Upgrades a running cluster from the last release, or from OLDER=FILE, under a client.
-.PHONY: upgrade-from
-upgrade-from:
-	$(if $(shell test -z '$(OLDER)' -o -f '$(OLDER)' && echo found),,$(error OLDER must be the file of an older package. \
-	    Run: make upgrade-from OLDER=FILE))
-	@$(MAKE) --no-print-directory venv lab-deps deb $(if $(OLDER),,$(RELEASED))
-	MUSTER_OLDER='$(or $(OLDER),$(RELEASED))' $(BIN)/pytest -m long \
-	    tests/lab/deployment/test_upgrade_from.py tests/lab/deployment/test_upgrade_database.py
 
 # CPU time of a drift check for 100 and 1,000 resources; fails if it is slow or not linear.
 .PHONY: bench-drift

@@ -22,6 +22,9 @@ settings.load_profile("repeatable")
 # It would override the AWS_DEFAULT_REGION that tests set.
 os.environ.pop("AWS_REGION", None)
 
+# Where `make long-deps` puts the programs that Debian lacks.
+os.environ["PATH"] += "".join(f":{ROOT}/build/{name}/bin" for name in ("tofu", "gitea"))
+
 # With thousands of tests loaded, the default collections take a quarter of the run.
 gc.set_threshold(50_000, 20, 20)
 

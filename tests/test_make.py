@@ -6,6 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from releases import COMPARED
+
 ROOT = Path(__file__).parents[1]
 
 
@@ -23,11 +25,17 @@ def test_help_lists_every_documented_target():
     assert documented - listed == set(), "put a comment above the target's .PHONY line"
 
 
-@pytest.mark.parametrize("older", ["no/such.deb", "tests"])
-def test_upgrade_without_an_older_package_is_refused_before_anything_is_built(older):
-    done = make("upgrade-from", f"OLDER={older}", "--dry-run")
-    assert (done.returncode, done.stdout) == (2, "")
-    assert "make upgrade-from OLDER=FILE" in done.stderr
+def test_gate_builds_the_package_of_each_compared_release():
+    rule = "show: ; @echo $(UPGRADED_FROM)"
+    built = make(f"--eval={rule}", "show").stdout.split()
+    assert built[-len(COMPARED) :] == list(COMPARED.values())
+
+
+@pytest.mark.parametrize(("option", "steps"), [("--keep-going", 3), ("--stop", 1)])
+def test_failed_step_fails_make_test(option, steps):
+    ready = (f"--old-file={name}" for name in ("venv", "test-deps", "postgresql-deps", "deb"))
+    done = make(option, *ready, "IN_PARALLEL=sh -c 'echo step; test $$0 != lint'", "test")
+    assert (done.returncode, done.stdout.split()) == (2, ["step"] * steps)
 
 
 @pytest.mark.parametrize("status", ["installed", "not-installed"])

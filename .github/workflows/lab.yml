@@ -1,4 +1,4 @@
-# .ci/run with real nodes: `make test` and most of `make test-more`, or on request the release gate or the soak.
+# .ci/run with real nodes: every test that is not long, or on request the release gate.
 name: lab
 
 on:
@@ -8,11 +8,7 @@ on:
   workflow_dispatch:
     inputs:
       arguments:
-        description: Arguments of .ci/run, such as "release-check" or "soak PART"
-        type: string
-  workflow_call:
-    inputs:
-      arguments:
+        description: Arguments of .ci/run, such as "release-check" or "release-check PART"
         type: string
 
 permissions:
@@ -41,7 +37,7 @@ jobs:
       - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git make procps python3-venv
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # the upgrade tests build the last release
+          fetch-depth: 0 # tests run the last two releases
           persist-credentials: false
       - run: git config --system --add safe.directory '*'
       - if: inputs.arguments
@@ -63,7 +59,7 @@ jobs:
           name: logs
           if-no-files-found: ignore
           path: |
-            build/*.log
+            build/ci
             build/lab-logs
             build/release-check
-            build/soak
+            tools/muster_gate/soak-passes.json

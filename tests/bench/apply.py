@@ -20,7 +20,7 @@ from muster_lab.client import Lab
 from observe import said
 from postgresql import Database
 
-MOST = 0.4  # of the older package's time
+MOST = 1.1  # of the older package's time
 FILE = "/root/muster.toml"
 COMMAND, HEALTHY = "`muster apply FILE`", "until `--wait` ends"
 CPU, SILENCE = "CPU seconds of all nodes", "longest time without a line"

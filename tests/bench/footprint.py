@@ -16,7 +16,7 @@ from muster_common.patience import SURVEY
 from muster_lab.client import Lab
 
 # The budget of an idle member, for all of its muster processes together.
-MAX_RESIDENT, MAX_CPU = 1.1, 0.7  # of the older package's, in the same run
+MAX_RESIDENT, MAX_CPU = 1.1, 1.1  # of the older package's, in the same run
 MAX_READS = 1.0  # DescribeInstances per node and ten seconds, while forming
 RESIDENT, CPU = "resident, MiB", "% of one core"
 

@@ -12,6 +12,7 @@ import footprint
 from muster_bench import side_by_side
 from muster_bench.rest import HELPERS, SERVICES, Usage
 from muster_lab.client import Lab
+from older_packages import OLDER, older_package
 
 FOOTPRINT = Path(__file__).with_name("footprint.py")
 LAB = "footprinttest"
@@ -24,8 +25,8 @@ def member(rss, cpu):
 def test_memory_and_cpu_time_are_judged_by_their_ratios_to_the_older_package():
     older = [member(200.0, 8.0)]
     assert footprint.exceeded_limits([member(210.0, 4.0)], [1.0], older) == {}
-    exceeded = footprint.exceeded_limits([member(300.0, 6.0)], [1.0, 2.0], older)
-    assert [value for value, _ in exceeded.values()] == [1.5, 0.75, 2.0]
+    exceeded = footprint.exceeded_limits([member(300.0, 10.0)], [1.0, 2.0], older)
+    assert [value for value, _ in exceeded.values()] == [1.5, 1.25, 2.0]
 
 
 def test_table_has_a_total():
@@ -49,8 +50,7 @@ def _no_lab_is_left() -> Iterator[None]:
 @pytest.mark.timeout(600)
 @pytest.mark.usefixtures("_no_lab_is_left")
 def test_idle_member_stays_within_its_budgets_of_memory_and_calls() -> None:
-    older = os.environ.get("MUSTER_OLDER")  # the gate sets it; memory has no limit without
-    beside = ("--older", older) if older else ()
+    beside = ("--older", older_package(OLDER[-1]))  # memory has no limit without
     ran = subprocess.run(
         [sys.executable, FOOTPRINT, "--name", LAB, "--seconds", "20", "--busy", *beside],
         env=os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)},

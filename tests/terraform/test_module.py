@@ -1,4 +1,4 @@
-"""The Terraform module without a region: `make test-terraform`."""
+"""The Terraform module without a region."""
 
 import pytest
 

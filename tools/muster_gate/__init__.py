@@ -1,1 +1,1 @@
-"""Runs `make release-check` and `make soak`; see contributing/testing.md."""
+"""Runs `make release-check`; see contributing/testing.md."""

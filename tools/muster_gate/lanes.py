@@ -24,7 +24,7 @@ def choose(lane: str, waiting: list[Part], running: Mapping[str, Part]) -> Part 
     if lane in LAB_LANES and (labs := [part for part in waiting if part.boots_nodes]):
         return labs[0]
     if any(part.command for part in running.values()):
-        return None  # `make test` uses every processor, and builds in the same folders
+        return None  # CI uses every processor, and builds in the same folders
     return next((part for part in waiting if not part.boots_nodes), None)
 
 

@@ -1,6 +1,5 @@
 """The gate inside pytest: divides the tests into parts, or runs one part and records it."""
 
-import json
 import os
 from collections.abc import Generator
 from pathlib import Path
@@ -8,19 +7,24 @@ from typing import Any
 
 import pytest
 
-from muster_gate.results import FAILED, PASSED, XFAILED, Entry
+from muster_gate import soak
+from muster_gate.results import FAILED, HOST_LIMITATION, LIMITED, PASSED, XFAILED, Entry, write_json
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     """Declare the options."""
     parser.addoption("--gate-plan", type=Path, help="write the parts to this file")
     parser.addoption("--gate-todo", type=Path, help="run the tests in this file; record beside it")
+    parser.addoption("--gate-notes", type=Path, help="record the tests that do not pass here")
 
 
 def pytest_configure(config: pytest.Config) -> None:
     """Record the run of a part."""
     if todo := config.getoption("gate_todo"):
         config.pluginmanager.register(Recorder(todo))
+    # The workers of xdist pass their reports to this process.
+    if (notes := config.getoption("gate_notes")) and not hasattr(config, "workerinput"):
+        config.pluginmanager.register(Notes(notes))
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:
@@ -40,10 +44,37 @@ def pytest_collection_finish(session: pytest.Session) -> None:
             name, boots_nodes, image = f"kind-{kind.name}", True, [kind.suite, *kind.packages]
         elif any(each[-1].scope in {"module", "class"} for each in fixtures.values()):
             sequence = item.nodeid.partition("::")[0]  # its tests may build on each other
+        name = soak.PREFIX + name if "soak" in marks else name
         part = {"name": name, "boots_nodes": boots_nodes, "image": image, "tests": {}}
         parts.setdefault(name, part)["tests"][item.nodeid] = sequence
-    file.with_suffix(".new").write_text(json.dumps(list(parts.values()), indent=1), "utf-8")
-    file.with_suffix(".new").replace(file)
+    write_json(file, list(parts.values()))
+
+
+def judge(report: pytest.TestReport) -> tuple[str, str]:
+    """Return outcome and reason. A skip has shown nothing, so it fails unless it is declared."""
+    if report.passed:
+        return PASSED, ""
+    if report.skipped and hasattr(report, "wasxfail"):
+        return XFAILED, report.wasxfail
+    if isinstance(report.longrepr, tuple):
+        skip = report.longrepr[2]
+        limitation = skip.removeprefix(f"Skipped: {HOST_LIMITATION}")
+        return (FAILED, skip) if limitation == skip else (LIMITED, limitation)
+    crash = getattr(report.longrepr, "reprcrash", None)
+    return FAILED, crash.message if crash else report.longreprtext
+
+
+class Notes:
+    """Records what the exit code of CI does not tell: its skips, and which tests have failed."""
+
+    def __init__(self, file: Path) -> None:
+        self._file = file
+
+    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        """Record one phase, unless it has passed."""
+        outcome, reason = judge(report)
+        if outcome != PASSED:
+            Entry(report.nodeid, str(report.when), outcome, 0, reason[:1000]).append_to(self._file)
 
 
 class Recorder:
@@ -60,13 +91,8 @@ class Recorder:
         items[:] = [item for item in items if item.nodeid in wanted]
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
-        """Record one phase. A skipped test has shown nothing, so it counts as failed."""
-        outcome, reason = PASSED, ""
-        if report.skipped and hasattr(report, "wasxfail"):
-            outcome, reason = XFAILED, report.wasxfail
-        elif not report.passed:
-            crash = getattr(report.longrepr, "reprcrash", None)
-            outcome, reason = FAILED, crash.message if crash else report.longreprtext
+        """Record one phase."""
+        outcome, reason = judge(report)
         notes = report.user_properties if report.when == "teardown" else []
         Entry(
             report.nodeid,

@@ -6,6 +6,15 @@ from pathlib import Path
 
 PASSED, XFAILED, FAILED, NOT_RUN = "passed", "xfailed", "failed", "not run"
 WHOLE = "whole"  # the phase of an entry about a part's process
+LIMITED = "limited"  # skipped, with a reason that begins as follows
+HOST_LIMITATION = "host limitation: "
+OUTCOMES = (PASSED, XFAILED, LIMITED, FAILED, NOT_RUN)
+
+
+def write_json(file: Path, content: object) -> None:
+    """Replace a file, so that an interruption leaves no partial one."""
+    file.with_suffix(".new").write_text(json.dumps(content, indent=1) + "\n", "utf-8")
+    file.with_suffix(".new").replace(file)
 
 
 @dataclass(frozen=True)
@@ -33,7 +42,8 @@ class Part:
 
     Attributes:
         tests: test id -> its sequence, the name for tests that can only be repeated together.
-        command: runs instead of pytest, and counts as one test with the part's name.
+        command: runs instead of pytest, and counts as one test with the part's name. Of its own
+            tests, only those that do not pass are recorded.
         image: the Debian release and further packages of its shared cluster.
     """
 
@@ -64,7 +74,7 @@ class Part:
         outcomes = dict.fromkeys(self.tests, NOT_RUN)
         so_far = {}
         for entry in self.entries():
-            if entry.phase == "call" or entry.outcome == XFAILED:
+            if entry.phase == "call" or entry.outcome in {XFAILED, LIMITED}:
                 so_far[entry.test] = entry.outcome
             if FAILED in (entry.outcome, outcomes.get(entry.test)):
                 outcomes[entry.test] = FAILED
@@ -81,19 +91,20 @@ class Part:
         return [test for test, sequence in self.tests.items() if sequence in unfinished]
 
     def has_passed(self) -> bool:
-        """Return True if it has tests, and each has passed or failed as expected."""
-        return bool(self.tests) and set(self.outcomes().values()) <= {PASSED, XFAILED}
+        """Return True if it has tests, and all have run without an unexpected failure."""
+        return bool(self.tests) and set(self.outcomes().values()) <= {PASSED, XFAILED, LIMITED}
 
 
 def summary(parts: list[Part]) -> str:
     """Return a table with the minutes of each part, and the tests that deserve a look."""
-    head = ["minutes", "setup", "call", "recovery", "foundings", PASSED, XFAILED, FAILED, NOT_RUN]
-    lines = [f"{'part':24}" + "".join(f"{word:>10}" for word in [*head, "load"])]
+    head = ["minutes", "setup", "call", "recovery", "foundings", *OUTCOMES]
+    lines = [f"{'part':28}" + "".join(f"{word:>10}" for word in [*head, "load"])]
     lines += [_row(part.name, [part]) for part in parts] + [_row("total", parts)]
     entries = [entry for part in parts for entry in part.entries()]
     lists = {
         "Founded again after": {e.test: e.unrestored for e in entries if e.unrestored},
         "Expected failures": {e.test: e.reason for e in entries if e.outcome == XFAILED},
+        "Not tested on this host": {e.test: e.reason for e in entries if e.outcome == LIMITED},
         "Failures": {e.test: e.reason for e in entries if e.outcome == FAILED},
     }
     for title, reasons in lists.items():
@@ -111,7 +122,7 @@ def _row(name: str, parts: list[Part]) -> str:
     cells = [
         *(f"{sum(e.seconds for e in entries if e.phase == phase) / 60:.1f}" for phase in phases),
         sum(entry.foundings for entry in entries),
-        *map(outcomes.count, (PASSED, XFAILED, FAILED, NOT_RUN)),
+        *map(outcomes.count, OUTCOMES),
         f"{sum(entry.load * entry.seconds for entry in entries) / seconds:.1f}" if seconds else "",
     ]
-    return f"{name:24}" + "".join(f"{cell:>10}" for cell in cells)
+    return f"{name:28}" + "".join(f"{cell:>10}" for cell in cells)

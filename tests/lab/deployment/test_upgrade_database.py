@@ -1,8 +1,6 @@
-"""A database of the release in $MUSTER_OLDER is upgraded under a committing client."""
+"""A database of an older release is upgraded under a committing client."""
 
-import os
 import time
-from pathlib import Path
 
 import pytest
 
@@ -11,6 +9,7 @@ from kinds.databases import ARCHIVE, EXAMPLE, database_kind
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
 from observe import bring
+from older_packages import OLDER, older_package
 from postgresql import SYSTEM_ID, UPGRADE_PACKAGES, Database, journal
 from replication import COPIED, await_slots
 
@@ -35,12 +34,14 @@ FORGET_RUNS = (
 HAVE_RUN = f"{RUN}; test -e tuned && test -e upkept && echo yes || true"
 
 
-def test_upgrade_restarts_and_copies_nothing_and_mixed_releases_fail_over():
-    older = os.environ.get("MUSTER_OLDER")
-    assert older, "no older package is named. Run: make upgrade-from OLDER=FILE"
+@pytest.mark.parametrize("release", OLDER)
+def test_upgrade_restarts_and_copies_nothing_and_mixed_releases_fail_over(release):
+    older = older_package(release)
     spec = f'{EXAMPLE}options = {{ archive = "{ARCHIVE}" }}\n'
-    kind = database_kind("pgupgrade", spec, suite="trixie" if "+deb13" in older else "bookworm")
-    with found(kind, extra=UPGRADE_PACKAGES, package=Path(older).resolve()) as cluster:
+    kind = database_kind(
+        "pgupgrade", spec, suite="trixie" if "+deb13" in older.name else "bookworm"
+    )
+    with found(kind, extra=UPGRADE_PACKAGES, package=older) as cluster:
         db = Database.of(cluster)
         with db.client() as commits:
             first, began = db.primary(), time.time()
@@ -71,7 +72,7 @@ def upgrade(cluster, db, node):
     files = cluster.run(node, FILES)
     bring(db.lab, node.instance_id, newest_package(CHECKOUT, db.lab.suite), "/root/newer.deb")
     assert cluster.run(node, INSTALL) == "", "a call of the agent failed during the installation"
-    assert cluster.run(node, FILES) != files, "$MUSTER_OLDER is this checkout's package"
+    assert cluster.run(node, FILES) != files, "the older package is this checkout's"
     cluster.run(node, FORGET_RUNS)
     db.until(lambda: cluster.run(node, HAVE_RUN), "the new agent works")
     db.healthy()

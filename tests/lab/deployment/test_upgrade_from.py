@@ -1,12 +1,7 @@
-"""A running cluster is upgraded from the package in $MUSTER_OLDER, with real timers.
-
-`make release-check` passes the last release, and `make upgrade-from OLDER=FILE` any other.
-"""
+"""A running cluster is upgraded from an older release, with real timers."""
 
 import json
-import os
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
@@ -16,6 +11,7 @@ from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
 from muster_spec.spec.editions import NEWEST
 from observe import bring, configuration, ids, status
+from older_packages import OLDER, older_package
 from spec_changes import push
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
@@ -23,12 +19,12 @@ pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
 STARTED = "systemctl show --property=Id,ActiveEnterTimestampMonotonic,MainPID"
 
 
-def test_upgrade_newcomer_and_newest_edition_disturb_nothing_and_a_failover_works():
-    older = os.environ.get("MUSTER_OLDER")
-    assert older, "no older package is named. Run: make upgrade-from OLDER=FILE"
-    suite = "trixie" if "+deb13" in older else "bookworm"
+@pytest.mark.parametrize("release", OLDER)
+def test_upgrade_newcomer_and_newest_edition_disturb_nothing_and_a_failover_works(release):
+    older = older_package(release)
+    suite = "trixie" if "+deb13" in older.name else "bookworm"
     kind = replace(TRIO, name="upgrade", scaled=False, suite=suite)
-    with found(kind, package=Path(older).resolve()) as cluster:
+    with found(kind, package=older) as cluster:
         mark, edition = cluster.mark(), edition_of(cluster, cluster.dc())
         upgrade(cluster)
         checks = cluster.run(cluster.dc(), "muster doctor --json || true")

@@ -1,1 +1,1 @@
-"""One cluster's life. The files share it and run in the order of their names: `make test-life`."""
+"""One cluster's life. The files share it and run in the order of their names."""

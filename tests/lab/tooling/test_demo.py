@@ -32,7 +32,7 @@ def lab() -> Iterator[Lab]:
 
 
 SOAK = [pytest.mark.long, pytest.mark.soak]
-# Each release needs its own image, so `make test-more` runs only the one that SUITE= selects.
+# Each release needs its own image, so CI runs only the one that SUITE= selects.
 RELEASES = [
     pytest.param(name, marks=() if name == recipe.suite().name else SOAK) for name in recipe.SUITES
 ]

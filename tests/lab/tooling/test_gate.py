@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from muster_gate import soak
 from muster_gate.lanes import choose
 from muster_gate.results import Entry, Part
 
@@ -33,24 +34,26 @@ def repository(tmp_path, monkeypatch):
     monkeypatch.setenv("PYTHONPATH", str(TOOLS))
     monkeypatch.setenv("MUSTER_LAB", f"g{os.getpid()}")
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")  # they take seconds to load
-    Path("subject").mkdir()
+    for folder in ("subject", ".ci", soak.RECORD.parent):
+        Path(folder).mkdir(parents=True)
+    soak.RECORD.write_text("{}")
     Path(".gitignore").write_text("build\n__pycache__\n")
     Path("pytest.ini").write_text("[pytest]\nxfail_strict = true\n")
     subprocess.run(["git", "init", "-q"], check=True)
 
 
-def commit(tests, make_test="true"):
+def commit(tests, ci="true"):
     Path("subject/test_it.py").write_text(HEADER + tests)
-    Path("Makefile").write_text(
-        f"release-check-needs soak-needs test-more:\ntest:\n\t{make_test}\n"
-    )
+    Path("Makefile").write_text("long-deps:\n")
+    Path(".ci/run").write_text(f"#!/bin/sh\n{ci}\n")
+    Path(".ci/run").chmod(0o755)
     subprocess.run(["git", "add", "."], check=True)
     author = ["-c", "user.name=Test", "-c", "user.email=test@example.org"]
     subprocess.run(["git", *author, "commit", "-qm", "test"], check=True)
 
 
-def gate(*arguments, goal="release-check"):
-    command = [sys.executable, "-m", "muster_gate", goal, *arguments]
+def gate(*arguments):
+    command = [sys.executable, "-m", "muster_gate", *arguments]
     done = subprocess.run(command, capture_output=True, text=True)
     return done.returncode, done.stdout + done.stderr
 
@@ -66,7 +69,7 @@ def test_b(): interrupt_once()
 @pytest.mark.xfail(reason="a known fault")
 def test_c(): assert False
 """
-    commit(tests, make_test="echo make >> build/calls")
+    commit(tests, ci="echo make >> build/calls")
     assert gate()[0] == 1
     code, output = gate()
     assert (code, calls()) == (0, ["make", "a", "interrupt", "interrupt"])
@@ -109,7 +112,7 @@ def test_doubtful_result_is_no_pass(tests):
 
 
 def test_selected_parts_do_not_pass_the_commit():
-    commit("def test_a(): pass", make_test="false")
+    commit("def test_a(): pass", ci="false")
     code, output = gate("subject-no-nodes")
     assert (code, "NOT passed" in output) == (0, True)
     assert gate("test")[0] == 1
@@ -139,18 +142,79 @@ def test_image(): pass
 def test_slow(): pass
 """)
     gate("--status")
-    gate("--status", goal="soak")
     assert sorted(
-        (test.partition("::")[2], file.parts[1], part["name"], part["boots_nodes"])
+        (test.partition("::")[2], part["name"], part["boots_nodes"])
         for file in Path("build").glob("*/*/plan.json")
         for part in json.loads(file.read_text())
         for test in part["tests"]
     ) == [
-        ("test_image", "release-check", "subject-no-nodes", False),
-        ("test_own", "release-check", "subject", True),
-        ("test_shared", "release-check", "kind-pair", True),
-        ("test_slow", "soak", "subject-no-nodes", False),
+        ("test_image", "subject-no-nodes", False),
+        ("test_own", "subject", True),
+        ("test_shared", "kind-pair", True),
+        ("test_slow", "soak-subject-no-nodes", False),
     ]
+
+
+NOT_PASSING = """
+@pytest.mark.skip(reason="host limitation: an old kernel")
+def test_a(): pass
+def test_b(): pytest.skip("host limitation: a container")
+@pytest.mark.xfail(reason="a known fault")
+def test_c(): assert False
+"""
+
+
+@pytest.mark.parametrize("part", ["subject-no-nodes", "test"])
+def test_host_limitations_and_known_faults_are_listed_and_other_skips_fail(part):
+    ci = f"{sys.executable} -m pytest -p xdist.plugin -n 1 $MUSTER_GATE_OPTIONS"
+    commit(NOT_PASSING, ci)
+    code, output = gate(part)
+    expected, _, limited = output.partition("Not tested on this host:")
+    assert code == 0, output
+    assert "a known fault" in expected
+    assert ("an old kernel" in limited, "a container" in limited) == (True, True)
+    commit("def test_a(): pytest.skip('no tool')", ci)
+    code, output = gate(part)
+    assert (code, "no tool" in output.partition("Failures:")[2]) == (1, True)
+
+
+def write_soak(**statements):
+    for name, statement in statements.items():
+        Path(name).mkdir()
+        test = f"@pytest.mark.soak\ndef test_it(): count('{name}'); {statement}\n"
+        Path(name, f"test_{name}.py").write_text(HEADER + test)
+
+
+def test_share_of_the_soak_is_fixed_for_a_commit_and_moves_on_in_a_fresh_clone(monkeypatch):
+    write_soak(a="interrupt_once()", b="pass", c="pass")
+    commit("")
+    assert [gate()[0] for _ in range(3)] == [1, 0, 0]
+    assert calls() == ["a", "interrupt"] * 2
+    for following in "bca":
+        commit("")  # only the record has changed
+        subprocess.run(["git", "clone", "-q", ".", "build/clone"], check=True)
+        monkeypatch.chdir("build/clone")
+        gate()
+        assert set(calls()) - {"interrupt"} == {following}
+
+
+def test_failed_part_of_the_soak_fails_the_gate_and_keeps_waiting():
+    write_soak(a="pass", b="assert False", c="pass")
+    commit("")
+    assert (gate("soak-b-no-nodes")[0], gate()[0]) == (1, 1)
+    assert list(soak.read()) == ["soak-a-no-nodes"]
+    commit("")
+    assert (gate()[0], calls()) == (1, ["b", "a", "b"])
+
+
+@pytest.mark.parametrize("count", [0, 1, 4, 35])
+def test_any_three_gates_in_a_row_cover_the_soak(count):
+    sizes, passed, shares = {f"part{n}": n % 7 for n in range(count)}, {}, []
+    for day in "1234567":
+        shares.append(soak.longest_waiting(sizes, passed))
+        passed |= dict.fromkeys(shares[-1], day)
+        assert len(shares[-1]) < count / 3 + 1
+    assert all(set().union(*shares[n : n + 3]) == set(sizes) for n in range(5))
 
 
 def test_side_lane_boots_no_nodes_and_waits_for_make_test():

@@ -1,4 +1,4 @@
-"""The generated mount of EFS, with the real agents and Linux's NFS server (`make nfs`).
+"""The generated mount of EFS, with the real agents and Linux's NFS server.
 
 One guest under QEMU is both client and server. Pacemaker does not run: the guest calls the agents
 in their group's order, with the options and time limits that muster gives them.
