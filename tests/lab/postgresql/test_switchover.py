@@ -6,6 +6,7 @@ from datetime import datetime
 
 import pytest
 
+from host_limits import needs_cap_sys_resource
 from kinds.databases import POSTGRESQL
 from muster_bench.commits import longest_pause
 from muster_bench.failures import read_journals
@@ -45,6 +46,11 @@ def start_report(cluster, db, standby):
     db.until(lambda: pid_of(db, standby, "wait_event = 'PgSleep'"), "the report runs")
 
 
+@needs_cap_sys_resource("lowering an OOM score")
+def test_postmaster_is_protected_from_the_oom_killer(db):
+    assert sh(db, db.primary(), f"cat /proc/{POSTMASTER}/oom_score_adj") == "-900"
+
+
 def test_server_runs_outside_pacemaker_and_survives_a_killed_backend(db, commits):
     primary = db.primary()
     for node in db.nodes:
@@ -55,8 +61,6 @@ def test_server_runs_outside_pacemaker_and_survives_a_killed_backend(db, commits
     before = sh(db, primary, f"echo {POSTMASTER}; systemctl show -p InvocationID pacemaker")
     backend = pid_of(db, primary, f"usename = '{db.login()['user']}'")
     assert sh(db, primary, f"cat /proc/{backend}/oom_score_adj") == "0"
-    if sh(db, primary, "choom -n -900 echo permitted", check=False):  # not in every container
-        assert sh(db, primary, f"cat /proc/{POSTMASTER}/oom_score_adj") == "-900"
     sh(db, primary, f"kill -KILL {backend}")
     db.assert_recovers(commits)
     assert sh(db, primary, f"echo {POSTMASTER}; systemctl show -p InvocationID pacemaker") == before

@@ -1,15 +1,16 @@
 """`muster-data-volume` and `muster-format-disk` on loop devices: first what they must not do."""
 
 import os
-import re
 import struct
 import subprocess
+import sys
 from dataclasses import replace
-from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 
+import source_tree
+from host_limits import needs_cap_sys_resource
 from muster_common import nvme, polling
 from muster_common.errors import HelperError
 from muster_common.host import growth
@@ -377,16 +378,30 @@ def test_full_xfs_grows_under_an_open_file(node, disk):
     assert not growth.grow(node.directory, Paths(node.root))
 
 
-def test_ext4_grows_where_the_kernel_allows_it(node, disk):
+@needs_cap_sys_resource("growing a mounted ext4")
+def test_ext4_grows(node, disk):
     mount_new(node, disk, "ext4")
     enlarge(node, disk)
-    capabilities = re.search(r"CapEff:\s*(\w+)", Path("/proc/self/status").read_text())[1]
-    if int(capabilities, 16) >> 24 & 1:  # CAP_SYS_RESOURCE, which some containers lack
-        assert growth.grow(node.directory, Paths(node.root))
-        assert measure(node.directory) == 2
-    else:
-        with pytest.raises(PermissionError):
-            growth.grow(node.directory, Paths(node.root))
+    assert growth.grow(node.directory, Paths(node.root))
+    assert measure(node.directory) == 2
+
+
+GROW = """
+import pathlib, sys
+from muster_common.host import growth, paths
+directory, root = map(pathlib.Path, sys.argv[1:])
+growth.grow(directory, paths.Paths(root))
+"""
+
+
+def test_growing_ext4_without_the_capability_is_an_error(node, disk, monkeypatch):
+    mount_new(node, disk, "ext4")
+    enlarge(node, disk)
+    monkeypatch.setenv("PYTHONPATH", source_tree.PYTHONPATH)
+    without = ("setpriv", "--bounding-set=-sys_resource", "--inh-caps=-sys_resource")
+    command = (*without, sys.executable, "-c", GROW, node.directory, node.root)
+    assert "PermissionError" in subprocess.run(command, capture_output=True, text=True).stderr
+    assert measure(node.directory) == 1
 
 
 @pytest.mark.usefixtures("disk")

@@ -46,12 +46,18 @@ def ask(verb, directory, token=TOKEN, name="disk", **shown):
     return drill_token.perform(Request(verb, token, "a", (name,)), cib, status(**shown)).answer
 
 
-def test_token_is_one_file_of_the_directorys_owner_until_it_is_removed(folder):
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can write as another user")
+def test_token_belongs_to_the_directorys_owner(folder):
+    assert ask(Verb.WRITE, folder) is Answer.DONE
+    assert [file.stat().st_uid for file in folder.iterdir()] == [NOBODY]
+
+
+def test_token_is_one_file_until_it_is_removed(folder):
     user = os.geteuid()
     assert ask(Verb.READ, folder) is Answer.MISSING
     assert {ask(Verb.WRITE, folder, "f" * 16), ask(Verb.WRITE, folder)} == {Answer.DONE}
     [file] = folder.iterdir()
-    assert (file.is_file(), file.stat().st_uid) == (True, folder.stat().st_uid)
+    assert file.is_file()
     assert (ask(Verb.READ, folder), ask(Verb.READ, folder, "f" * 16)) == ("done", "missing")
     assert ask(Verb.REMOVE, folder, NO_DRILL) == ask(Verb.REMOVE, folder) == Answer.DONE
     assert (list(folder.iterdir()), os.geteuid()) == ([], user)
