@@ -444,9 +444,12 @@ fuzz: venv
 
 ## Dependencies and cleanup
 
-# The demo and the packages need a part of what tests and checks need.
-.PHONY: venv lab-venv
+# The virtualenv, with pytest and the linters.
+.PHONY: venv
 venv: $(VENV)/.ready
+
+.PHONY: lab-venv
+# The demo and the packages need only a part of it.
 lab-venv: $(VENV)/.lab
 
 # A package needs no more than this.
