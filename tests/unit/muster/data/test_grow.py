@@ -66,3 +66,10 @@ async def test_copy_of_a_shared_disk_is_no_data_volume(region):
     copy.tags["muster:copy-of"] = "data"
     assert await grow("--cluster db --size 30") == 0
     assert (len(list_modified(region)), copy.size) == (1, 20)
+
+
+async def test_shared_disk_is_no_data_volume(region):
+    shared = [*region.estate.volumes.values()][1]
+    shared.multi_attach = True
+    assert await grow("--cluster db --size 30") == 0
+    assert (len(list_modified(region)), shared.size) == (1, 20)
