@@ -168,3 +168,29 @@ def test_each_refusal_changes_the_cib_so_that_pacemaker_retries(survivor, monkey
         assert fence.main() == 1
         values.add(fallback.transient(survivor.cib, 1)["muster-not-assumed"])
     assert len(values) == 2
+
+
+def test_loss_of_quorum_during_the_announcement_fails(survivor, monkeypatch):
+    monkeypatch.setattr(survivor.corosync, "announce_fence", lambda *_: survivor.corosync.form(1))
+    assert "quorate" in unmet(survivor)
+
+
+def test_stall_during_the_announcement_fails(survivor, monkeypatch):
+    def stall(*_):
+        survivor.corosync.stalled = True
+
+    monkeypatch.setattr(survivor.corosync, "announce_fence", stall)
+    assert unmet(survivor)
+
+
+@pytest.mark.parametrize("action", ["off", "reboot"])
+@pytest.mark.parametrize(("record", "status"), [("16:1,2,3", 0), (None, 1)])
+def test_agent_succeeds_only_with_the_assumption(survivor, monkeypatch, action, record, status):
+    survivor.set_record(3, record)
+    monkeypatch.setattr(survivor.corosync, "close", lambda: None, raising=False)
+    monkeypatch.setattr(fence, "Connection", lambda: survivor.corosync)
+    monkeypatch.setattr(fence, "HardenedRunner", lambda: survivor.run)
+    monkeypatch.setattr(fence, "Files", lambda _: survivor.files)
+    monkeypatch.setattr("sys.argv", ["agent"])
+    monkeypatch.setattr("sys.stdin", io.StringIO(f"action={action}\nnodename=n3\n"))
+    assert fence.main() == status
