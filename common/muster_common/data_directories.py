@@ -6,7 +6,9 @@ from contextlib import suppress
 from itertools import islice
 from pathlib import Path, PurePosixPath
 
-AGENT = "ocf:muster:data"
+AGENT, AGENT_FILE = "ocf:muster:data", "/usr/lib/ocf/resource.d/muster/data"
+COPY_SUFFIX = "-copy"  # after the id of a directory's bind mount, that of this agent's primitive
+STRICT_EDITION = 5  # from then on, the suspicion of a loss suffices to refuse a start
 MOUNT_AGENT = "ocf:heartbeat:Filesystem"
 MOUNTS = "/mnt/muster"  # each shared disk or EFS file system is mounted below it, by its name
 OWN_PREFIX = ".muster-"  # of muster's own files on a store
@@ -42,6 +44,13 @@ def list_entries(folder: Path, limit: int) -> list[os.DirEntry[str]]:
         )
         return list(islice(others, limit))
     return []
+
+
+def record_file(store: Path, place: str) -> Path:
+    """Return the file in which a store records one of its directories."""
+    import hashlib  # lazy import: most users of this module are agents that do not need OpenSSL
+
+    return store / f"{OWN_PREFIX}{hashlib.sha256(place.encode()).hexdigest()[:16]}.json"
 
 
 def find_file(directory: Path) -> Path | None:

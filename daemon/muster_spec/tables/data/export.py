@@ -38,7 +38,7 @@ def collapsed(spec: Spec) -> Spec:
     except SettingsError:
         return spec
     built = {each.id: each for each in stores.primitives(found, facts)}
-    if any(validate(found)) or _order(built.values()) != _order(members):
+    if any(validate(found)) or _order(built.values(), [*built]) != _order(members, [*built]):
         return spec
     if not all(_is_alike(built[each.id], each) for each in members):
         return spec
@@ -97,9 +97,12 @@ def _with_stores(spec: Spec, members: list[Resource]) -> tuple[Spec, Facts]:
     return found, Facts(region=region, disks=disks)
 
 
-def _order(primitives: Iterable[Resource]) -> list[tuple[str, str]]:
-    """Return the members by group, each group's in their own order."""
-    return sorted(((each.group or "", each.id) for each in primitives), key=lambda pair: pair[0])
+def _order(primitives: Iterable[Resource], like: list[str]) -> dict[str, list[str]]:
+    """Return the members by group, in their order as far as that has a meaning."""
+    groups: dict[str, list[str]] = {}
+    for each in primitives:
+        groups.setdefault(each.group or "", []).append(each.id)
+    return {name: stores.sort_directories(members, like) for name, members in groups.items()}
 
 
 def _is_alike(built: Resource, exported: Resource) -> bool:

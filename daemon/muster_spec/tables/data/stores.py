@@ -5,10 +5,10 @@ group that mounts it once, and then copies and bind-mounts each directory.
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from muster_common.data_directories import AGENT, MOUNT_AGENT, MOUNTS
+from muster_common.data_directories import AGENT, COPY_SUFFIX, MOUNT_AGENT, MOUNTS
 from muster_spec.spec.efs import Efs
 from muster_spec.spec.resources import Data, Resource
 from muster_spec.spec.schema import Spec
@@ -37,7 +37,7 @@ class Directory:
     @property
     def copy_id(self) -> str:
         """The id of the primitive that fills it before its first mount."""
-        return f"{self.id}-copy"
+        return f"{self.id}{COPY_SUFFIX}"
 
 
 @dataclass(frozen=True)
@@ -93,7 +93,20 @@ def list_needed_ids(mount_point: str, copy_id: str) -> tuple[str, ...]:
     """Return the ids of everything that a directory's mount consists of."""
     name = mount_point.rpartition("/")[2]
     store = (f"{name}{GROUP_SUFFIX}", f"{name}-disk", to_mount_id(mount_point))
-    return (*store, copy_id, copy_id.removesuffix("-copy"))
+    return (*store, copy_id, copy_id.removesuffix(COPY_SUFFIX))
+
+
+def sort_directories(members: Sequence[str], like: Sequence[str]) -> list[str]:
+    """Return the ids of a store's members, with its directories in the order of other members.
+
+    That order has no meaning, and the agent changes it when a directory fails (ADR 83).
+    """
+    first = len(members)
+    while first >= 2 and members[first - 2] == members[first - 1] + COPY_SUFFIX:
+        first -= 2
+    ranks = {name: rank for rank, name in enumerate(like)}
+    mounts = sorted(members[first + 1 :: 2], key=lambda name: ranks.get(name, len(like)))
+    return [*members[:first], *(each for name in mounts for each in (name + COPY_SUFFIX, name))]
 
 
 def read_requests(spec: Spec) -> dict[str, str]:

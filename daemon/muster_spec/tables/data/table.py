@@ -10,7 +10,7 @@ from muster_spec.tables.data import export, stores, validation
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.resources.base import PrimitiveTable, without_monitor
 from muster_spec.tables.resources.primitives import creating
-from muster_spec.tables.sides import Sides
+from muster_spec.tables.sides import Configuration, Sides
 
 
 class DataDirectories(PrimitiveTable):
@@ -35,6 +35,19 @@ class DataDirectories(PrimitiveTable):
         for each in stores.primitives(spec, facts):
             yield replace(creating(each, {}), why=f"{each.group} mounts the data of a [[resource]]")
             yield from without_monitor("resource", each)
+
+    def align(
+        self, wanted: Configuration, live: Configuration
+    ) -> tuple[Configuration, Configuration]:
+        """Ignore the order of a store's directories."""
+        aligned = dict(live)
+        for owner in (each for each in wanted if each.id.endswith(stores.GROUP_SUFFIX)):
+            place = Place(*owner, Part.MEMBERS)
+            if place in wanted[owner] and place in live.get(owner, {}):
+                members, like = (side[owner][place].split() for side in (live, wanted))
+                ordered = " ".join(stores.sort_directories(members, like))
+                aligned[owner] = {**live[owner], place: ordered}
+        return wanted, aligned
 
     def owns(self, owner: Owner, sides: Sides) -> bool:
         return owner in sides.derived(_owners) and sides.form(owner) == Part.AGENT

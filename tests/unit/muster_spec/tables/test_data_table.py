@@ -244,3 +244,13 @@ def test_local_directory_cannot_be_inside_data(local, is_valid):
     wanted = spec(DISK, service("db", entry("/var/lib/db"), f'local_directories = ["{local}"]'))
     expected = [] if is_valid else [messages.LOCAL_DIRECTORY_FOLLOWS.code]
     assert [each.code for each in problems(wanted)] == expected
+
+
+def test_order_of_a_stores_directories_is_no_drift_but_a_mount_before_its_copy_is():
+    wanted = spec(*LAYOUTS["two services"])
+    group = (root := made(wanted)).find(".//group[@id='data-store']")
+    group[2:] = [*group[4:], *group[2:4]]
+    assert compared(wanted, root, made(wanted), "resource").differences == ()
+    assert [each.id for each in exported_from(root, wanted).resource] == ["db", "app"]
+    group[4:] = group[4:][::-1]
+    assert [each.drift for each in compared(wanted, root, made(wanted)).differences] == [True]
