@@ -77,7 +77,7 @@ LAYERS = {
     """,
     "muster_agent": """
         ocf
-        cluster ec2
+        cluster ec2 disabled_data optional_work
         fence postgresql
         handover
         address balancer data service unmount watchdog

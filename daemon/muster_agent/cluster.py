@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from muster_agent import ocf
 from muster_common import process
 from muster_common.pacemaker import live
-from muster_common.pacemaker.attributes import FENCE_ERROR, PROBING
+from muster_common.pacemaker.attributes import FENCE_ERROR, LACKS, PROBING
 
 if TYPE_CHECKING:
     from xml.etree.ElementTree import Element
@@ -29,11 +29,24 @@ def disabled() -> bool:
 
 def last_candidate() -> bool:
     """Return True if every other node is unavailable, or has failed to start the resource."""
+    return (root := _status()) is not None and _list_candidates(root) == {_node()}
+
+
+def other_candidates() -> set[str]:
+    """Return the other available nodes that have neither failed to start it, nor lack anything."""
+    from muster_common.model import unit_reports
+    from muster_common.pacemaker import crm_mon
+
+    if (root := _status()) is None:
+        return set()
+    lacks = unit_reports.parse_values(crm_mon.attribute_values(root, LACKS))
+    return _list_candidates(root) - {_node(), *(x.node for x in lacks if x.unit == ocf.resource())}
+
+
+def _list_candidates(root: "Element") -> set[str]:
     # Imported here: only a failed start needs them.
     from muster_common.pacemaker import crm_mon, failed_actions
 
-    if (root := _status()) is None:
-        return False
     available = {
         node.name
         for node in crm_mon.nodes(root)
@@ -41,7 +54,7 @@ def last_candidate() -> bool:
     }
     start = f"{ocf.resource()}_start_0"
     failed = {each.node for each in failed_actions.read(root) if each.op_key == start}
-    return available - failed == {_node()}
+    return available - failed
 
 
 def is_managed(resource: str) -> bool | None:

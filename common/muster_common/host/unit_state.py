@@ -12,8 +12,8 @@ CLUSTER_DROP_INS = ("50-muster.conf", "50-pacemaker.conf")
 # The supervisor's start guard, and its conditions for a directory of `data`.
 GUARDS, GUARD = "/etc/systemd/system", "muster-start-guard.conf"
 IS_MOUNTED = "ConditionPathIsMountPoint"
-# muster's agent checks this one: ConditionDirectoryNotEmpty= overlooks hidden files.
-HAS_FILES = "X-MusterHasFiles"
+# For muster's agent: it must not be emptied while the unit is disabled; no resource mounts it.
+HAS_FILES, LACKS_MOUNT = "X-MusterHasFiles", "X-MusterLacksMount"
 # Exists while a resource is restarted outside the cluster; its folder is that of all agents' state.
 RESTART_FILE = "/run/resource-agents/muster-{resource}.restart"
 KILLS_FILE = "/var/lib/muster-supervisor/kills"  # the value of `attributes.KILLS`

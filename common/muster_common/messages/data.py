@@ -12,7 +12,7 @@ _REQUEST = (
     " not had, such as the date"
 )
 _REFILL = (
-    "restore it. If the service itself empties it, as a spool, add may_be_empty = true to the"
+    "restore it. If it may be emptied while its service is stopped, add may_be_empty = true to the"
     " resource's data. To start again from the image, " + _REQUEST
 )
 _REMOUNT = "name {directory} in the resource's data again. To go on without it, " + _REQUEST
@@ -186,6 +186,12 @@ UNIT_LACKS_MOUNT = Message(
     "{unit} was not started",
     "{directory} is not mounted, and the node's own files are outdated",
     _REMOUNT,
+)
+START_WOULD_FAIL = Message(
+    "data-start-would-fail",
+    "{users} could not fail over, because no node would mount its data",
+    "{why}",
+    "keep it running on {node}, and {fix}",
 )
 FRESH_STARTED = Message(
     "data-fresh-start",

@@ -101,6 +101,17 @@ def delete_at(xpath: str) -> Command:
     return ("cibadmin", "--delete", "--xpath", xpath)
 
 
+def move_to_end(group: Element, members: Collection[str]) -> Command:
+    """Make primitives the last of their group, which was parsed with its comments."""
+    from xml.etree.ElementTree import Element, SubElement
+
+    patch, top = Element("diff", format="2"), "/cib/configuration/resources"
+    for position, name in enumerate(members, len(group) - len(members)):
+        path = f"{top}/group[@id='{group.get('id')}']/primitive[@id='{name}']"
+        SubElement(patch, "change", operation="move", path=path, position=str(position))
+    return ("cibadmin", "--patch", "--sync-call", "--xml-text", _text(patch))
+
+
 def upgrade_schema() -> Command:
     """Raise the CIB's schema, as pcs does for a feature that needs it."""
     return ("cibadmin", "--upgrade", "--force")

@@ -33,12 +33,12 @@ def run(runner: Runner, tools: live.Tools, argv: Sequence[str], timeout: float) 
         copy, old_file, new_file = (Path(folder, name) for name in ("copy", "before", "after"))
 
         def run_on_copy() -> tuple[RunResult, Element, Element]:
-            draft = _parse(text := tools.run(live.query_cib()))
+            draft = parse(text := tools.run(live.query_cib()))
             if argv[1] == "node":
                 _add_remote_node(draft, argv[3])
             copy.write_bytes(ElementTree.tostring(draft))
             ran = runner(["pcs", "-f", str(copy), *argv[1:]], timeout=timeout)
-            return ran, _parse(text), _parse(copy.read_text("utf-8"))
+            return ran, parse(text), parse(copy.read_text("utf-8"))
 
         ran, before, after = run_on_copy()
         deletes = argv[1] != "constraint" and argv[2] == "delete"
@@ -63,7 +63,7 @@ def run(runner: Runner, tools: live.Tools, argv: Sequence[str], timeout: float) 
 
 def restore_comments(tools: live.Tools, *cibs: Element) -> list[bytes]:
     """Serialize CIBs that were parsed without comments, with those of the live groups and sets."""
-    current, copies = _parse(tools.run(live.query_cib())), deepcopy(cibs)
+    current, copies = parse(tools.run(live.query_cib())), deepcopy(cibs)
     for ordered in (*current.iter("group"), *current.iter("resource_set")):
         path = f".//{ordered.tag}[@id='{ordered.get('id')}']"
         for position, child in enumerate(ordered):
@@ -73,7 +73,7 @@ def restore_comments(tools: live.Tools, *cibs: Element) -> list[bytes]:
     return [ElementTree.tostring(cib) for cib in copies]
 
 
-def _parse(text: str) -> Element:
+def parse(text: str) -> Element:
     """Keep the comments: they count in the positions of a patch, and so in a group's order."""
     parser = ElementTree.XMLParser(target=ElementTree.TreeBuilder(insert_comments=True))  # noqa: S314
     return ElementTree.fromstring(text, parser)  # noqa: S314 - Pacemaker's own

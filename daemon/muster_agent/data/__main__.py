@@ -1,10 +1,8 @@
 """Entry point of the agent. With `device` it handles a shared disk, otherwise one directory."""
 
-import os
 import signal
 import sys
 import time
-from contextlib import suppress
 from pathlib import Path
 
 from muster_agent import ocf
@@ -12,6 +10,7 @@ from muster_agent import ocf
 TYPE_CHECKING = False  # typing's own constant costs 4 ms of import
 if TYPE_CHECKING:
     from muster_agent.data.directory import Directory
+    from muster_common.messages.message import Problem
 
 _ACTIONS = ("start", "stop", "monitor", "reload-agent", "validate-all", "meta-data", "usage")
 _MARGIN = 5.0  # seconds before Pacemaker's timeout, which would lose the reason of a failure
@@ -35,6 +34,10 @@ def main() -> int:
         from muster_agent.data import preview
 
         return preview.print_objections(sys.argv[2], sys.argv[3])
+    if action == "verify":
+        from muster_agent.data import preview
+
+        return preview.print_refusals(sys.argv[2:])
     if action not in _ACTIONS or action == "usage":
         print(f"usage: {sys.argv[0]} {{{'|'.join(_ACTIONS)}}}", file=sys.stderr)
         return ocf.SUCCESS if action == "usage" else ocf.ERR_UNIMPLEMENTED
@@ -47,6 +50,7 @@ def main() -> int:
 
 
 def _change(action: str, started: Path) -> int:
+    from muster_agent import optional_work
     from muster_agent.data import disk
     from muster_common.errors import AgentError
     from muster_common.messages.data import PREPARATION_FAILED
@@ -57,29 +61,35 @@ def _change(action: str, started: Path) -> int:
             if device:
                 disk.require_released(Path(device), deadline - _MARGIN)
             else:
-                _note_stop(started)
+                optional_work.attempt(lambda: _create_directory().note_stop(), _AT_STOP)
             started.unlink()
             return ocf.SUCCESS
-        is_settled = False
         if device:
             disk.prepare(Path(device))
         else:
             # The timeout allows for a large copy. A silent file system must not use it up.
             signal.alarm(_PATIENCE)
-            is_settled = _create_directory().prepare()
+            _create_directory().prepare()
             _register_unmount_helper()
         started.parent.mkdir(exist_ok=True)
         started.touch()
-        with suppress(OSError):  # /run is full
-            started.write_text(_describe_accounts() if is_settled else "")
-    except AgentError as failed:
-        ocf.report(failed.sentence, failed.code, failed.fix)
-        return failed.status
-    except OSError as error:
-        problem = PREPARATION_FAILED(what=device or ocf.parameter("directory"), why=error)
+    except (AgentError, OSError) as error:
+        problem = (
+            error.problem
+            if isinstance(error, AgentError)
+            else PREPARATION_FAILED(what=device or ocf.parameter("directory"), why=error)
+        )
         ocf.report(problem.sentence, problem.code, problem.fix)
-        return ocf.ERR_GENERIC
+        return _isolate(error, problem) if action == "start" and not device else ocf.ERR_GENERIC
     return ocf.SUCCESS
+
+
+def _isolate(error: Exception, problem: "Problem") -> int:
+    from muster_agent.data import directory, isolation, record
+
+    signal.alarm(_PATIENCE)
+    is_of_store = isinstance(error, directory.StoreRefusalError | record.DamagedError)
+    return isolation.isolate(_create_directory().binding, problem, is_of_store=is_of_store)
 
 
 def _register_unmount_helper() -> None:
@@ -88,30 +98,6 @@ def _register_unmount_helper() -> None:
     store, directory = ocf.parameter("store"), ocf.parameter("directory")
     unmount_helper.register(store)
     unmount_helper.register_bind(store + (ocf.parameter("path") or directory), directory)
-
-
-def _describe_accounts() -> str:
-    from muster_agent.data import owners
-
-    return repr(owners.read_accounts())
-
-
-def _note_stop(started: Path) -> None:
-    """Record what the start could not know. A child does it, so that the stop cannot fail."""
-    with suppress(OSError):
-        if started.read_text() == _describe_accounts():
-            return
-        if (child := os.fork()) == 0:
-            try:
-                signal.alarm(_AT_STOP)
-                _create_directory().note_stop()
-            finally:
-                os._exit(0)
-        from muster_common import polling
-
-        for _ in polling.attempts(time.monotonic() + _AT_STOP + 1, 0.01):
-            if os.waitpid(child, os.WNOHANG)[0]:
-                return
 
 
 def _create_directory() -> "Directory":

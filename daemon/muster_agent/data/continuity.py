@@ -4,13 +4,13 @@ It only reads, so a plan can ask it while the service runs. Everything raises OS
 """
 
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
 
 from muster_agent.data import likeness, record
 from muster_agent.data.likeness import Names
-from muster_agent.data.record import Record
+from muster_agent.data.record import AT_STOP, Record
 from muster_common.data_directories import RESTORES, list_entries
 from muster_common.messages import data as messages
 from muster_common.messages.message import Message, Problem
@@ -48,6 +48,8 @@ class Continuity:
         ledger: the cluster's entries, by directory.
         configured: all the cluster's bindings.
         has_run: the service has run in this cluster.
+        is_strict: the edition also refuses where a loss is only suspected.
+        is_mounted: the store's files hide the node's own.
     """
 
     binding: Binding
@@ -55,6 +57,8 @@ class Continuity:
     ledger: Mapping[str, LedgerEntry]
     configured: Collection[Binding]
     has_run: bool
+    is_strict: bool = True
+    is_mounted: bool = False
 
     def find_objection(self) -> Problem | None:
         """Return why the start needs a request, None if it does not."""
@@ -62,7 +66,7 @@ class Continuity:
         if known is not None and known.is_complete and not self._names:
             if not self._target.is_dir():
                 return self._describe(messages.PATH_GONE)
-            if self._had_files(known) and not self.binding.may_be_empty:
+            if self._has_lost_files(known) and not self.binding.may_be_empty:
                 return self._describe(messages.PATH_EMPTIED)
             if self._entry is None or self._entry.is_at(self.binding):
                 return None
@@ -100,20 +104,36 @@ class Continuity:
 
     @cached_property
     def _local_names(self) -> Names:
-        return likeness.read_names(Path(self.binding.directory))
+        return Names() if self.is_mounted else likeness.read_names(Path(self.binding.directory))
 
-    @property
+    @cached_property
     def _entry(self) -> LedgerEntry | None:
-        return self.ledger.get(self.binding.directory)
+        entry = self.ledger.get(self.binding.directory)
+        if entry is not None and self._has_moved_unnoticed(entry):
+            return replace(entry, place=self.binding.place, names=())
+        return entry
+
+    def _has_moved_unnoticed(self, entry: LedgerEntry) -> bool:
+        """A member with 0.4.0 writes a record for a new place, but does not update the ledger."""
+        if self.known is None or self.known.directory or not self.known.is_complete:
+            return False
+        if entry.store != self.binding.store:
+            return False
+        if not any(each.path == entry.place and each.directory for each in self._records):
+            return False
+        old, new = (record.file_of(self._root, x).stat() for x in (entry.place, self.known.path))
+        return new.st_mtime_ns > old.st_mtime_ns
 
     @cached_property
     def _records(self) -> list[Record]:
         return record.read_all(self._root)
 
-    def _had_files(self, known: Record) -> bool:
-        if self._entry is not None and self._entry.is_at(self.binding) and self._entry.names:
-            return True
-        return bool(self._local_names) if known.has_files is None else known.has_files
+    def _has_lost_files(self, known: Record) -> bool:
+        """A directory that became empty under its running service has not."""
+        entry = self._entry
+        if known.has_files is False:  # a copy of the store from before its first file
+            return entry is not None and entry.is_at(self.binding) and bool(entry.names)
+        return known.has_files == AT_STOP
 
     def _is_own(self, known: Record) -> bool:
         if known.directory:
@@ -135,13 +155,15 @@ class Continuity:
             return ""
         return "" if likeness.score(self._names, [self._local_names]) else min(others)
 
-    def _list_others_with_data(self) -> list[Record]:
-        return [
-            each
-            for each in self._records
-            if each.is_complete and each.cluster in {"", self.binding.cluster}
-            if not is_unused(self._root, each)
-        ]
+    def _list_complete(self) -> Iterator[Record]:
+        clusters = {"", self.binding.cluster}
+        return (each for each in self._records if each.is_complete and each.cluster in clusters)
+
+    def _has_data(self, known: Record) -> bool:
+        return not (is_unused(self._root, known) or self._is_drained(known.folder(self._root)))
+
+    def _is_drained(self, folder: Path) -> bool:
+        return not self.is_strict and folder.is_dir() and not list_entries(folder, 1)
 
     def _find_former(self) -> tuple[str, list[Names]] | None:
         """Return where the directory has had data, and what is known of its names."""
@@ -150,10 +172,11 @@ class Continuity:
                 return None
             if entry.is_at(self.binding):
                 return _REPLACED, [frozenset(entry.names)]
-            present = likeness.read_names(Path(entry.store, entry.place.lstrip("/")))
-            return entry.where, [frozenset(entry.names), present]
-        for each in self._list_others_with_data():
-            if (each.directory or each.path) == self.binding.directory:
+            if self._is_drained(folder := Path(entry.store, entry.place.lstrip("/"))):
+                return None
+            return entry.where, [frozenset(entry.names), likeness.read_names(folder)]
+        for each in self._list_complete():
+            if (each.directory or each.path) == self.binding.directory and self._has_data(each):
                 where = data_ledger.describe(self.binding.store, each.path)
                 return where, [likeness.read_names(each.folder(self._root))]
         return None
@@ -161,7 +184,8 @@ class Continuity:
     def _compare_with(self, former: str, remembered: list[Names]) -> Problem | None:
         references = [each for each in (*remembered, self._local_names) if each]
         if self._names:
-            is_alike = not references or likeness.score(self._names, references)
+            is_comparable = any(references if self.is_strict else remembered)
+            is_alike = not is_comparable or likeness.score(self._names, references)
             if is_alike and not self._find_closer(references):
                 return None
         message = messages.FILES_DIFFER if self._names else messages.FILES_MISSING
@@ -173,21 +197,28 @@ class Continuity:
         store = self.binding.store
         places = {each.place for each in self.configured if each.store == store}
         places |= {each.place for each in self.ledger.values() if each.store == store}
-        for each in self._list_others_with_data() if self._entry is None else ():
+        for each in self._list_complete() if self._entry is None else ():
             if each.directory:
                 is_left = each.directory not in directories
                 is_left &= not set(each.users).isdisjoint(self.binding.users)
             else:  # nothing says whose it is
                 is_left = each.path not in places and not self._names
                 is_left &= not self.has_run or bool(self.binding.path)
-            if is_left:
+                is_left &= self.is_strict or self._resembles_image(each)
+            if is_left and self._has_data(each):
                 yield self._describe(messages.FILES_LEFT_BEHIND, found=each.path)
+
+    def _resembles_image(self, known: Record) -> bool:
+        """Other files may be those of a service that has been removed."""
+        names = likeness.read_names(known.folder(self._root))
+        return bool(likeness.score(names, [self._local_names]))
 
     def _find_overlooked(self) -> Problem | None:
         """At a first use, a volume or a backup with the service's files must not look new."""
         references = [self._local_names]
         if self._names:
-            if part := self._find_only_part():
+            hides_files = self.is_strict or not self._local_names <= self._names
+            if hides_files and (part := self._find_only_part()):
                 return self._describe(messages.PATH_HAS_PART, found=part)
             if closer := self._find_closer(references):
                 return self._describe(messages.PATH_BESIDE_FILES, found=closer)
@@ -196,7 +227,8 @@ class Continuity:
                 return self._describe(messages.FILES_DIFFER, former=_OWN_DISK)
             return None
         if self.binding.path:
-            example = found = "" if self.has_run else self._search(references)
+            is_suspect = not self.has_run and (self.is_strict or any(self._root.glob(RESTORES)))
+            example = found = self._search(references) if is_suspect else ""
         else:
             own = {each.path.split("/")[1] for each in self._records}
             others = {each.name for each in list_entries(self._root, _COMPARED)} - own
@@ -219,11 +251,13 @@ class Continuity:
     def _find_closer(self, references: Collection[Names]) -> str:
         """Return a path above or below the place that has more of the service's files."""
         own = likeness.score(self._names, references)
+        if own and not self.is_strict:  # the others may be its own backups
+            return ""
         above = (each for each in self._target.parents if each.is_relative_to(self._root))
         if not own and (nested := self._find_restored(self._target)):
             return nested
         namesake = self._target / Path(self.binding.directory).name
-        is_clue = not any(references) and namesake.name != self._target.name
+        is_clue = self.is_strict and not any(references) and namesake.name != self._target.name
         if is_clue and list_entries(namesake, 1):
             return self._to_place(namesake)
         relatives = (*((x, likeness.read_names(x)) for x in above), *likeness.search(self._target))

@@ -12,17 +12,16 @@ from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from xml.etree.ElementTree import Element
 
-from muster_agent import ocf
+from muster_agent import disabled_data, ocf
 from muster_agent.data import continuity, files, history, ledger, likeness, owners, record
 from muster_agent.data.continuity import Continuity
-from muster_agent.data.record import Record
+from muster_agent.data.record import AT_STOP, Record
 from muster_common import atomic_files, data_directories, process
 from muster_common.errors import AgentError
-from muster_common.host import mounts
+from muster_common.host import mount_points, mounts
 from muster_common.messages import data as messages
 from muster_common.messages.message import Problem
-from muster_common.messages.tables.data import DIRECTORY_OF_NODE
-from muster_common.pacemaker import data_ledger, data_request
+from muster_common.pacemaker import cib_reader, data_ledger, data_request
 from muster_common.pacemaker.data_ledger import Binding, LedgerEntry
 
 FSTAB = Path("/etc/fstab")
@@ -31,6 +30,13 @@ _RELABEL = 30.0  # seconds
 _LOSSES = {
     each.code for each in (messages.PATH_GONE, messages.PATH_EMPTIED, messages.FILES_MISSING)
 }
+
+
+class StoreRefusalError(AgentError):
+    """What the store holds keeps the service from starting, on any node."""
+
+    def __init__(self, problem: Problem) -> None:
+        super().__init__(problem, ocf.ERR_GENERIC)
 
 
 @dataclass(frozen=True)
@@ -55,11 +61,8 @@ class Directory:
     write_entry: Callable[[LedgerEntry], None]
     after_copy: Callable[[str, Path], object] = lambda _node, _directory: None
 
-    def prepare(self) -> bool:
+    def prepare(self) -> None:
         """Return once the store has the directory, with this node's owners.
-
-        Returns:
-            True if store and cluster both know that it has data, so a stop has nothing to add.
 
         Raises:
             AgentError, OSError: the service must not start.
@@ -68,9 +71,9 @@ class Directory:
         mount = self._require_store(table)
         self._require_mount_point(table)
         known = self._read_record()
-        stored, is_routine = known and asdict(known), self._is_routine(known)
-        if known is None or not is_routine:
-            known = self._check_and_fill(known, mount)
+        stored, is_failover = known and asdict(known), self._is_failover(known)
+        if known is None or not self._is_routine(known):
+            known = self._fill(known, mount, self._require_continuity(known))
         is_changed = asdict(known) != stored
         if self.binding.fresh_start:
             known.requests.setdefault(self.binding.fresh_start, 0)
@@ -78,36 +81,55 @@ class Directory:
         if is_changed:
             known.save(self._root)
         owners.align(self._target, known, lambda: known.save(self._root), self.before_long_work)
+        disabled_data.forget(self.binding.directory)
         is_noted = asdict(known) == stored or self._try_save(known)
         try:
-            self._update_ledger(known, has_data=True)
+            self._update_ledger(known, has_data=True, is_noted=is_noted)
         except OSError:
-            if not is_routine:
+            if not is_failover:
                 raise
-            return False  # a failover does not depend on it
-        return is_noted and bool(known.has_files) and not known.image
 
     def note_stop(self) -> None:
         """Record what has become of the directory since its start. Raises OSError."""
-        known = record.read(self._record_file)
+        known, is_noted = record.read(self._record_file), True
         if known is not None and known.is_complete and self._target.is_dir():
+            stored = asdict(known)
             self._note_use(known)
             known.accounts = owners.merge_accounts(known)
-            self._try_save(known)
+            has_files = self._has_files or disabled_data.had_files(self.binding.directory)
+            if has_files and not self.binding.may_be_empty and _is_strict(self._try_cib()):
+                known.has_files = AT_STOP
+            is_noted = asdict(known) == stored or self._try_save(known)
         entry = data_ledger.read(self.read_cib()).get(self.binding.directory)
         if entry is None or not entry.is_given_up:
             has_data = not continuity.is_unused(self._root, known)
-            self._update_ledger(known or Record(self._place), has_data=has_data)
+            self._update_ledger(known or Record(self._place), has_data=has_data, is_noted=is_noted)
 
-    def preview(self) -> Problem | None:
-        """Return why a start would need a request, or would fail. Raises OSError."""
+    def verify(self) -> Problem | None:
+        """Return why the next start of a directory in use would fail. Raises OSError."""
+        try:
+            self._require_store(mounts.parse(mounts.read()))
+            if not self._is_routine(known := self._read_record()):
+                self._require_continuity(known, is_mounted=True)
+        except AgentError as refused:
+            return refused.problem
+        return None
+
+    def preview(self, *, needs_files: bool = False) -> Problem | None:
+        """Return why a start would need a request, or would fail. Raises OSError.
+
+        With `needs_files`, it counts as a loss that the directory became empty at any time.
+        """
         try:
             self._require_store(mounts.parse(mounts.read()))
             known = self._read_record()
         except AgentError as refused:
             return refused.problem
         cib = self.read_cib()
-        objection = self._examine(known, data_ledger.read_with_running(cib)).find_objection()
+        start = replace(self._examine(known, cib), ledger=data_ledger.read_with_running(cib))
+        if needs_files and known is not None:
+            known.has_files = AT_STOP if known.has_files else False
+        objection = start.find_objection()
         if self._target == self._root and not self._has_files and known is None:
             return objection or self._unusable("the file system is empty").problem
         return objection
@@ -153,21 +175,17 @@ class Directory:
             problem = messages.PATH_OF_OTHER_CLUSTER(
                 path=self._place, store=binding.store, cluster=known.cluster
             )
-            raise _refusal(problem)
+            raise StoreRefusalError(problem)
         return known
 
     def _require_mount_point(self, table: tuple[mounts.Mount, ...]) -> None:
         local, directory = self._local, self.binding.directory
-        if not directory or data_directories.belongs_to_node(str(local)):
-            raise _refusal(DIRECTORY_OF_NODE(resource=ocf.resource(), directory=local))
-        if file := data_directories.find_file(local):
-            raise _refusal(messages.DIRECTORY_IS_FILE(directory=directory, file=file))
-        with suppress(FileNotFoundError):
-            if local.samefile(self._target):
+        with suppress(FileNotFoundError, NotADirectoryError):
+            if directory and local.samefile(self._target):
                 return
-        points = [each.point for each in table if each.point.is_relative_to(local)]
-        for point in (*points, *data_directories.in_fstab(FSTAB, str(local))):
-            raise _refusal(messages.DIRECTORY_IS_MOUNTED(directory=directory, point=point))
+        points = (each.point for each in table)
+        if obstacle := mount_points.find_obstacle(ocf.resource(), directory, points, FSTAB):
+            raise _refusal(obstacle)
         if not local.is_dir():
             local.mkdir(0o755, parents=True)
             with suppress(OSError):  # only systems with SELinux have it
@@ -179,16 +197,34 @@ class Directory:
             return False
         return (known.directory or known.path) == self.binding.directory and self._has_files
 
-    def _examine(self, known: Record | None, entries: dict[str, LedgerEntry]) -> Continuity:
-        configured = data_ledger.read_bindings(self.read_cib()).values()
-        return Continuity(self.binding, known, entries, configured, bool(self.last_node()))
+    def _is_failover(self, known: Record | None) -> bool:
+        """Return True if the directory has been used at this place, so that it needs no CIB."""
+        is_own = known is not None and known.directory in {"", self.binding.directory}
+        return is_own and known is not None and known.is_complete and self._target.is_dir()
 
-    def _check_and_fill(self, known: Record | None, mount: mounts.Mount) -> Record:
-        """Use the files that the store has, or else copy this node's. A fresh start is refused."""
-        start = self._examine(known, data_ledger.read(self.read_cib()))
+    def _try_cib(self) -> Element:
+        with suppress(OSError):
+            return self.read_cib()
+        return Element("cib")
+
+    def _examine(self, known: Record | None, cib: Element) -> Continuity:
+        entries, configured = data_ledger.read(cib), data_ledger.read_bindings(cib).values()
+        has_run = len(cib) > 0 and bool(self.last_node())
+        return Continuity(self.binding, known, entries, configured, has_run, _is_strict(cib))
+
+    def _require_continuity(
+        self, known: Record | None, *, is_mounted: bool = False
+    ) -> Problem | None:
+        """Refuse a fresh start, unless it is requested; then return what makes it one."""
+        cib = self._try_cib() if self._is_failover(known) else self.read_cib()
+        start = replace(self._examine(known, cib), is_mounted=is_mounted)
         objection = start.find_objection()
-        if objection is not None and not start.is_requested():
-            raise _refusal(objection)
+        if objection is not None and not (len(cib) > 0 and start.is_requested()):
+            raise StoreRefusalError(objection)
+        return objection
+
+    def _fill(self, known: Record | None, mount: mounts.Mount, objection: Problem | None) -> Record:
+        """Use the files that the store has, or else copy this node's."""
         # An empty place that another directory has had, such as a mistyped one, still needs a copy.
         is_own = known is not None and known.directory in {"", self.binding.directory}
         was_complete = known is not None and known.is_complete and is_own
@@ -211,7 +247,7 @@ class Directory:
         binding = self.binding
         known.cluster, known.directory = binding.cluster, binding.directory
         known.users = list(binding.users)
-        known.has_files = True if self._has_files else known.has_files
+        known.has_files = True if self._has_files or known.has_files else known.has_files
         if known.image and known.image != likeness.fingerprint(self._target):
             known.image = ""
 
@@ -222,10 +258,14 @@ class Directory:
             return True
         return False
 
-    def _update_ledger(self, known: Record, *, has_data: bool) -> None:
+    def _update_ledger(self, known: Record, *, has_data: bool, is_noted: bool) -> None:
         cib = self.read_cib()
         entry = replace(ledger.derive_entry(self.binding, known, cib), has_data=has_data)
-        if entry != data_ledger.read(cib).get(entry.directory):
+        old = data_ledger.read(cib).get(entry.directory)
+        # Files that only the cluster knows of would make the store look like an older copy.
+        if entry.names and not (is_noted and known.has_files) and not (old and old.names):
+            entry = replace(entry, names=())
+        if entry != old:
             self.write_entry(entry)
 
     def _copy(self, earlier: Record | None, mount: mounts.Mount, *, from_any_node: bool) -> Record:
@@ -270,7 +310,13 @@ class Directory:
             raise _refusal(problem)
 
     def _unusable(self, why: str) -> AgentError:
-        return _refusal(messages.PATH_UNUSABLE(path=self._place, store=self.binding.store, why=why))
+        return StoreRefusalError(
+            messages.PATH_UNUSABLE(path=self._place, store=self.binding.store, why=why)
+        )
+
+
+def _is_strict(cib: Element) -> bool:
+    return cib_reader.stored_edition(cib) >= data_directories.STRICT_EDITION
 
 
 def _refusal(problem: Problem) -> AgentError:

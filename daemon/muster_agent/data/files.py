@@ -14,7 +14,8 @@ def walk(top: Path) -> Iterator[Path]:
     while waiting:
         yield (path := waiting.pop())
         if not path.is_symlink() and path.is_dir():
-            waiting += path.iterdir()
+            with suppress(FileNotFoundError):  # other clients of EFS go on working
+                waiting += path.iterdir()
 
 
 def copy(source: Path, target: Path, *, has_attributes: bool) -> None:
@@ -34,7 +35,7 @@ def flush(path: Path) -> None:
 
 def user_of(directory: Path) -> str:
     """Return a process that has a file below a directory open for writing; "" if none has."""
-    for descriptor in Path("/proc").glob("[0-9]*/fd"):
+    for descriptor in (each / "fd" for each in Path("/proc").iterdir() if each.name.isdecimal()):
         with suppress(OSError):  # it has ended
             if any(_writes(each, directory) for each in descriptor.iterdir()):
                 name = descriptor.with_name("comm").read_text(errors="replace").strip()

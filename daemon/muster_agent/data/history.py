@@ -14,14 +14,20 @@ from muster_common.safety import local_data
 _TIMEOUT = 30.0  # seconds
 
 
+def query() -> str:
+    """Return the text of the live CIB. Raises OSError."""
+    tool, *arguments = live.query_cib()
+    if (ran := process.run([f"{TOOLS}/{tool}", *arguments], timeout=_TIMEOUT)).returncode != 0:
+        raise OSError(f"{tool}: {process.describe_failure(ran)}")
+    return ran.stdout
+
+
 def cib() -> ElementTree.Element:
     """Return the live CIB. Raises OSError."""
-    tool, *arguments = live.query_cib()
-    ran = process.run([f"{TOOLS}/{tool}", *arguments], timeout=_TIMEOUT)
     try:
-        return ElementTree.fromstring(ran.stdout)  # noqa: S314 - root's
-    except ElementTree.ParseError:
-        raise OSError(f"{tool}: {process.describe_failure(ran)}") from None
+        return ElementTree.fromstring(query())  # noqa: S314 - root's
+    except ElementTree.ParseError as error:
+        raise OSError(f"the CIB cannot be parsed: {error}") from None
 
 
 def last_node(root: ElementTree.Element, resources: Collection[str]) -> str:

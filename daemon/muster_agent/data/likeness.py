@@ -5,6 +5,7 @@ import os
 import zlib
 from collections import deque
 from collections.abc import Collection, Iterator
+from contextlib import suppress
 from pathlib import Path
 
 from muster_common.data_directories import list_entries
@@ -20,7 +21,10 @@ _SMALL = 2_000  # entries of a tree that gets a fingerprint
 
 def read_names(folder: Path, limit: int = _LISTED) -> Names:
     """Return the first names in a directory."""
-    entries = list_entries(folder, limit)
+    return _hash_names(list_entries(folder, limit))
+
+
+def _hash_names(entries: Collection[os.DirEntry[str]]) -> Names:
     return frozenset(f"{zlib.crc32(os.fsencode(each.name)):08x}" for each in entries)
 
 
@@ -41,17 +45,24 @@ def search(top: Path, skipped: Collection[Path] = ()) -> Iterator[tuple[Path, Na
     for _ in range(_FOLDERS):
         if not waiting or budget <= 0:
             return
-        if (folder := waiting.popleft()) in skipped or not (
-            entries := list_entries(folder, _LISTED)
-        ):
+        if (folder := waiting.popleft()) in skipped:
             continue
-        budget -= len(entries)
-        yield folder, read_names(folder)
-        waiting += sorted(Path(x.path) for x in entries if x.is_dir(follow_symlinks=False))
+        with suppress(OSError):  # on NFS, a directory that another client removes becomes stale
+            if entries := list_entries(folder, _LISTED):
+                budget -= len(entries)
+                yield folder, _hash_names(entries)
+                waiting += sorted(Path(x.path) for x in entries if x.is_dir(follow_symlinks=False))
 
 
 def fingerprint(top: Path) -> str:
-    """Return a digest that any write to a tree changes; "" for a large tree."""
+    """Return a digest that any write to a tree changes; "" for a large tree, or a changing one."""
+    try:
+        return _digest(top)
+    except OSError:  # a running service has removed an entry
+        return ""
+
+
+def _digest(top: Path) -> str:
     waiting, lines = [top], list[str]()
     while waiting:
         for entry in list_entries(waiting.pop(), _SMALL + 1):

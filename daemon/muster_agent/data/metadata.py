@@ -8,7 +8,7 @@ _PARAMETERS = {
     "users": "The ids of the resources that use it, separated by spaces.",
     "cluster": "The cluster's name, if others can mount the file system too.",
     "fresh_start": "A new label allows one start without the data that the directory has had.",
-    "may_be_empty": "The service may leave the directory empty.",
+    "may_be_empty": "The directory may be emptied while its service is stopped.",
 }
 _RELOADABLE = ("users", "may_be_empty")
 _PARAMETER = """\

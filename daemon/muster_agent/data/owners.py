@@ -107,7 +107,8 @@ def align(
         before_long_work()
         kind = key.partition(":")[0]
         for path in files.walk(top):
-            _change(path, kind, record.owners[key], new)
+            with suppress(FileNotFoundError):
+                _change(path, kind, record.owners[key], new)
         files.flush(top)
         # Two names with one id on this node cannot be told apart any more.
         kept = {name: old for name, old in record.owners.items() if not _is(name, old, kind, new)}
@@ -120,7 +121,10 @@ def _find_unrecorded(top: Path, record: Record) -> dict[str, int]:
     """Return the owners that got their first file after the copy, named as on the last node."""
     names = {(key.partition(":")[0], n): key for key, n in reversed(record.accounts.items())}
     recorded = {(key.partition(":")[0], number) for key, number in record.owners.items()}
-    present = {each for path in files.walk(top) for each in _ids(path) if each[1]}
+    present: set[tuple[str, int]] = set()
+    for path in files.walk(top):
+        with suppress(FileNotFoundError):
+            present.update(each for each in _ids(path) if each[1])
     unrecorded: dict[str, int] = {}
     for kind, number in sorted(present - recorded):
         key = names.get((kind, number), f"{kind}:{_NAMELESS}{number}")

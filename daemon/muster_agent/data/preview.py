@@ -1,9 +1,11 @@
-"""The agent's actions that only read: `preview` for a plan, and `examine` for a restore."""
+"""The agent's read-only actions: `preview` for a plan, `examine` for a restore, and `verify`."""
 
 import json
 import time
+from collections.abc import Callable, Collection
 from copy import deepcopy
 from dataclasses import asdict, replace
+from functools import partial
 from xml.etree.ElementTree import Element
 
 from muster_agent.data import continuity, history
@@ -30,7 +32,7 @@ def answer(value: str) -> int:
 def examine(query: StoreQuery, cib: Element) -> StoreReply:
     """Return the reply. Nothing is written."""
     entries = data_ledger.read_with_running(cib)
-    problems = {each.directory: _find_objection(each, cib) for each in query.starts}
+    problems = {each.directory: _ask(Directory.preview, each, cib) for each in query.starts}
     return StoreReply(
         {directory: problem for directory, problem in problems.items() if problem is not None},
         tuple(name for name in query.leaves if name in entries and _is_unused(entries[name])),
@@ -55,10 +57,22 @@ def examine_copy(store: str, copy: str, cib: Element) -> list[Problem]:
     for section in moved.iterfind("configuration/crm_config"):
         section[:] = [data_ledger.to_element(*ledger)]
     bindings = (each for each in data_ledger.read_bindings(moved).values() if each.store == copy)
-    return [*filter(None, (_find_objection(each, moved) for each in bindings))]
+    # Nobody restores a snapshot for an empty directory: it was probably taken after the loss.
+    question = partial(Directory.preview, needs_files=True)
+    return [*filter(None, (_ask(question, each, moved) for each in bindings))]
 
 
-def _find_objection(binding: Binding, cib: Element) -> Problem | None:
+def print_refusals(resources: Collection[str]) -> int:
+    """Print why each of these running resources would not start again, as JSON."""
+    bindings = data_ledger.read_bindings(cib := history.cib())
+    problems = {x: _ask(Directory.verify, bindings[x], cib) for x in resources if x in bindings}
+    print(json.dumps({name: asdict(each) for name, each in problems.items() if each is not None}))
+    return 0
+
+
+def _ask(
+    question: Callable[[Directory], Problem | None], binding: Binding, cib: Element
+) -> Problem | None:
     directory = Directory(
         binding,
         node="",
@@ -68,7 +82,7 @@ def _find_objection(binding: Binding, cib: Element) -> Problem | None:
         write_entry=lambda _entry: None,
     )
     try:
-        return directory.preview()
+        return question(directory)
     except OSError as error:
         return PREPARATION_FAILED(what=binding.directory, why=error)
 

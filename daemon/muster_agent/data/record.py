@@ -1,15 +1,20 @@
 """What a store remembers about one directory, in a file at its root."""
 
-import hashlib
 import json
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
 from muster_common import atomic_files
-from muster_common.data_directories import OWN_PREFIX
+from muster_common.data_directories import OWN_PREFIX, record_file
 
 _REQUIRED = ("path", "cluster", "source", "is_complete", "owners", "moving")  # 0.4.0 has no others
+# A value of `has_files`, and no field: a start by 0.5.0 replaces it with True, as today's does.
+AT_STOP = "at-stop"
+
+
+class DamagedError(OSError):
+    """A record cannot be parsed."""
 
 
 @dataclass
@@ -26,7 +31,8 @@ class Record:
         accounts: the ids of all accounts on the node that used it last, as in `owners`.
         directory: where it was mounted.
         users: the resources that used it.
-        has_files: it had entries at a start or a stop; None if that is unknown.
+        has_files: it had entries at a start or a stop; None if that is unknown. `AT_STOP` if
+            its service has left files there, and has not started since.
         image: the fingerprint of a copy from the image, until the service changes the files.
         requests: the label of each spent request -> the time of its fresh start, or 0.
     """
@@ -40,7 +46,7 @@ class Record:
     accounts: dict[str, int] = field(default_factory=dict)
     directory: str = ""
     users: list[str] = field(default_factory=list)
-    has_files: bool | None = None
+    has_files: bool | str | None = None
     image: str = ""
     requests: dict[str, float] = field(default_factory=dict)
 
@@ -53,9 +59,7 @@ class Record:
         atomic_files.replace(file_of(store, self.path), json.dumps(asdict(self)).encode(), 0o600)
 
 
-def file_of(store: Path, path: str) -> Path:
-    """Return the file of a directory's record."""
-    return store / f"{OWN_PREFIX}{hashlib.sha256(path.encode()).hexdigest()[:16]}.json"
+file_of = record_file
 
 
 def read(file: Path) -> Record | None:
@@ -67,7 +71,7 @@ def read(file: Path) -> Record | None:
     except FileNotFoundError:
         return None
     except (KeyError, TypeError, ValueError):
-        raise OSError(f"{file} is not as muster wrote it") from None
+        raise DamagedError(f"{file} is not as muster wrote it") from None
 
 
 def read_all(store: Path) -> list[Record]:

@@ -4,13 +4,17 @@ from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
+from muster_agent import disabled_data, ocf
 from muster_common import data_directories
+from muster_common.errors import AgentError
 from muster_common.host import mounts, unit_state
 from muster_common.messages.data import UNIT_LACKS_FILES, UNIT_LACKS_MOUNT
 from muster_common.messages.message import Problem
 
 RELEASE = 15.0  # seconds; the supervisor follows the CIB every ten
 _POLL = 0.25
+_AT_STOP = 2  # seconds for a look at the store
+NOTE_TIME = 10.0  # seconds that `note_stop` takes at most
 
 
 def await_release(unit: str, pause: Callable[[float], bool]) -> bool:
@@ -26,20 +30,49 @@ def await_release(unit: str, pause: Callable[[float], bool]) -> bool:
     return False
 
 
+def require_data(unit: str) -> None:
+    """Raise AgentError if no node could start the unit on its data.
+
+    The error is fatal, so that Pacemaker does not take the store's other services to each node.
+    """
+    if problem := find_emptied(unit) or find_unmounted(unit, unit_state.LACKS_MOUNT):
+        raise AgentError(problem, ocf.ERR_CONFIGURED)
+    with suppress(OSError):
+        for directory in _read(unit, unit_state.IS_MOUNTED):
+            disabled_data.forget(directory)
+
+
+def note_stop(unit: str) -> None:
+    """Note the directories in which a disabled unit has left files. It never fails or hangs."""
+    with suppress(OSError):
+        if directories := _read(unit, unit_state.HAS_FILES):
+            from muster_agent import cluster, optional_work
+
+            if cluster.disabled():
+                optional_work.attempt(lambda: _note_files(directories), _AT_STOP)
+
+
+def _note_files(directories: list[str]) -> None:
+    for each in (each for each in directories if data_directories.list_entries(Path(each), 1)):
+        disabled_data.note_files(each)
+
+
 def find_emptied(unit: str) -> Problem | None:
-    """Return the problem if a directory that has had files is empty."""
+    """Return the problem if a directory was emptied while the unit was disabled."""
     with suppress(OSError):
         for directory in _read(unit, unit_state.HAS_FILES):
-            if not data_directories.list_entries(Path(directory), 1):
+            if disabled_data.had_files(directory) and not data_directories.list_entries(
+                Path(directory), 1
+            ):
                 return UNIT_LACKS_FILES(unit=unit, directory=directory)
     return None
 
 
-def find_unmounted(unit: str) -> Problem | None:
+def find_unmounted(unit: str, key: str = unit_state.IS_MOUNTED) -> Problem | None:
     """Return the problem if systemd skips the unit's start for a missing mount."""
     with suppress(OSError):
         points = {each.point for each in mounts.parse(mounts.read())}
-        for directory in _read(unit, unit_state.IS_MOUNTED):
+        for directory in _read(unit, key):
             if Path(directory).resolve() not in points:
                 return UNIT_LACKS_MOUNT(unit=unit, directory=directory)
     return None

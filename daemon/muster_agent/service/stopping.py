@@ -6,7 +6,7 @@ import time
 from contextlib import suppress
 
 from muster_agent import ocf
-from muster_agent.service import restarts
+from muster_agent.service import guard, restarts
 from muster_agent.service.check import Check, Results, number
 from muster_agent.service.record import record_path
 from muster_agent.service.systemd import Unit
@@ -58,6 +58,8 @@ def stop(unit: Unit, check: Check | None) -> None:
             record_path().unlink()
     with suppress(TimeoutError):  # the unit is stopped, which is all that counts
         unit.reload_if_needed(unit.state())
+    if time.monotonic() + guard.NOTE_TIME < unit.deadline:
+        guard.note_stop(unit.name)
 
 
 class _Stop:

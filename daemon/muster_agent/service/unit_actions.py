@@ -24,8 +24,7 @@ def start(unit: Unit, check: Check | None) -> None:
     """Start the unit, and wait until it passes its check."""
     if guard.await_release(unit.name, unit.pause):
         unit.reload()
-    if emptied := guard.find_emptied(unit.name):
-        raise AgentError(emptied, ocf.ERR_GENERIC)
+    guard.require_data(unit.name)
     Results().remove()
     restarts.end()
     with suppress(OSError):  # with a full /run, a service without it is better than none

@@ -44,7 +44,7 @@ class Data:
     on: CibId  # the name of a `[[shared_disk]]` or an `[[efs]]`
     # Its place on that file system; by default the same as `directory`.
     path: Annotated[str, text(f"^(?:/|{_PARTS}+/?)$", _ABSOLUTE, 200)] | None = None
-    may_be_empty: bool = False  # the service itself empties it, as a spool
+    may_be_empty: bool = False  # it may be emptied while its service is stopped
 
 
 @dataclass(frozen=True)

@@ -108,7 +108,7 @@ class UnitWatch(Duty):
             and self._can_guard(each, states[each.unit], has_guard=each.unit in before)
         }
         for each in self._services:
-            if mounts := guards.render_mounts(each.directories, each.filled):
+            if mounts := guards.render_mounts(each.directories, each.filled, each.abandoned):
                 wanted[each.unit] = wanted.get(each.unit, "") + mounts
         with suppress(OSError):
             guards.write(folder, wanted)

@@ -26,10 +26,13 @@ _MOUNTED = """\
 """
 
 
-def render_mounts(directories: Iterable[str], filled: Iterable[str] = ()) -> str:
+def render_mounts(
+    directories: Iterable[str], filled: Iterable[str] = (), abandoned: Iterable[str] = ()
+) -> str:
     """Return a guard that allows a start while these directories are mounted; "" for none."""
     lines = "".join(f"{unit_state.IS_MOUNTED}={each}\n" for each in directories)
     lines += "".join(f"{unit_state.HAS_FILES}={each}\n" for each in filled)
+    lines += "".join(f"{unit_state.LACKS_MOUNT}={each}\n" for each in abandoned)
     return lines and _MOUNTED + lines
 
 

@@ -7,10 +7,11 @@ from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
 from muster_common import health_checks
+from muster_common.data_directories import STRICT_EDITION
 from muster_common.host.unit_state import STOP_RESERVE, State
 from muster_common.model import unit_reports
 from muster_common.model.unit_reports import Report
-from muster_common.pacemaker import data_ledger, kill_request
+from muster_common.pacemaker import cib_reader, data_ledger, kill_request
 from muster_common.pacemaker.failure_options import Configuration
 
 STARTED_BY = ("TriggeredBy", "WantedBy", "RequiredBy", "UpheldBy", "BoundBy")
@@ -34,13 +35,15 @@ class Service(NamedTuple):
     start_timeout: float
     stop_timeout: float
     directories: tuple[str, ...] = ()  # of its `data`
-    filled: tuple[str, ...] = ()  # those of them that must not be empty
+    filled: tuple[str, ...] = ()  # those of them that must not be emptied while it is disabled
+    abandoned: tuple[str, ...] = ()  # those that no resource mounts
 
 
 def services(cib: Element) -> tuple[Service, ...]:
     """Return the resources that are units of the node itself."""
     configuration, directories = Configuration(cib), _directories(cib)
     filled = _find_filled(cib)
+    mounted = {each.directory for each in data_ledger.read_bindings(cib).values()}
     return tuple(
         Service(
             name,
@@ -51,6 +54,7 @@ def services(cib: Element) -> tuple[Service, ...]:
             configuration.timeout(name, "stop") or _PACEMAKER_TIMEOUT,
             directories.get(name, ()),
             tuple(each for each in directories.get(name, ()) if each in filled),
+            tuple(each for each in directories.get(name, ()) if each not in mounted),
         )
         for top in cib.iterfind("configuration/resources/*")
         if top.tag != "bundle"
@@ -74,14 +78,11 @@ def _directories(cib: Element) -> dict[str, tuple[str, ...]]:
 
 
 def _find_filled(cib: Element) -> set[str]:
-    """Return the directories that have had files at their present place, and must keep some."""
-    entries = data_ledger.read(cib)
-    return {
-        each.directory
-        for each in data_ledger.read_bindings(cib).values()
-        if (entry := entries.get(each.directory)) and entry.names and not each.may_be_empty
-        if entry.is_at(each) and not entry.is_unspent(each.fresh_start)
-    }
+    """Return the directories that only their one service may empty."""
+    if cib_reader.stored_edition(cib) < STRICT_EDITION:
+        return set()
+    bindings = data_ledger.read_bindings(cib).values()
+    return {each.directory for each in bindings if len(each.users) == 1 and not each.may_be_empty}
 
 
 def starter(state: State, outsiders: Mapping[str, State]) -> str:

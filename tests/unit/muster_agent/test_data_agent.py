@@ -166,23 +166,6 @@ def test_first_start_copies_everything_and_no_later_one_copies_anything(wanted, 
     assert described(target) == current
 
 
-def test_emptied_directory_is_refused_unless_it_is_a_spool(wanted, target):
-    wanted.prepare()
-    empty(target)
-    assert_refused(wanted, messages.PATH_EMPTIED)
-    bound(wanted, may_be_empty=True).prepare()
-    assert list(target.iterdir()) == []
-
-
-def test_emptied_directory_of_0_4_0_is_refused_if_the_image_has_files(wanted, store, target, cib):
-    wanted.prepare()
-    downgrade(store)
-    forget(cib)
-    empty(target)
-    wanted.note_stop()
-    assert_refused(wanted, messages.PATH_EMPTIED)
-
-
 def test_lost_directory_is_not_replaced_by_the_images(wanted, target):
     wanted.prepare()
     target.rename(target.with_name("moved"))
@@ -481,6 +464,7 @@ def test_request_that_was_not_needed_is_spent_too(used, local, target, cib):
     requested.prepare()
     assert (target / "tables/rows").read_text() == "committed"
     assert [each.at for each in data_ledger.read(cib)[str(local)].requests] == [0]
+    requested.note_stop()
     empty(target)
     (target / ".muster-drill").touch()
     assert_refused(requested, messages.PATH_EMPTIED)
@@ -492,24 +476,27 @@ def test_directory_that_is_empty_in_the_image_has_data_once_a_stop_has_seen_file
     wanted, local, target, cib
 ):
     empty(local)
-    assert not wanted.prepare()
+    wanted.prepare()
     wanted.note_stop()
     assert not data_ledger.read(cib)[str(local)].has_data
     wanted.prepare()
     (target / "dump").touch()
     wanted.note_stop()
-    assert wanted.prepare()
+    assert data_ledger.read(cib)[str(local)].has_data
     empty(target)
     assert_refused(wanted, messages.PATH_EMPTIED)
 
 
-def test_failover_does_not_depend_on_the_ledger_but_a_first_start_does(wanted):
+def test_failover_does_not_depend_on_the_ledger_but_a_first_start_does(wanted, target):
     def fail(*_):
         raise OSError("no CIB")
 
     with pytest.raises(OSError, match="no CIB"):
         replace(wanted, write_entry=fail).prepare()
-    assert not replace(wanted, read_cib=fail, write_entry=fail).prepare()
+    failover = replace(wanted, read_cib=fail, write_entry=fail, last_node=fail)
+    failover.prepare()
+    empty(target)
+    failover.prepare()
 
 
 @pytest.mark.parametrize("has_files_in_image", [True, False])
@@ -735,7 +722,9 @@ def test_full_store_does_not_prevent_a_failover(wanted, store, target, monkeypat
             with suppress(OSError):
                 while True:
                     os.posix_fallocate(filler.fileno(), filler.seek(0, os.SEEK_END), size)
-    assert not bound(wanted, may_be_empty=True).prepare()  # so the stop tries again
+    before = described(target)
+    wanted.prepare()
+    assert described(target) == before
 
 
 def test_account_that_the_next_node_lacks_costs_no_walk(wanted, target, monkeypatch):

@@ -12,7 +12,6 @@ from xml.etree.ElementTree import fromstring
 import pytest
 
 from data_cibs import create_cib, write_entry
-from muster_agent import ocf
 from muster_agent.data import __main__ as agent
 from muster_agent.data import (
     continuity,
@@ -133,7 +132,7 @@ def test_stop_records_the_files_of_a_complete_copy_only(binding, store, is_compl
     fill(store / "db", "rows")
     Record("/db", is_complete=is_complete, has_files=False, requests={"1": 5}).save(store)
     create_directory(binding, cib := create_cib()).note_stop()
-    assert record.read_all(store)[0].has_files is is_complete
+    assert bool(record.read_all(store)[0].has_files) is is_complete
     assert [each.label for each in data_ledger.read(cib)[binding.directory].requests] == ["1"]
 
 
@@ -245,19 +244,6 @@ def test_disk_counts_as_released_only_once_it_is_free_or_detached(monkeypatch):
             disk.require_released(Path("/dev/x"), time.monotonic() + 60)
         with pytest.raises(AgentError):
             disk.require_released(Path("/dev/x"), time.monotonic())
-
-
-@pytest.mark.parametrize("is_settled", [True, False])
-def test_stop_takes_notes_unless_the_start_has_settled_everything(
-    tmp_path, monkeypatch, is_settled
-):
-    noted = tmp_path / "noted"
-    directory = SimpleNamespace(prepare=lambda: is_settled, note_stop=noted.touch)
-    monkeypatch.setattr(agent, "_create_directory", lambda: directory)
-    monkeypatch.setattr(agent, "_register_unmount_helper", lambda: None)
-    monkeypatch.setattr(agent.signal, "alarm", lambda _: None)
-    codes = [agent._change(action, tmp_path / "started") for action in ("start", "stop")]
-    assert (codes, noted.exists()) == ([ocf.SUCCESS] * 2, not is_settled)
 
 
 def test_plans_query_is_answered(monkeypatch):

@@ -1,24 +1,76 @@
 """The service agent reads the start guard that the supervisor writes for a unit's data."""
 
+import math
+from unittest.mock import Mock
+
 import pytest
 
-from muster_agent.service import guard
+from muster_agent import cluster, ocf
+from muster_agent.service import guard, stopping, unit_actions
+from muster_common.errors import AgentError
 from muster_common.host import unit_state
 from muster_common.messages.data import UNIT_LACKS_FILES, UNIT_LACKS_MOUNT
 from muster_supervisor.units import guards
 
+UNIT = "db.service"
 
-def test_unit_needs_its_mount_and_any_file_but_the_drills(tmp_path, monkeypatch):
+
+@pytest.fixture
+def data(tmp_path, monkeypatch):
+    """A guarded directory with one file, beside that of a drill."""
     monkeypatch.setattr(unit_state, "GUARDS", str(tmp_path))
-    assert (guard.find_emptied("db.service"), guard.find_unmounted("db.service")) == (None, None)
-    (data := tmp_path / "data").mkdir()
-    (data / ".muster-drill").touch()
-    guards.write(tmp_path, {"db.service": guards.render_mounts(["/", str(data)], [str(data)])})
-    unmounted = guard.find_unmounted("db.service")
+    monkeypatch.setattr(ocf, "STATE", str(tmp_path))
+    (folder := tmp_path / "data").mkdir()
+    for name in (".muster-drill", ".rows"):
+        (folder / name).touch()
+    guards.write(tmp_path, {UNIT: guards.render_mounts(["/", str(folder)], [str(folder)])})
+    return folder
+
+
+def start():
+    """Return the code of a fatal refusal, None if the start goes on to systemd."""
+    unit = Mock(pause=lambda _: False, state=Mock(side_effect=StopIteration))
+    unit.name = UNIT
+    with pytest.raises((AgentError, StopIteration)) as raised:
+        unit_actions.start(unit, None)
+    assert getattr(raised.value, "status", ocf.ERR_CONFIGURED) == ocf.ERR_CONFIGURED
+    return getattr(raised.value, "code", None)
+
+
+def stop(monkeypatch, *, is_disabled):
+    monkeypatch.setattr(cluster, "disabled", lambda: is_disabled)
+    monkeypatch.setattr(stopping, "_Stop", Mock())
+    unit = Mock(related=lambda *_: (), deadline=math.inf)
+    unit.name = UNIT
+    stopping.stop(unit, None)
+
+
+def test_unit_needs_its_mount(data):
+    unmounted = guard.find_unmounted(UNIT)
     assert (unmounted.code, unmounted.params["directory"]) == (UNIT_LACKS_MOUNT.code, str(data))
-    assert guard.find_emptied("db.service").code == UNIT_LACKS_FILES.code
-    (data / ".config").mkdir()
-    assert guard.find_emptied("db.service") is None
+    assert guard.find_unmounted("other.service") is None
+    guards.write(data.parent, {UNIT: guards.render_mounts([str(data)], abandoned=[str(data)])})
+    assert start() == UNIT_LACKS_MOUNT.code
+
+
+def test_directory_that_is_emptied_while_its_unit_is_disabled_is_refused(data, monkeypatch):
+    stop(monkeypatch, is_disabled=True)
+    (data / ".rows").unlink()
+    for _ in range(2):
+        assert start() == UNIT_LACKS_FILES.code
+        stop(monkeypatch, is_disabled=True)
+    (data / "restored").touch()
+    assert start() is None
+    (data / "restored").unlink()
+    assert start() is None
+
+
+def test_spool_restarts_while_it_is_empty(data, monkeypatch):
+    stop(monkeypatch, is_disabled=False)
+    (data / ".rows").unlink()  # by a consumer, during the recovery
+    assert start() is None
+    stop(monkeypatch, is_disabled=True)
+    assert start() is None
 
 
 @pytest.mark.parametrize("is_released", [True, False])

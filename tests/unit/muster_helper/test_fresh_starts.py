@@ -180,7 +180,12 @@ def test_restore_keeps_the_ledger_and_refuses_a_backup_without_the_mount(cluster
 
 @pytest.mark.parametrize(
     ("options", "filled"),
-    [({}, ("/db",)), ({"may_be_empty": "true"}, ()), ({"fresh_start": "one"}, ())],
+    [
+        ({}, ("/db",)),
+        ({"may_be_empty": "true"}, ()),
+        ({"edition": 4}, ()),
+        ({"users": "db consumer"}, ()),
+    ],
 )
 def test_unit_is_guarded_against_an_emptied_directory(options, filled):
     cib = create_cib("/db", **options)

@@ -1,0 +1,61 @@
+"""Keeps the failed start of one directory from disturbing the store's other services (ADR 83).
+
+A store is one group. Pacemaker moves all of it after a member's ordinary failure, and starts none
+of the members that follow a failed one.
+"""
+
+from contextlib import suppress
+from pathlib import Path
+from xml.etree.ElementTree import Element
+
+from muster_agent import cluster, ocf
+from muster_agent.data import history, record
+from muster_common import process
+from muster_common.data_directories import COPY_SUFFIX
+from muster_common.messages import data as messages
+from muster_common.messages.message import Problem
+from muster_common.pacemaker import data_ledger, live, pcs_patch
+from muster_common.pacemaker.data_ledger import Binding
+
+_TIMEOUT = 10.0  # seconds
+
+
+def isolate(binding: Binding, problem: Problem, *, is_of_store: bool) -> int:
+    """Return the exit status of a failed start; `is_of_store` if it would fail on any node."""
+    try:
+        cib = pcs_patch.parse(history.query())
+    except (OSError, SyntaxError):
+        return ocf.ERR_GENERIC
+    on_store = (x for x in data_ledger.read_bindings(cib).values() if x.store == binding.store)
+    others = {name for each in on_store for name in each.users} - set(binding.users)
+    if not others or (not is_of_store and _could_move_help(binding, problem, others, cib)):
+        return ocf.ERR_GENERIC
+    with suppress(OSError):
+        _move_to_end(cib, ocf.resource())
+    return ocf.ERR_CONFIGURED  # stops it on all nodes, so the group has no reason to leave
+
+
+def _could_move_help(binding: Binding, problem: Problem, others: set[str], cib: Element) -> bool:
+    candidates = cluster.other_candidates()
+    if problem.code == messages.DIRECTORY_ELSEWHERE.code:
+        return problem.params["node"] in candidates
+    # A first copy reads the same image on every node, and writes to the same store.
+    return bool(candidates) and (_is_on_store(binding) or not history.last_node(cib, others))
+
+
+def _is_on_store(binding: Binding) -> bool:
+    try:
+        known = record.read(record.file_of(Path(binding.store), binding.place))
+    except OSError:
+        return True  # another node may be able to read it
+    return known is not None and known.is_complete
+
+
+def _move_to_end(cib: Element, copy: str) -> None:
+    """The members that it passes are stopped, so none restarts."""
+    own = [copy, copy.removesuffix(COPY_SUFFIX)]
+    for group in cib.iterfind("configuration/resources/group"):
+        members = [each.get("id") for each in group.iterfind("primitive")]
+        if set(own) <= set(members) and members[-2:] != own:
+            tool, *arguments = live.move_to_end(group, own)
+            process.run([f"{cluster.TOOLS}/{tool}", *arguments], timeout=_TIMEOUT)
