@@ -16,6 +16,7 @@ from muster_supervisor.duties.expiry import ExpiryWatch
 from muster_supervisor.duties.growth import GrowthWatch
 from muster_supervisor.duties.logs import LogRequests
 from muster_supervisor.duties.readiness import ReadinessWatch
+from muster_supervisor.duties.refusals import RefusalWatch
 from muster_supervisor.duties.retries import Retrier
 from muster_supervisor.duties.space import SpaceWatch
 from muster_supervisor.duties.stack import StackWatch
@@ -37,6 +38,7 @@ DUTIES: Sequence[Callable[[Host], Duty]] = (
     LogRequests,
     UnitWatch,
     ReadinessWatch,
+    RefusalWatch,
     DataWatch,
     FeederStart,
     AddressWatch,

@@ -159,6 +159,7 @@ class ClusterState:
     assumed: frozenset[str] = frozenset()  # nodes whose latest fence was only assumed
     unit_notices: tuple[Report, ...] = ()
     lacks: tuple[Report, ...] = ()  # see `model.readiness`
+    refusals: tuple[Report, ...] = ()  # see `model.refusals`
     stranded: Mapping[str, str] = field(default_factory=dict)  # online node -> `STRANDED`
     local_data: tuple[LocalData, ...] = ()  # of online nodes
     kills: tuple[Report, ...] = ()  # of units on online nodes

@@ -23,6 +23,9 @@ class Lack(StrEnum):
     AGENT = "agent"
     CHECK = "check"  # a program of the health check
     MOUNT = "mount"
+    NO_DIRECTORY = "no-directory"  # these three keep a directory of `data` from being mounted
+    OTHER_MOUNT = "other-mount"
+    SYSTEM_DIRECTORY = "system-directory"
     PROBE = "probe"  # Pacemaker has found the resource not installed
     # These concern no resource, and do not prevent a failover.
     PCSD = "pcsd"

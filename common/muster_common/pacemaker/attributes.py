@@ -41,6 +41,7 @@ LACKS            transient     supervisor         supervisors, musterd          
 NOT_ASSUMED_AT   transient     watchdog's fence   none
 OVERRIDE         transient     administrator      database                      once it is used
 PROBING          transient     address agent      none                          after the probe
+REFUSALS         transient     supervisor         musterd                       with their cause
 REPORT_PREFIX    transient     database           musterd, helper, client       at a stop
 RETRIES          transient     supervisor         supervisor, musterd           once failures end
 SERIES           transient     supervisor         supervisors                   after a quiet time
@@ -215,6 +216,9 @@ which its last standby may restart. `muster apply` writes it when its plan has s
 
 LACKS = "muster-lacks"
 """The transient node attribute with what its supervisor finds missing (`model.readiness`)."""
+
+REFUSALS = "muster-refusals"
+"""The transient node attribute with its directories that would not start again."""
 
 STRANDED = "muster-stranded"
 """The transient node attribute with its services that a fault leaves without a successor."""

@@ -3,7 +3,6 @@
 While nothing is wrong, a turn only compares the times of some files, and runs no program.
 """
 
-import os
 from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
@@ -21,12 +20,11 @@ from muster_supervisor.duty import Duty
 from muster_supervisor.host import ANSWER, Host
 from muster_supervisor.observation import Observation
 from muster_supervisor.readiness import needs, prediction, relevance
+from muster_supervisor.readiness.stamps import Stamp, read_stamp
 
 _AGAIN = 600.0  # seconds after which a result is verified, even if nothing has changed
 _AGAIN_LACKING = 30.0  # the repair may be a file that is not watched
 _MOST = 50  # services in the attribute
-
-Stamp = tuple[int, int, int] | None
 
 
 class ReadinessWatch(Duty):
@@ -72,7 +70,7 @@ class ReadinessWatch(Duty):
     def _flush(self) -> None:
         """Flush what pcsd has written for another member, and an administrator's edits."""
         for path in map(self.host.paths.below, ClusterFile):
-            if (stamp := _stamp(path)) != self._flushed.get(path):
+            if (stamp := read_stamp(path)) != self._flushed.get(path):
                 self._flushed[path] = stamp
                 with suppress(OSError):  # a failing disk has a report of its own
                     atomic_files.sync_file(path)
@@ -80,7 +78,7 @@ class ReadinessWatch(Duty):
 
     def _follow_changes(self) -> None:
         paths, now, before = self.host.paths, self.host.monotonic(), self._survey
-        if (configured := _stamp(paths.cib)) != self._configured or before is None:
+        if (configured := read_stamp(paths.cib)) != self._configured or before is None:
             cib = self._tools.cib(local=True)  # the file may be damaged, or behind
             known, self._needs = self._needs, needs.read_needs(cib)
             self._colocated, self._configured = relevance.colocations(cib), configured
@@ -97,7 +95,7 @@ class ReadinessWatch(Duty):
 
     def _watched(self, survey: needs.Survey) -> object:
         paths = self.host.paths
-        stamps = {path: _stamp(path) for path in survey.watched}
+        stamps = {path: read_stamp(path) for path in survey.watched}
         return stamps, needs.read_mounted(paths), needs.is_suspended(paths, survey.pcsd)
 
     def _relevant(self, status: Element, node: str) -> Iterable[Report]:
@@ -139,12 +137,3 @@ class ReadinessWatch(Duty):
     def _publish(self, status: Element, node: str, name: str, value: str) -> None:
         if value != crm_mon.attribute_values(status, name).get(node, ""):
             self._tools.run(live.publish(name, value or None))
-
-
-def _stamp(path: Path) -> Stamp:
-    """Return what changes with the content or the mode of a file, or with a link."""
-    try:
-        found = os.lstat(path)
-    except OSError:
-        return None
-    return found.st_ino, found.st_size, found.st_ctime_ns

@@ -1,5 +1,6 @@
 """Passes a plan's query about a store on this node to `ocf:muster:data` (ADR 77)."""
 
+from muster_common.data_directories import AGENT_FILE
 from muster_common.pacemaker import crm_mon
 from muster_common.pacemaker.attributes import STORE_QUERY
 from muster_common.pacemaker.data_query import PATIENCE, StoreQuery
@@ -10,7 +11,7 @@ from muster_supervisor.observation import Observation
 # Outside the supervisor's sandbox. The unit's name keeps a second query out while a disk blocks.
 _RUN = (
     *("systemd-run", "--unit=muster-store-query", "--collect", "--quiet", "--service-type=oneshot"),
-    *(f"--property=TimeoutStartSec={PATIENCE}", "/usr/lib/ocf/resource.d/muster/data", "preview"),
+    *(f"--property=TimeoutStartSec={PATIENCE}", AGENT_FILE, "preview"),
 )
 
 

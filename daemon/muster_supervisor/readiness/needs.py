@@ -4,16 +4,19 @@ import os
 import pwd
 import re
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 from urllib.parse import quote
 from xml.etree.ElementTree import Element
 
-from muster_common import health_checks, postgresql_options
-from muster_common.host import cluster_files, programs, systemd
+from muster_common import data_directories, health_checks, postgresql_options
+from muster_common.host import cluster_files, mount_points, programs, systemd
 from muster_common.host.paths import Paths
 from muster_common.host.runner import Runner
 from muster_common.host.unit_state import State
+from muster_common.messages.data import DIRECTORY_IS_FILE, DIRECTORY_IS_MOUNTED
+from muster_common.messages.tables.data import DIRECTORY_OF_NODE
 from muster_common.model.readiness import SWITCH, ClusterFile, Lack
 from muster_common.model.unit_reports import Report
 from muster_common.pacemaker import cib_reader, kill_request
@@ -39,6 +42,12 @@ _TABLES = ("/etc/fstab", "/etc/passwd")
 _RUNNING = "/run/systemd/units/invocation:{unit}"  # a link that exists while a unit is active
 _DATA_VOLUME = "x-muster.data-volume"
 _DETAIL = 200  # characters
+# The data agent's refusals that depend on the node, each with the parameter that names the cause.
+_OF_DIRECTORY = {
+    DIRECTORY_IS_FILE.code: (Lack.NO_DIRECTORY, "file"),
+    DIRECTORY_IS_MOUNTED.code: (Lack.OTHER_MOUNT, "point"),
+    DIRECTORY_OF_NODE.code: (Lack.SYSTEM_DIRECTORY, "directory"),
+}
 
 
 class Need(NamedTuple):
@@ -125,6 +134,19 @@ class Survey:
             for program in _check_programs(need.options.get("health", "")):
                 if self._lacks_program(program):
                     yield Lack.CHECK, program
+        if need.agent == data_directories.AGENT:
+            yield from self._of_directory(need)
+
+    def _of_directory(self, need: Need) -> Iterator[tuple[Lack, str]]:
+        directory, mounted = need.options.get("directory"), read_mounted(self._paths)
+        if not directory or os.path.realpath(need.options.get("store", "")) in mounted:
+            return  # do not touch a disk that the cluster moves
+        points, fstab = sorted(map(Path, mounted)), self._paths.below("/etc/fstab")
+        self.watched.add(Path(directory))
+        with suppress(PermissionError):  # the sandbox hides it
+            if problem := mount_points.find_obstacle(need.resource, directory, points, fstab):
+                kind, parameter = _OF_DIRECTORY[problem.code]
+                yield kind, problem.params[parameter]
 
     def _required(self, unit: str) -> list[str]:
         names = self._units[unit].words(*_REQUIRES)

@@ -5,6 +5,7 @@ from urllib.parse import unquote
 
 from muster_common.messages.cluster import successors as messages
 from muster_common.messages.message import Problem, abbreviate
+from muster_common.model import refusals
 from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import ClusterNode, NodeCondition
 from muster_common.model.readiness import Lack
@@ -13,6 +14,7 @@ from muster_common.model.unit_reports import Report
 
 def findings(cluster: ClusterState) -> Iterator[Problem]:
     """Yield the services without a successor, and what each node lacks."""
+    yield from map(refusals.describe, cluster.refusals)
     if not (cluster.lacks or cluster.stranded):
         return
     running = {(each.id.partition(":")[0], each.node) for each in cluster.resources}

@@ -54,6 +54,15 @@ LACKS = {
     "agent": ("the agent {name} is missing or not executable", "install its package on {node}"),
     "check": ("its health check's program {name} is missing", "install it on {node}"),
     "mount": ("{name} is not mounted", "attach its volume, and run `sudo mount {name}` on {node}"),
+    "no-directory": ("{name} is not a directory", "move it out of the way on {node}"),
+    "other-mount": (
+        "it mounts another file system at {name}",
+        "unmount that on {node}, and remove it from /etc/fstab",
+    ),
+    "system-directory": (
+        "its directory is a link to {name}, which the node needs for itself",
+        "replace the link with a directory on {node}",
+    ),
     "probe": (
         "Pacemaker has found it not installed or not configured there",
         "install it on {node}, then run `sudo crm_resource --refresh -r {resource} -N {node}`",
