@@ -29,6 +29,7 @@ from muster_spec.cib.pcs import scalar
 from muster_spec.spec.schema import Spec
 
 _TRIED = {"settings", "archive", "extensions", "port"}
+_GROUPS_EDITION = 5  # earlier ones allow a port with fewer rules: those may have had no clients
 _TIMEOUT = 240.0  # seconds; typically 2
 
 
@@ -118,9 +119,11 @@ def _check_port(
     except HelperError as unanswered:
         why = f"{resource} restarts on all nodes, and its new port may be closed: {unanswered}"
         return replace(plan, effects_unknown=why)
-    if obstacle is not None:
+    if obstacle is None:
+        return plan
+    if obstacle.code != messages.PLAN_GROUP_SHUTS_OUT.code or spec.edition >= _GROUPS_EDITION:
         refuse(obstacle)
-    return plan
+    return replace(plan, effects_unknown=f"{resource} restarts on all nodes, and {obstacle.why}")
 
 
 def _merged(

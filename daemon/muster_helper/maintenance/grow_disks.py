@@ -17,6 +17,9 @@ from muster_spec.tables.facts import Facts
 
 KEY = "shared_disk"
 PROGRAM = "aws"  # plans show its commands; the helper makes the calls itself
+# From it on, a volume grows to a size that has not changed. An older role may not do that, which
+# would fail every plan.
+_CATCH_UP_EDITION = 5
 
 
 @dataclass(frozen=True)
@@ -51,7 +54,8 @@ def plan(host: Host, spec: Spec, facts: Facts, former: Spec | None) -> VolumePla
                 )
             )
         values: dict[str, int] = {}
-        for name, difference in _compare(f"shared disk {disk.name}", volume, disk.create, was):
+        what = f"shared disk {disk.name}"
+        for name, difference in _compare(what, volume, disk.create, was, spec.edition):
             differences.append(difference)
             if not difference.drift:
                 values[name] = int(difference.wanted)
@@ -82,7 +86,7 @@ def _find_volume(host: Host, spec: Spec, facts: Facts, disk: SharedDisk) -> Owne
 
 
 def _compare(
-    what: str, volume: Owned, wanted: NewVolume, was: NewVolume | None
+    what: str, volume: Owned, wanted: NewVolume, was: NewVolume | None, edition: int
 ) -> Iterator[tuple[str, Difference]]:
     """A value that the spec has not changed is drift. No hand makes a volume smaller, though."""
     is_fixed = volume.kind == "io1"
@@ -100,4 +104,7 @@ def _compare(
             refuse(messages.VOLUME_SHRINKS(volume=volume.id, size=live, wanted=wish))
         is_drift = not is_changed and (is_fixed or name == "Iops" or wish < live)
         cure = f"to match the volume, set {name.lower()} = {live} in create" if is_drift else ""
+        if not (is_changed or is_drift) and edition < _CATCH_UP_EDITION:
+            command = " ".join((PROGRAM, *VolumeChange(volume.id, {name: wish}).argv))
+            is_drift, cure = True, f"to grow the volume, run `{command}`"
         yield name, Difference(f"{what} {name.lower()}", str(live), str(wish), is_drift, cure)

@@ -131,6 +131,19 @@ async def test_size_that_an_earlier_release_only_recorded_is_applied(cluster):
     assert cluster.volume.size == 10
 
 
+async def test_before_edition_5_only_a_changed_size_needs_the_new_permission(cluster, monkeypatch):
+    cluster.edit("[cluster]", "[cluster]\nedition = 4")
+    cluster.asked, cluster.volume.size = params(cluster.node), 4
+    cluster.enforce(monkeypatch, without="GrowSharedDisk")
+    await cluster.apply()
+    [size] = [each for each in (await cluster.plan()).differences if each.live == "4"]
+    assert (size.drift, cluster.volume.size) == (True, 4)
+    cluster.enforce(monkeypatch)
+    cluster.edit("size = 10", "size = 11")
+    await cluster.apply()
+    assert cluster.volume.size == 11
+
+
 async def test_limits_and_failures_of_ec2_are_never_reported_as_applied(cluster, aws):
     estate, volume = cluster.region.estate, cluster.volume.volume_id
     cluster.edit("size = 10", "size = 20")
