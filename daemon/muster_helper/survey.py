@@ -173,6 +173,7 @@ def _with_cluster(facts: NodeFacts, found: Snapshot, identity: Identity, spec: S
         remotes=remotes,
         health_checks=health_checks.kinds(live),
         local_data=_list_local_data(live, nodes),
+        data_users=tuple(sorted(local_data.read_rule(live).data_users))[:MANY],
         leaving=tuple(sorted(cib.leaving(live) & nodes)),
         moves=tuple(
             MOVE_PREFERS(resource=resource, node=node, constraint=constraint)

@@ -13,6 +13,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from xml.etree.ElementTree import fromstring
 
+from cib_editions import with_edition
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
 from muster_common.model.local_data import parse_attributes
@@ -59,8 +60,9 @@ class ObservedNode:
     def __init__(self):
         self.directories, self.local, self.holder = [], [], "a"
         self.agent = 'class="systemd" type="app"'
-        self.attributes, self.commands = {}, []
+        self.attributes, self.commands, self.edition = {}, [], 5
         self.process, self.began, self.now = None, 0.0, 0.0
+        self.is_copying = False
         self.restart_supervisor()
 
     def restart_supervisor(self):
@@ -119,6 +121,10 @@ class ObservedNode:
             self.duty.work(self.duty.seen)
         return {mark.directory: mark.cause for mark in parse_attributes({"a": self.attributes})}
 
+    def stored_causes(self):
+        """Return the causes as release 0.5.0 reads them."""
+        return [value.partition(":")[0] for value in self.attributes.values()]
+
     def look_for_drill(self, paths=()):
         """Return the answer and the detail of the reply to a drill's `look`."""
         resources = ("app", *(f"bind{index}" for index in range(len(self.directories))))
@@ -146,7 +152,8 @@ class ObservedNode:
         return len(read)
 
     def _status(self):
-        names = ("app", *(f"bind{index}" for index in range(len(self.directories))))
+        mounted = 0 if self.is_copying else len(self.directories)
+        names = ("app", *(f"bind{index}" for index in range(mounted)))
         running = '<resource id="{}" role="Started"><node name="{}"/></resource>'
         pairs = self.attributes.items()
         return _STATUS.format(
@@ -160,7 +167,8 @@ class ObservedNode:
         for index, directory in enumerate(self.directories):
             members.append(_DIRECTORY.format(index=index, store=STORE, directory=directory))
             members.append(_MOUNT.format(id=f"bind{index}", directory=directory))
-        return _CIB.format(members="".join(members), service=f'<primitive id="app" {self.agent}/>')
+        service = f'<primitive id="app" {self.agent}/>'
+        return with_edition(_CIB.format(members="".join(members), service=service), self.edition)
 
     def _run(self, command, **_):
         self.commands.append(command)

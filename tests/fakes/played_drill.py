@@ -4,6 +4,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from xml.etree import ElementTree
 
+from cib_editions import with_edition
 from muster.drill import document, health, plan
 from muster.drill.outages import Sample
 from muster.drill.plan import Facts, Request
@@ -61,11 +62,12 @@ class Played:
         findings: node -> what a look there finds outside the store.
     """
 
-    def __init__(self, resources=WEB, constraints="", nodes="abc", own="c"):
-        self.cib = ElementTree.XML(
+    def __init__(self, resources=WEB, constraints="", nodes="abc", own="c", edition=5):
+        cib = (
             f"<cib><configuration><resources>{resources}</resources>"
             f"<constraints>{constraints}</constraints></configuration></cib>"
         )
+        self.cib = ElementTree.XML(with_edition(cib, edition))
         self.tops = {top.get("id"): top for top in self.cib.iterfind("configuration/resources/*")}
         self.nodes, self.own, self.time = nodes, own, 1_800_000_000.0
         self.places, self.down_until, self.back_at = dict.fromkeys(self.tops, "a"), 0.0, {}

@@ -16,7 +16,7 @@ from muster.errors import ClientError
 from muster_common.messages import drill as messages
 from muster_common.messages.message import Problem, Problems
 from muster_common.model.cluster import ClusterState
-from muster_common.model.local_data import LocalData
+from muster_common.model.local_data import LocalData, SeverityRule
 from muster_common.model.placement import ResourceState
 from muster_common.pacemaker import data_request, kill_request
 from muster_common.pacemaker.data_request import Answer, Reply, Request, Store, Verb
@@ -95,7 +95,10 @@ class Proof:
         stores: Sequence[Store],
         cluster: Members,
         waits: Callable[[Problem], None],
+        *,
+        severity: SeverityRule,
     ) -> None:
+        self._severity = severity
         self._stores, self._cluster, self._waits = stores, cluster, waits
         self._final = None if stores else Finding()  # nothing more is written or read
         self._primitives, self._files = primitives, continuity.Trail(service, stores)
@@ -126,6 +129,7 @@ class Proof:
 
     def review(self, reports: Collection[LocalData]) -> Problem | None:
         """Take the supervisors' reports; return the first error, once. It ends the drill."""
+        reports = self._severity.apply(reports)
         warnings = elsewhere.find_warnings(reports, self._primitives)
         self._warnings |= {warning.what: warning for warning in warnings}
         errors = elsewhere.find_errors(reports, self._primitives)
@@ -204,7 +208,9 @@ class Proof:
         usage = FileUsage.parse(reply.detail, node) if reply.answer is Answer.DONE else None
         if usage is None:
             why = "its reply is not understood" if reply.answer is Answer.DONE else reply.detail
-            self._final = Finding(problem=messages.DRILL_FILES_UNSEEN(node=node, why=why))
+            self._unobserved = messages.DRILL_FILES_UNSEEN(node=node, why=why)
+            if self._severity.is_strict:
+                self._final = Finding(problem=self._unobserved)
         elif not self.review(usage.findings) and (problem := self._files.extend(node, usage)):
             self._final = Finding(Fate.LOST, problem)
         return self._final.problem if self._final else None

@@ -32,7 +32,7 @@ from muster_common.messages.message import Problem, Problems
 from muster_common.model.cluster import ClusterState
 from muster_common.pacemaker import cluster_state, data_request
 from muster_common.paths import COROSYNC_CONF
-from muster_common.safety import activity
+from muster_common.safety import activity, local_data
 from muster_common.safety.holds import Action
 
 
@@ -60,7 +60,7 @@ def survey(context: Context, request: Request) -> Plan:
     )
     service = plan.choose_service(facts, request)
     to: Trusted | Problem
-    if service and elsewhere.find_errors(state.local_data, service.ids):
+    if service and elsewhere.find_errors(local_data.read(cib), service.ids):
         # That is a verdict on the service, not a bad moment: the drill fails, and has a report.
         to = next(iter(plan.destinations(facts, service)), messages.DRILL_NO_OTHER_NODE())
     elif problems := _objections(context):

@@ -148,7 +148,12 @@ class Drill:
         self._plan, self._cluster, self._listener, self._timeout = plan, cluster, listener, timeout
         self.record = Record(cluster.now())
         self._proof = data.Proof(
-            plan.service, plan.primitives, plan.stores, cluster, listener.waits
+            plan.service,
+            plan.primitives,
+            plan.stores,
+            cluster,
+            listener.waits,
+            severity=plan.severity,
         )
         self._placement = plan.before.placement
         self._is_stopped = False

@@ -24,7 +24,8 @@ EDITION_RISKS = {
     " timeouts allow more, so a database can be killed while it writes its data. A node whose"
     " disk stalls keeps its resources",
     4: "PostgreSQL sends its first keepalive after two hours, so a load balancer can drop the"
-    " connection of a long query, and the session of a lost client keeps its locks",
+    " connection of a long query, and the session of a lost client keeps its locks. Planned work"
+    " can also take a unit without `data` away from its database",
 }
 FOUNDER_EDITION_DIFFERS = Message(
     "peer-edition-differs",

@@ -4,7 +4,7 @@ Each is a permanent node attribute, so it outlasts a failover and a reboot as th
 """
 
 import hashlib
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from enum import StrEnum
 from typing import NamedTuple
 from urllib.parse import quote, unquote
@@ -12,10 +12,11 @@ from urllib.parse import quote, unquote
 from muster_common.pacemaker.attributes import LOCAL_DATA
 
 _LONGEST_TIME = 12  # digits
+_STRICT_EDITION = 5
 
 
 class Cause(StrEnum):
-    """What was seen. All but `BESIDE` are errors."""
+    """What was seen. All but `BESIDE` are errors, unless the report is advisory."""
 
     BESIDE = "beside"  # it also writes there
     DATABASE = "database"  # it updates an open file there in place
@@ -35,6 +36,8 @@ OF_MOUNTS = frozenset(
 )
 """These end with the service's run on the node."""
 
+_GUESSES = frozenset({Cause.DATABASE, Cause.STORE_UNUSED})  # that the files are of value
+
 
 class LocalData(NamedTuple):
     """One directory of one service on one node.
@@ -44,6 +47,7 @@ class LocalData(NamedTuple):
             has no directory of its own.
         example: the node's path of a file; for `OF_MOUNTS`, of what is in use instead.
         since: the start of the first run that wrote there, in seconds since 1970.
+        is_advisory: `SeverityRule` makes it a warning, despite its cause.
     """
 
     node: str
@@ -53,11 +57,12 @@ class LocalData(NamedTuple):
     example: str
     since: int
     is_in_container: bool = False
+    is_advisory: bool = False
 
     @property
     def is_error(self) -> bool:
         """Whether the service would lose its state with this node."""
-        return self.cause is not Cause.BESIDE
+        return self.cause is not Cause.BESIDE and not self.is_advisory
 
     @property
     def name(self) -> str:
@@ -69,8 +74,32 @@ class LocalData(NamedTuple):
     def value(self) -> str:
         """The attribute's value. A later release may append fields."""
         place = "container" if self.is_in_container else "node"
-        fields = (self.cause, self.resource, self.directory, self.example, str(self.since), place)
+        rest = (self.resource, self.directory, self.example, str(self.since), place)
+        # Release 0.5.0 takes the severity from the first field.
+        fields = (Cause.BESIDE, *rest, self.cause) if self.is_advisory else (self.cause, *rest)
         return ":".join(map(_quote, fields))
+
+
+class SeverityRule(NamedTuple):
+    """Before edition 5, a guess about a resource without `data` is a warning.
+
+    Readers apply it too: the report's node may be offline, or have release 0.5.0.
+    """
+
+    edition: int = _STRICT_EDITION
+    data_users: frozenset[str] = frozenset()
+
+    @property
+    def is_strict(self) -> bool:
+        """Whether the edition lets a mere doubt about a service's files stop planned work."""
+        return self.edition >= _STRICT_EDITION
+
+    def apply(self, marks: Iterable[LocalData]) -> tuple[LocalData, ...]:
+        """Return the reports with their severity in this cluster."""
+        return tuple(mark._replace(is_advisory=self._is_advisory(mark)) for mark in marks)
+
+    def _is_advisory(self, mark: LocalData) -> bool:
+        return mark.cause in _GUESSES and not (self.is_strict or mark.resource in self.data_users)
 
 
 def parse_attributes(nodes: Mapping[str, Mapping[str, str]]) -> tuple[LocalData, ...]:
@@ -85,11 +114,14 @@ def parse_attributes(nodes: Mapping[str, Mapping[str, str]]) -> tuple[LocalData,
 
 def _parse(node: str, value: str) -> LocalData:
     fields = [unquote(each, errors="surrogateescape") for each in value.split(":")]
-    cause, resource, directory, example, since, place = [*fields, *[""] * 6][:6]
+    cause, resource, directory, example, since, place, guess = [*fields, *[""] * 7][:7]
     is_time = since.isascii() and since.isdecimal() and len(since) <= _LONGEST_TIME
     known = Cause(cause) if cause in set(Cause) and is_time else Cause.UNKNOWN
     seconds = int(since) if is_time else 0
-    return LocalData(node, resource, known, directory, example, seconds, place == "container")
+    mark = LocalData(node, resource, known, directory, example, seconds, place == "container")
+    if known is Cause.BESIDE and guess in _GUESSES:
+        return mark._replace(cause=Cause(guess), is_advisory=True)
+    return mark
 
 
 def _quote(text: str) -> str:

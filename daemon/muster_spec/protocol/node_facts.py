@@ -108,4 +108,5 @@ class NodeFacts:
     damaged: Many[Word] = ()  # paths of the cluster files that `restore-files` would replace
     # each node's `LOCAL_DATA` attributes; crm_mon omits those of an offline node
     local_data: ByWord[ByWord[Sentence]] = field(default_factory=dict)
+    data_users: Many[Word] | None = None  # the resources with `data`; None without a running CIB
     challenge: Word = ""  # for `share-files`, while there are some

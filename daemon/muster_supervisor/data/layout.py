@@ -8,9 +8,10 @@ from xml.etree.ElementTree import Element
 from muster_common import data_directories, postgresql_options
 from muster_common.host import mounts
 from muster_common.host.mounts import Mount
-from muster_common.model.local_data import Cause
+from muster_common.model.local_data import Cause, SeverityRule
 from muster_common.pacemaker import data_ledger, kill_request
 from muster_common.pacemaker.cib_reader import pairs
+from muster_common.safety import local_data
 
 
 class StoredDirectory(NamedTuple):
@@ -47,6 +48,7 @@ class Layout(NamedTuple):
     services: dict[str, ObservedService]
     mount_points: frozenset[str]
     replicated: frozenset[str]
+    severity: SeverityRule = SeverityRule()
 
 
 def read_layout(cib: Element) -> Layout:
@@ -71,7 +73,9 @@ def read_layout(cib: Element) -> Layout:
                 unit.endswith(".service") or (not unit and name in directories)
             ):
                 services[name] = ObservedService(name, unit, directories.get(name, ()))
-    return Layout(services, frozenset(points - {""}), frozenset(replicated))
+    return Layout(
+        services, frozenset(points - {""}), frozenset(replicated), local_data.read_rule(cib)
+    )
 
 
 def _read_directories(cib: Element) -> dict[str, tuple[StoredDirectory, ...]]:

@@ -136,6 +136,7 @@ class ClusterSeen(Event):
                     self._differs_from(state)
                     or _damaged_files(self.cluster, state) != _damaged_files(state.cluster, state)
                     or held - causes != was_held
+                    or self._has_other_reports(state)
                 )
             ),
             quorate_since=self._quorate_since(state),
@@ -187,6 +188,11 @@ class ClusterSeen(Event):
             remotes = {node.name for node in self.cluster.remotes}
         known = {node.name for node in state.facts.remotes} if state.facts is not None else set()
         return shown != set(queries.names(state)) or remotes != known
+
+    def _has_other_reports(self, state: NodeState) -> bool:
+        """The severity of a report about files depends on what the survey reads in the CIB."""
+        new, old = self.cluster, state.cluster
+        return new is not None and old is not None and not {*new.local_data} <= {*old.local_data}
 
     def _was_moved(self, state: NodeState) -> bool:
         """Return True if a resource left a node that is still online, e.g. due to a constraint."""

@@ -24,6 +24,7 @@ def for_hello(facts: NodeFacts) -> NodeFacts:
         host=(),  # only this node's own checks use these
         monitor=(),
         local_data={},
+        data_users=None,
         held=_first(facts.held, repr),
         moves=_first(facts.moves, lambda problem: problem.sentence),
         missing=_first(facts.missing, lambda problem: problem.sentence),

@@ -87,5 +87,5 @@ def _with_applied(state: NodeState, keys: Mapping[str, str]) -> NodeState:
         return state
     device = bool(state.applied) and any(key.startswith(_DEVICE) for key in changed)
     state = evolve(state, applied=dict(keys), proofs={} if device else state.proofs)
-    # The survey reports the health checks.
-    return evolve(state, facts_stale=True) if "resource" in changed else state
+    # The survey reports the health checks, the resources with `data`, and the edition.
+    return evolve(state, facts_stale=True) if changed & {"resource", editions.KEY} else state

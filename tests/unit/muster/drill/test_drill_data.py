@@ -179,6 +179,23 @@ def test_no_step_begins_if_the_files_cannot_be_seen(reply):
     assert (cluster.actions, cluster.tokens) == ([], {})
 
 
+@pytest.mark.parametrize("reply", [FULL, None, Reply(Answer.DONE, "garbled")])
+def test_files_that_cannot_be_seen_fail_no_drill_before_edition_5(reply):
+    cluster = Played(STORED, edition=4)
+    cluster.answers[Verb.LOOK] = reply
+    assert outcome(cluster.drill()) == ("passed", "unproven", messages.DRILL_FILES_UNSEEN.code)
+
+
+@pytest.mark.parametrize("resources", [STORED, WEB])
+def test_guess_about_a_unit_without_data_is_a_note_before_edition_5(resources):
+    cluster = Played(resources, edition=4)
+    cluster.findings["a"] = cluster.changes["local_data"] = (stray(),)
+    report = cluster.drill()
+    assert report["verdict"] == "passed"
+    assert [note["code"] for note in report["data"]["notes"]] == [messages.DRILL_ALSO_WRITES.code]
+    assert messages.DRILL_WILL_FAIL.code not in [note["code"] for note in report["notes"]]
+
+
 def test_an_earlier_token_is_no_proof():
     cluster, replica = Played(STORED), {}
     cluster.after["kill"] = lambda: replica.update(cluster.tokens)

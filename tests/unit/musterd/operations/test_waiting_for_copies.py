@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 
+import pytest
 from tests.unit.musterd.operations.members import formed
 
 from muster_common.messages.cluster.last_copy import LAST_COPY, ONE_COPY_LEFT
@@ -9,10 +10,13 @@ from muster_common.messages.local_data import ONLY_COPY
 from muster_common.model.local_data import Cause, LocalData
 from muster_common.model.reboot_mark import RebootMark, Stage
 from muster_common.pacemaker.placement import read_placement
+from muster_common.safety.last_copy import Request
+from musterd.events.peers import ClusterSeen
 from musterd.lifecycle import membership_inputs
 from musterd.operations import fence_verification, reboots
 from musterd.state import needed_copies
 from musterd.state.node_state import FenceTest, ReplicaChange
+from musterd.status import local_data
 from promotable import STATEFUL, crm_mon_xml
 from samples import IDS, NAMES, NOW, codes
 
@@ -80,3 +84,32 @@ def test_node_with_a_services_only_files_is_neither_drained_nor_removed():
     assert codes(needed_copies.held_drains(rebooting)) == (ONLY_COPY.code,)
     leaving = membership_inputs.member_next(with_scores(5, 5, leaving=(SECOND,), local_data=marks))
     assert (leaving.step, codes(leaving.waiting_for)) == (None, (ONLY_COPY.code,))
+
+
+@pytest.mark.parametrize("is_advisory", [False, True])  # as its supervisor has stored it
+@pytest.mark.parametrize(
+    ("edition", "users", "cause", "severity"),
+    [
+        (1, (), Cause.DATABASE, "warning"),
+        (4, ("other",), Cause.DATABASE, "warning"),
+        (4, (), Cause.STORE_UNUSED, "warning"),
+        (4, (), Cause.UNKNOWN, "error"),
+        (4, ("db",), Cause.DATABASE, "error"),
+        (5, (), Cause.DATABASE, "error"),
+    ],
+)
+def test_status_and_holds_agree_in_each_edition(edition, users, cause, severity, is_advisory):
+    mark = LocalData(SECOND, "db", cause, "/var/lib/db", "/var/lib/db/tables", 1)
+    state = with_scores(5, 5, local_data=(mark._replace(is_advisory=is_advisory),))
+    state = replace(state, facts=replace(state.facts, edition=edition, data_users=users))
+    assert [each.severity for each in local_data.findings(state)] == [severity]
+    for request in (Request.STANDBY, Request.REBOOT, Request.LEAVE):
+        assert bool(needed_copies.judge(state, SECOND, request)) == (severity == "error")
+
+
+def test_changed_report_renews_the_facts_that_its_severity_depends_on():
+    state = replace(formed(), facts_stale=False)
+    mark = LocalData(SECOND, "db", Cause.DATABASE, "/var/lib/db", "/var/lib/db/tables", 1)
+    views = (state.cluster, replace(state.cluster, local_data=(mark,)))
+    stale = [ClusterSeen(view, frozenset())._after(state).facts_stale for view in views]
+    assert stale == [False, True]
