@@ -136,4 +136,7 @@ class Look:
 
 def resolve(path: str, node: MountMap) -> str:
     """Return a path without links. A mount point is not touched, because its disk may hang."""
-    return path if path in node.points else os.path.realpath(path)
+    try:
+        return path if path in node.points else os.path.realpath(path)
+    except OSError:  # a link was deleted or replaced meanwhile
+        return path

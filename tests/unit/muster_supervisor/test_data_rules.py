@@ -1,11 +1,14 @@
 """What paths and mount tables say about a service's files."""
 
+import os
+
 import pytest
 
 from muster_common.host import mounts
 from muster_common.model.local_data import Cause, LocalData
 from muster_supervisor.data import marks, names
 from muster_supervisor.data.layout import MountMap, StoredDirectory
+from muster_supervisor.data.look import resolve
 
 ROOT = "1 0 8:1 / / rw - xfs /dev/root rw\n"
 STORE = "/mnt/muster/files"
@@ -99,3 +102,10 @@ def test_error_about_files_is_lowered_only_in_the_run_that_raised_it(old, new, i
     mark = LocalData("a", "db", Cause(old), "/d", "/d/f", 1)
     later = mark._replace(cause=Cause(new), since=1 if is_same_run else 100)
     assert marks.merge(mark, later).cause == result
+
+
+def test_link_that_its_service_deletes_during_a_look_is_no_failure(tmp_path, monkeypatch):
+    link, readlink = tmp_path / "current", os.readlink
+    link.symlink_to("release")
+    monkeypatch.setattr(os, "readlink", lambda path: link.unlink() or readlink(path))
+    assert resolve(str(link), MountMap((), frozenset())) == str(link)
