@@ -23,6 +23,8 @@ def read(cib: Element) -> tuple[LocalData, ...]:
 
 def read_rule(cib: Element) -> SeverityRule:
     """Return what decides the severity of reports in this cluster."""
+    if cib.find("configuration/resources/*") is None:  # then it does not show who has `data`
+        return SeverityRule()
     users = (user for each in data_ledger.read_bindings(cib).values() for user in each.users)
     return SeverityRule(stored_edition(cib), frozenset(users))
 

@@ -12,7 +12,7 @@ from muster_common.messages import local_data as messages
 from muster_common.model.local_data import Cause, LocalData, parse_attributes
 from muster_common.pacemaker import cluster_state
 from muster_common.pacemaker.transition import Action
-from muster_common.safety.local_data import move_objection
+from muster_common.safety.local_data import move_objection, read
 from muster_spec.spec.loader import of_tables
 from muster_spec.tables.data.validation import validate
 from musterd.status import local_data
@@ -95,6 +95,15 @@ def test_stored_report_is_read():
     stored = {"muster-local-data-0": "database:db:/var/lib/db:/var/lib/db/a%3Ab:17:container"}
     expected = MARK._replace(example="/var/lib/db/a:b", since=17, is_in_container=True)
     assert parse_attributes({"a": stored}) == (expected,)
+
+
+@pytest.mark.parametrize(("resources", "is_error"), [("", True), ('<primitive id="db"/>', False)])
+def test_error_stays_unless_the_cib_shows_that_the_unit_has_no_data(resources, is_error):
+    pair = f'<nvpair name="{MARK.name}" value="{MARK.value}"/>'
+    node = f'<node uname="a"><instance_attributes>{pair}</instance_attributes></node>'
+    sections = f"<nodes>{node}</nodes><resources>{resources}</resources>"
+    [mark] = read(fromstring(f"<cib><configuration>{sections}</configuration></cib>"))
+    assert mark.is_error == is_error
 
 
 def test_only_a_move_away_from_the_files_is_held():
