@@ -52,3 +52,10 @@ def test_rewrite_leaves_the_temporary_file_of_a_concurrent_replace_alone(path):
     other.write_bytes(b"half")
     atomic_files.rewrite(path, b"new")
     assert other.read_bytes() == b"half"
+
+
+def test_appended_line_is_whole_and_durable(path, monkeypatch):
+    synced = []
+    monkeypatch.setattr(os, "fsync", lambda _: synced.append(path.read_bytes()))
+    atomic_files.append(path, ("new",))
+    assert synced == [b"old\nnew\n"]

@@ -20,6 +20,7 @@ PRIMARY, CURRENT, BEHIND = ("Promoted", 10), ("Unpromoted", 5), ("Unpromoted", -
         ((PRIMARY, BEHIND, CURRENT), "b", True),
         ((CURRENT, PRIMARY, CURRENT), "bc", False),
         ((CURRENT, PRIMARY, BEHIND), "bc", True),
+        ((CURRENT, PRIMARY, CURRENT), "b", False),
     ],
 )
 def test_peer_keeps_the_last_copy(monkeypatch, copies, healthy, is_kept):

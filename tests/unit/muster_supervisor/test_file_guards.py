@@ -2,7 +2,7 @@
 
 import os
 from pathlib import Path
-from xml.etree.ElementTree import XML
+from xml.etree.ElementTree import XML, tostring
 
 import pytest
 from tests.unit.muster_supervisor import test_growth_watch
@@ -14,7 +14,10 @@ from tests.unit.muster_supervisor.test_space import node as node
 from tests.unit.muster_supervisor.test_unit_watch import ENABLED, FENCE, store, wrapped
 from tests.unit.muster_supervisor.test_unit_watch import member as member
 
+from data_cibs import STORE, create_cib, write_entry
+from muster_common.host import unit_state
 from muster_common.host.runner import RunResult
+from muster_common.pacemaker.data_ledger import LedgerEntry
 from muster_common.pacemaker.data_request import FILE, Answer, Verb
 from muster_supervisor import drill_token
 from muster_supervisor.observation import Observation, Ring
@@ -75,6 +78,17 @@ def test_unit_that_is_enabled_later_gets_its_guard(member):
     ring = Ring(1, {1: 1}, 1, 1, quorate=True)
     member.watch.work(Observation(0, 0, ring=ring, names={1: "a"}, status=XML("<r/>")))
     assert [*guards.read(member.folder)] == ["db.service"]
+
+
+@pytest.mark.parametrize(
+    ("mounted", "condition"), [(["/db"], unit_state.HAS_FILES), ([], unit_state.LACKS_MOUNT)]
+)
+def test_directory_that_has_had_data_is_in_the_start_guard(member, mounted, condition):
+    write_entry(cib := create_cib(*mounted), LedgerEntry("/db", STORE, "/db", ("db",)))
+    member.paths.cib.write_bytes(tostring(cib))
+    member.turn()
+    lines = guards.read(member.folder)["db.service"].splitlines()
+    assert {f"{unit_state.IS_MOUNTED}=/db", f"{condition}=/db"} <= set(lines)
 
 
 def test_native_unit_keeps_its_guard_while_it_runs(member):

@@ -5,6 +5,7 @@ The files are real, and what a look at the processes finds is scripted.
 
 import os
 import re
+import time
 from contextlib import suppress
 from types import SimpleNamespace
 
@@ -249,3 +250,46 @@ def test_directory_whose_store_is_not_mounted_is_an_error(node):
     node.mounts = MOUNTS.replace(STORE, "/elsewhere")
     node.see()
     assert node.turns() == {NAMED: Cause.UNMOUNTED}
+
+
+def test_restart_between_two_turns_is_followed_by_a_look_at_what_the_stop_wrote(node):
+    node.turns()
+    node.create(REPORT.example)
+    node.began, node.left = 5.0, [(stray(), Cause.DATABASE)]
+    assert node.turns(1) == KEPT
+
+
+def test_look_after_the_stop_does_not_wait_for_the_next_round(node, monkeypatch):
+    monkeypatch.setattr("muster_supervisor.duties.data._SHARE", 1e-15)
+    node.turns(13)
+    test_look_after_the_stop_waits_for_its_end_and_outlasts_a_loss_of_quorum(node)
+
+
+@pytest.mark.parametrize(
+    ("weight", "directory", "on_store", "cause"),
+    [
+        (Weight.STATE, NAMED, "written", Cause.BESIDE),
+        (Weight.STATE, NAMED, "nothing", Cause.STORE_UNUSED),
+        (Weight.STATE, NAMED, "log", Cause.STORE_UNUSED),
+        (Weight.STATE, NAMED, "copied", Cause.STORE_UNUSED),
+        (Weight.STATE, NAMED, "of another account", Cause.STORE_UNUSED),
+        (Weight.STATE, "/etc/vendor", "written", Cause.STORE_UNUSED),
+        (Weight.POSSIBLE, NAMED, "nothing", Cause.STORE_UNUSED),
+        (Weight.POSSIBLE, NAMED, "copied", Cause.BESIDE),
+        (Weight.DATABASE, NAMED, "written", Cause.DATABASE),
+    ],
+)
+def test_only_the_services_own_writes_show_that_it_uses_its_store(
+    node, monkeypatch, weight, directory, on_store, cause
+):
+    def look(tracker, *_):
+        tracker.began, tracker.accounts = 3000, {os.geteuid() + (on_store == "of another account")}
+        return node.sighting
+
+    monkeypatch.setattr(Tracker, "look", look)
+    node.directories = [directory]
+    if on_store != "nothing":
+        name = "app.log" if on_store == "log" else "rows"
+        node.create(f"{directory}/{name}", 1 if on_store == "copied" else time.time())
+    node.see(stray(weight))
+    assert node.turns()[OWN] == cause

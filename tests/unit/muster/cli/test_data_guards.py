@@ -75,7 +75,11 @@ def pruning(musterd, monkeypatch):
 
     def ask(question, *names, **_):
         if question == "surplus":
-            return {"surplus": [{"kind": "resource", "id": "copy", "role": "data"}]}
+            return {
+                "surplus": [
+                    {"kind": "resource", "id": x, "role": "data"} for x in ("copy", "other")
+                ]
+            }
         cluster.steps.append(" ".join((question, *names)))
         if cluster.is_needed:
             raise ClientError("the service would lose its directory")
@@ -105,9 +109,14 @@ def test_prune_keeps_a_mount_that_its_service_needs(pruning, context):
     assert pruning.steps[-1] == "release copy"
 
 
-def test_nothing_is_pruned_after_a_stale_plan(pruning, context):
+def test_nothing_is_pruned_after_a_stale_plan(pruning, context, musterd):
     assert cli.main(["apply", "--plan", "1" * 12, "--prune", "copy"], context) != 0
-    assert pruning.steps == []
+    assert (pruning.steps, [line for line in musterd.asked if "POST" in line]) == ([], [])
+
+
+def test_prune_gives_up_only_what_it_deletes(pruning, context):
+    assert cli.main(["apply", "--prune", "other"], context) == 0
+    assert "release other" in pruning.steps
 
 
 def test_no_file_is_distributed_during_a_restore(member):
@@ -143,6 +152,29 @@ def drilled(context):
 def test_move_takes_no_colocated_service_from_its_files(context, ran, drilled):
     assert cli.main(["move", "web", "db2"], context) == 1
     with pytest.raises(ClientError, match=ONLY_COPY.code), drilled.moving("web", "db2"):
+        pass
+    assert not ran.exists()
+
+
+@pytest.mark.parametrize("to", [[], ["db2"]])
+def test_move_checks_the_replica_that_a_second_transition_promotes(context, ran, monkeypatch, to):
+    primary = '"Promoted"><node name="db1"/></resource>'
+    ran.with_name("crm_mon.out").write_text(played_pacemaker.SHOWN.replace('"Promoted"/>', primary))
+    transitions = iter([(), (Action("promote", "pg", "db3", "db2"),)])
+    monkeypatch.setattr(Tools, "step", lambda _, given: (next(transitions), given))
+    monkeypatch.setattr(Tools, "pending", lambda *_: ())
+    assert cli.main(["move", "pg", *to], context) == 1
+    assert (ran.with_name("asked").read_text(), ran.exists()) == ("copies move pg db2\n", False)
+
+
+def test_fence_test_of_all_nodes_checks_each(context, ran):
+    assert cli.main(["fence-test", "--all"], context) == 1
+    assert ran.with_name("asked").read_text() == "copies fence-test db1 db2\n"
+
+
+def test_drill_makes_no_move_that_musterd_refuses(musterd, ran, drilled):
+    musterd.raw["/v1/maintenance"] = counted({"title": "db3 is away"}, "409 Conflict")
+    with pytest.raises(ClientError), drilled.moving("web", "db2"):
         pass
     assert not ran.exists()
 

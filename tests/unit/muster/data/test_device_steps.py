@@ -153,6 +153,13 @@ def test_copy_beside_leads_to_none_of_the_nodes_files_or_devices(member, volume)
     assert os.statvfs(point).f_flag & (os.ST_NODEV | os.ST_NOSUID) == os.ST_NODEV | os.ST_NOSUID
 
 
+def test_copy_whose_link_an_old_kernel_would_follow_is_unmounted(member, volume, monkeypatch):
+    monkeypatch.setattr(devices, "_NO_LINKS", 0)
+    with pytest.raises(ClientError):
+        member.step("mount-beside", volume=NEW)
+    assert volume.points == []
+
+
 def test_copy_of_xfs_does_not_keep_the_original_from_being_mounted(member, volume):
     os.truncate(volume.image, 300 << 20)
     shell("mkfs.xfs", "-qf", volume.image)

@@ -128,6 +128,11 @@ def test_repeated_job_does_not_revert_an_undo_and_the_history_stays(member):
         assert (described["volume"], [x["new"] for x in described["switches"]]) == (OLD, [NEW, OLD])
 
 
+def test_holder_is_the_node_with_the_mount(member):
+    member.show(resources=(replace(DB, id="other"), replace(MOUNT, node="b")))
+    assert member.step("describe")["holder"] == "b"
+
+
 def test_other_disks_and_their_restores_are_untouched(member):
     other = XML(CIB.format(nodes="", hosts="", device=nvme.to_link(THIRD)).replace("data-", "log-"))
     member.live.find(".//resources").append(other.find(".//group"))

@@ -24,7 +24,8 @@ class Cluster:
     def has(self, trouble):
         return self.trouble == f"{trouble}-{'after' if self.is_told_to_leave else 'before'}"
 
-    def status(self, *_):
+    def status(self, _instances, script):
+        assert "roll goes-on" in script, "a restore would not wait for the roll"
         names = {"old"} if self.has("stays") or not self.is_told_to_leave else set()
         names |= set() if self.has("no-successor") else {"new"}
         member = {"phase": "formed", "online": True, "state": "online"}

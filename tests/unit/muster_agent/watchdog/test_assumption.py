@@ -194,3 +194,16 @@ def test_agent_succeeds_only_with_the_assumption(survivor, monkeypatch, action, 
     monkeypatch.setattr("sys.argv", ["agent"])
     monkeypatch.setattr("sys.stdin", io.StringIO(f"action={action}\nnodename=n3\n"))
     assert fence.main() == status
+
+
+def test_member_is_not_asked_to_reset_by_an_outdated_cib(survivor):
+    survivor.corosync.form(1, 2, 3)
+    survivor.cib.find("status/node_state").set("join", "pending")
+    assert unmet(survivor)
+    assert not survivor.corosync.announced
+
+
+def test_member_that_withdraws_its_record_is_no_longer_asked(survivor):
+    survivor.corosync.form(1, 2, 3)
+    survivor.events[survivor.now + 5] = lambda: survivor.set_record(3, None)
+    assert unmet(survivor) == ["target-armed"]

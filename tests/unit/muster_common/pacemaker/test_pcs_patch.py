@@ -85,3 +85,29 @@ def test_only_a_valid_deletion_stops_and_only_a_stopped_resource_is_deleted(stat
 )
 def test_other_commands_run_directly(line):
     assert not pcs_patch.is_needed(line.split())
+
+
+def test_deletion_is_made_on_the_cib_as_it_is_after_the_stop():
+    class Changing(Cluster):
+        def __call__(self, argv, **options):
+            if "disable" in argv:
+                self.primitive = PRIMITIVE.format("disabled")
+            return super().__call__(argv, **options)
+
+    cluster = Changing()
+    cluster.run("pcs resource delete a")
+    assert "disabled" in cluster.compared[0]
+
+
+def test_running_container_keeps_its_bundle_from_being_deleted():
+    class Bundled(Cluster):
+        def __call__(self, argv, **options):
+            if argv[0] != "crm_mon":
+                return super().__call__(argv, **options)
+            replica = '<replica id="0"><resource id="c-0"><node name="n"/></resource></replica>'
+            return RunResult(
+                0, f'<r><resources><bundle id="a">{replica}</bundle></resources></r>', ""
+            )
+
+    cluster = Bundled()
+    assert (cluster.run("pcs resource delete a"), cluster.changes) == (1, ["pcs"])

@@ -9,7 +9,7 @@ from muster_common.messages.cluster.last_copy import (
     ONE_COPY_LEFT,
 )
 from muster_common.pacemaker.placement import read_placement
-from muster_common.replicas.count import count
+from muster_common.replicas.count import TOPIC, count
 from muster_common.replicas.model import Configuration, Copy, Replica, ReplicaSet, ReplicaState
 from muster_common.safety import last_copy
 from muster_common.safety.last_copy import Request
@@ -136,3 +136,35 @@ def test_replica_is_awaited_only_until_its_agent_has_judged_it(state, score, wan
     ready = Replica("b", ReplicaState.READY, Copy.CURRENT, True, 5)
     found = create_set(ready, Replica("c", state, score=score))
     assert code(last_copy.objection(found, "a", Request.STANDBY)) == code(wanted)
+
+
+@pytest.mark.parametrize(
+    "doubt",
+    [
+        lambda shown: shown.findall(".//resource")[1].set("failed", "true"),
+        lambda shown: shown.findall(".//attribute")[1].attrib.update(
+            name="muster-replica-db", value="current"
+        ),
+        lambda shown: shown.findall("node_attributes/node")[1].append(
+            shown.makeelement(
+                "attribute", {"name": f"muster-replica-db{TOPIC}x", "value": "behind"}
+            )
+        ),
+    ],
+    ids=["failed", "no score", "behind in one respect"],
+)
+def test_doubtful_replica_is_no_successor(doubt):
+    doubt(shown := crm_mon_xml(STATEFUL, {"a": INSTANCES["primary"], "b": INSTANCES["current"]}))
+    found = last_copy.objection(count(read_placement(shown)), "a", Request.STANDBY)
+    assert code(found) == LAST_COPY.code
+
+
+@pytest.mark.parametrize(
+    ("name", "node", "resource"), [("own", "z", "db-clone"), ("own", "b", "web"), ("x", "b", "db")]
+)
+def test_only_a_deliberate_ban_of_the_replica_excuses_its_absence(name, node, resource):
+    instances = {"a": INSTANCES["primary"], "b": INSTANCES["stopped"]}
+    shown = crm_mon_xml(STATEFUL, instances, bans=[(name, node, -1_000_000, False)])
+    shown.find(".//ban").set("resource", resource)
+    found = count(read_placement(shown), Configuration(deliberate={"own"}))
+    assert code(last_copy.objection(found, "a", Request.STANDBY)) == LAST_COPY.code

@@ -44,3 +44,7 @@ def test_removal_includes_the_mark_of_a_killed_run_on_another_node():
     status = disturbed.status(Kind.DRILL, expires_in=-5)
     removed = writes(status, Mark.remove, disturbed.OWN)
     assert removed == [("--delete",), (f"--node={disturbed.DISTURBED}", "--delete")]
+
+
+def test_mark_of_other_work_does_not_stand_for_this_one():
+    assert writes(disturbed.status(Kind.RESTORE, expires_in=80), renew)

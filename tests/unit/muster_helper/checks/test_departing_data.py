@@ -62,6 +62,7 @@ class Cluster:
             enable(node)
         hosts = ";".join(f"{one.name}:{one.instance_id}" for one in (*MEMBERS, NEWCOMER))
         node._update_device({"pcmk_host_map": hosts})
+        node._attribute(A, "zone", "a")
         node.announcements = {"group": "Terminated"}
         node.answers |= {
             "crm_mon": self._show,
@@ -97,7 +98,8 @@ class Cluster:
 
     def _simulate(self, words):
         given = self.node.stdins[-1]
-        action = "" if b"simulated" in given else f'<rsc_action resource="db" {self.predicted}/>'
+        is_due = (b'"standby"' in given or b"cli-prefer" in given) and b"simulated" not in given
+        action = f'<rsc_action resource="db" {self.predicted}/>' * is_due
         if "--simulate" in words:
             saved = given.replace(b"</cib>", b"<simulated/></cib>")
             Path(words[-1].partition("=")[2]).write_bytes(saved)
@@ -105,7 +107,8 @@ class Cluster:
 
     def _move(self, words):
         if words[0] == "--wait":
-            self.holder = self.successor
+            is_asked = self.node.ran("crm_resource", "--move") or self.node.ran("pcs", "node")
+            self.holder = self.successor if is_asked else self.holder
         elif words[0] != "--move":
             self.node._crm_resource(words, b"")
         return RunResult(0, "", "")
@@ -200,6 +203,37 @@ def test_service_that_runs_nowhere_else_is_not_moved_and_keeps_its_node(cluster)
 def test_takeover_counts_only_once_the_service_has_arrived(cluster):
     cluster.successor = A
     assert cluster.take_over() == Takeover.FAILED
+    assert cluster.changes[0][-1] == Takeover.BEGUN  # restores and drills wait for it
+
+
+@pytest.mark.parametrize("trouble", [{"online": (A, C)}, {"failed": {("db", B)}}])
+def test_takeover_fails_with_the_new_node(cluster, monkeypatch, trouble):
+    def read(status, read=follow_group.cluster_state.read):
+        return replace(read(status), **trouble if cluster.holder == B else {})
+
+    monkeypatch.setattr(follow_group.cluster_state, "read", read)
+    assert cluster.take_over() == Takeover.FAILED
+
+
+def test_move_that_would_stop_another_service_is_not_made(cluster):
+    def show(words):
+        web = f'<resource id="web" role="Started" active="true"><node name="{C}"/></resource>'
+        return RunResult(
+            0, cluster._show(words).out.replace("<resources>", f"<resources>{web}"), ""
+        )
+
+    cluster.node.answers["crm_mon"] = show
+    cluster.predicted += f'/><rsc_action resource="web" action="stop" node="{C}"'
+    cluster.take_over()
+    assert cluster.holder == A
+
+
+@pytest.mark.parametrize("verb", [Cluster.take_over, Cluster.depart, Cluster.drain])
+def test_nothing_is_vacated_without_quorum(cluster, verb):
+    cluster.node.quorate = False
+    with pytest.raises(HelperError):
+        verb(cluster)
+    assert cluster.changes == []
 
 
 @pytest.mark.parametrize("verb", [Cluster.take_over, Cluster.depart, Cluster.drain])
@@ -301,6 +335,24 @@ def test_online_node_keeps_its_files_whatever_ec2_says_of_its_instance_id(leavin
     with pytest.raises(HelperError):
         leaving.remove(asked=False)
     assert leaving.changes == []
+
+
+def test_node_that_is_to_stay_only_has_its_fence_confirmed(leaving):
+    leaving.node.nodes[C] |= {"online": "false", "unclean": "true"}
+    leaving.state = "terminated"
+    params = departure(leaving.node, leaving.identity, NEWCOMER.instance_id, asked=False)
+    leaving._remove(leaving.host, replace(params, stays=True))
+    assert leaving.changes == [("stonith_admin", "--confirm", C)]
+
+
+def test_unmapped_member_is_not_confirmed_off_by_the_id_that_musterd_gives(cluster):
+    hosts = ";".join(f"{one.name}:{one.instance_id}" for one in MEMBERS)
+    cluster.node._update_device({"pcmk_host_map": hosts})
+    cluster.node.nodes[C] |= {"online": "false", "unclean": "true"}
+    cluster.state = "terminated"
+    with pytest.raises(HelperError):
+        cluster.remove(asked=False)
+    assert cluster.changes == []
 
 
 def test_node_without_quorum_vouches_for_no_copy(cluster):

@@ -206,9 +206,38 @@ def test_no_choice_is_made_between_two_tagged_volumes(cluster):
             cluster.plan(text, key)
 
 
+def test_volume_of_another_cluster_is_never_taken_for_the_disk(cluster):
+    cluster.found(DISK)
+    foreign = replace(VOLUME, id=NEW, tags=VOLUME.tags | {"muster:cluster": "other"})
+    cluster.node.owned.insert(0, foreign)
+    cluster.attach(NEW)
+    cluster.assert_refused(DISK_NOT_ATTACHED, DISK + SERVICE + DATA)
+    cluster.attach(OLD)
+    cluster.apply(DISK + SERVICE + DATA)
+    assert volume_switches.list_configured(XML(cluster.node.live)) == [OLD]
+
+
+def test_stale_tag_does_not_revert_a_restore(cluster):
+    cluster.found(DISK + SERVICE + DATA)
+    live, switch = XML(cluster.node.live), volume_switches.VolumeSwitch("1", "d", OLD, "s", NEW, 1)
+    live.find(".//crm_config").append(volume_switches.to_element(switch))
+    volume_switches.commit(live, switch)
+    cluster.node.live = tostring(live, encoding="unicode")
+    plan = cluster.plan(DISK + SERVICE + DATA, "shared_disk")
+    assert (plan.commands, plan.differences) == ((), ())
+
+
+def test_long_apply_renews_its_mark(cluster, monkeypatch):
+    monkeypatch.setattr("muster_common.safety.marks._RECHECK", 0)
+    cluster.found(DISK)
+    cluster.apply(DISK + SERVICE + DATA)
+    *renewals, removal = (call[-1] for call in cluster.node.ran("attrd_updater"))
+    assert (len(renewals) > 1, removal) == (True, "--delete")
+
+
 def test_two_disks_are_never_one_volume(cluster):
     cluster.found(DISK + SERVICE + DATA)
-    with pytest.raises(HelperError, match=OLD):
+    with pytest.raises(HelperError, match=r"d and e|e and d"):
         cluster.plan(DISK + NAMED.replace('"d"', '"e"') + SERVICE + DATA, "shared_disk")
 
 
