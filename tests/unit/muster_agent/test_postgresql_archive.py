@@ -54,13 +54,14 @@ class Server:
         (self.folder / name).write_text(f"#!/bin/sh\n{script}\n")
         (self.folder / name).chmod(0o755)
 
-    def push(self, script, *, state="ready", backlog=1):
+    def push(self, script, *, state="ready", backlog=1, file="1"):
         """Return the exit status, and whether pgbackrest ran."""
         self.program("pgbackrest", f"touch ran; {script}")
         (self.folder / "postmaster.pid").write_text(f"1\n{state:8}\n")
         for number in range(backlog):
             (self.status / f"{number}.ready").touch()
         command = self.archive.settings()["archive_command"].replace("%%", "%")
+        command = command.removesuffix("%p") + file
         environment = {"PATH": f"{self.folder}:{os.environ['PATH']}"}
         done = subprocess.run(
             ["sh", "-c", command], cwd=self.folder, env=environment, timeout=30, check=False
@@ -110,3 +111,10 @@ def test_primary_of_an_earlier_release_archives_and_an_unelected_one_does_not(se
     assert server.push("exit 0", state="stopping") == (ENDS_ARCHIVER, False)
     (server.folder / "promoted").touch()
     assert server.push("exit 0") == (0, True)
+
+
+@pytest.mark.parametrize(
+    ("status", "file", "expected"), [(45, "1.partial", 0), (45, "1", 1), (49, "1.partial", 1)]
+)
+def test_only_a_partial_segment_may_differ_from_the_archived_one(server, status, file, expected):
+    assert server.push(f"exit {status}", file=file) == (expected, True)

@@ -152,5 +152,6 @@ def test_job_is_stopped_although_it_has_no_group_yet(tmp_path):
     script = 'exec 9>>"$0"; flock 9; (sleep 0.5; exec setsid sleep 900) & printf %s $! >"$0"'
     subprocess.run(["sh", "-c", script, job.lock], check=True)
     assert job.is_running
+    (witness := tmp_path / "witness").hardlink_to(job.lock)  # a stop deletes the lock file
     job.stop()
-    assert not job.is_running
+    assert not Job(witness).is_running

@@ -1,93 +1,14 @@
 """What the agent concludes from pgBackRest's answers. The real program runs in the long tests."""
 
-import json
 import os
-import time
 from pathlib import Path
-from subprocess import CompletedProcess
 
 import pytest
 
-from muster_agent.postgresql.archive import Archive, ArchiveError, Contents
-from muster_agent.postgresql.rules import Position, format_lsn
+from muster_agent.postgresql.archive import ArchiveError, Contents
+from muster_agent.postgresql.rules import Position
 from muster_agent.postgresql.timelines import History, Replacement, name_history
-
-SIZE, DAY, FOLDER = 16 << 20, 86_400, "archive/muster/15-1"
-
-
-def name(timeline, number):
-    return History(timeline).name_segment(number, SIZE)
-
-
-def fork(*ends):
-    """Each end is an ancestor, and the segment in which it was left."""
-    return "".join(f"{parent}\t{format_lsn(at * SIZE + 256)}\treason\n" for parent, at in ends)
-
-
-class Repository:
-    """A played pgBackRest, with a full backup that ends in segment 5 of timeline 1."""
-
-    def __init__(self, data):
-        self.wal = data / "pg_wal"
-        (self.wal / "archive_status").mkdir(parents=True)
-        self.stanzas, self.segments, self.histories = ["muster"], {name(1, 5)}, {}
-        self.backups, self.calls, self.statuses = [], [], {}
-        self.info = {"db": [{"id": 1, "system-id": 7}], "archive": [{"id": "15-1"}]}
-        self.add_backup(1, 5)
-        places = {"config": data / "pgbackrest.conf", "data": data, "socket_directory": data}
-        places["config"].touch()
-        self.archive = Archive("s3://data/db", retention=4, port=5432, run=self._run, **places)
-
-    def add_backup(self, timeline, number, kind="full", days=0, database=1):
-        lsn, segment = format_lsn(number * SIZE + 1), name(timeline, number)
-        self.backups.append(
-            {
-                "label": f"{kind}-{timeline}-{number}",
-                "type": kind,
-                "database": {"id": database},
-                "archive": {"start": segment, "stop": segment},
-                "lsn": {"start": lsn, "stop": lsn},
-                "timestamp": {"stop": int(time.time() - days * DAY)},
-                "info": {"size": 1},
-            }
-        )
-
-    def keep(self, file, state="", text=""):
-        """Put a file into the server's pg_wal."""
-        (self.wal / file).write_text(text)
-        if state:
-            (self.wal / f"archive_status/{file}.{state}").touch()
-
-    def list_calls(self, verb):
-        return [words[1:] for words in self.calls if words[0] == verb]
-
-    def maintain(self):
-        """Return the types of the backups that were taken, and the files that were pushed."""
-        self.archive.maintain()
-        kinds = [words[0].removeprefix("--type=") for words in self.list_calls("backup")]
-        return kinds, [os.path.basename(words[0]) for words in self.list_calls("archive-push")]
-
-    def _run(self, command, _timeout):
-        words = command[3:] if command[0] == "pgbackrest" else [*command]
-        self.calls.append(words)
-        return CompletedProcess(command, self.statuses.get(words[0], 0), self._answer(*words), "")
-
-    def _answer(self, verb, *arguments):
-        if verb == "info":
-            status = [{"status": {"message": "corrupt"}}]
-            return json.dumps([{**self.info, "backup": self.backups, "repo": status}])
-        if verb == "repo-get":
-            return self.histories[int(os.path.basename(arguments[0])[:8], 16)]
-        if verb != "repo-ls":
-            return ""
-        listed = {
-            "archive": self.stanzas,
-            "backup/muster": [backup["label"] for backup in self.backups],
-            FOLDER: [*(each[:16] for each in self.segments), *map(name_history, self.histories)],
-        }
-        own = (each for each in self.segments if arguments[0].endswith(each[:16]))
-        files = [f"{each}-0.zst" for each in own] + [f"{name(1, 99)}.partial-0.zst"]
-        return json.dumps(dict.fromkeys(listed.get(arguments[0], files)))
+from played_pgbackrest import SIZE, Repository, fork, name
 
 
 @pytest.fixture

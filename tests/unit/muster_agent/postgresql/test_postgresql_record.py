@@ -1,0 +1,65 @@
+"""The agent's own reads and writes of the record, as commands of cibadmin."""
+
+import re
+from types import SimpleNamespace
+from xml.etree import ElementTree
+
+import pytest
+
+from muster_agent import cluster
+from muster_agent.postgresql import pacemaker
+from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.rules import Record
+from muster_common.host.runner import RunResult
+
+FIRST, SECOND, THIRD = (Record("7", each, "a") for each in ("aa", "bb", "cc"))
+AGENT = pacemaker.Pacemaker("db", "a")
+
+
+@pytest.fixture(autouse=True)
+def section(monkeypatch):
+    """Play cibadmin, and return crm_config. tests/lab/scheduler has the real program."""
+    cib = ElementTree.fromstring("<cib><configuration><crm_config/></configuration></cib>")
+    config = cib[0][0]
+
+    def run(argv, **_):
+        if "--xml-text" not in argv:
+            return RunResult(0, ElementTree.tostring(cib, "unicode"), "")
+        given, expected = ElementTree.fromstring(argv[-1]), re.search("@value='(.*)'", argv[3])
+        if "--delete" in argv:
+            config[:] = [each for each in config if each.attrib != given.attrib]
+        elif "--create" in argv and len(config):
+            return RunResult(108, "", "File exists")
+        elif expected and expected[1] != config[0][0].get("value"):
+            return RunResult(105, "", "No such device or address")
+        else:
+            config[:] = [given]
+        return RunResult(0, "", "")
+
+    monkeypatch.setattr(pacemaker.TOOLS, "_run", run)
+    return config
+
+
+@pytest.mark.parametrize("verb", ["swap", "claim"])
+def test_only_the_first_of_two_writers_replaces_the_record(verb):
+    AGENT.write(FIRST)
+    write, former = getattr(AGENT, verb), AGENT.read() if verb == "swap" else FIRST
+    write(SECOND, former)
+    with pytest.raises(StepError):
+        write(THIRD, former)
+    assert AGENT.read().record == SECOND
+
+
+def test_damaged_record_is_not_taken_for_a_new_cluster(section):
+    AGENT.write(FIRST)
+    section[0][0].set("value", "{}")
+    with pytest.raises(StepError):
+        AGENT.read()
+
+
+@pytest.mark.parametrize("quorate", [None, False, True])
+def test_cib_counts_only_with_corosyncs_quorum(monkeypatch, quorate):
+    ring = None if quorate is None else SimpleNamespace(quorate=quorate, votes={})
+    monkeypatch.setattr(cluster, "membership", lambda: ring)
+    view = AGENT.read()
+    assert view.is_quorate() == view.is_settled() == bool(quorate)
