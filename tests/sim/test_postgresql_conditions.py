@@ -6,18 +6,28 @@ from dataclasses import replace
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, election, inquiry, prefix, primary, storage, wal
+from muster_agent.postgresql import election, inquiry, prefix, primary, storage, wal
 from muster_agent.postgresql.pacemaker import HOLDING, NEVER, OVERRIDE, REPLICA
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rebuild import Rebuild
 from muster_agent.postgresql.restore import restoration
 from muster_agent.postgresql.rules import Position, Voters
-from muster_agent.postgresql.standby import Standby
 from muster_common.pacemaker.attributes import WAL_END
 from muster_sim.postgresql import faults
 from muster_sim.postgresql.database import DATA, SIZE
 from muster_sim.postgresql.node import patched
 from muster_sim.postgresql.scene import Scene
+from muster_sim.postgresql.scripts import (
+    begin_batch,
+    change_record,
+    change_view,
+    copy_on_a_full_volume,
+    crash,
+    leave_behind,
+    publish,
+    restart_closed,
+    take_steps,
+)
 
 CASES = []
 
@@ -32,56 +42,6 @@ def case(*variants):
         return script
 
     return register
-
-
-def leave_behind(scene, name):
-    """Have the other standby acknowledge a commit that this one lacks."""
-    configuration.write_replication(scene[name])
-    scene.kernel.sleep(1)
-    scene.commit()
-
-
-def crash(scene, name):
-    """Cut a node's power, and fence it."""
-    scene.world.nodes[name].power_off()
-    seat = scene.cluster.seats[name]
-    seat.is_online = seat.is_expected = False
-    scene.cluster.prefer(None)
-
-
-def publish(scene, name, attribute, value):
-    scene[name].pacemaker.publish(attribute, value)
-    scene.kernel.sleep(1)
-
-
-def change_record(scene, **changes):
-    scene["a"].pacemaker.write(replace(scene.record, **changes))
-
-
-def change_view(scene, **changes):
-    """Return a context in which every read of the CIB has these changes."""
-    read = scene.cluster.read
-    return patched([(scene.cluster, "read", lambda node: replace(read(node), **changes))])
-
-
-def begin_batch(scene):
-    faults.run_batch(scene.world, scene.a)
-    scene.kernel.sleep(1)
-
-
-def restart_closed(scene, names):
-    for name in names:
-        scene[name].kill()
-        configuration.write_replication(scene[name])
-        scene[name].start()
-        assert scene[name].is_closed
-
-
-def take_steps(scene, name, count=3):
-    job = Standby(scene[name])
-    for _ in range(count):
-        job.step()
-        scene.kernel.sleep(1)
 
 
 # --- the election ---
@@ -296,15 +256,6 @@ def only_a_primary_vouches_for_a_prefix(scene):
 
 
 # --- deleting data for a copy ---
-
-
-def copy_on_a_full_volume(scene, name):
-    """Return True if the node has deleted its data."""
-    node = scene.world.nodes[name]
-    data, node.capacity = node.database, int(1.6 * SIZE)
-    scene.world.check_copy = scene.world.check_deletion = lambda *_: None
-    Rebuild(scene[name], lambda _: None).copy(scene.record)
-    return data not in node.list_databases()
 
 
 @case(

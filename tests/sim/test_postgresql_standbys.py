@@ -1,0 +1,226 @@
+"""When a PostgreSQL standby may delete its data, stand for election, or restart for settings."""
+
+from dataclasses import replace
+from types import SimpleNamespace
+
+import pytest
+
+from muster_agent import ocf
+from muster_agent.postgresql import primary, startup, storage, trial, tuning
+from muster_agent.postgresql.jobs import Task
+from muster_agent.postgresql.pacemaker import HOLDING, NEVER
+from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.rebuild import Rebuild
+from muster_agent.postgresql.rules import Voters
+from muster_agent.postgresql.standby import Standby
+from muster_common.pacemaker.attributes import SETTINGS_STAGE
+from muster_sim.postgresql.database import RUN, SIZE
+from muster_sim.postgresql.node import patched
+from muster_sim.postgresql.scripts import (
+    change_record,
+    change_view,
+    copy_on_a_full_volume,
+    halted,
+    once,
+    publish,
+    set_record,
+    take_steps,
+)
+
+
+def has_stopped(scene, name):
+    server = scene.world.nodes[name].postmaster
+    return lambda: server.status == "stopping"
+
+
+@halted
+def test_last_standby_is_not_even_stopped_for_a_copy(scene):
+    scene["b"].stop(10)
+    assert not copy_on_a_full_volume(scene, "c")
+    assert scene.c.postmaster.is_streaming
+
+
+@pytest.mark.parametrize("loss", ["other standby", "record"])
+@halted
+def test_data_stays_after_a_loss_during_its_shutdown(scene, loss):
+    def lose():
+        set_record(scene, None) if loss == "record" else scene.b.postmaster.end("it has crashed")
+
+    once(scene, has_stopped(scene, "c"), lose)
+    assert not copy_on_a_full_volume(scene, "c")
+
+
+@halted
+def test_node_that_deletes_its_data_says_so(scene):
+    assert copy_on_a_full_volume(scene, "b")
+    cib = scene.cluster.cib
+    assert (cib.scores["b"], cib.transient["b"][f"{HOLDING}db"]) == (NEVER, "none")
+
+
+@pytest.mark.parametrize("capacity", [1.6, 2.15])
+@halted
+def test_data_that_may_be_newer_is_not_counted_as_room(scene, capacity):
+    scene.world.check_copy = lambda *_: None
+    storage.set_generation(scene["b"], "earlier")
+    data, scene.b.capacity = scene.b.database, int(capacity * SIZE)
+    Rebuild(scene["b"], lambda _: None).copy(scene.record)
+    assert data in scene.b.list_databases()
+    assert (scene.b.database is data) == scene["b"].is_running == (capacity < 2)
+
+
+@halted
+def test_damage_of_former_data_does_not_condemn_its_replacement(scene):
+    scene.b.journal.append((scene.kernel.wall - 300, "FATAL:  invalid page in block 0"))
+    job = Standby(scene["b"])
+    scene["b"].kill()
+    with pytest.raises(Exception, match="has ended"):
+        job.step()
+
+
+@halted
+def test_standby_is_no_candidate_beside_a_primary_that_the_record_lacks(scene):
+    change_record(scene, primary="c", voters=Voters.of("ab"))
+    scene["b"].pacemaker.set_score("b", NEVER)
+    take_steps(scene, "b")
+    assert scene.cluster.cib.scores["b"] == NEVER
+
+
+@halted
+def test_standby_with_wal_that_the_most_advanced_holder_lacks_is_no_candidate(scene):
+    scene.world.commit()
+    scene["a"].kill()
+    assert scene.act("b", "promote") == ocf.SUCCESS
+    change_record(scene, voters=Voters.of("ac"))
+    for name in "ba":
+        scene[name].stop(10)
+        scene[name].start()
+    take_steps(scene, "a", 15)
+    assert scene.cluster.cib.scores["a"] == NEVER
+
+
+@halted
+def test_primary_waits_for_a_standby_again_once_two_copies_are_required(scene):
+    for name in "bc":
+        scene[name].stop(10)
+    change_record(scene, voters=Voters((), 0))
+    primary.update_voters(scene["a"])
+    commits = len(scene.world.commits)
+    scene.commit()
+    assert len(scene.world.commits) == commits
+
+
+# --- restarts for settings ---
+
+
+def change_settings(scene, settings=(("shared_buffers", "64MB"),)):
+    scene.world.settings = settings
+    for name in "abc":
+        publish(scene, name, SETTINGS_STAGE, f"{startup.fingerprint(scene[name].options)} current")
+
+
+def restarts(scene, name):
+    node = scene.world.nodes[name]
+    former = node.postmaster
+    tuning.Tuning(scene[name], {}).run()
+    return node.postmaster is not former
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        "none",
+        "fence",
+        "maintenance",
+        "planned work",
+        "promotion",
+        "record",
+        "last standby",
+        "claim",
+    ],
+)
+@halted
+def test_standby_does_not_restart_after_a_change_during_its_claim(scene, change):
+    read, under_way = scene.cluster.read, []
+
+    def happen():
+        {
+            "fence": lambda: setattr(scene.cluster.seats["a"], "is_lost", True),
+            "maintenance": lambda: setattr(
+                scene.cluster, "read", lambda node: replace(read(node), is_in_maintenance=True)
+            ),
+            "planned work": lambda: under_way.append(SimpleNamespace(kind=None, description="")),
+            "promotion": scene["b"].markers.mark_promoted,
+            "record": lambda: set_record(scene, replace(scene.record, voters=Voters.of("b"))),
+            "last standby": lambda: scene.c.postmaster.end("it has crashed"),
+            "claim": lambda: scene.cluster.publish(f"{SETTINGS_STAGE}db", None),
+        }.get(change, lambda: None)()
+        scene.kernel.sleep(1)
+
+    change_settings(scene)
+    reason = (tuning.holds, "reason", lambda *_: next(iter(under_way), None))
+    with patched([reason, (tuning.Tuning, "_checkpoint", lambda _: happen())]):
+        assert restarts(scene, "b") == (change == "none")
+
+
+@pytest.mark.parametrize("obstacle", ["maintenance", "no record", "refusal"])
+@halted
+def test_settings_are_not_written_if_they_are_refused_or_the_server_is_unmanaged(scene, obstacle):
+    change_settings(scene)
+    refusal = trial.RefusedError(["shared_buffers"], "") if obstacle == "refusal" else None
+    record = None if obstacle == "no record" else scene.record
+    view = change_view(scene, is_in_maintenance=obstacle == "maintenance", record=record)
+    with view, patched([(startup, "refusal", lambda *_, **__: refusal)]):
+        assert not restarts(scene, "b")
+    assert not scene.b.postmaster.list_pending_settings()
+
+
+@pytest.mark.parametrize("state", ["voter", "barred", "no voter", "no stream", "failover"])
+@halted
+def test_restarted_standby_regains_its_score_only_as_a_streaming_voter(scene, state):
+    def happen():
+        changes = {"no voter": {"voters": Voters.of("c")}, "failover": {"primary": "c"}}
+        set_record(scene, replace(scene.record, **changes.get(state, {})))
+        if source := {"no stream": "b", "failover": "c"}.get(state):
+            scene.b.files.put(
+                name, scene.b.files.get(name).replace(b"host=a", f"host={source}".encode())
+            )
+
+    name = f"{RUN}/replication.conf"
+    change_settings(scene)
+    if state == "barred":
+        scene["b"].pacemaker.set_score("b", NEVER)
+    (job := scene["b"].markers.job(Task.JOIN)).start(lambda: scene.kernel.sleep(1e6))
+    once(scene, has_stopped(scene, "b"), happen)
+    assert restarts(scene, "b")
+    assert not job.is_running
+    assert (scene.cluster.cib.scores["b"] != NEVER) == (state == "voter")
+
+
+@halted
+def test_primary_that_restarts_in_place_shuts_down_cleanly_and_keeps_its_voters(scene):
+    change_settings(scene, settings=(("max_connections", "50"),))
+    assert restarts(scene, "a")
+    assert scene.world.find_primary().voters == scene.record.voters.setting
+
+
+@halted
+def test_primary_keeps_its_score_if_no_standby_would_take_over(scene):
+    change_settings(scene)
+    scene.cluster.cib.scores |= {"b": NEVER, "c": NEVER}
+    once(scene, lambda: scene.cluster.cib.scores["a"] == NEVER, lambda: None)
+    assert not restarts(scene, "a")
+    assert scene.world.traps
+
+
+@halted
+def test_primary_that_has_ended_by_itself_is_left_to_pacemaker(scene):
+    change_settings(scene, settings=(("max_connections", "50"),))
+    original = tuning.Tuning._restart_primary
+
+    def restart(job):
+        scene["a"].stop(10)
+        original(job)
+
+    with patched([(tuning.Tuning, "_restart_primary", restart)]), pytest.raises(StepError):
+        restarts(scene, "a")
+    assert scene.a.postmaster is None
