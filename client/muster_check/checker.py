@@ -70,6 +70,7 @@ class Located:
     what: str
     why: str
     fix: str
+    first_edition: int
 
 
 @dataclass(frozen=True)
@@ -85,6 +86,7 @@ class Report:
         built: whether pcs has built the CIB.
         oldest: the spec for a running cluster of the first edition, unless it names its edition.
         zones: whether the cluster would survive the loss of each; none for an invalid spec.
+        enforced_edition: the findings of later editions are only advice.
     """
 
     file: str
@@ -97,6 +99,7 @@ class Report:
     built: bool = False
     oldest: Spec | None = None
     zones: tuple[Verdict, ...] = ()
+    enforced_edition: int = editions.NEWEST
 
     @property
     def valid(self) -> bool:
@@ -113,10 +116,17 @@ class Report:
         )
         return replace(self, problems=tuple(problems))
 
+    def is_advice(self, problem: Located) -> bool:
+        """Return True for a warning that may fail no command, because the spec may be older."""
+        return problem.severity != Severity.ERROR and problem.first_edition > self.enforced_edition
+
     def strict(self) -> "Report":
-        """Return the report with its warnings as errors."""
-        errors = (replace(each, severity=Severity.ERROR.value) for each in self.problems)
-        return replace(self, problems=tuple(errors))
+        """Return the report with its warnings as errors, apart from advice."""
+        problems = (
+            each if self.is_advice(each) else replace(each, severity=Severity.ERROR.value)
+            for each in self.problems
+        )
+        return replace(self, problems=tuple(problems))
 
 
 def json_schema() -> str:
@@ -320,7 +330,8 @@ def _report(name: str, found: Inspection) -> Report:
     sets_size = found.settings.origins["cluster.size"].startswith(_LABEL)
     size = spec.cluster.size if sets_size else None
     oldest = found.settings.in_edition(editions.FIRST).spec
-    return Report(name, found.kind, problems, spec, size, oldest=oldest)
+    enforced = found.settings.enforced_edition
+    return Report(name, found.kind, problems, spec, size, oldest=oldest, enforced_edition=enforced)
 
 
 def _ordered(problems: tuple[Located, ...]) -> tuple[Located, ...]:
@@ -335,4 +346,13 @@ def _located(finding: Finding) -> Located:
         for text in (problem.what, problem.why, _ON_NODE.sub("", problem.fix))
     )
     severity = Severity.ERROR if problem.severity is Severity.ERROR else Severity.WARNING
-    return Located(severity.value, problem.code, finding.line, finding.key, what, why, fix)
+    return Located(
+        severity.value,
+        problem.code,
+        finding.line,
+        finding.key,
+        what,
+        why,
+        fix,
+        problem.first_edition,
+    )

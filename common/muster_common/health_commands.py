@@ -29,6 +29,7 @@ _NO_COMMAND = {
     r"(?i)\W(https?|tcp)://": "remove the quotes or brackets around the URL",
 }
 _BACKGROUND = re.compile(r"(?<![&<>|])&(?![&>])")
+_LAST_IN_BACKGROUND = re.compile(f"{_BACKGROUND.pattern}$")
 _CUT_URL = re.compile(r"(?:://|\?)[^\s&;|<>]*(&(?![&>\s]|$)|;\w+=)")
 _ASSIGNMENT = re.compile(r"[A-Za-z_]\w*=")
 # Programs that run their arguments -> their options that take a value.
@@ -73,18 +74,16 @@ def error(text: str) -> str:
 
 def warnings(text: str) -> Iterator[str]:
     """Yield why a command may pass for a failed service, or fail for a working one."""
+    if why := find_early_end(text):
+        yield why
     if re.fullmatch(r"/\S*", text) and not _PROGRAM_FOLDER.match(text):
         yield f"it runs as a program; if it is the path of a request, {_URL}"
     if re.search("(^| )[\u2013\u2014\u2018\u201c]", text):
         yield "it has typographic quotes or dashes, which the shell does not know; type them again"
     if not (commands := _commands(text)):
         return
-    unquoted = strip_quoted(text).partition(" #")[0]
-    is_awaited = any(_arguments(each)[0] == "wait" for each in commands)
-    if cut := _CUT_URL.search(unquoted):
-        yield f"the shell ends the command at the {cut[1][0]} in its URL; put the URL in quotes"
-    elif _BACKGROUND.search(unquoted) and not is_awaited:
-        yield "a command runs in the background, so its failure is ignored; remove the &"
+    if _LAST_IN_BACKGROUND.search(_unquoted(text)) and text.endswith("&") and not _waits(commands):
+        yield "it runs in the background, so it always passes; remove the last &"
     elif text in {"true", ":"}:
         yield "it is a command that always passes; write a URL, or health = false for no check"
     elif _hides_failure(commands, text):
@@ -92,6 +91,26 @@ def warnings(text: str) -> Iterator[str]:
     elif len(commands) == 1 and _SHALLOW.match(" ".join(_arguments(commands[0]))):
         yield "it passes for a frozen service too; use a URL or the service's client"
     yield from _of_programs(commands)
+
+
+def find_early_end(text: str) -> str:
+    """Return the warning about an & or ; in the middle of a command, "" if there is none."""
+    if not (commands := _commands(text)):
+        return ""
+    unquoted = _unquoted(text.removesuffix("&"))
+    if cut := _CUT_URL.search(unquoted):
+        return f"the shell ends the command at the {cut[1][0]} in its URL; put the URL in quotes"
+    if _BACKGROUND.search(unquoted) and not _waits(commands):
+        return "a command runs in the background, so its failure is ignored; remove the &"
+    return ""
+
+
+def _unquoted(text: str) -> str:
+    return strip_quoted(text).partition(" #")[0]
+
+
+def _waits(commands: list[Command]) -> bool:
+    return any(_arguments(each)[0] == "wait" for each in commands)
 
 
 def _of_programs(commands: list[Command]) -> Iterator[str]:

@@ -93,7 +93,8 @@ class Verdict:
     """The verdict on the loss of one zone; on that of any zone if `zone` is "".
 
     A cluster can survive with a gap in its path to the APIs, if its failover calls none, and with
-    units whose local files stay behind, because many need none.
+    units whose local files stay behind, because many need none. A finding of a later edition is
+    listed, but does not decide either.
     """
 
     zone: str
@@ -126,9 +127,11 @@ def warnings(spec: Spec, found: tuple[Verdict, ...]) -> Problems:
     lost = [each for each in found if each.survives is Survival.NO]
     if not spec.fencing.has_fallback or not lost:
         return ()
-    cause = next(gap.problem for gap in lost[0].gaps if gap.is_known)
+    causes = (gap.problem for each in lost for gap in each.gaps if gap.is_known)
+    cause = min(causes, key=lambda each: each.first_edition)
     zones = ", ".join(each.zone or "a zone" for each in lost)
-    return (messages.FALLBACK_DEFEATED(zones=zones, why=cause.sentence, fix=cause.fix),)
+    warning = messages.FALLBACK_DEFEATED(zones=zones, why=cause.sentence, fix=cause.fix)
+    return (warning.counting_from(cause.first_edition),)
 
 
 def _verdict(spec: Spec, layout: Layout, zone: str) -> Verdict:
@@ -153,6 +156,7 @@ def _verdict(spec: Spec, layout: Layout, zone: str) -> Verdict:
         for gap in gaps
         if (gap.need is not Need.API or calls_api)
         and gap.problem.code != messages.LOCAL_FILES_STAY.code
+        and gap.problem.first_edition <= spec.edition
     ]
     if any(gap.is_known for gap in deciding):
         return Verdict(zone, Survival.NO, gaps)

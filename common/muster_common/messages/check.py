@@ -147,6 +147,7 @@ SERVING_OTHER_PORT = Message(
     "`port` of a balancer address is the service's port on the node",
     "give the [[address]] and the resource the same `port`",
     Severity.WARNING,
+    first_edition=5,
 )
 SERVING_WITHOUT_ROLE = Message(
     "serving-without-role",
@@ -177,6 +178,7 @@ SERVING_CHECK_THROUGH_BALANCER = Message(
     " the service never starts",
     "write localhost in place of {host}. For a virtual host, use curl -f with --resolve",
     Severity.WARNING,
+    first_edition=5,
 )
 
 # --- on a founder -----------------------------------------------------------------------------

@@ -56,12 +56,14 @@ UNIT_NAMES_FILE = Message(
     "systemd would look for {file}.service",
     "{advice}. If the unit has this name, end it with .service",
     Severity.WARNING,
+    first_edition=5,
 )
 TOO_MANY_DIRECTORIES = Message(
     "spec-too-many-directories",
     "with what `data` needs, the spec has {count} {things}",
     "each directory adds two resources and two constraints, and muster supports at most {most}",
     "name a common parent directory, or distribute the services over several clusters",
+    first_edition=5,
 )
 HEALTH_UNSUPPORTED = Message(
     "health-unsupported",

@@ -17,6 +17,8 @@ from muster_spec.spec.schema import DiscoverySource, SecretSource, Spec
 from muster_spec.spec.values import PATTERN
 
 FIRST, NEWEST = 1, 5
+# A spec that names no edition may be older than any later rule, so never raise this.
+ENFORCED_IF_UNNAMED = 4
 EXPIRING = 2  # the only edition whose failures expire by default (ADR 51)
 KEY = "cluster.edition"  # in the spec, and among the keys by which nodes compare specs
 FENCING_AGENT = "fencing.agent"

@@ -23,7 +23,7 @@ from muster_common import paths, redaction, saved_text, toml_text
 from muster_common.errors import NoClusterError, SettingsError
 from muster_common.messages import spec as messages
 from muster_common.messages import user_data as of_user_data
-from muster_common.messages.message import Message, Problem, Problems
+from muster_common.messages.message import Message, Problem, Problems, Severity
 from muster_common.messages.values import (
     BOOLEAN_AS_TEXT,
     KEY_TWICE,
@@ -66,11 +66,22 @@ class Settings:
     @cached_property
     def mistakes(self) -> Problems:
         """Problems of a spec that loads. Errors prevent a founding, but stop no running cluster."""
-        return (
+        found = (
             *self.misread,
             *option_values.problems(self.spec),
             *service_mistakes.errors(self.spec),
         )
+        return tuple(
+            each if each.first_edition <= self.enforced_edition else each.having(Severity.WARNING)
+            for each in found
+        )
+
+    @property
+    def enforced_edition(self) -> int:
+        """The edition whose rules may refuse the spec; see `Message.first_edition`."""
+        if editions.KEY in self.origins:
+            return self.spec.edition
+        return min(self.spec.edition, editions.ENFORCED_IF_UNNAMED)
 
     def in_edition(self, stored: int) -> "Settings":
         """Return the settings for a cluster of this edition; the digest stays the same."""

@@ -11,7 +11,7 @@ from dataclasses import replace
 from muster_common import health_commands, redaction
 from muster_common.health_checks import COMMAND, Target
 from muster_common.messages import services as messages
-from muster_common.messages.message import Problem
+from muster_common.messages.message import Problem, Severity
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
 
@@ -47,6 +47,10 @@ def command_of(resource: Resource) -> str:
 
 def errors(spec: Spec) -> Iterator[Problem]:
     """Yield the errors, each with the parameters `key` and `resource`."""
+    return (each for each in _find_errors(spec) if each.first_edition <= spec.edition)
+
+
+def _find_errors(spec: Spec) -> Iterator[Problem]:
     yield from _count_data(spec)
     for index, each in enumerate(spec.resource):
         key, command = f"resource.{index}", command_of(each)
@@ -69,6 +73,8 @@ def errors(spec: Spec) -> Iterator[Problem]:
 
 def warnings(spec: Spec) -> Iterator[Problem]:
     """Yield the units and checks that probably are not what is meant, each with its `key`."""
+    later = (each for each in _find_errors(spec) if each.first_edition > spec.edition)
+    yield from (each.having(Severity.WARNING) for each in later)
     for index, each in enumerate(spec.resource):
         if named := _FILE_NAME.fullmatch(each.agent):
             file, stem, kind = named.groups()
@@ -80,6 +86,8 @@ def warnings(spec: Spec) -> Iterator[Problem]:
         if (command := command_of(each)) and not health_commands.error(command):
             for why in dict.fromkeys(health_commands.warnings(command)):
                 problem = messages.HEALTH_UNRELIABLE(resource=each.id, why=why)
+                if why == health_commands.find_early_end(command):
+                    problem = problem.counting_from(5)
                 yield _at(f"resource.{index}.health", problem)
 
 
