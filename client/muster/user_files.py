@@ -1,6 +1,7 @@
 """Reads files that a user names, which may be far larger than meant, or a device."""
 
 import errno
+from collections.abc import Generator
 from pathlib import Path
 
 MIB = 1024 * 1024
@@ -13,3 +14,10 @@ def read_bounded(path: Path | str, limit: int) -> bytes:
     if len(content) > limit:
         raise OSError(errno.EFBIG, f"it is too large; the limit is {limit / MIB:g} MiB")
     return content
+
+
+def read_chunks(path: Path) -> Generator[bytes, None, None]:
+    """Yield a file's content, one MiB at a time. Raises OSError."""
+    with path.open("rb") as file:
+        while chunk := file.read(MIB):
+            yield chunk

@@ -11,6 +11,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 Owner = tuple[int, int]  # user and group ids
+Content = bytes | Iterator[bytes]
 
 
 def replace(path: Path, content: bytes, mode: int, owner: Owner | None = None) -> None:
@@ -39,7 +40,7 @@ def rewrite(path: Path, content: bytes) -> None:
         temporary.rename(path)
 
 
-def create(path: Path, content: bytes, mode: int, owner: Owner | None = None) -> None:
+def create(path: Path, content: Content, mode: int, owner: Owner | None = None) -> None:
     """Create a file; writers may overlap. Raises OSError, also if the file exists."""
     with _staged(_per_process(path), content, mode, owner) as temporary:
         os.link(temporary, path)
@@ -51,14 +52,14 @@ def _per_process(path: Path) -> Path:
 
 
 @contextmanager
-def _staged(temporary: Path, content: bytes, mode: int, owner: Owner | None) -> Iterator[Path]:
+def _staged(temporary: Path, content: Content, mode: int, owner: Owner | None) -> Iterator[Path]:
     """Yield a complete, synced temporary file; then sync its directory, or remove it on error."""
     temporary.unlink(missing_ok=True)
     flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC
     descriptor = os.open(temporary, flags, mode & 0o700)
     try:
         with os.fdopen(descriptor, "wb") as file:
-            file.write(content)
+            file.writelines(content if isinstance(content, Iterator) else [content])
             file.flush()
             if owner is not None:
                 os.fchown(descriptor, *owner)

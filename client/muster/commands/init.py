@@ -5,6 +5,7 @@ import re
 import shlex
 import uuid
 from collections.abc import Callable, Iterator
+from contextlib import nullcontext
 from dataclasses import replace
 from importlib.metadata import version
 from pathlib import Path
@@ -18,6 +19,7 @@ from muster.init import (
     contents,
     cost,
     folder,
+    install_script,
     network,
     package,
     ports,
@@ -95,11 +97,18 @@ def configure(parser: argparse.ArgumentParser) -> None:
 
 def run(options: argparse.Namespace, context: Context) -> int:
     """Write the folder, and print the next commands."""
+    with install_script.opened(options.script) if options.script else nullcontext() as installer:
+        return _write(options, installer, context)
+
+
+def _write(
+    options: argparse.Namespace, installer: install_script.Script | None, context: Context
+) -> int:
     default = services.cluster_name(options.service)
     name = options.name or (_name_of(options.folder) if options.folder else default)
     target = options.folder or Path(name)
     built = _package(options.package) if options.package else None
-    service = service_options.service(options, name, built)
+    service = service_options.service(options, name, built, installer)
     image = options.image or ("" if built else f"ami-{_ID}0")
     survives = options.survive_zone_loss
     address = "" if survives else network.free_address(_PLACEHOLDERS)

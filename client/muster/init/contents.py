@@ -3,6 +3,7 @@
 import json
 from collections.abc import Mapping
 from dataclasses import dataclass
+from pathlib import Path
 
 from muster.init import archive, bundle, ports
 from muster.init.network import Network
@@ -195,7 +196,7 @@ class Project:
         return setup.extended(("psmisc", tools) * self.service.has_data)
 
 
-def files(project: Project) -> dict[str, bytes]:
+def files(project: Project) -> dict[str, bytes | Path]:
     """Return the folder's files by their relative paths. Raises ClientError."""
     texts = {
         "muster.toml": spec(project),
@@ -205,7 +206,7 @@ def files(project: Project) -> dict[str, bytes]:
     }
     if project.bucket:
         texts[archive.FILE] = archive.format_file(project.name, project.bucket)
-    found = {name: text.encode() for name, text in texts.items()}
+    found: dict[str, bytes | Path] = {name: text.encode() for name, text in texts.items()}
     if project.setup.script:
         found[SCRIPT] = project.setup.script
     if project.package:

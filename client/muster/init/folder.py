@@ -1,18 +1,20 @@
 """Writes a folder's files, and never replaces one."""
 
+import filecmp
 import os
 from collections.abc import Collection, Mapping
 from pathlib import Path
 
 from muster.errors import ClientError
+from muster.user_files import read_chunks
 from muster_common import atomic_files
 from muster_common.messages.message import abbreviate
 
 
-def write(folder: Path, files: Mapping[str, bytes], private: Collection[str] = ()) -> None:
+def write(folder: Path, files: Mapping[str, bytes | Path], private: Collection[str] = ()) -> None:
     """Create the missing files, unless any of the others has different content.
 
-    Only the owner can read those that are `private`.
+    A path stands for its content. Only the owner can read those that are `private`.
 
     Raises:
         ClientError: something is in the way, or the folder cannot be written.
@@ -28,7 +30,8 @@ def write(folder: Path, files: Mapping[str, bytes], private: Collection[str] = (
             path = folder / name
             if not path.exists():
                 path.parent.mkdir(parents=True, exist_ok=True)
-                atomic_files.create(path, content, 0o600 if name in private else 0o644)
+                chunks = read_chunks(content) if isinstance(content, Path) else content
+                atomic_files.create(path, chunks, 0o600 if name in private else 0o644)
     except OSError as error:
         raise ClientError(
             f"cannot write into {folder}",
@@ -37,9 +40,15 @@ def write(folder: Path, files: Mapping[str, bytes], private: Collection[str] = (
         ) from None
 
 
-def _is_taken(folder: Path, name: str, content: bytes) -> bool:
+def _is_taken(folder: Path, name: str, content: bytes | Path) -> bool:
     path = folder / name
     if os.path.lexists(path):
-        return not path.is_file() or path.read_bytes() != content
+        return not (path.is_file() and _has_content(path, content))
     parents = (folder / each for each in Path(name).parents[:-1])
     return any(os.path.lexists(each) and not each.is_dir() for each in parents)
+
+
+def _has_content(path: Path, content: bytes | Path) -> bool:
+    if isinstance(content, Path):
+        return filecmp.cmp(path, content, shallow=False)
+    return path.stat().st_size == len(content) and path.read_bytes() == content

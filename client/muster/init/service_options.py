@@ -1,8 +1,6 @@
 """The options of `muster init` that describe the service, and their validation."""
 
 import argparse
-import codecs
-import errno
 import re
 import stat
 from collections.abc import Iterator
@@ -10,13 +8,12 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from muster.errors import ClientError, UsageError
+from muster.errors import UsageError
 from muster.init import contents, ports, services
+from muster.init.install_script import Script
 from muster.init.package import Package
 from muster.init.services import NGINX, NO_DATA, POSTGRESQL, Service
-from muster.user_files import MIB, read_bounded
-from muster_common.messages import storage
-from muster_common.messages.check import SERVING_CHECK_THROUGH_BALANCER, SERVING_LOCAL_DATA
+from muster_common.messages.check import SERVING_LOCAL_DATA
 from muster_common.messages.fallback import FALLBACK_UNSAFE
 from muster_common.messages.zone_loss import FALLBACK_DEFEATED
 
@@ -26,7 +23,6 @@ if TYPE_CHECKING:
 # Characters in each of these options. Together they fit into EC2's 16 KiB of user data, beside the
 # module's own scripts. The install script is not in user data.
 LONGEST = 2000
-_LARGEST_SCRIPT = 100 * MIB
 _UNIT = re.compile(r"\w[\w.-]{0,99}(@\w[\w.-]{0,99})?", re.ASCII)
 _PACKAGE = re.compile(r"[\w@][\w.+:=~@/-]*", re.ASCII)  # as the module's `install` has it
 # The image's script would disable these on every node.
@@ -34,16 +30,6 @@ _NODE_UNITS = re.compile(
     r"pacemaker|corosync|pcsd|musterd|muster-.+|amazon-ssm-agent|chronyd?|dbus|NetworkManager"
     r"|cloud-(init|config|final).*|systemd-(journal|network|resolve|udev|login)d"
 )
-_ADVICE = {
-    each.code
-    for each in (
-        SERVING_CHECK_THROUGH_BALANCER,
-        storage.NAMED_AFTER_HOST,
-        storage.SQLITE_ON_EFS,
-        storage.STATE_STAYS,
-        storage.USUAL_DIRECTORY_STAYS,
-    )
-}
 _HTTP = ports.Ports(80, 80, ports.TCP)
 _DIRECTORY_KEY = r"(key )?resource\.0\.data(\.[0-9]+)?\.directory"
 
@@ -73,7 +59,9 @@ def unit(text: str) -> str:
     return name
 
 
-def service(options: argparse.Namespace, cluster: str, package: Package | None) -> Service:
+def service(
+    options: argparse.Namespace, cluster: str, package: Package | None, script: Script | None = None
+) -> Service:
     """Return the service that the options describe. Raises ClientError."""
     lists = {"data": options.data, "packages": options.packages}
     texts = {"health": options.health} | {name: " ".join(each) for name, each in lists.items()}
@@ -84,16 +72,14 @@ def service(options: argparse.Namespace, cluster: str, package: Package | None) 
                 why="it is passed in user data, which EC2 limits to 16 KiB",
                 fix="" if option == "data" else "move the rest into --script",
             )
-    script = _script(options.script) if options.script else b""
     if options.service == POSTGRESQL:
         base = _postgresql(options, cluster, package)
     else:
         base = _unit(options, is_stock=package is not None and not options.image)
-    if base.has_data and services.fixes_node_name(options.service, script):
+    if script and base.has_data and services.fixes_node_name(options.service, script.head):
         base = replace(base, spec=base.spec + services.WITHOUT_HOST_NAME)
-    debian, rhel = (
-        each.extended((*options.packages,), script) for each in (base.debian, base.rhel)
-    )
+    file = script.path if script else None
+    debian, rhel = (each.extended((*options.packages,), file) for each in (base.debian, base.rhel))
     return replace(base, debian=debian, rhel=rhel)
 
 
@@ -127,27 +113,28 @@ def has_private_script(options: argparse.Namespace) -> bool:
     return options.script is not None and not options.script.stat().st_mode & stat.S_IROTH
 
 
-def _check(project: contents.Project) -> "tuple[Located, ...]":
+def _check(project: contents.Project, *, is_advice: bool) -> "list[Located]":
     from muster_check import checker
 
     text = contents.spec(project).encode()
-    problems = checker.check(text, "muster.toml", checker.Given(), build=False).problems
-    return tuple(each for each in problems if each.code != FALLBACK_DEFEATED.code)  # repeats one
+    report = checker.check(text, "muster.toml", checker.Given(), build=False)
+    found = (each for each in report.problems if each.code != FALLBACK_DEFEATED.code)  # repeats one
+    return [each for each in found if report.is_advice(each) == is_advice]
 
 
 def advice(project: contents.Project) -> "list[Located]":
-    """Return the warnings of `muster check` that the service's configuration may make moot."""
-    return [each for each in _check(project) if each.code in _ADVICE]
+    """Return the warnings with which the project's spec passes `muster check --strict`."""
+    return _check(project, is_advice=True)
 
 
 def problem(project: contents.Project) -> "Located | None":
     """Return the first error or other warning of `muster check` for the project's spec."""
-    found = (each for each in _check(project) if each.code not in _ADVICE)
+    found = _check(project, is_advice=False)
     return min(found, key=lambda each: each.severity != "error", default=None)
 
 
 def require_valid(project: contents.Project) -> None:
-    """Raise UsageError unless the spec passes `muster check --strict`, apart from its `advice`."""
+    """Raise UsageError unless the spec passes `muster check --strict`."""
     if (found := problem(project)) is None:
         return
     what, fix = (re.sub(_DIRECTORY_KEY, "--data", each) for each in (found.what, found.fix))
@@ -195,28 +182,6 @@ def _unit(options: argparse.Namespace, *, is_stock: bool) -> Service:
 
 def _ports(options: argparse.Namespace) -> tuple[ports.Ports, ...]:
     return ports.resolve(options.port, is_balanced=options.survive_zone_loss)
-
-
-def _script(path: Path) -> bytes:
-    """Return a script unchanged: provision.sh handles CRLF and UTF-8's byte order mark."""
-    try:
-        content = read_bounded(path, _LARGEST_SCRIPT)
-    except OSError as error:
-        fix = "give --script the path of a file on this machine"
-        if error.errno == errno.EFBIG:
-            fix = "let a short script download the large file"
-        raise ClientError(f"cannot read {path}", why=error.strerror or "", fix=fix) from None
-    # An installer may end in binary data, so only the first line counts.
-    first = content.removeprefix(codecs.BOM_UTF8).lstrip().partition(b"\n")[0].removesuffix(b"\r")
-    if not first:
-        why = "it is empty"
-    elif b"\0" in first or b"\r" in first or first.startswith(b"{\\rtf"):
-        why = "it is binary, UTF-16 or rich text, or its lines end in CR alone"
-    elif first == b"#cloud-config":
-        why = "it is a cloud-config, which belongs in the module's input cloud_config"
-    else:
-        return content
-    raise ClientError(f"{path} is not a script", why=why, fix="save a shell script as plain UTF-8")
 
 
 def _directories(text: str) -> list[str]:

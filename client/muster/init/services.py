@@ -2,6 +2,7 @@
 
 import re
 from dataclasses import dataclass, replace
+from pathlib import Path
 
 from muster.init.ports import TCP, UDP, Ports, choose_checked
 from muster_common import health_checks
@@ -20,9 +21,9 @@ class Setup:
 
     packages: tuple[str, ...] = ()
     services: tuple[str, ...] = ()
-    script: bytes = b""
+    script: bytes | Path = b""
 
-    def extended(self, packages: tuple[str, ...], script: bytes = b"") -> "Setup":
+    def extended(self, packages: tuple[str, ...], script: Path | None = None) -> "Setup":
         """Return the setup with further packages, and with this script if there is one."""
         both = tuple(dict.fromkeys((*self.packages, *packages)))
         return replace(self, packages=both, script=script or self.script)

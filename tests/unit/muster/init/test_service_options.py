@@ -2,10 +2,14 @@
 
 import asyncio
 import base64
+import filecmp
 import gzip
 import io
+import os
 import random
 import string
+import subprocess
+import tracemalloc
 from pathlib import Path
 
 import pytest
@@ -20,7 +24,7 @@ from fake_ec2.testing import region as region
 from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.commands import init as command
-from muster.init import service_options
+from muster.init import install_script, service_options
 from muster.init.service_options import LONGEST
 from muster_check import checker
 from muster_common.messages import storage
@@ -217,6 +221,40 @@ def test_script_is_copied_unchanged_and_stays_private(content, mode):
     assert '"${path.module}/setup.sh"' in Path("shop/main.tf").read_text()
 
 
+@pytest.mark.parametrize(
+    "words", [("shop.container", "--port=80"), (*SHOP, "--health=curl -f localhost?a=1&b=2")]
+)
+def test_probable_mistake_that_a_release_accepted_is_only_a_warning(words):
+    context = Context(out=io.StringIO(), err=(err := io.StringIO()))
+    assert cli.main(["init", words[0], "made", *words[1:]], context) == 0
+    assert err.getvalue().startswith("warning: ")
+
+
+def test_large_installer_is_copied_and_compared_in_bounded_memory():
+    Path("install").write_text("#!/bin/sh\n")
+    os.truncate("install", 120 << 20)
+    tracemalloc.start()
+    try:
+        codes = [muster("init", *SHOP, "--script=install") for _ in range(2)]
+        _, peak = tracemalloc.get_traced_memory()
+    finally:
+        tracemalloc.stop()
+    assert (codes, filecmp.cmp("install", "shop/setup.sh", shallow=False)) == ([0, 0], True)
+    assert peak < 30 << 20
+    os.unlink("shop/setup.sh")
+
+
+def test_script_can_come_from_a_pipe_that_ends(monkeypatch):
+    def init_from(command):
+        with subprocess.Popen(["sh", "-c", command], stdout=subprocess.PIPE) as writer:
+            return muster("init", *SHOP, f"--script=/dev/fd/{writer.stdout.fileno()}")
+
+    monkeypatch.setattr(install_script, "_LONGEST_PIPE", 4)
+    assert (init_from("yes"), Path("shop").exists()) == (1, False)
+    assert init_from("yes | head -c 3000000") == 0
+    assert Path("shop/setup.sh").read_bytes().count(b"y\n") == 1_500_000
+
+
 def test_script_may_lie_in_the_folder_but_replaces_no_other(tmp_path):
     Path("setup.sh").write_text("true\n")
     Path("other.sh").write_text("false\n")
@@ -251,7 +289,6 @@ def test_endless_file_is_refused(option):
                     "shop@",
                     "shop@.service",
                     "shop.target",
-                    "shop.container",
                     "/etc/shop.service",
                     'a"b',
                     "café",
