@@ -1,11 +1,17 @@
 """Everything that 0.5.0 stores opens whole. Never regenerate the samples.
 
 They are from the lab: from MariaDB on a shared disk after a restore and its undo, after a fresh
-start, and with a wrong directory; and from PostgreSQL's primary during and after a restore.
+start, and with a wrong directory; and from PostgreSQL's primary during and after a restore. The
+drill is of MariaDB. The archive and the ring number are from the release's code without nodes;
+only the archive's two indexes are kept.
 tests/terraform/test_released_state.py plans its state.
 """
 
+import html
 import json
+import re
+import shutil
+import subprocess
 from dataclasses import asdict, replace
 from datetime import datetime
 from pathlib import Path
@@ -14,19 +20,24 @@ import pytest
 
 from muster.aws import tag
 from muster.data.disk import ebs
+from muster.drill import page
 from muster_agent.data import likeness
 from muster_agent.data import record as store_record
 from muster_agent.postgresql import startup, storage, timelines
+from muster_agent.postgresql.archive import Archive
 from muster_agent.postgresql.restore import restoration
 from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.server import Server
 from muster_common import postgresql_options
+from muster_common.host.paths import Paths
 from muster_common.model import local_data
 from muster_common.pacemaker import data_ledger, volume_switches
 from muster_common.pacemaker.cib_reader import pairs
 from muster_helper.cluster import cib
 from muster_spec.spec import editions, loader
 from muster_spec.spec.schema import Tags
+from muster_supervisor.space.ring_id import RingId
+from muster_supervisor.units import guards
 from musterd.adapters.node.record_file import FileStore
 from stored_samples import is_contained
 
@@ -144,3 +155,58 @@ def test_restored_data_does_not_pass_for_the_superseded_database(server):
 
 def test_timeline_history_names_the_target_of_an_undo(server):
     assert timelines.read_newest(server.data).replacement == (2, 1798744015)
+
+
+@pytest.mark.system
+def test_backups_keep_the_label_in_their_annotation(tmp_path, monkeypatch):
+    if not shutil.which("pgbackrest"):
+        pytest.skip("needs Debian's pgbackrest")
+
+    def run(command, timeout):
+        return subprocess.run(command, timeout=timeout, capture_output=True, text=True, check=False)
+
+    repository = shutil.copytree(SAMPLES / "pgbackrest", tmp_path / "repository")
+    (repository / "archive/muster/15-1").mkdir()
+    monkeypatch.setattr(Archive, "_locate", lambda _: {"repo1-path": repository})
+    places = {"config": tmp_path / "config", "data": tmp_path, "socket_directory": tmp_path}
+    archive = Archive("s3://data/db", retention=4, port=5432, run=run, **places)
+    archive.configure()
+    catalog = archive.read_catalog()
+    assert catalog.system_id == "7726068014397919427"
+    assert [(x.label, x.is_full, x.time, x.end.timeline, x.note) for x in catalog.backups] == [
+        ("20270102-045000F", True, 1798865403, 1, ""),
+        ("20270102-045000F_20270102-045005D", False, 1798865407, 1, "before-upgrade"),
+    ]
+
+
+def test_drill_report_is_drawn_with_every_step_note_and_incident():
+    report = read_json("last-drill.json")
+    drawn = " ".join(html.unescape(re.sub("<[^>]*>", "", page.draw(report))).lower().split())
+    told = (
+        report["summary"],
+        *report["data"]["places"],
+        *report["cleared"],
+        *(each["description"] for each in report["steps"]),
+        *(f"{each['seconds']} s" for each in report["outages"]),
+        *(each["detail"] for each in report["notes"]),
+        *(each["sentence"] for each in report["history"]),
+    )
+    assert [each for each in told if each.lower() not in drawn] == []
+
+
+def test_start_guard_of_a_directory_with_files_is_found_and_removed(tmp_path):
+    (tmp_path / "mariadb.service.d").mkdir()
+    guard = Path(shutil.copy(SAMPLES / "muster-start-guard.conf", tmp_path / "mariadb.service.d"))
+    assert guards.read(tmp_path) == {"mariadb.service": guard.read_text()}
+    guards.write(tmp_path, {})
+    assert not [*tmp_path.iterdir()]
+
+
+def test_ring_number_that_was_parked_on_a_full_disk_returns(tmp_path):
+    paths = Paths(tmp_path)
+    paths.corosync_state.mkdir(parents=True)
+    shutil.copy(SAMPLES / "ringid_spare", paths.corosync_state)
+    (file := paths.corosync_state / "ringid_1").symlink_to(tmp_path / "run/muster-ringid")
+    RingId(paths).restore()
+    assert not file.is_symlink()
+    assert int.from_bytes(file.read_bytes(), "little") == 21 + 2**16
