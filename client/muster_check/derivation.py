@@ -186,6 +186,7 @@ def _details(spec: Spec, region: str, account: str, *, data_volume: bool) -> Jso
     granted = policy.for_spec(spec, region, account)
     return {
         "name": spec.cluster.name,
+        "edition": spec.edition,
         "floating_ips": [
             {
                 "private_ip": str(each.private_ip),

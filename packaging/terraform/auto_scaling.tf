@@ -8,12 +8,13 @@ locals {
 
   # What only a new instance can get. The spec is not part of it: `muster apply` changes running nodes.
   # Neither is a data volume's present size or performance; the first ones keep earlier digests the same.
+  # But no volume shrinks, so a size below the first one needs new instances.
   machine = substr(sha256(jsonencode(concat(
     [
       local.image_id, var.instance_type, var.root_volume_gib, var.volume_key_arn, var.key_name, var.cloud_config, sort(var.security_group_ids),
       [
         for each in local.data_volumes :
-        [local.first_volume.size, each.path, local.first_volume.type, local.first_volume.iops, local.first_volume.throughput, each.delete_on_termination]
+        [min(local.first_volume.size, each.size_gib), each.path, local.first_volume.type, local.first_volume.iops, local.first_volume.throughput, each.delete_on_termination]
       ],
     ],
     [for each in local.installs : [local.checksums, local.packages, each.services]],

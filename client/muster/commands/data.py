@@ -60,6 +60,7 @@ def _declare_grow(parser: argparse.ArgumentParser) -> None:
     add("--cluster", required=True, metavar="NAME", help="the cluster's name")
     add("--region", metavar="NAME", help="default: the AWS CLI's")
     add("--size", type=int, metavar="GIB", help="the new size; it cannot be undone")
+    add("--keep-larger", action="store_true", help="accept volumes that are larger than --size")
     add("--iops", type=int, metavar="N", help="the new IOPS")
     add("--throughput", type=int, metavar="MIB", help="the new MiB/s, for gp3")
     add("--type", choices=("gp3", "io1", "io2"), help="the new volume type")

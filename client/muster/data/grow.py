@@ -60,7 +60,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     aws = instances.connect(options, "data grow", "grow-policy.json")
     calls = _OperatorCalls(aws)
     try:
-        changes = list(_plan(_find_volumes(aws, options), wanted))
+        changes = list(_plan(_find_volumes(aws, options), wanted, keep_larger=options.keep_larger))
         requested = [volume_changes.request(calls, change) for change in changes]
         for change, modification in zip(changes, requested, strict=True):
             volume_changes.await_effect(calls, change, modification, lambda: None)
@@ -70,7 +70,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
         problem = error.problem
         raise ClientError(problem.what, why=problem.why, fix=problem.fix) from None
     if not changes:
-        context.say("the data volumes have these values already")
+        context.say("no data volume needs a change")
     elif any("Size" in change.values for change in changes):
         context.say("each node now grows its file system; `muster status` reports a failure")
     return Exit.OK
@@ -97,11 +97,13 @@ def _find_volumes(aws: Aws, options: argparse.Namespace) -> list[Answer]:
     )
 
 
-def _plan(volumes: list[Answer], wanted: Shape) -> Iterator[VolumeChange]:
+def _plan(volumes: list[Answer], given: Shape, *, keep_larger: bool) -> Iterator[VolumeChange]:
     for volume in volumes:
-        volume_id, size = volume["VolumeId"], volume["Size"]
+        volume_id, size, wanted = volume["VolumeId"], volume["Size"], dict(given)
         if wanted.get("Size", size) < size:
-            raise MusterError(VOLUME_SHRINKS(volume=volume_id, size=size, wanted=wanted["Size"]))
+            if not keep_larger:
+                raise MusterError(VOLUME_SHRINKS(volume=volume_id, size=size, wanted=given["Size"]))
+            del wanted["Size"]
         values = {name: value for name, value in wanted.items() if volume.get(name) != value}
         if values:  # with another type, EC2 would reset what the request leaves out
             yield VolumeChange(volume_id, wanted if "VolumeType" in values else values)

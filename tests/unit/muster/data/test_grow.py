@@ -49,6 +49,12 @@ async def test_no_volume_changes_if_one_would_shrink(region):
     assert (await grow("--cluster db --size 30"), list_modified(region)) == (1, [])
 
 
+async def test_larger_volume_keeps_its_size_on_request_and_gets_the_other_values(region):
+    [*region.estate.volumes.values()][4].size = 40
+    assert await grow("--cluster db --size 30 --iops 4000 --keep-larger") == 0
+    assert [(each.size, each.iops) for each in list_modified(region)] == [(30, 4000), (40, 4000)]
+
+
 async def test_mistakes_change_nothing(region):
     for line, code in (
         ("--cluster db", 2),
