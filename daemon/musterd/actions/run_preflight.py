@@ -57,6 +57,16 @@ Found = TypeVar("Found")
 _deadline = ContextVar[float]("deadline")  # of the examination that this task belongs to
 
 
+def list_troubles(state: NodeState) -> Iterator[Problem]:
+    """Yield musterd's own problems, as doctor reports them."""
+    yield from state.disks.faults
+    for topic, trouble in sorted(state.troubles.items()):
+        if topic.kind == "snapshots":  # only status needs them, and older roles may not read them
+            yield trouble.problem.having(Severity.WARNING)
+        elif topic.kind not in {"greet", "preflight"}:
+            yield trouble.problem
+
+
 def examined(state: NodeState) -> tuple[str, ...]:
     """Return the instances to check: the members of a complete cluster, otherwise the founders.
 
@@ -147,14 +157,7 @@ class Examiner:
             own_id=state.own_id,
             own_name=state.own_name,
             spec=spec,
-            troubles=(
-                *state.disks.faults,
-                *(
-                    trouble.problem
-                    for topic, trouble in sorted(state.troubles.items())
-                    if topic.kind not in {"greet", "preflight"}
-                ),
-            ),
+            troubles=tuple(list_troubles(state)),
             facts=state.facts,
             members=tuple(member.name for member in state.members) if state.formed else (),
             configured=tuple(
