@@ -105,7 +105,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
         reports.append(report.strict() if options.strict else report)
         if not options.json:
             context.say(*checking.lines(reports[-1]), *_verdict(reports[-1]))
-            context.say(*_note_advice(report) if options.strict else ())
+            context.say(*_note_advice(reports[-1]) if options.strict else ())
     valid = all(each.valid for each in reports)
     if options.json:
         document = {"schema": SCHEMA, "valid": valid, "files": [*map(_document, reports)]}
@@ -115,7 +115,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
 
 def _note_advice(report: "Report") -> list[str]:
     editions = [each.first_edition for each in report.problems if report.is_advice(each)]
-    if not editions:
+    if not (editions and report.valid):
         return []
     return [
         f"  note: these warnings fail --strict only with edition = {max(editions)} in [cluster]"
