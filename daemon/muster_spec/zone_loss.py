@@ -93,8 +93,7 @@ class Verdict:
     """The verdict on the loss of one zone; on that of any zone if `zone` is "".
 
     A cluster can survive with a gap in its path to the APIs, if its failover calls none, and with
-    units whose local files stay behind, because many need none. A finding of a later edition is
-    listed, but does not decide either.
+    units whose local files stay behind, because many need none.
     """
 
     zone: str
@@ -156,7 +155,6 @@ def _verdict(spec: Spec, layout: Layout, zone: str) -> Verdict:
         for gap in gaps
         if (gap.need is not Need.API or calls_api)
         and gap.problem.code != messages.LOCAL_FILES_STAY.code
-        and gap.problem.first_edition <= spec.edition
     ]
     if any(gap.is_known for gap in deciding):
         return Verdict(zone, Survival.NO, gaps)

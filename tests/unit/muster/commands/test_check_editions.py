@@ -26,18 +26,13 @@ def severities(report):
     return {each["code"]: each["severity"] for each in report["problems"]}
 
 
-@pytest.mark.parametrize(
-    ("edition", "severity", "survives"),
-    [(4, "warning", "yes"), (None, "warning", "no"), (5, "error", "no")],
-)
-def test_guess_about_a_directory_fails_only_a_spec_that_names_edition_5(
-    check, edition, severity, survives
-):
+@pytest.mark.parametrize(("edition", "severity"), [(4, "warning"), (None, "warning"), (5, "error")])
+def test_guess_about_a_directory_fails_only_a_spec_that_names_edition_5(check, edition, severity):
     report = check(service(ON_EFS, "systemd:jenkins", edition), "--strict", "--zones=a,b,c")
     assert severities(report)["storage-usual-directory-stays"] == severity
     assert report["valid"] == (severity == "warning")
     assert {each["first_edition"] for each in report["problems"]} == {5}
-    assert {each["survives"] for each in report["zones"]} == {survives}
+    assert {each["survives"] for each in report["zones"]} == {"no"}
 
 
 def test_guess_does_not_excuse_another_gap_in_the_loss_of_a_zone(check):
