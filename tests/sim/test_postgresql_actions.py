@@ -7,7 +7,7 @@ import pytest
 from muster_agent import ocf
 from muster_agent.postgresql import configuration, primary, storage
 from muster_agent.postgresql.jobs import Task
-from muster_agent.postgresql.pacemaker import HOLDING, NEVER, OVERRIDE, UNUSABLE
+from muster_agent.postgresql.pacemaker import HOLDING, NEVER, OVERRIDE, REPLICA, UNUSABLE
 from muster_agent.postgresql.rules import Voters
 from muster_common.pacemaker.attributes import WAL_END
 from muster_sim.postgresql.node import SimServer, patched
@@ -78,7 +78,41 @@ def test_stop_kills_a_frozen_primary(scene):
     assert (scene.act("a", "stop"), scene.a.postmaster) == (ocf.SUCCESS, None)
 
 
+@halted
+def test_monitor_that_gets_an_answer_again_spares_the_primary_a_kill(scene):
+    scene["a"].markers.mark_failed()
+    scene.act("a", "monitor")
+    scene.act("a", "demote")
+    assert scene.a.database.state == "shut down"
+
+
+@halted
+def test_repeated_start_leaves_a_primary_alone(scene):
+    scene.act("a", "start")
+    assert not scene["a"].markers.job(Task.JOIN).is_running
+
+
+@halted
+def test_standby_that_starts_does_not_count_as_a_copy(scene):
+    scene.act("b", "stop")
+    scene.act("b", "start")
+    scene["b"].markers.job(Task.JOIN).stop()
+    assert read_attribute(scene, "b", REPLICA) == "copying"
+
+
 # --- the monitor ---
+
+
+@pytest.mark.parametrize("state", ["open", "closed", "other port"])
+@halted
+def test_probe_starts_no_job(scene, state):
+    scene["b"].markers.mark_joining()
+    if state == "closed":
+        begin_batch(scene)
+        restart_closed(scene, "b")
+    with patched([(SimServer, "running_port", 1 if state == "other port" else None)]):
+        scene.act("b", "monitor", is_probe=True)
+    assert not any(job.is_alive for job in scene.b.jobs.values())
 
 
 @pytest.mark.parametrize("by", ["probe", "job"])
@@ -156,7 +190,8 @@ def test_demotion_ends_only_once_the_server_can_write_no_more(scene, seconds):
     once(scene, lambda: server.status == "stopping", lambda: setattr(server, "is_frozen", True))
     scene.kernel.later(seconds, server.thaw)
     assert scene.act("a", "demote") == ocf.SUCCESS
-    assert scene.a.database.state == "shut down" if seconds == 5 else scene.a.postmaster is None
+    assert (scene.a.database.state == "shut down") == (seconds == 5)
+    assert seconds == 5 or scene.a.postmaster is None
 
 
 @halted
@@ -165,6 +200,16 @@ def test_demoted_server_that_hangs_after_its_last_checkpoint_returns_as_a_standb
     server.end = lambda why, end=server.end: end(why) if why == "killed" else None
     scene.act("a", "demote")
     scene.wait(lambda: scene.a.postmaster not in {None, server})
+
+
+@halted
+def test_primary_without_two_standbys_gets_the_time_for_its_last_checkpoint(scene):
+    scene["c"].stop(10)
+    server = scene.a.postmaster
+    once(scene, lambda: server.status == "stopping", lambda: setattr(server, "is_frozen", True))
+    scene.kernel.later(25, server.thaw)
+    scene.act("a", "demote")
+    assert scene.a.database.state == "shut down"
 
 
 @halted
@@ -228,7 +273,9 @@ def test_promotion_fails_while_the_server_is_in_recovery(scene):
 @halted
 def test_new_primary_archives_waits_for_its_voter_and_bars_the_former_one(scene):
     crash(scene, "a")
+    publish(scene, "b", WAL_END, "1 2 3")
     assert scene.act("b", "promote") == ocf.SUCCESS
+    assert read_attribute(scene, "b", WAL_END) is None
     assert (scene["b"].run / "elected").exists()
     assert (scene.b.postmaster.voters, scene.cluster.cib.scores["a"]) == ('ANY 1 ("c")', NEVER)
     assert scene.record.floor.lsn >= scene.world.commits[-1][0]

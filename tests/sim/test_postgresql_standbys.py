@@ -1,6 +1,7 @@
 """When a PostgreSQL standby may delete its data, stand for election, or restart for settings."""
 
 from dataclasses import replace
+from functools import partial
 from types import SimpleNamespace
 
 import pytest
@@ -8,7 +9,7 @@ import pytest
 from muster_agent import ocf
 from muster_agent.postgresql import primary, startup, storage, trial, tuning
 from muster_agent.postgresql.jobs import Task
-from muster_agent.postgresql.pacemaker import HOLDING, NEVER
+from muster_agent.postgresql.pacemaker import HOLDING, NEVER, REPLICA
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rebuild import Rebuild
 from muster_agent.postgresql.rules import Voters
@@ -48,6 +49,17 @@ def test_data_stays_after_a_loss_during_its_shutdown(scene, loss):
 
     once(scene, has_stopped(scene, "c"), lose)
     assert not copy_on_a_full_volume(scene, "c")
+
+
+@halted
+def test_standby_keeps_its_data_while_the_other_is_being_rewound(scene):
+    def rewind():
+        server = scene["c"]
+        Rebuild(server, partial(server.pacemaker.publish, REPLICA)).rewind(scene.record)
+
+    scene["c"].markers.job(Task.JOIN).start(rewind)
+    scene.kernel.sleep(5)
+    assert not copy_on_a_full_volume(scene, "b")
 
 
 @halted

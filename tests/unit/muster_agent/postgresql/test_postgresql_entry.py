@@ -50,3 +50,8 @@ def test_stop_that_could_not_end_the_server_fails(act, monkeypatch):
 
     monkeypatch.setattr(Server, "kill", refuse)
     assert act("stop") == ocf.ERR_GENERIC
+
+
+def test_commit_needs_two_copies_by_default(act, monkeypatch):
+    monkeypatch.setattr(Instance, "start", lambda instance: instance._server.options.min_copies)
+    assert act("start") == 2

@@ -74,6 +74,12 @@ def test_voter_withdraws_its_override_and_its_published_position(db):
     assert not db.attributes["a"][f"{WAL_END}db"]
 
 
+def test_standby_that_replays_its_own_wal_is_not_judged_yet(db):
+    db.states["a"] = State("7", False, None, Position(3, 1))
+    assert keeps_usable_data(db)
+    assert db.server.is_running
+
+
 def test_standby_counts_as_a_copy_only_once_it_votes(db):
     db.answers["pg_stat_wal_receiver"] = [["1"]]
     db.change_record(voters=Voters.of("c"))
@@ -220,6 +226,21 @@ def test_server_that_fails_after_a_rewind_is_not_rewound_again(db):
     db.before("pg_rewind", lambda: db.fail("pg_ctl start"))
     keeps_usable_data(db, 2)
     assert len(db.find("pg_rewind")) == 1
+
+
+def test_server_that_lacks_a_tablespaces_location_gets_that_and_no_copy(db):
+    db.running.clear()
+    db.outputs["journalctl"] = f'FATAL:  directory "{db.root}/space" does not exist\n{DAMAGE}'
+    db.fail("pg_ctl start")
+    assert keeps_usable_data(db, 2)
+    assert (db.root / "space").exists()
+
+
+def test_data_stays_usable_while_pg_rewind_could_not_connect(db):
+    reach(db, 1, FORK + 1)
+    db.answers["current_database"][0][1] = "walsender"
+    db.fail("pg_rewind")
+    assert keeps_usable_data(db)
 
 
 def test_server_that_fails_without_a_primary_is_not_rewound(db):

@@ -18,7 +18,9 @@ pytestmark = pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
 
 
 def wait_for(wanted):
+    deadline = time.monotonic() + 60  # before any program here ends by itself
     while not wanted():
+        assert time.monotonic() < deadline
         time.sleep(0.01)
 
 
@@ -33,7 +35,7 @@ def has_ended(pid):
 def started(tmp_path):
     """Yield a job that waits for a program, and that program's pid."""
     job, pid = Job(tmp_path / "job.lock"), tmp_path / "pid"
-    job.start(lambda: subprocess.run(["sh", "-c", f"echo $$ > {pid}; exec sleep 60"], check=False))
+    job.start(lambda: subprocess.run(["sh", "-c", f"echo $$ > {pid}; exec sleep 900"], check=False))
     wait_for(lambda: pid.exists() and pid.read_text())
     yield job, int(pid.read_text())
     job.stop()
@@ -155,3 +157,10 @@ def test_job_is_stopped_although_it_has_no_group_yet(tmp_path):
     (witness := tmp_path / "witness").hardlink_to(job.lock)  # a stop deletes the lock file
     job.stop()
     assert not Job(witness).is_running
+
+
+def test_stop_spares_a_process_that_has_reused_the_jobs_pid(tmp_path, monkeypatch):
+    monkeypatch.setattr(os, "killpg", lambda *_: pytest.fail("it has sent a signal"))
+    (lock := tmp_path / "job.lock").write_text(str(os.getpid()))
+    Job(lock).stop()
+    assert not lock.exists()

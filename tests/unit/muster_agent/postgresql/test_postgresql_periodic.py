@@ -7,9 +7,11 @@ from dataclasses import replace
 import pytest
 
 from muster_agent.postgresql import primary, secret, slots, upkeep
+from muster_agent.postgresql.pacemaker import REPLICA
 from muster_agent.postgresql.rules import Position
 from muster_agent.postgresql.server import State
 from muster_agent.postgresql.timelines import name_history
+from muster_common.messages import postgresql as messages
 from played_pgbackrest import fork
 
 
@@ -18,6 +20,14 @@ def test_primary_takes_no_backup_into_the_archive_of_another_database(db):
     db.fail("stanza-create")
     assert not primary.back_up(db.server)
     assert not db.repository.list_calls("backup")
+    primary.update_voters(db.server)
+    assert messages.ARCHIVE_FAILED.code in db.attributes["a"].get(f"{REPLICA}db", "")
+
+
+def test_backup_follows_a_checkpoint_and_uses_the_current_retention(db):
+    primary.back_up(replace(db.server, options=replace(db.server.options, archive_retention=9)))
+    assert db.has_sequence("CHECKPOINT", "stanza-create")
+    assert "retention-full=9\n" in (db.server.run / "pgbackrest.conf").read_text()
 
 
 def test_primary_takes_no_backup_without_a_record(db):

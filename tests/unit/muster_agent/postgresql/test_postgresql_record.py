@@ -63,3 +63,13 @@ def test_cib_counts_only_with_corosyncs_quorum(monkeypatch, quorate):
     monkeypatch.setattr(cluster, "membership", lambda: ring)
     view = AGENT.read()
     assert view.is_quorate() == view.is_settled() == bool(quorate)
+
+
+@pytest.mark.parametrize(("expected", "is_settled"), [("member", False), ("down", True)])
+def test_absent_member_is_unheard_and_awaited_until_it_is_fenced(monkeypatch, expected, is_settled):
+    cib = f"""<cib><configuration><nodes><node id="2" uname="b"/></nodes></configuration>
+    <status><node_state id="2" join="down" expected="{expected}"/></status></cib>"""
+    monkeypatch.setattr(pacemaker.TOOLS, "_run", lambda *_, **__: RunResult(0, cib, ""))
+    monkeypatch.setattr(cluster, "membership", lambda: SimpleNamespace(quorate=True, votes={1: 1}))
+    view = AGENT.read()
+    assert (view.online, view.is_settled()) == ([], is_settled)
