@@ -15,6 +15,7 @@ from muster_supervisor.duties.drill_data import DrillData
 from muster_supervisor.duties.expiry import ExpiryWatch
 from muster_supervisor.duties.growth import GrowthWatch
 from muster_supervisor.duties.logs import LogRequests
+from muster_supervisor.duties.offline_refusals import OfflineRefusals
 from muster_supervisor.duties.readiness import ReadinessWatch
 from muster_supervisor.duties.refusals import RefusalWatch
 from muster_supervisor.duties.retries import Retrier
@@ -32,6 +33,7 @@ DUTIES: Sequence[Callable[[Host], Duty]] = (
     SpaceWatch,
     ExpiryWatch,
     Retrier,
+    OfflineRefusals,
     DrillKill,
     DrillData,
     StoreQueries,

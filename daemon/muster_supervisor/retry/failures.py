@@ -14,7 +14,7 @@ from muster_common.safety import activity, holds
 from muster_common.safety.holds import Action
 
 _ATTRIBUTE = re.compile(r"(fail-count|last-failure)-(.+)#(.+)_([0-9]+)")
-_UNTIL_CLEANUP = {"block", "stop", "standby", "fence"}  # values of on-fail
+UNTIL_CLEANUP = {"block", "stop", "standby", "fence"}  # values of on-fail
 _AFFECTS_NODE = {"standby", "fence"}
 _DEGRADED = {"190", "191"}  # exit codes that Pacemaker shows, but treats as success
 _PROBE_RESULTS = {"0", "7", "8"}
@@ -180,7 +180,7 @@ def _hold(
     if any(each.action == "stop" for each in counted):
         return Outlook.FAILED_STOP
     if any(
-        _UNTIL_CLEANUP & configuration.on_fail(e.resource, e.action, e.interval) for e in counted
+        UNTIL_CLEANUP & configuration.on_fail(e.resource, e.action, e.interval) for e in counted
     ):
         return Outlook.ON_FAIL
     names = {each.resource for each in records}.union(each.id for each in instances)
