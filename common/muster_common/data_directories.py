@@ -8,7 +8,7 @@ from pathlib import Path, PurePosixPath
 
 AGENT, AGENT_FILE = "ocf:muster:data", "/usr/lib/ocf/resource.d/muster/data"
 COPY_SUFFIX = "-copy"  # after the id of a directory's bind mount, that of this agent's primitive
-STRICT_EDITION = 5  # from then on, the suspicion of a loss suffices to refuse a start
+STRICT_EDITION = 5  # from then on, the suspicion of a loss suffices for a refusal
 MOUNT_AGENT = "ocf:heartbeat:Filesystem"
 MOUNTS = "/mnt/muster"  # each shared disk or EFS file system is mounted below it, by its name
 OWN_PREFIX = ".muster-"  # of muster's own files on a store

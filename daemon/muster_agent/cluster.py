@@ -1,6 +1,6 @@
 """Queries the local cluster, since Pacemaker passes little to its agents."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
@@ -29,21 +29,25 @@ def disabled() -> bool:
 
 def last_candidate() -> bool:
     """Return True if every other node is unavailable, or has failed to start the resource."""
-    return (root := _status()) is not None and _list_candidates(root) == {_node()}
+    return (root := _status()) is not None and _list_candidates(root, [ocf.resource()]) == {_node()}
 
 
-def other_candidates() -> set[str]:
-    """Return the other available nodes that have neither failed to start it, nor lack anything."""
+def other_candidates(primitives: Collection[str]) -> set[str]:
+    """Return the other nodes that no ban, failed start or lack keeps from any of the primitives."""
     from muster_common.model import unit_reports
     from muster_common.pacemaker import crm_mon
 
     if (root := _status()) is None:
         return set()
     lacks = unit_reports.parse_values(crm_mon.attribute_values(root, LACKS))
-    return _list_candidates(root) - {_node(), *(x.node for x in lacks if x.unit == ocf.resource())}
+    resources = (each for each in crm_mon.resources(root) if each.id in primitives)
+    names = {*primitives, *(parent.id for each in resources for parent in each.parents)}
+    banned = {each.node for each in crm_mon.bans(root) if each.is_total and each.resource in names}
+    lacking = {each.node for each in lacks if each.unit in names}
+    return _list_candidates(root, primitives) - {_node()} - banned - lacking
 
 
-def _list_candidates(root: "Element") -> set[str]:
+def _list_candidates(root: "Element", primitives: Collection[str]) -> set[str]:
     # Imported here: only a failed start needs them.
     from muster_common.pacemaker import crm_mon, failed_actions
 
@@ -52,8 +56,8 @@ def _list_candidates(root: "Element") -> set[str]:
         for node in crm_mon.nodes(root)
         if node.online and not (node.standby or node.maintenance or node.unclean or node.shutdown)
     }
-    start = f"{ocf.resource()}_start_0"
-    failed = {each.node for each in failed_actions.read(root) if each.op_key == start}
+    starts = {f"{name}_start_0" for name in primitives}
+    failed = {each.node for each in failed_actions.read(root) if each.op_key in starts}
     return available - failed
 
 

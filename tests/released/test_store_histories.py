@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 
 import releases
+from muster_common.messages.data import FILES_DIFFER
 from store_histories import History, clear, read_files
 
 pytestmark = [
@@ -27,6 +28,10 @@ SEEDS, ROUNDS = int(os.environ.get("MUSTER_HISTORIES", "60")), 6
 # The only starts that a release has accepted and that may be refused today.
 LOSS = "the release started the service without the files that it had written"
 BLANK = "the place is blank and the former one is gone, so nothing shows that it was empty too"
+UNRELATED = (
+    "the files were moved after a stop by 0.4.0, which notes no names, and none of them is in the"
+    " image: that looks like a mistyped path to another service's files"
+)
 REPLACING = {"attach_blank_volume", "copy_to_a_volume_without_records", "move_to_another_path"}
 
 
@@ -74,7 +79,7 @@ def start(history, agent, service):
     return code if status else read_files(history.place(service))
 
 
-def judge(history, service, old, new):
+def judge(history, service, old, new, was_stopped_by):
     """Return what a start has shown, or None if today's result is wrong."""
 
     def loses(result):
@@ -87,13 +92,18 @@ def judge(history, service, old, new):
         return "only today's accepts" if is_deleted or not loses(new) else None
     if isinstance(old, str):
         return "both refuse"
-    is_blank = not service.files and history.log[-1] in REPLACING
-    return LOSS if loses(old) else BLANK if is_blank else None
+    if loses(old):
+        return LOSS
+    if not service.files:
+        return BLANK if history.log[-1] in REPLACING else None
+    is_moved = history.log[-1] in {*REPLACING, "copy_to_another_path"} and was_stopped_by == "0.4.0"
+    is_unrelated = service.files.keys().isdisjoint(read_files(service.directory))
+    return UNRELATED if is_moved and is_unrelated and new == FILES_DIFFER.code else None
 
 
-def live(history, older, today):
+def live(history, release, older, today):
     """Yield the verdict of each start, with both results."""
-    upgrade = history.random.randrange(ROUNDS)
+    upgrade, was_stopped_by = history.random.randrange(ROUNDS), None
     for number in range(ROUNDS):
         is_upgraded = number >= upgrade and history.random.random() < 0.8
         agent, other = (today, older) if is_upgraded else (older, today)
@@ -102,7 +112,7 @@ def live(history, older, today):
             with undone(history):
                 results = {other: start(history, other, service)}
             results[agent] = start(history, agent, service)
-            verdict = judge(history, service, results[older], results[today])
+            verdict = judge(history, service, results[older], results[today], was_stopped_by)
             yield verdict, results[older], results[today]
             if isinstance(results[agent], str) or isinstance(results[today], str):
                 return
@@ -110,7 +120,8 @@ def live(history, older, today):
         for service in history.services:
             history.work(service)
         # A package is installed while the service runs.
-        history.end(today if number + 1 == upgrade else agent)
+        history.end(agent := today if number + 1 == upgrade else agent)
+        was_stopped_by = release if agent is older else None
 
 
 @pytest.mark.parametrize(("release", "edition"), [("0.4.0", 4), ("0.5.0", 4), ("0.5.0", 5)])
@@ -121,7 +132,7 @@ def test_start_that_a_release_accepts_is_accepted(memory, release, edition):
         for seed in range(SEEDS):
             clear(memory / "store")
             history = History(memory / str(seed), memory / "store", seed, edition)
-            for verdict, *results in live(history, older, today):
+            for verdict, *results in live(history, release, older, today):
                 verdicts[verdict] += 1
                 if verdict is None:
                     old, new = (x if isinstance(x, str) else f"{len(x)} files" for x in results)

@@ -9,10 +9,10 @@ from enum import StrEnum
 from typing import NamedTuple
 from urllib.parse import quote, unquote
 
+from muster_common.data_directories import STRICT_EDITION
 from muster_common.pacemaker.attributes import LOCAL_DATA
 
 _LONGEST_TIME = 12  # digits
-_STRICT_EDITION = 5
 
 
 class Cause(StrEnum):
@@ -86,13 +86,13 @@ class SeverityRule(NamedTuple):
     Readers apply it too: the report's node may be offline, or have release 0.5.0.
     """
 
-    edition: int = _STRICT_EDITION
+    edition: int = STRICT_EDITION
     data_users: frozenset[str] = frozenset()
 
     @property
     def is_strict(self) -> bool:
         """Whether the edition lets a mere doubt about a service's files stop planned work."""
-        return self.edition >= _STRICT_EDITION
+        return self.edition >= STRICT_EDITION
 
     def apply(self, marks: Iterable[LocalData]) -> tuple[LocalData, ...]:
         """Return the reports with their severity in this cluster."""

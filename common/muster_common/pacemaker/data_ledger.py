@@ -68,6 +68,7 @@ class LedgerEntry:
         names: a sample of its entries, hashed; empty if it had none.
         has_data: False only with proof that it was never used, or after it was given up.
         is_given_up: it no longer follows its service, or is about to be pruned.
+        earlier_names: the sample that `names` has replaced, by which a backup is recognized.
     """
 
     directory: str
@@ -79,6 +80,7 @@ class LedgerEntry:
     has_data: bool = True
     requests: tuple[FreshStart, ...] = ()
     is_given_up: bool = False
+    earlier_names: tuple[str, ...] = ()
 
     @property
     def where(self) -> str:
@@ -137,6 +139,7 @@ def read(cib: Element) -> dict[str, LedgerEntry]:
                 values["has_data"],
                 tuple(FreshStart(*each) for each in values["requests"]),
                 values["is_given_up"],
+                tuple(values.get("earlier_names", ())),
             )
     return entries
 
@@ -179,7 +182,8 @@ def to_element(*entries: LedgerEntry) -> Element:
     properties = Element("cluster_property_set", id=DATA_LEDGER)
     for entry in entries:
         name = f"{DATA_LEDGER}-{hashlib.sha256(entry.directory.encode()).hexdigest()[:16]}"
-        value = json.dumps(asdict(entry), separators=(",", ":"))
+        values = {key: x for key, x in asdict(entry).items() if x or key != "earlier_names"}
+        value = json.dumps(values, separators=(",", ":"))
         SubElement(properties, "nvpair", id=name, name=name, value=value)
     return properties
 

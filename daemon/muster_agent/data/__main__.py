@@ -3,6 +3,7 @@
 import signal
 import sys
 import time
+from contextlib import suppress
 from pathlib import Path
 
 from muster_agent import ocf
@@ -56,6 +57,7 @@ def _change(action: str, started: Path) -> int:
     from muster_common.messages.data import PREPARATION_FAILED
 
     device, deadline = ocf.parameter("device"), time.monotonic() + ocf.seconds("timeout", 60)
+    isolated = started.with_suffix(".isolated")
     try:
         if action == "stop":
             if device:
@@ -73,6 +75,7 @@ def _change(action: str, started: Path) -> int:
             _register_unmount_helper()
         started.parent.mkdir(exist_ok=True)
         started.touch()
+        isolated.unlink(missing_ok=True)
     except (AgentError, OSError) as error:
         problem = (
             error.problem
@@ -80,16 +83,22 @@ def _change(action: str, started: Path) -> int:
             else PREPARATION_FAILED(what=device or ocf.parameter("directory"), why=error)
         )
         ocf.report(problem.sentence, problem.code, problem.fix)
-        return _isolate(error, problem) if action == "start" and not device else ocf.ERR_GENERIC
+        is_directory = action == "start" and not device
+        return _isolate(error, problem, isolated) if is_directory else ocf.ERR_GENERIC
     return ocf.SUCCESS
 
 
-def _isolate(error: Exception, problem: "Problem") -> int:
+def _isolate(error: Exception, problem: "Problem", isolated: Path) -> int:
     from muster_agent.data import directory, isolation, record
 
     signal.alarm(_PATIENCE)
     is_of_store = isinstance(error, directory.StoreRefusalError | record.DamagedError)
-    return isolation.isolate(_create_directory().binding, problem, is_of_store=is_of_store)
+    must_stay = is_of_store or isolated.exists()  # a retry must disturb nothing
+    status = isolation.isolate(_create_directory().binding, problem, must_stay=must_stay)
+    if status == ocf.ERR_CONFIGURED:
+        with suppress(OSError):
+            isolated.touch()
+    return status
 
 
 def _register_unmount_helper() -> None:

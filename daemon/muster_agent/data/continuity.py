@@ -38,6 +38,16 @@ def is_entry_unused(entry: LedgerEntry) -> bool:
     return known is not None and bool(known.image or not entry.names) and is_unused(root, known)
 
 
+def is_drained(store: str, place: str) -> bool:
+    """Return True if this node has the store mounted, and sees a recorded directory empty."""
+    known = record.read(record.file_of(root := Path(store).resolve(), place))
+    return (
+        known is not None
+        and known.folder(root).is_dir()
+        and not list_entries(known.folder(root), 1)
+    )
+
+
 @dataclass(frozen=True)
 class Continuity:
     """One directory, before its start.
@@ -117,7 +127,7 @@ class Continuity:
         """A member with 0.4.0 writes a record for a new place, but does not update the ledger."""
         if self.known is None or self.known.directory or not self.known.is_complete:
             return False
-        if entry.store != self.binding.store:
+        if entry.store != self.binding.store or self.known.cluster != self.binding.cluster:
             return False
         if not any(each.path == entry.place and each.directory for each in self._records):
             return False
@@ -129,11 +139,11 @@ class Continuity:
         return record.read_all(self._root)
 
     def _has_lost_files(self, known: Record) -> bool:
-        """A directory that became empty under its running service has not."""
+        """A directory that became empty under its running service has not, except on request."""
         entry = self._entry
         if known.has_files is False:  # a copy of the store from before its first file
             return entry is not None and entry.is_at(self.binding) and bool(entry.names)
-        return known.has_files == AT_STOP
+        return known.has_files == AT_STOP or self.is_requested()
 
     def _is_own(self, known: Record) -> bool:
         if known.directory:
@@ -160,21 +170,37 @@ class Continuity:
         return (each for each in self._records if each.is_complete and each.cluster in clusters)
 
     def _has_data(self, known: Record) -> bool:
-        return not (is_unused(self._root, known) or self._is_drained(known.folder(self._root)))
+        return not (
+            is_unused(self._root, known)
+            or self._is_drained(self.binding.store, known.path, [self._local_names])
+        )
 
-    def _is_drained(self, folder: Path) -> bool:
-        return not self.is_strict and folder.is_dir() and not list_entries(folder, 1)
+    def _is_drained(self, store: str, place: str, references: Collection[Names]) -> bool:
+        """Its files may also have been moved or restored to a place that nothing mounts."""
+        return not self.is_strict and is_drained(store, place) and not self._search(references)
+
+    def _is_renamed(self, entry: LedgerEntry, references: Collection[Names]) -> bool:
+        """The names of a spool change, so they cannot show that these are its files."""
+        if self.is_strict or self.known is not None or not self._names:
+            return False
+        former = (each for each in self._records if each.path == entry.place)
+        is_gone = any(not each.folder(self._root).exists() for each in former)
+        return is_gone and not self._suggest(references)
 
     def _find_former(self) -> tuple[str, list[Names]] | None:
         """Return where the directory has had data, and what is known of its names."""
         if (entry := self._entry) is not None:
             if not entry.has_data or is_entry_unused(entry):
                 return None
+            samples = [Names(entry.names), Names(entry.earlier_names)]
             if entry.is_at(self.binding):
-                return _REPLACED, [frozenset(entry.names)]
-            if self._is_drained(folder := Path(entry.store, entry.place.lstrip("/"))):
+                return _REPLACED, samples
+            if self._is_drained(entry.store, entry.place, samples) or self._is_renamed(
+                entry, samples
+            ):
                 return None
-            return entry.where, [frozenset(entry.names), likeness.read_names(folder)]
+            present = likeness.read_names(Path(entry.store, entry.place.lstrip("/")))
+            return entry.where, [*samples, present]
         for each in self._list_complete():
             if (each.directory or each.path) == self.binding.directory and self._has_data(each):
                 where = data_ledger.describe(self.binding.store, each.path)
@@ -222,7 +248,10 @@ class Continuity:
                 return self._describe(messages.PATH_HAS_PART, found=part)
             if closer := self._find_closer(references):
                 return self._describe(messages.PATH_BESIDE_FILES, found=closer)
-            has_own_files = self.has_run and self.known is None and bool(self._local_names)
+            is_first_use = self.known is None and not (
+                self._entry and self._is_renamed(self._entry, references)
+            )
+            has_own_files = self.has_run and is_first_use and bool(self._local_names)
             if has_own_files and not likeness.score(self._names, references):
                 return self._describe(messages.FILES_DIFFER, former=_OWN_DISK)
             return None

@@ -97,7 +97,7 @@ class Directory:
             self._note_use(known)
             known.accounts = owners.merge_accounts(known)
             has_files = self._has_files or disabled_data.had_files(self.binding.directory)
-            if has_files and not self.binding.may_be_empty and _is_strict(self._try_cib()):
+            if has_files and not self.binding.may_be_empty and is_strict(self._try_cib()):
                 known.has_files = AT_STOP
             is_noted = asdict(known) == stored or self._try_save(known)
         entry = data_ledger.read(self.read_cib()).get(self.binding.directory)
@@ -128,7 +128,8 @@ class Directory:
         cib = self.read_cib()
         start = replace(self._examine(known, cib), ledger=data_ledger.read_with_running(cib))
         if needs_files and known is not None:
-            known.has_files = AT_STOP if known.has_files else False
+            is_likely = known.has_files is None and data_directories.list_entries(self._local, 1)
+            known.has_files = AT_STOP if known.has_files or is_likely else False
         objection = start.find_objection()
         if self._target == self._root and not self._has_files and known is None:
             return objection or self._unusable("the file system is empty").problem
@@ -210,7 +211,7 @@ class Directory:
     def _examine(self, known: Record | None, cib: Element) -> Continuity:
         entries, configured = data_ledger.read(cib), data_ledger.read_bindings(cib).values()
         has_run = len(cib) > 0 and bool(self.last_node())
-        return Continuity(self.binding, known, entries, configured, has_run, _is_strict(cib))
+        return Continuity(self.binding, known, entries, configured, has_run, is_strict(cib))
 
     def _require_continuity(
         self, known: Record | None, *, is_mounted: bool = False
@@ -315,7 +316,8 @@ class Directory:
         )
 
 
-def _is_strict(cib: Element) -> bool:
+def is_strict(cib: Element) -> bool:
+    """Return True if the cluster's edition also refuses where a loss is only suspected."""
     return cib_reader.stored_edition(cib) >= data_directories.STRICT_EDITION
 
 

@@ -20,27 +20,47 @@ from muster_common.pacemaker.data_ledger import Binding
 _TIMEOUT = 10.0  # seconds
 
 
-def isolate(binding: Binding, problem: Problem, *, is_of_store: bool) -> int:
-    """Return the exit status of a failed start; `is_of_store` if it would fail on any node."""
+def isolate(binding: Binding, problem: Problem, *, must_stay: bool) -> int:
+    """Return the exit status of a failed start; with `must_stay`, no other node is tried."""
     try:
         cib = pcs_patch.parse(history.query())
     except (OSError, SyntaxError):
         return ocf.ERR_GENERIC
-    on_store = (x for x in data_ledger.read_bindings(cib).values() if x.store == binding.store)
-    others = {name for each in on_store for name in each.users} - set(binding.users)
-    if not others or (not is_of_store and _could_move_help(binding, problem, others, cib)):
+    tied = _list_tied(binding, cib)
+    others = {name for each in tied.values() for name in each.users} - set(binding.users)
+    if not others:
         return ocf.ERR_GENERIC
+    if not must_stay:
+        candidates = cluster.other_candidates({*tied, *others, *binding.users})
+        if _could_move_help(
+            binding, problem, candidates, have_others_run=bool(history.last_node(cib, others))
+        ):
+            return ocf.ERR_GENERIC
     with suppress(OSError):
         _move_to_end(cib, ocf.resource())
     return ocf.ERR_CONFIGURED  # stops it on all nodes, so the group has no reason to leave
 
 
-def _could_move_help(binding: Binding, problem: Problem, others: set[str], cib: Element) -> bool:
-    candidates = cluster.other_candidates()
+def _list_tied(binding: Binding, cib: Element) -> dict[str, Binding]:
+    """Return the directories that move with this one: a service ties its stores together."""
+    bindings, tied = data_ledger.read_bindings(cib), {ocf.resource(): binding}
+    while more := {
+        name: each
+        for name, each in bindings.items()
+        if name not in tied
+        if any(x.store == each.store or set(x.users) & set(each.users) for x in tied.values())
+    }:
+        tied |= more
+    return tied
+
+
+def _could_move_help(
+    binding: Binding, problem: Problem, candidates: set[str], *, have_others_run: bool
+) -> bool:
     if problem.code == messages.DIRECTORY_ELSEWHERE.code:
         return problem.params["node"] in candidates
     # A first copy reads the same image on every node, and writes to the same store.
-    return bool(candidates) and (_is_on_store(binding) or not history.last_node(cib, others))
+    return bool(candidates) and (_is_on_store(binding) or not have_others_run)
 
 
 def _is_on_store(binding: Binding) -> bool:

@@ -34,6 +34,7 @@ def derive_entry(binding: Binding, known: Record, cib: Element) -> LedgerEntry:
     if old is not None and old.is_at(binding) and not any(each.at for each in new):
         is_still_alike = 2 * len(names.intersection(old.names)) >= len(sample)
         sample = old.names if is_still_alike else sample
+        entry = replace(entry, earlier_names=old.earlier_names if is_still_alike else old.names)
     return replace(entry, names=sample, requests=(*spent, *new))
 
 

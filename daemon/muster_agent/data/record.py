@@ -59,7 +59,9 @@ class Record:
         atomic_files.replace(file_of(store, self.path), json.dumps(asdict(self)).encode(), 0o600)
 
 
-file_of = record_file
+def file_of(store: Path, path: str) -> Path:
+    """Return the file of a directory's record."""
+    return record_file(store, path)
 
 
 def read(file: Path) -> Record | None:

@@ -139,9 +139,12 @@ class Survey:
 
     def _of_directory(self, need: Need) -> Iterator[tuple[Lack, str]]:
         directory, mounted = need.options.get("directory"), read_mounted(self._paths)
-        if not directory or os.path.realpath(need.options.get("store", "")) in mounted:
-            return  # do not touch a disk that the cluster moves
+        if not directory:
+            return
         points, fstab = sorted(map(Path, mounted)), self._paths.below("/etc/fstab")
+        if os.path.realpath(need.options.get("store", "")) in mounted:
+            yield from ((Lack.OTHER_MOUNT, x) for x in data_directories.in_fstab(fstab, directory))
+            return  # do not touch a disk that the cluster moves
         self.watched.add(Path(directory))
         with suppress(PermissionError):  # the sandbox hides it
             if problem := mount_points.find_obstacle(need.resource, directory, points, fstab):

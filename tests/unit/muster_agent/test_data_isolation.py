@@ -13,12 +13,12 @@ from muster_common.pacemaker.attributes import LACKS
 STAYS, MOVES = (ocf.ERR_CONFIGURED, True), (ocf.ERR_GENERIC, False)
 
 
-def describe_status(lacks="", failed="", standby="false"):
+def describe_status(lacks="", failed="", standby="false", banned=""):
     return f"""<crm_mon><nodes><node name="a" online="true"/>
     <node name="b" online="true" standby="{standby}"/></nodes>
     <node_attributes><node name="b"><attribute name="{LACKS}" value="{lacks}"/></node>
     </node_attributes><failures><failure op_key="{failed}_start_0" node="b"/></failures>
-    </crm_mon>"""
+    <bans><ban resource="{banned}" node="b" weight="-1000000"/></bans></crm_mon>"""
 
 
 @pytest.fixture
@@ -60,6 +60,8 @@ def test_damaged_record_moves_no_other_service(node):
         ({}, MOVES),
         ({"lacks": "other-mount,db-copy,/srv"}, STAYS),
         ({"failed": "db-copy"}, STAYS),
+        ({"banned": "web"}, STAYS),
+        ({"failed": "web"}, STAYS),
         ({"standby": "true"}, STAYS),
     ],
 )
@@ -83,3 +85,24 @@ def test_store_goes_to_the_node_with_the_files_of_a_first_copy(node, source, res
     node.mark_as_run("web")
     node.mark_as_run("db", source)
     assert fail(node, messages.DIRECTORY_ELSEWHERE) == result
+
+
+def test_retry_moves_nothing_although_a_node_has_become_available(node):
+    node.status = describe_status(standby="true")
+    mount_other_disk(node)
+    assert fail(node, messages.DIRECTORY_IS_MOUNTED) == STAYS
+    node.status = describe_status()
+    assert fail(node, messages.DIRECTORY_IS_MOUNTED) == STAYS
+    directory.FSTAB.unlink()
+    assert node.start("db") == ""
+    node.commands.clear()
+    mount_other_disk(node)
+    assert fail(node, messages.DIRECTORY_IS_MOUNTED) == MOVES
+
+
+def test_services_on_its_other_store_do_not_move_either(node):
+    node.add("logs", users="db")
+    for name in ("web", "logs"):
+        node.cib.find(f".//*[@id='{name}-copy']//*[@name='store']").set("value", "/mnt/other")
+    record.file_of(node.store, "/db").write_text("damaged")
+    assert fail(node, messages.PREPARATION_FAILED) == STAYS

@@ -4,13 +4,17 @@ import errno
 import json
 import os
 import shutil
+from dataclasses import replace
 
 import pytest
 
+from data_cibs import write_entry
 from data_node import DataNode, drain, fill
 from muster_agent import disabled_data
-from muster_agent.data import likeness, record
+from muster_agent.data import likeness, preview, record
 from muster_common.messages import data as messages
+from muster_common.pacemaker import data_ledger
+from muster_common.pacemaker.data_query import StoreQuery
 
 ROWS = tuple(f"table-{number}" for number in range(6))
 
@@ -84,8 +88,11 @@ def test_volume_from_before_the_first_file_is_refused(node):
     assert node.start("db") == messages.PATH_EMPTIED.code
 
 
-def test_snapshot_of_an_emptied_directory_is_not_restored(node):
-    drain(use(node, "db"))
+@pytest.mark.parametrize("is_released", [True, False])
+def test_snapshot_of_an_emptied_directory_is_not_restored(node, is_released):
+    drain(use(node, "db", "settings"))
+    if is_released:
+        node.downgrade()
     [problem] = json.loads(node.call("examine", str(node.store), str(node.store)))["objections"]
     assert problem["code"] == messages.PATH_EMPTIED.code
 
@@ -215,3 +222,59 @@ def test_used_label_stays_used_in_a_new_cluster_on_a_restored_file_system(node):
     backup.rename(fill(node.store) / "aws-backup-restore_1")
     node.forget_ledger()
     assert node.start("db") == messages.STORE_HAS_OTHER_FILES.code
+
+
+def test_bare_mount_point_of_the_former_store_is_no_empty_spool(node, tmp_path):
+    use(node, "db")
+    [entry] = data_ledger.read(node.cib).values()
+    write_entry(node.cib, replace(entry, store=str(fill(tmp_path / "unmounted")), place="/"))
+    drain(node.store)
+    assert node.start("db") == messages.FILES_MISSING.code
+
+
+def test_newer_record_of_another_cluster_is_no_move(node):
+    use(node, "db", cluster="own", path="/own")
+    os.utime(record.file_of(node.store, "/own"), (1, 1))
+    record.Record("/other", "other", is_complete=True).save(node.store)
+    fill(node.add("db", cluster="own", path="/other"), "theirs")
+    assert node.start("db") == messages.FILES_DIFFER.code
+
+
+def test_request_fills_a_directory_that_became_empty_under_its_service(node):
+    drain(use(node, "db", "settings"))
+    place = node.add("db", fresh_start="one")
+    assert (node.start("db"), os.listdir(place)) == ("", ["settings"])
+    drain(place)
+    assert (node.start("db"), os.listdir(place)) == ("", [])
+
+
+def test_mistyped_path_is_refused_after_the_files_were_moved(node):
+    (old := use(node, "db")).rename(node.store / "moved")
+    fill(node.add("db", path="/other"), "unrelated")
+    assert node.start("db") == messages.FILES_DIFFER.code
+    old.mkdir()
+    node.add("db", path="/mistyped")
+    assert node.start("db") == messages.FILES_MISSING.code
+
+
+def test_renamed_spool_whose_names_have_changed(node, edition):
+    drain(old := use(node, "spool", "README"))
+    node.mark_as_run("spool")
+    fill(old, "later").rename(node.add("spool", path="/new"))
+    assert node.start("spool") == from_5(edition, messages.FILES_DIFFER)
+
+
+def test_backup_is_recognized_although_the_stop_has_seen_other_names(node):
+    shutil.copytree(place := use(node, "db"), node.store / "backup")
+    drain(place)
+    fill(place, "later")
+    node.stop("db")
+    node.add("db", path="/backup")
+    assert node.start("db") == ""
+
+
+def test_plan_may_give_up_an_empty_spool_before_edition_5(node, edition):
+    place, query = use(node, "spool"), StoreQuery("a", leaves=(str(node.image / "spool"),))
+    assert preview.examine(query, node.cib).unused == ()
+    drain(place)
+    assert bool(preview.examine(query, node.cib).unused) is (edition < 5)

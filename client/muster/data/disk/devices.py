@@ -14,12 +14,11 @@ from muster.data.model import Say
 from muster.errors import ClientError, FailedError
 from muster_api.json_fields import Document, decode, rows, text, texts
 from muster_common import nvme, polling
-from muster_common.data_directories import FILE_SYSTEMS, MOUNTS
+from muster_common.data_directories import AGENT_FILE, FILE_SYSTEMS, MOUNTS
 from muster_common.host import mounts
 
 BESIDE = "/mnt/muster-restored"  # a copy is mounted below it, by the disk's name
 _TRIAL = "/run/muster-restore"
-_AGENT = "/usr/lib/ocf/resource.d/muster/data"
 _NO_LINKS = 0x2000  # ST_NOSYMFOLLOW in statfs(2); an older kernel ignores the option
 _APPEARS = 90.0  # seconds
 _RECOVERY = 1200.0  # seconds to replay a journal; a new volume reads its blocks from S3
@@ -57,7 +56,9 @@ def _examine(disk: str, volume: str) -> None:
     switching.require_unconfigured(pacemaker().cib(), volume)
     _mount(device, point, "ro")  # that still replays the journal, which shortens the outage
     try:
-        reply = decode(output(_AGENT, "examine", f"{MOUNTS}/{disk}", str(point), seconds=_RECOVERY))
+        reply = decode(
+            output(AGENT_FILE, "examine", f"{MOUNTS}/{disk}", str(point), seconds=_RECOVERY)
+        )
     finally:
         _unmount(device, point)
     if reply is None:
