@@ -84,13 +84,15 @@ def test_unit_that_was_found_running_is_taken_under_control(node):
     assert (node.run("stop"), signal.SIGKILL in escaped.signals) == (SUCCESS, True)
 
 
-def test_repeated_stop_command_never_starts_the_service(node, monkeypatch):
+@pytest.mark.parametrize("cut", [{"ends_as": TIMED_OUT}, {"failure": HANGS, "stop_takes": 20}])
+def test_repeated_stop_command_never_starts_the_service(node, monkeypatch, cut):
     def fail(*_):
         raise OSError(28, "No space left on device")
 
     start_client(node, "exportfs -a", "exportfs -au")
     monkeypatch.setattr(systemd.Unit, "_write_drop_in", fail)
-    node.calls, node.ends_as = [], TIMED_OUT
+    vars(node).update(cut, calls=[])
+    node.monitors(3)
     assert node.run("stop") == ERR_GENERIC
     assert not [call for call in node.calls if call.startswith("start")]
 

@@ -2,6 +2,7 @@
 
 import fcntl
 import os
+import struct
 from dataclasses import replace
 from types import SimpleNamespace
 
@@ -60,7 +61,7 @@ def test_unwritten_encrypted_volume_is_formatted(node, disk):
     fill(disk, os.urandom(WINDOW))
     write_atari_table(disk)
     node.prepare()
-    assert node.directory.is_mount()
+    assert (node.directory.is_mount(), "wipefs" in node.ran) == (True, True)
 
 
 def test_disk_that_is_full_of_data_is_not_taken_for_random(node, disk):
@@ -76,7 +77,8 @@ def test_signature_beside_a_chance_partition_table_counts(node, disk):
 
 @pytest.mark.usefixtures("disk")
 def test_short_read_is_no_proof_of_emptiness(node, monkeypatch):
-    monkeypatch.setattr(os, "pread", lambda *_: os.urandom(WINDOW - 1))
+    short = {"pread": lambda *_: os.urandom(WINDOW - 1)}
+    monkeypatch.setattr(contents, "os", SimpleNamespace(**vars(os) | short))
     node.assert_untouched(messages.DATA_VOLUME_UNREADABLE)
 
 
@@ -140,10 +142,22 @@ def test_two_runs_do_not_format_at_once(tmp_path, monkeypatch):
     def prepare(_volume):
         with (tmp_path / "lock").open() as other, pytest.raises(BlockingIOError):
             fcntl.flock(other, fcntl.LOCK_SH | fcntl.LOCK_NB)
+        (tmp_path / "prepared").touch()
 
     monkeypatch.setattr(program, "_LOCK", tmp_path / "lock")
     monkeypatch.setattr(program.DataVolume, "prepare", prepare)
     assert program.main(["/dev/sdf", PATH]) == 0
+    assert (tmp_path / "prepared").exists()
+
+
+def test_ext4_is_asked_to_grow_to_exactly_its_own_volume(node, monkeypatch):
+    node.attach("vol-0b", size=3 * GIB)
+    mount_new(node, disk := node.attach(), "ext4")
+    enlarge(node, disk)
+    requests = []
+    monkeypatch.setattr(growth, "fcntl", SimpleNamespace(ioctl=lambda *x: requests.append(x[2])))
+    node.prepare()
+    assert requests == [struct.pack("=Q", 2 * GIB // os.statvfs(node.directory).f_bsize)]
 
 
 @pytest.mark.parametrize("doubt", ["renamed disk", "other file system"])

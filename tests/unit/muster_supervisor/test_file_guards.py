@@ -2,6 +2,8 @@
 
 import os
 from pathlib import Path
+from subprocess import CompletedProcess
+from unittest.mock import Mock
 from xml.etree.ElementTree import XML, tostring
 
 import pytest
@@ -18,7 +20,7 @@ from data_cibs import STORE, create_cib, write_entry
 from muster_common.host import unit_state
 from muster_common.host.runner import RunResult
 from muster_common.pacemaker.data_ledger import LedgerEntry
-from muster_common.pacemaker.data_request import FILE, Answer, Verb
+from muster_common.pacemaker.data_request import FILE, Answer, Request, Verb
 from muster_supervisor import drill_token
 from muster_supervisor.observation import Observation, Ring
 from muster_supervisor.space import quotas, ring_id
@@ -115,6 +117,19 @@ def test_token_does_not_overwrite_a_file_that_appears_meanwhile(folder, monkeypa
 
     monkeypatch.setattr(drill_token._File, "delete", create)
     assert (ask(Verb.WRITE, folder), (folder / FILE).read_text()) == (Answer.DENIED, "precious")
+
+
+def test_token_whose_commit_has_failed_does_not_count(monkeypatch):
+    def psql(words, **_):
+        return CompletedProcess(words, int("COMMENT" in words[-1]), "f|", "")
+
+    monkeypatch.setattr(drill_token.process, "run", psql)
+    assert ask(Verb.WRITE, "/srv", name="db") is Answer.FAILED
+
+
+def test_expired_request_touches_no_store():
+    tools, request = Mock(), Request(Verb.WRITE, "f" * 16, "a", ("disk",))
+    assert (drill_token.main(tools, request.format(NOW)), tools.mock_calls) == (1, [])
 
 
 def test_no_token_is_written_while_the_cluster_is_disturbed(monkeypatch):

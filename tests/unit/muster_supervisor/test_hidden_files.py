@@ -47,6 +47,25 @@ def test_database_beside_a_used_store_is_an_error_even_once_it_is_closed(node):
 def test_file_that_only_a_child_has_open_is_found(node):
     own(node, "/srv/unnamed")
     node.mount(RIGHT)
-    script = "exec 3<>/srv/unnamed/tables; echo row >&3; sleep 600 & exec 3>&-"
-    node.start(script, account=0)
+    node.start("for each in $(seq 35); do sleep 600 & done", account=0)  # more than one look takes
+    node.tell("exec 3<>/srv/unnamed/tables; echo row >&3; sleep 600 & exec 3>&-")
     assert node.turns() == {"/srv/unnamed": Cause.DATABASE}
+
+
+def test_journal_and_snapshot_are_errors_beside_a_store_with_only_copied_files(node):
+    own(node, "/srv/unnamed")
+    node.sh(f"mkdir {WRONG} /var/lib/unnamed; echo x > {WRONG}/a; touch -d yesterday {WRONG}/a")
+    node.sh("install -m 666 /dev/null /var/lib/unnamed/journal")
+    node.sh("mkdir /opt/unnamed; install -m 666 /dev/null /opt/unnamed/rows")
+    node.mount(WRONG)
+    node.start("exec 3>>/var/lib/unnamed/journal 4>/opt/unnamed/rows; echo x >&3; echo x >&4")
+    node.tell("echo rows > /srv/unnamed/snapshot")
+    assert {*errors(node.turns())} == {"/var/lib/unnamed", "/opt/unnamed", "/srv/unnamed"}
+
+
+def test_directory_that_a_service_of_root_creates_later_is_found(node):
+    node.mount(WRONG)
+    node.start(":", account=0)
+    node.turns(1)
+    node.tell("mkdir /var/lib/app; echo rows > /var/lib/app/snapshot")
+    assert node.turns(4) == {"/var/lib/app": Cause.STORE_UNUSED}

@@ -128,6 +128,18 @@ def test_report_stays_while_a_mount_hides_its_files(node):
     assert node.turns() == KEPT
 
 
+def test_second_disk_of_the_node_is_not_taken_for_a_store(node):
+    node.report()
+    node.mounts += "4 1 8:32 / /var/lib rw - xfs /dev/own rw\n"
+    assert node.turns() == {}  # only a local directory is searched
+
+
+def test_report_stays_while_a_tmpfs_hides_its_files(node):
+    node.report()
+    node.mounts += f"4 1 0:50 / {OWN} rw - tmpfs none rw\n"
+    assert node.turns() == KEPT
+
+
 def test_nothing_is_judged_without_the_nodes_mounts(node):
     node.mounts = ""
     node.see()
@@ -293,3 +305,15 @@ def test_only_the_services_own_writes_show_that_it_uses_its_store(
         node.create(f"{directory}/{name}", 1 if on_store == "copied" else time.time())
     node.see(stray(weight))
     assert node.turns()[OWN] == cause
+
+
+def test_empty_directory_beside_one_that_an_earlier_run_has_used_is_an_error(node, monkeypatch):
+    def look(tracker, *_):
+        tracker.began, tracker.accounts = time.time() + 60, {os.geteuid()}
+        return node.sighting
+
+    monkeypatch.setattr(Tracker, "look", look)
+    node.directories = ["/srv/uploads", NAMED]
+    node.create("/srv/uploads/picture", time.time())
+    node.see(stray(Weight.STATE))
+    assert node.turns()[OWN] == Cause.STORE_UNUSED

@@ -18,6 +18,7 @@ from fake_ec2.model import State
 from fake_ec2.testing import aws, ca_directory, machines, region, running, timing
 from muster.data.disk import ebs, kind
 from muster.data.model import RestoreRequest
+from muster.errors import ClientError
 from muster_common.pacemaker import volume_switches
 
 __all__ = ["aws", "ca_directory", "machines", "region", "running", "timing", "world"]
@@ -56,6 +57,23 @@ def test_volume_of_a_non_member_is_neither_used_by_undo_nor_detached(world):
     assert world.volume != world.first
     world.clean_up()
     assert [*world.estate.volumes[world.first].attachments] == [stranger]
+
+
+@in_thread
+def test_without_a_host_map_the_members_are_those_with_the_present_volume(world):
+    world.live.find(".//nvpair[@name='pcmk_host_map']").set("value", "")
+    world.restore()
+    assert len(world.estate.volumes[world.volume].attachments) == 3
+
+
+@in_thread
+def test_examination_that_has_to_wait_does_not_withdraw_the_restore(world):
+    def refuse():
+        raise ClientError("another run examines the volume")
+
+    world.before["examine"] = refuse
+    refusal(world.restore)
+    assert (world.volume, len(world.attached)) == (world.first, 2)
 
 
 @in_thread
@@ -139,7 +157,11 @@ def test_newest_point_up_to_the_time_is_chosen_and_one_of_another_volume_is_name
     assert new.snapshot_id in plan()
     assert old.snapshot_id in plan(time=world.now() - 3600)
     assert old.snapshot_id in plan(point="first")
-    new.volume_id = "vol-0a"
+    new.failed = True
+    assert old.snapshot_id in plan()
+    refusal(plan, point=new.snapshot_id)
+    refusal(lambda: kind.plan_undo(world, STORE))
+    new.failed, new.volume_id = False, "vol-0a"
     assert "vol-0a" in plan(point=new.snapshot_id)
     assert any("vol-0a" in each.label for each in kind.list_points(world, STORE).points)
     new.tags["muster:cluster"] = "other"

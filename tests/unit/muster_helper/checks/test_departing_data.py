@@ -273,6 +273,11 @@ def test_node_reboots_only_once_it_is_drained(cluster, stage, holder):
     assert cluster.changes == []
 
 
+def test_node_in_maintenance_does_not_reboot_under_what_may_run_there(cluster):
+    cluster.holder, cluster.node.nodes[A]["maintenance"] = B, "true"
+    test_node_reboots_only_once_it_is_drained(cluster, Stage.DRAINED, B)
+
+
 # --- the removal of a member or a remote node ---
 
 
