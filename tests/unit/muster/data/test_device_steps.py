@@ -57,8 +57,9 @@ def volume(member, tmp_path, monkeypatch):  # noqa: ARG001
     monkeypatch.setattr(nvme, "LINK_PREFIX", f"{tmp_path}/")
     monkeypatch.setattr(devices, "pacemaker", switching.pacemaker)
     monkeypatch.setattr(devices, "polling", SimpleNamespace(attempts=lambda *_: range(2)))
-    for name in ("BESIDE", "_TRIAL", "_AGENT", "MOUNTS"):
+    for name in ("BESIDE", "_TRIAL", "MOUNTS"):
         monkeypatch.setattr(devices, name, str(tmp_path / name.strip("_").lower()))
+    monkeypatch.setattr(devices, "AGENT_FILE", str(tmp_path / "agent"))
     volume = Volume(tmp_path)
     volume.answer("echo {}")
     Path(nvme.to_link(NEW)).symlink_to(volume.device)

@@ -278,6 +278,14 @@ def test_node_in_maintenance_does_not_reboot_under_what_may_run_there(cluster):
     test_node_reboots_only_once_it_is_drained(cluster, Stage.DRAINED, B)
 
 
+def test_drain_for_an_event_of_ec2_allows_no_reboot(cluster):
+    cluster.holder = B
+    cluster.node._attribute(A, REBOOTS, RebootMark.of_event("event-1", 1).at(Stage.DRAINED).text)
+    with pytest.raises(HelperError):
+        reboot_node.reboot(cluster.host, verbs.RebootParams(cluster.identity, A))
+    assert cluster.changes == []
+
+
 # --- the removal of a member or a remote node ---
 
 

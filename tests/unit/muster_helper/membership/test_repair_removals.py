@@ -5,6 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from muster_common.messages.cluster.repairs import QUORUM_RESTORED_WITH_LOSS
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import ClusterNode, NodeCondition
@@ -91,3 +92,19 @@ def test_remote_node_that_has_acted_since_may_have_newer_data():
     last = LastQuorum("run", 5, ("a",), {"db": ("a",)}, dict(facts.histories))
     assert act(facts, last=last) == [Action.REMOVE]
     assert Action.REMOVE not in act(replace(facts, histories={"remote": "promote"}), last=last)
+
+
+def test_one_of_three_does_not_resume_alone_beside_a_stopped_member():
+    facts = create_facts({"b": "stopped", "c": "running"}, quorate=False)
+    last = LastQuorum("run", 5, ("a",), stopped={"b": 1.0})
+    assert {Action.UNBLOCK, Action.REMOVE}.isdisjoint(act(facts, last=last))
+
+
+def test_accepted_loss_is_reported_and_is_no_evidence_for_a_later_pass():
+    facts = create_facts({"b": "terminated", "c": "terminated"}, quorate=False)
+    facts = replace(facts, promotable=frozenset({"db"}))
+    stored = [Memory(last=LastQuorum("run", 5, ("a", "b", "c"), {"db": ("a",)}))]
+    accepting = replace(facts, policy=Replace(accept_data_loss=True))
+    result = evaluate(accepting, stored[0], stored.append, lambda _: True)
+    assert result.repair.code == QUORUM_RESTORED_WITH_LOSS.code
+    assert Action.REMOVE not in act(facts, last=stored[-1].last)

@@ -6,14 +6,16 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 from tests.unit.musterd.actions.test_named_volume import waiting
-from tests.unit.musterd.operations.members import conductor, formed
+from tests.unit.musterd.operations.members import conductor, formed, says
 
 from muster_common.errors import MusterError
 from muster_common.model.cloud import Volume
+from muster_common.model.cluster import Phase
 from muster_spec.spec.resources import Data, Resource
 from muster_spec.spec.shared_disks import NewVolume, SharedDisk
 from musterd.actions import plan_apply, provision
 from musterd.election.messages import Role
+from musterd.state import cluster_peers
 from samples import IDS, wanting
 
 DISK = SharedDisk(name="data", create=NewVolume(size=4, iops=100))
@@ -54,6 +56,21 @@ async def test_volume_that_has_lost_its_tags_is_not_replaced_by_a_blank_one():
 async def test_nothing_is_attached_beside_a_machine_that_cannot_be_fenced():
     assert await provide(replace(conductor(), proofs={}), OLD) == ([], [])
     assert await provide(formed(), replace(OLD, attachments={"i-other": "attached"})) == ([], [])
+
+
+async def test_joining_node_attaches_only_once_every_member_can_fence_it(monkeypatch):
+    joining = replace(formed(), formed=False, joining=True)
+    reported = joining.membership
+    monkeypatch.setattr(cluster_peers, "reported_membership", lambda _: reported)
+    assert await provide(joining, OLD, RESTORED) == ([], ["vol-0a", "vol-0b"])
+    for state in (
+        says(joining, 2, phase=Phase.FORMED, proofs={}),
+        replace(joining, hellos={}),
+        replace(joining, facts=replace(joining.facts, laid=False)),
+    ):
+        assert await provide(state, OLD) == ([], [])
+    reported = replace(reported, members=reported.members[1:])
+    assert await provide(joining, OLD) == ([], [])
 
 
 async def test_only_the_cib_chooses_between_two_tagged_volumes():
