@@ -1,5 +1,6 @@
 """Each way in which a unit's work can outlast its stop, and what a stop must not cut short."""
 
+import re
 import signal
 from subprocess import CompletedProcess
 
@@ -9,7 +10,7 @@ from tests.unit.muster_agent.test_service_stop import TIMED_OUT, start_client
 from muster_agent.ocf import ERR_GENERIC, SUCCESS
 from muster_agent.service import systemd
 from muster_common import health_probes
-from muster_common.host import unit_state
+from muster_common.host import launchers, unit_state
 from played_unit import HANGS, Node, command
 
 NEVER_ACTIVE = {"ActiveEnterTimestampMonotonic": "0"}
@@ -141,6 +142,21 @@ def test_work_of_each_launcher_is_suspected_after_a_crash(node, start, group):
     node.spawn(group)
     node.crash()
     assert [node.run("probe"), node.run("stop")] == [ERR_GENERIC] * 2
+
+
+@pytest.mark.parametrize(("name", "head"), [("start", "#!/bin/sh"), ("start.sh", "set -e")])
+def test_launcher_in_the_units_script_counts(node, tmp_path, monkeypatch, name, head):
+    (script := tmp_path / name).write_text(f"{head}\ndocker run db\n")
+    monkeypatch.setattr(launchers, "_SCRIPT", re.compile(re.escape(str(script))))
+    test_work_of_each_launcher_is_suspected_after_a_crash(node, str(script), "docker-1.scope")
+
+
+def test_stop_command_whose_failure_is_ignored_confirms_nothing(node):
+    start_client(node, "docker run db", "/usr/bin/docker stop db")
+    node.shown["ExecStop"] = node.shown["ExecStop"].replace("errors=no", "errors=yes")
+    node.spawn("docker-1.scope")
+    node.crash()
+    assert node.run("stop") == ERR_GENERIC
 
 
 def test_late_container_below_a_users_manager_is_suspected(node, monkeypatch):
