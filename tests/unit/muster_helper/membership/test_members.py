@@ -10,6 +10,7 @@ import pytest
 
 from fake_member import CALLED_FOR, DEVICE, LIVE, MAP, THIRD, FakeMember
 from fake_node import IDENTITY, LAY, MEMBERS
+from muster_common.host.runner import RunResult
 from muster_common.messages.cluster import files as cluster_files
 from muster_common.messages.cluster import membership
 from muster_common.messages.cluster import running as running_cluster
@@ -286,6 +287,14 @@ def test_removing_a_member_unknown_to_ec2_needs_manual_confirmation(
     for state, message in (("", membership.INSTANCE_FORGOTTEN), ("stopped", membership.NOT_FENCED)):
         with refused(message):
             perform(conductor, Verb.EXPEL, departure(conductor, asked=True), Described(state))
+
+
+def test_member_stays_if_its_fence_cannot_be_confirmed(conductor: FakeMember) -> None:
+    gone(conductor)
+    conductor.answers["stonith_admin"] = RunResult(1, "", "Connection refused")
+    with failed(membership.FENCE_NOT_CONFIRMED):
+        perform(conductor, Verb.EXPEL, departure(conductor, asked=False))
+    assert MEMBERS[1].name in conductor.listed()
 
 
 def test_a_member_that_runs_does_not_go_unasked(conductor: FakeMember) -> None:
