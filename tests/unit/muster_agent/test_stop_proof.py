@@ -318,3 +318,10 @@ def test_process_that_works_for_others_gets_no_signal(node, group):
     node.run("start")
     other = node.spawn(group, variable="INVOCATION_ID=abc")
     assert (node.run("stop"), other.signals) == (SUCCESS, [])
+
+
+def test_stop_command_is_not_repeated_when_it_would_be_killed_at_once(node):
+    start_client(node, "exportfs -a", "exportfs -au")
+    node.stop_takes, node.calls = 1000, []
+    assert node.run("stop") == ERR_GENERIC
+    assert not [call for call in node.calls if call.startswith("start")]

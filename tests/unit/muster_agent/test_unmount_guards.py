@@ -1,5 +1,6 @@
 """The unmount helper succeeds only after a real unmount, and ends only that mount's users."""
 
+import os
 import signal
 import sys
 from types import SimpleNamespace
@@ -13,6 +14,7 @@ from muster_common.host import mounts
 
 POINT = "/mnt/muster/data"
 ROOT = "1 0 8:1 / / rw - xfs /dev/root rw\n"
+FIND = users.find
 
 
 @pytest.fixture
@@ -56,3 +58,17 @@ def test_users_of_what_is_below_the_mount_point_are_spared(node, until, signals)
     node.mounted_until = until
     assert program.main() != 0
     assert node.signals == signals
+
+
+@pytest.mark.usefixtures("node")
+def test_helper_and_the_agent_that_has_called_it_are_spared(monkeypatch):
+    own, signalled = os.getpid(), set()
+    agent, user = own + 1, own + 2
+    parents = {own: agent, agent: 0, user: 0}
+    live = {pid: SimpleNamespace(pid=pid, key=pid, parent=up) for pid, up in parents.items()}
+    monkeypatch.setattr(users, "find", FIND)
+    monkeypatch.setattr(users, "_uses", lambda *_: True)
+    monkeypatch.setattr(users.processes, "table", lambda: live)
+    monkeypatch.setattr(program, "_send", lambda to, *_: signalled.update(x.pid for x in to))
+    program.main()
+    assert signalled == {user}

@@ -207,3 +207,12 @@ def test_member_that_withdraws_its_record_is_no_longer_asked(survivor):
     survivor.corosync.form(1, 2, 3)
     survivor.events[survivor.now + 5] = lambda: survivor.set_record(3, None)
     assert unmet(survivor) == ["target-armed"]
+
+
+def test_member_that_returns_unarmed_is_not_asked_to_reset(survivor):
+    def come_back():
+        survivor.corosync.form(1, 2, 3)
+        survivor.set_record(3, None)
+
+    survivor.events[survivor.now + 5] = come_back
+    assert (unmet(survivor), survivor.corosync.announced) == (["target-armed"], [])

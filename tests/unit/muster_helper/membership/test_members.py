@@ -517,3 +517,13 @@ def test_member_missing_from_the_host_map_must_be_confirmed_by_ec2(conductor: Fa
     with refused(membership.NOT_OF_CLUSTER, instance=MEMBERS[1].instance_id):
         perform(conductor, Verb.ADMIT, admission(conductor))
     assert conductor.ran("pcs") == []
+
+
+def test_vote_of_the_leaving_member_does_not_count(conductor, monkeypatch):
+    perform(conductor, Verb.ADMIT, admission(conductor))
+    monkeypatch.setattr("muster_helper.cluster.cib.leaving", lambda _: {MEMBERS[1].name})
+    conductor.nodes[THIRD.name] = {"online": "false"}
+    conductor.calls.clear()
+    with refused(membership.QUORUM_AT_RISK):
+        perform(conductor, Verb.EXPEL, departure(conductor, THREE, asked=True))
+    assert not conductor.ran("pcs")

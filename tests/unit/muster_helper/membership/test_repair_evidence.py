@@ -1,5 +1,6 @@
 """`repair` takes quorum only with evidence that no other node runs, or has newer data."""
 
+import json
 import re
 from dataclasses import replace
 
@@ -131,3 +132,13 @@ def test_no_quorum_is_taken_if_a_fence_leaves_the_instance_running(survivor, mon
     survivor.runs_alone()
     survivor.loses_quorum(reboots=True)
     assert (survivor.look().repair, survivor.changes()) == (None, [])
+
+
+def test_quorum_with_a_former_third_member_is_not_running_alone(survivor):
+    survivor.runs_alone()
+    [path] = survivor.node.paths.state.glob("repair-*.json")
+    note = json.loads(path.read_text())
+    note["last"]["present"].append("third")
+    path.write_text(json.dumps(note))
+    survivor.loses_quorum(reboots=True)
+    assert_waits(survivor, messages.PEER_AWAITED)
