@@ -7,7 +7,6 @@ import tomllib
 import pytest
 
 import file_service
-import releases
 from clusters import MODPROBE, Kind, found
 from muster_cli import SAME, plan
 from muster_common.messages import data as messages
@@ -19,7 +18,7 @@ from observe import bring, status
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3000)]
 
-OLDER = f"build/released/{releases.COMPARED['0.4.0']}.deb"
+OLDER = "build/released/63d17361.deb"
 SERVER = f"""#!/usr/bin/python3
 import http.server, json, os, socket
 
