@@ -134,7 +134,7 @@ def test_an_answer_is_never_longer_than_its_line() -> None:
 # --- who may start processes -------------------------------------------------------------------
 
 STARTERS = {
-    "muster_agent/data/__main__.py": {"fork"},
+    "muster_agent/optional_work.py": {"fork"},
     "muster_agent/postgresql/programs.py": {"fork"},
     "muster_agent/service/kills.py": {"posix_spawnp"},
     "muster_common/health_probes.py": {"posix_spawn"},
