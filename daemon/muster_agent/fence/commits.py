@@ -26,6 +26,7 @@ _FIRST_PAUSE = 0.5  # between two requests; it doubles
 _LAST_CHANCE = 8.0  # after EC2 has failed; Pacemaker's timeout is 15 s later than the agent's
 _LATE_STOP = (
     *("systemd-run", "--collect", "--quiet"),
+    *("--on-active=3", "--timer-property=AccuracySec=100ms"),  # the failover needs the CPU first
     *(f"--property=EnvironmentFile=-/etc/{each}/pacemaker" for each in ("default", "sysconfig")),
     "/usr/libexec/muster/muster-late-stop",
 )

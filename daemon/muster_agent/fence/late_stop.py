@@ -14,14 +14,13 @@ from muster_common import fence_options
 from muster_common.aws.imds import Metadata
 from muster_common.errors import AgentError
 
-_FIRST_PAUSE, _PAUSE = 3.0, 15.0  # seconds; the failover needs the CPU first
+_PAUSE = 15.0  # seconds
 
 
 def main() -> None:
     """Repeat the request until EC2 has accepted it, or the node is back."""
     node, began, *given = sys.argv[1:]
     options, reported = fence_options.validate(fence_options.from_lines(given)), ""
-    time.sleep(_FIRST_PAUSE)
     while True:
         try:
             with Ec2(Metadata(), time.monotonic() + 2 * _PAUSE, options.region) as ec2:

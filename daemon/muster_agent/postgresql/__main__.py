@@ -26,9 +26,13 @@ def main() -> int:
     if action == "data":
         return _run_data_step()
     if action in {"refuse", "resign"}:
+        import gc
+        import os
+
+        gc.disable()  # a failover waits for this process, including its imports and its exit
         from muster_agent.postgresql import fence_commands
 
-        return fence_commands.run(sys.argv[1:])
+        os._exit(fence_commands.run(sys.argv[1:]))
     if action not in {*_ACTIONS, "validate-all"}:
         print(f"usage: {sys.argv[0]} {{{'|'.join(_ACTIONS)}}}", file=sys.stderr)
         return ocf.SUCCESS if action == "usage" else ocf.ERR_UNIMPLEMENTED
