@@ -17,7 +17,7 @@ def configure(root: Element, words: Sequence[str]) -> None:
         AssertionError: the command is not one that muster uses.
     """
     match list(words):
-        case ["property", "set", *pairs]:
+        case ["property", "set", *pairs, "--force"] | ["property", "set", *pairs]:
             set_pairs(_only(_part(root, "crm_config"), "cluster_property_set"), pairs)
         case ["resource", "defaults", "update", *pairs]:
             set_pairs(_only(_part(root, "rsc_defaults"), "meta_attributes"), pairs)

@@ -64,6 +64,7 @@ _KINDS = {
 }
 _KIND = {name: kind for kind, names in _KINDS.items() for name in names.split()}
 FENCING_SWITCHES = ("stonith-enabled", "fencing-enabled")  # Pacemaker 3 has both names
+_SHORT_DELAY = re.compile(r"transition-delay=\d+ms")  # pcs does not know this unit
 _OPT_IN = "symmetric-cluster"
 _OWNER = Owner("property")
 _STARTUP_FENCING = Place("property", name="startup-fencing")
@@ -92,8 +93,10 @@ class Properties(Table):
     def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
         settings = stonith.cluster_options(spec, len(facts.members))
         written = (replace(each, value=former_value(each.name, each.value)) for each in settings)
-        argv = ("property", "set", *stonith.words(written))
-        yield PcsCommand(argv, stonith.reasons(settings), _OWNER)
+        by_word = dict(zip(stonith.words(written), settings, strict=True))
+        for argv in _set(by_word):
+            why = stonith.reasons(by_word[word] for word in argv if word in by_word)
+            yield PcsCommand(argv, why, _OWNER)
 
     def read(self, cib: Element) -> Iterator[tuple[Place, str]]:
         given = cib_reader.properties(cib)
@@ -135,7 +138,7 @@ class Properties(Table):
         absent = {place for place in renamed if place not in wanted and place.name not in live}
         overriding = (f"{NEW_NAMES[place.name]}=" for place in sorted(renamed))
         words = (*assignments({*places} - absent, wanted), *overriding)
-        yield PcsCommand(("property", "set", *words), "", owner)
+        yield from (PcsCommand(argv, "", owner) for argv in _set(words))
 
     def export(self, source: Source) -> Fragment:
         live = read_pairs(source.section("crm_config"), "cluster_property_set")
@@ -152,6 +155,14 @@ class Properties(Table):
             "fencing": {"options": {k: v for k, v in found.items() if k in CLUSTER_OPTIONS}},
             "property": {k: v for k, v in found.items() if k not in CLUSTER_OPTIONS},
         }
+
+
+def _set(words: Collection[str]) -> Iterator[tuple[str, ...]]:
+    """Yield the arguments of pcs, which still validates each value that it can."""
+    if usual := [word for word in words if not _SHORT_DELAY.fullmatch(word)]:
+        yield ("property", "set", *usual)
+    for word in filter(_SHORT_DELAY.fullmatch, words):
+        yield ("property", "set", word, "--force")
 
 
 def _nowhere(spec: Spec) -> tuple[str, ...]:
@@ -186,7 +197,7 @@ def _validate(spec: Spec, name: str, value: str) -> Iterator[Problem]:
         choices = ("freeze",)  # without quorum nothing on GFS2 can be stopped
     allowed = _KIND.get(name) or " or ".join(choices)
     fits = value in choices if choices else re.fullmatch(_PATTERNS[allowed], value)
-    if not fits:
+    if not fits and not _SHORT_DELAY.fullmatch(f"{name}={value}"):
         yield messages.PROPERTY_VALUE_INVALID(name=name, value=repr(value), allowed=allowed)
 
 

@@ -13,12 +13,12 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
-from muster_common import lease
+from muster_common import lease, postgresql_options
 from muster_common.messages.message import Problem
 from muster_common.messages.tables.common import OPTION_UNKNOWN
 from muster_common.messages.tables.fencing import SPEC_HOST_MAP_WRONG
 from muster_common.model.cloud import Instance, InstanceState
-from muster_common.pacemaker import attributes
+from muster_common.pacemaker import attributes, commit_fence
 from muster_common.pacemaker.cib_reader import host_map
 from muster_spec.cib.pcs import scalar
 from muster_spec.cib.tracked import Fragment, Read, Reading
@@ -140,6 +140,10 @@ def cluster_options(spec: Spec, size: int) -> tuple[Setting, ...]:
                 "remote nodes: Pacemaker 3.0 reconnects to a rebooted one only at the next recheck",
             )
         )
+    agents = {resource.agent for resource in spec.resource}
+    if spec.edition >= commit_fence.EDITION and postgresql_options.AGENT in agents:
+        why = "PostgreSQL: the DC sleeps for a second if it schedules during its own updates"
+        settings.append(Setting("transition-delay", "50ms", why))
     given = {k: v for k, v in spec.fencing.options.items() if k in CLUSTER_OPTIONS}
     return _override(_override(settings, given), spec.property, "[property]")
 

@@ -5,7 +5,7 @@ from xml.etree.ElementTree import XML, SubElement
 import pytest
 
 from generated_specs import made
-from muster_common.pacemaker import commit_fence
+from muster_common.pacemaker import cib_reader, commit_fence
 from muster_spec.spec import editions
 from muster_spec.spec.loader import of_tables
 from muster_spec.tables.fencing import commits
@@ -68,6 +68,20 @@ def test_spec_and_cluster_have_the_same_obstacles(tables, obstacle):
     found = commits.obstacles(wanted := spec(**tables))
     assert [obstacle in each for each in found] == [True] * bool(obstacle)
     assert commit_fence.obstacles(build(wanted)) == found
+
+
+@pytest.mark.parametrize(
+    ("tables", "delay"),
+    [
+        ({}, "50ms"),
+        ({"property": {"transition-delay": "200ms"}}, "200ms"),
+        ({"property": {"transition-delay": ""}}, None),
+        ({"edition": 5}, None),
+        ({"resource": [], "address": [IP]}, None),
+    ],
+)
+def test_only_new_databases_get_a_transition_delay(tables, delay):
+    assert cib_reader.properties(build(spec(**tables))).get("transition-delay") == delay
 
 
 def test_minority_that_can_keep_quorum_is_an_obstacle():
