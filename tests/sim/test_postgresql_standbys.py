@@ -15,7 +15,7 @@ from muster_agent.postgresql.rebuild import Rebuild
 from muster_agent.postgresql.rules import Voters
 from muster_agent.postgresql.standby import Standby
 from muster_common.pacemaker.attributes import SETTINGS_STAGE
-from muster_sim.postgresql.database import RUN, SIZE
+from muster_sim.postgresql.database import RUN, SIZE, name_history
 from muster_sim.postgresql.node import patched
 from muster_sim.postgresql.scripts import (
     change_record,
@@ -236,3 +236,15 @@ def test_primary_that_has_ended_by_itself_is_left_to_pacemaker(scene):
     with patched([(tuning.Tuning, "_restart_primary", restart)]), pytest.raises(StepError):
         restarts(scene, "a")
     assert scene.a.postmaster is None
+
+
+@pytest.mark.parametrize("error", ["No space left on device", "out of memory"])
+@halted
+def test_shortage_at_a_start_is_no_reason_to_rewind(scene, error):
+    server, job = scene["b"], Standby(scene["b"])
+    scene.b.postmaster.fail(error)
+    timeline = int(server.control()["Latest checkpoint's TimeLineID"])
+    scene.b.files.contents[name_history(timeline + 1)] = b""
+    with pytest.raises(Exception, match="has ended"):
+        job._after_failed_start("it has ended", scene.record, server.state("a"))
+    assert storage.is_usable(server, scene.record)

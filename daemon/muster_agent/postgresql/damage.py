@@ -24,6 +24,10 @@ _DAMAGE = re.compile(
     r"|could not access status of transaction"
     r").*)"
 )
+_SHORTAGE = re.compile(
+    "(?:FATAL|PANIC):  .*(?:No space left|quota exceeded|out of memory|Cannot allocate memory"
+    "|Too many open files|could not create any TCP/IP sockets)"
+)
 _NO_LOCATION = re.compile(r'FATAL:  directory "(/.*)" does not exist')
 _NO_SEGMENT = re.compile(r"FATAL:  requested WAL segment pg_wal/([0-9A-F]{24}) has already been")
 
@@ -37,6 +41,12 @@ def in_log(text: str) -> str:
 def recent(server: Server) -> str:
     """Return such an error of the last minutes, unless the data is newer; else ""."""
     return in_log(_read_log(server))
+
+
+def is_only_shortage(server: Server) -> bool:
+    """Return True if the server has just failed for lack of a resource, and not on its files."""
+    text = _read_log(server)
+    return bool(_SHORTAGE.search(text)) and not in_log(text)
 
 
 def find_missing_location(server: Server) -> Path | None:

@@ -313,6 +313,8 @@ class Standby:
                 return COPYING
         if primary is None or not history.exists() or self._rebuild.completed:
             return self._fail(why, primary)
+        if damage.is_only_shortage(self._server):  # a failed rewind would spoil usable data
+            raise _EndedError(why)
         return self._replace(self._rebuild.rewind, record)
 
     def _fail(self, why: object, primary: State | None) -> str:
