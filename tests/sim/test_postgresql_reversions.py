@@ -9,9 +9,11 @@ from muster_agent.postgresql import configuration, primary
 from muster_agent.postgresql.pacemaker import HOLDING, OVERRIDE
 from muster_agent.postgresql.rules import Voters
 from muster_common.pacemaker.attributes import REVISIONS
+from muster_sim.postgresql import faults
 from muster_sim.postgresql.database import name_history
 from muster_sim.postgresql.records import NAME
 from muster_sim.postgresql.restores import restore_data
+from muster_sim.postgresql.scene import Scene
 from muster_sim.postgresql.scripts import change_record, crash, halted, publish
 
 
@@ -120,3 +122,31 @@ def test_former_data_can_be_forced_after_the_loss_of_the_only_restored_copy(scen
     assert scene.act("b", "stop") == scene.act("b", "start") == ocf.SUCCESS
     scene.kernel.sleep(10)
     assert scene.act("b", "promote") == ocf.SUCCESS
+
+
+@pytest.mark.parametrize(
+    ("edition", "is_emptied", "is_forced", "is_promoted"),
+    [
+        (6, True, False, False),
+        (6, True, True, True),
+        (6, False, False, True),
+        (5, True, False, True),
+    ],
+)
+def test_holder_with_new_disks_does_not_confirm_the_record(
+    edition, is_emptied, is_forced, is_promoted
+):
+    """It may have acknowledged the commits of the absent member, under a newer record."""
+
+    def script(scene):
+        scene.halt()
+        demote(scene)
+        crash(scene, "c")
+        scene["b"].stop(10)
+        if is_emptied:
+            scene.b.files.remove(faults.DIRECTORY)
+            publish(scene, "b", HOLDING, "none")
+        publish(scene, "a", OVERRIDE, "true" if is_forced else None)
+        assert (scene.act("a", "promote") == ocf.SUCCESS) == is_promoted
+
+    Scene(3, edition).play(script)

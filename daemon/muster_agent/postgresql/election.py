@@ -118,7 +118,8 @@ def obstacles(
     has_nothing_to_lose = record.is_new and record.primary not in view.members
     if pacemaker.node in known and (has_nothing_to_lose or is_forced(pacemaker, view)):
         return set()
-    return rules.missing_holders(record, pacemaker.node, known)
+    missing = rules.missing_holders(record, pacemaker.node, known)
+    return missing or record_quorum.list_possible_successors(pacemaker, view, record, known)
 
 
 def is_out_of_reach(server: Server, source: str, known: dict[str, Position]) -> bool:

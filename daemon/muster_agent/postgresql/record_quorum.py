@@ -7,8 +7,8 @@ commits has the record too, and an election only has to ask them.
 
 from collections.abc import Collection
 
-from muster_agent.postgresql.pacemaker import Pacemaker, View
-from muster_agent.postgresql.rules import Record
+from muster_agent.postgresql.pacemaker import HOLDING, Pacemaker, View
+from muster_agent.postgresql.rules import NO_DATA, Record
 from muster_agent.postgresql.server import Server
 from muster_common.records.keeper import PATIENCE
 
@@ -28,6 +28,21 @@ def list_unconfirmed(
     silent = record.holders - {pacemaker.node, *following} - view.copies.list_answering(question)
     doubtful = silent & view.copies.online if len(silent) > 1 else frozenset()  # two would know
     return view.copies.list_unheard(pacemaker.node) | doubtful
+
+
+def list_possible_successors(
+    pacemaker: Pacemaker, view: View, record: Record, answering: Collection[str]
+) -> set[str]:
+    """Return the offline holders, if they are a majority together with those that lost their data.
+
+    A holder with new disks may have stored a newer record, and acknowledged its primary's commits.
+    """
+    silent = record.holders.difference(answering)
+    emptied = {name for name in silent if pacemaker.attribute(view, name, HOLDING) == NO_DATA}
+    offline = view.members.keys() - view.online
+    if view.has_commit_fence and emptied and 2 * len(emptied | offline) > len(view.members):
+        return offline & silent
+    return set()
 
 
 def is_carried_by_commits(pacemaker: Pacemaker, view: View, promoted: Record) -> bool:
