@@ -9,7 +9,6 @@ from muster_agent.postgresql import configuration, primary
 from muster_agent.postgresql.pacemaker import HOLDING, OVERRIDE
 from muster_agent.postgresql.rules import Voters
 from muster_common.pacemaker.attributes import REVISIONS
-from muster_sim.postgresql import faults
 from muster_sim.postgresql.database import name_history
 from muster_sim.postgresql.records import NAME
 from muster_sim.postgresql.restores import restore_data
@@ -125,17 +124,15 @@ def test_former_data_can_be_forced_after_the_loss_of_the_only_restored_copy(scen
 
 
 @pytest.mark.parametrize(
-    ("edition", "is_emptied", "is_forced", "is_promoted"),
+    ("edition", "holding", "is_forced", "is_promoted"),
     [
-        (6, True, False, False),
-        (6, True, True, True),
-        (6, False, False, True),
-        (5, True, False, True),
+        *((6, holding, False, False) for holding in ("none", "other", None)),
+        (6, "none", True, True),
+        (6, "1", False, True),
+        (5, "none", False, True),
     ],
 )
-def test_holder_with_new_disks_does_not_confirm_the_record(
-    edition, is_emptied, is_forced, is_promoted
-):
+def test_holder_without_data_does_not_confirm_the_record(edition, holding, is_forced, is_promoted):
     """It may have acknowledged the commits of the absent member, under a newer record."""
 
     def script(scene):
@@ -143,10 +140,10 @@ def test_holder_with_new_disks_does_not_confirm_the_record(
         demote(scene)
         crash(scene, "c")
         scene["b"].stop(10)
-        if is_emptied:
-            scene.b.files.remove(faults.DIRECTORY)
-            publish(scene, "b", HOLDING, "none")
+        publish(scene, "b", HOLDING, holding)
         publish(scene, "a", OVERRIDE, "true" if is_forced else None)
+        generation = scene.record.generation
         assert (scene.act("a", "promote") == ocf.SUCCESS) == is_promoted
+        assert (scene.record.generation != generation) == is_forced
 
     Scene(3, edition).play(script)

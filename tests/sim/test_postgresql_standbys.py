@@ -248,3 +248,13 @@ def test_shortage_at_a_start_is_no_reason_to_rewind(scene, error):
     with pytest.raises(Exception, match="has ended"):
         job._after_failed_start("it has ended", scene.record, server.state("a"))
     assert storage.is_usable(server, scene.record)
+
+
+@halted
+def test_earlier_shortage_does_not_prevent_a_rewind(scene):
+    scene.b.postmaster.fail("out of memory")
+    scene.kernel.sleep(60)
+    server, job = scene["b"], Standby(scene["b"])
+    timeline = int(server.control()["Latest checkpoint's TimeLineID"])
+    scene.b.files.contents[name_history(timeline + 1)] = b""
+    assert "pg_rewind" in job._after_failed_start("it has ended", scene.record, server.state("a"))

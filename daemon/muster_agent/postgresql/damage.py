@@ -43,9 +43,9 @@ def recent(server: Server) -> str:
     return in_log(_read_log(server))
 
 
-def is_only_shortage(server: Server) -> bool:
-    """Return True if the server has just failed for lack of a resource, and not on its files."""
-    text = _read_log(server)
+def is_only_shortage(since: float) -> bool:
+    """Return True if the server has since failed for lack of a resource, and not on its files."""
+    text = read_log_since(since)
     return bool(_SHORTAGE.search(text)) and not in_log(text)
 
 

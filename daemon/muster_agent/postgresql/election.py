@@ -182,6 +182,8 @@ def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple
     # As a voter, one that is off the record could pass for a standby of the new timeline.
     min_copies, online = server.options.min_copies, set(view.online) - astray
     record = rules.reserve_timeline(record, view.members.keys() - known.keys())
+    if record_quorum.list_possible_successors(pacemaker, view, record, known):
+        record = replace(record, generation=new_generation(server))  # forced; theirs is not rewound
     record = rules.promoted(record, node, known, min_copies, new_generation(server), online)
     _write_record(server, view, record)
     storage.set_generation(server, record.generation)

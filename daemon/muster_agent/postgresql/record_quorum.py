@@ -8,7 +8,7 @@ commits has the record too, and an election only has to ask them.
 from collections.abc import Collection
 
 from muster_agent.postgresql.pacemaker import HOLDING, Pacemaker, View
-from muster_agent.postgresql.rules import NO_DATA, Record
+from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.server import Server
 from muster_common.records.keeper import PATIENCE
 
@@ -35,12 +35,14 @@ def list_possible_successors(
 ) -> set[str]:
     """Return the offline holders, if they are a majority together with those that lost their data.
 
-    A holder with new disks may have stored a newer record, and acknowledged its primary's commits.
+    Such a holder may also have lost a newer record, whose primary's commits it had acknowledged.
     """
     silent = record.holders.difference(answering)
-    emptied = {name for name in silent if pacemaker.attribute(view, name, HOLDING) == NO_DATA}
+    held = {name: pacemaker.attribute(view, name, HOLDING) for name in silent & {*view.online}}
+    emptied = {name for name, each in held.items() if each != record.system_id}
     offline = view.members.keys() - view.online
-    if view.has_commit_fence and emptied and 2 * len(emptied | offline) > len(view.members):
+    is_majority = 2 * len(emptied | offline) > len(view.members)
+    if view.has_commit_fence and emptied and is_majority and not record.is_new:
         return offline & silent
     return set()
 

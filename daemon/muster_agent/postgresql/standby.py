@@ -76,6 +76,7 @@ class Standby:
         self._replay = wal_end.ReplayWatch(server)
         self._compared = ""  # the generation whose primary has been asked for this node's WAL
         self._is_opening = False  # since this job has started the server
+        self._started_at = self._runtime.wall()
 
     def run(self) -> None:
         """Take steps until the node is a voter, or its server has failed."""
@@ -284,6 +285,7 @@ class Standby:
             configuration.write_replication(server)
         else:
             configuration.follow(server, record)
+        self._started_at = self._runtime.wall()
         try:
             startup.start(server, reads_archive=record.timeline == 0)
         except StepError as failed:
@@ -313,7 +315,7 @@ class Standby:
                 return COPYING
         if primary is None or not history.exists() or self._rebuild.completed:
             return self._fail(why, primary)
-        if damage.is_only_shortage(self._server):  # a failed rewind would spoil usable data
+        if damage.is_only_shortage(self._started_at):  # a failed rewind would spoil usable data
             raise _EndedError(why)
         return self._replace(self._rebuild.rewind, record)
 
