@@ -124,7 +124,8 @@ class Properties(Table):
         return wanted, {**live, _OWNER: kept}
 
     def sources(self, place: Place, sides: Sides) -> tuple[str, ...]:
-        return ("fencing.agent", f"fencing.options.{place.name}", f"property.{place.name}")
+        cause = "resource" if place.name == "transition-delay" else "fencing.agent"
+        return (cause, f"fencing.options.{place.name}", f"property.{place.name}")
 
     def section(self, place: Place, sides: Sides) -> str:
         if is_secret(place.name) or place.name in {*UNSETTABLE, *STATES}:

@@ -4,7 +4,7 @@ from xml.etree.ElementTree import XML, SubElement
 
 import pytest
 
-from generated_specs import made
+from generated_specs import compared, made
 from muster_common.pacemaker import cib_reader, commit_fence
 from muster_spec.spec import editions
 from muster_spec.spec.loader import of_tables
@@ -82,6 +82,12 @@ def test_spec_and_cluster_have_the_same_obstacles(tables, obstacle):
 )
 def test_only_new_databases_get_a_transition_delay(tables, delay):
     assert cib_reader.properties(build(spec(**tables))).get("transition-delay") == delay
+
+
+def test_added_database_brings_its_transition_delay():
+    before, after = spec(resource=[], address=[]), spec(address=[])
+    plan = compared(after, made(before), made(after), "resource.db")
+    assert ("transition-delay=50ms", "--force") in [each.argv[-2:] for each in plan.commands]
 
 
 def test_minority_that_can_keep_quorum_is_an_obstacle():
