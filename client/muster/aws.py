@@ -147,6 +147,17 @@ class Aws:
         """Return the account id."""
         return str(self.call("sts", "get_caller_identity")["Account"])
 
+    def may_prompt(self) -> bool:
+        """Return True if the profile, or one of its sources, asks for an MFA code."""
+        from botocore.session import Session
+
+        profiles, name = dict(Session().full_config["profiles"]), self._session.profile_name
+        while profile := profiles.pop(name, None):
+            if "mfa_serial" in profile:
+                return True
+            name = profile.get("source_profile", "")
+        return False
+
     def partition(self) -> str:
         """Return the ARN partition: `aws`, or `aws-us-gov` in GovCloud."""
         return str(self._session.get_partition_for_region(self.region))

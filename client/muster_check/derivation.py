@@ -152,6 +152,7 @@ def _outline(settings: Settings) -> Json:
         "efs": {
             "created": sorted({each.name for each in spec.efs if not each.file_system}),
             "given": sorted({each.name for each in spec.efs if each.file_system}),
+            **({"can_list": True} if spec.efs else {}),  # this release has `derive --efs`
         },
         "packages": {"deb": _packages(spec, "nfs-common"), "rpm": _packages(spec, "nfs-utils")},
     }

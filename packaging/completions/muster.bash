@@ -58,7 +58,7 @@ _shtab_muster_export_option_strings=(-h --help --json)
 _shtab_muster_wait_option_strings=(-h --help --for --timeout --progress --quiet --cluster --region)
 _shtab_muster_metrics_option_strings=(-h --help)
 _shtab_muster_policy_option_strings=(-h --help --region --account --cluster --size --volume-key --secret-key --topic-key --scaling-group)
-_shtab_muster_derive_option_strings=(-h --help --bucket --region)
+_shtab_muster_derive_option_strings=(-h --help --bucket --efs --account --region)
 _shtab_muster_option_strings=(-h --help -V --version)
 
 _shtab_muster_init___data_COMPGEN=_shtab_compgen_files

@@ -6,9 +6,11 @@ locals {
   uses_efs  = length(local.efs_names) + length(local.outline.efs.given) > 0
 
   # Id -> name in the spec, for every file system with this cluster's tags. The tagging API can be hours
-  # late, so EFS itself confirms the tags before a node starts. No for_each may depend on this list: the
-  # cluster's name can be unknown when planning (ADR 82).
-  tagged_efs = {
+  # late, so it is only the fallback. No for_each may depend on this list: the cluster's name can be
+  # unknown when planning (ADR 82).
+  tagged_efs  = local.current_efs == "null" ? tomap(local.indexed_efs) : tomap(jsondecode(local.current_efs))
+  current_efs = concat(data.external.efs[*].result.json, ["null"])[0]
+  indexed_efs = {
     for each in flatten(data.aws_resourcegroupstaggingapi_resources.efs[*].resource_tag_mapping_list) :
     basename(each.resource_arn) => each.tags["muster:efs"]
   }
@@ -21,6 +23,15 @@ locals {
   mount_targets = {
     for pair in setproduct(local.efs_names, range(length(var.subnet_ids))) : "${pair[0]}/${pair[1]}" => { name = pair[0], index = pair[1] }
   }
+}
+
+# The answer is null if only the provider has credentials for the account.
+data "external" "efs" {
+  count = length(local.efs_names) > 0 && can(local.outline.efs.can_list) ? 1 : 0
+
+  program = concat(var.muster_command, [
+    "derive", "--efs=${var.name}", "--region=${data.aws_region.this.region}", "--account=${data.aws_caller_identity.this.account_id}",
+  ])
 }
 
 data "aws_resourcegroupstaggingapi_resources" "efs" {

@@ -31,6 +31,7 @@ PACKAGE = "muster_1+deb12_amd64.deb"
 JENKINS = {"id": "ci", "agent": "systemd:jenkins", "health": False}
 NEW_DISK = {"size": 10, "iops": 100, "format": "xfs"}
 TAGS = {"muster:cluster": "ci", "muster:efs": "files"}
+WITHOUT_CREDENTIALS = ["env", "AWS_PROFILE=missing", "muster"]  # the module uses the tagging API
 STACK = 'aws_cloudformation_stack.efs["files"]'
 
 
@@ -185,13 +186,33 @@ def file_system(region, name, tags):
     return created
 
 
+async def test_late_tagging_api_does_not_change_the_selection(region, tmp_path):
+    old, restored = file_system(region, "old", TAGS), file_system(region, "restored", {})
+    region.efs.delay_index()
+    region.efs.delete(old.file_system_id)
+
+    def check():
+        cluster = Cluster(region, tmp_path, spec=on("files", "efs"))
+        changes = cluster.changed().plan()["resource_changes"]
+        [stack] = (each["change"]["after"] for each in changes if each["address"] == STACK)
+        assert stack["parameters"] == {"Kept": "none"}
+        restored.tags = dict(TAGS)
+        cluster.tofu.apply()
+        assert cluster.user_data()["muster"]["efs-ids"] == {"files": restored.file_system_id}
+        assert [*region.estate.file_systems.values()] == [restored]
+
+    await asyncio.to_thread(check)
+
+
 async def test_no_node_starts_on_a_file_system_whose_tags_were_just_moved(region, tmp_path):
     old, restored = file_system(region, "old", TAGS), file_system(region, "restored", {})
     region.efs.delay_index()
     old.tags, restored.tags = {}, dict(TAGS)
 
     def check():
-        cluster = Cluster(region, tmp_path, spec=on("files", "efs"))
+        cluster = Cluster(
+            region, tmp_path, spec=on("files", "efs"), muster_command=WITHOUT_CREDENTIALS
+        )
         refused = cluster.changed().run("apply", "-auto-approve", codes=(1,))
         assert (old.file_system_id in refused.stderr, region.estate.instances) == (True, {})
         cluster.tofu.apply("-destroy")
@@ -218,7 +239,9 @@ async def test_deleted_file_system_that_is_still_listed_starts_no_node(region, t
     region.efs.delete(deleted.file_system_id)
 
     def check():
-        cluster = Cluster(region, tmp_path, spec=on("files", "efs"))
+        cluster = Cluster(
+            region, tmp_path, spec=on("files", "efs"), muster_command=WITHOUT_CREDENTIALS
+        )
         refused = cluster.changed().run("apply", "-auto-approve", codes=(1,))
         assert ("apply later" in refused.stderr, region.estate.instances) == (True, {})
         cluster.tofu.apply("-destroy")
@@ -243,7 +266,9 @@ async def test_no_node_starts_beside_a_file_system_that_is_not_listed_yet(region
     restored = file_system(region, "restored", TAGS)
 
     def check():
-        cluster = Cluster(region, tmp_path, spec=on("files", "efs"))
+        cluster = Cluster(
+            region, tmp_path, spec=on("files", "efs"), muster_command=WITHOUT_CREDENTIALS
+        )
         refused = cluster.changed().run("apply", "-auto-approve", codes=(1,))
         assert ("destroy and apply" in refused.stderr, region.estate.instances) == (True, {})
         [*region.estate.file_systems.values()][-1].tags.clear()

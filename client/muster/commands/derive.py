@@ -9,13 +9,13 @@ from muster.aws import Aws
 from muster.cli import checking
 from muster.cli.context import Context
 from muster.errors import ClientError, UsageError
-from muster.init import archive
+from muster.init import archive, file_systems
 from muster_api.constants import Exit
 
 EXAMPLE = """The Terraform module runs muster derive as a data source; you need not.
 It reads a JSON query on standard input, checks the spec as `muster check` does,
 and prints routes, security group rules and permissions. It calls no AWS API,
-except with --bucket.
+except with --bucket or --efs.
 
 example, to see the same by hand:
   muster check muster.toml
@@ -26,7 +26,9 @@ def configure(parser: argparse.ArgumentParser) -> None:
     """Declare the options."""
     parser.epilog = EXAMPLE
     parser.add_argument("--bucket", metavar="NAME", help="only ask S3 whether this bucket exists")
-    parser.add_argument("--region", metavar="NAME", help="of the bucket (default: the AWS CLI's)")
+    parser.add_argument("--efs", metavar="CLUSTER", help="only list this cluster's file systems")
+    parser.add_argument("--account", metavar="ID", help="with --efs: list no other account")
+    parser.add_argument("--region", metavar="NAME", help="for both (default: the AWS CLI's)")
 
 
 def run(options: argparse.Namespace, context: Context) -> int:
@@ -34,6 +36,10 @@ def run(options: argparse.Namespace, context: Context) -> int:
     if options.bucket:
         exists = archive.has_bucket(Aws(options.region, command="muster derive"), options.bucket)
         context.say(json.dumps({"exists": str(int(exists))}))
+        return Exit.OK
+    if options.efs is not None:
+        found = file_systems.list_tagged(options.efs, options.region, options.account)
+        context.say(json.dumps({"json": json.dumps(found)}))
         return Exit.OK
     checking.use_libraries()
     from muster_check import derivation, policy
