@@ -14,7 +14,7 @@ from musterd.interfaces.ports import Random
 from musterd.lifecycle import membership_inputs, next_step
 from musterd.operations import fence_verification, maintenance
 from musterd.operations.history import Operations
-from musterd.state import activities
+from musterd.state import activities, cluster_peers
 from musterd.state.node_state import ApplyRequest, FenceTest, NodeState
 
 
@@ -41,7 +41,8 @@ class Requests:
         """Return the operation that tracks a departure. Raises MusterError."""
         member = membership_inputs.leaver(state, name)
         running = self.operations.running("leave", member.name)
-        if running is None:
+        # The operation outlives a removal that was cancelled, or that the client then refused.
+        if running is None or member.instance_id not in cluster_peers.leaving_members(state):
             maintenance.unless_drainable(state, member.name, f"remove {member.name}")
         _, waiting = maintenance.departure(state, member.name)
         detail = sentence(waiting)

@@ -255,6 +255,14 @@ def test_a_node_does_not_leave_with_an_unmanaged_resource():
         taken.leave(seeing(**holding(unmanaged="httpd")), "uid 0", SECOND)
 
 
+def test_removal_is_checked_again_unless_the_node_is_still_marked():
+    taken = requests.Requests(SystemRandom(), lambda: "now")
+    first = taken.leave(seeing(), "uid 0", SECOND)
+    assert taken.leave(seeing(maintained=True, leaving=(SECOND,)), "uid 0", SECOND) == first
+    with refused(pinned.WORK_IN_MAINTENANCE_MODE):
+        taken.leave(seeing(maintained=True), "uid 0", SECOND)
+
+
 def test_an_unmanaged_resource_elsewhere_does_not_stop_a_reboot():
     assert checked(seeing(**holding(unmanaged="web")), Request(Work.REBOOT, THIRD)).target == THIRD
 
