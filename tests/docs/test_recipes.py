@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from guides import blocks, commands
+from guides import blocks, commands, fill, read_recipe, read_section
 
 ROOT = Path(__file__).parents[2]
 DISCLAIMER = "No test runs"
@@ -18,7 +18,7 @@ CHANGES = re.compile(
     r"|terminate-instance|start-instance-refresh|start-restore-job|delete-(volume|file-system) -"
     r"|tofu .*(destroy|-replace)|mkfs|(cp|mv|rm) .*/var/lib/muster-data"
 )
-# A page, or one of its sections -> the test that takes the commands from it.
+# A page, or one of its sections -> the test that takes its blocks without naming a heading.
 RUN_BY = {
     "tutorial.md": "terraform/test_tutorial.py",
     "backups.md: EFS": "terraform/test_kept_data.py",
@@ -28,6 +28,14 @@ RUN_BY = {
     "reference/deleted-data.md": "terraform/test_recoverable_data.py",
 }
 AS_IN_TUTORIAL = "backups.md: A shared disk"
+READ = {
+    f"{page}.md: {heading}"
+    for file in ROOT.glob("tests/**/test_*.py")
+    if file != Path(__file__)
+    for page, heading in re.findall(
+        r'read_(?:recipe|section)\(\s*"(.+?)",\s*"(.+?)"', file.read_text(encoding="utf-8")
+    )
+}
 
 
 def find_recipes(text):
@@ -47,8 +55,23 @@ RECIPES = {
 
 
 def test_every_recipe_is_run_or_says_that_it_is_not():
-    unlisted = [name for name in RECIPES if not {name, name.partition(":")[0]} & RUN_BY.keys()]
+    run = READ | RUN_BY.keys()
+    unlisted = [name for name in RECIPES if not {name, name.partition(":")[0]} & run]
     assert [name for name in unlisted if DISCLAIMER not in RECIPES[name]] == [AS_IN_TUTORIAL]
+
+
+@pytest.mark.parametrize("name", sorted(READ))
+def test_section_that_a_test_reads_exists(name):
+    assert read_section(*name.split(".md: "))
+
+
+def test_commands_come_from_blocks_and_prose_in_order():
+    recipe = read_recipe("recovery", "When EC2 cannot stop a node")
+    assert [fill(each, INSTANCE="i-1", NODE="a") for each in recipe] == [
+        "aws ec2 stop-instances --force --instance-ids i-1",
+        "sudo pcs stonith confirm a",
+        "aws ec2 start-instances --instance-ids i-1",
+    ]
 
 
 def test_restore_of_a_shared_disk_has_the_tutorials_commands():

@@ -10,7 +10,7 @@ import time
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from guides import commands, fenced
+from guides import commands, fenced, fill
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
 from muster_lab.recipe import suite
@@ -54,12 +54,21 @@ def block_with(page, words):
 def type_in(shell, command):
     """Run a command on a terminal, whose user answers yes."""
     command = command.replace("+deb12_", f"+deb{suite().release}_")
-    began, (keyboard, terminal) = time.monotonic(), pty.openpty()
-    os.write(keyboard, b"yes\n")
     # Providers come from the internet, unless they lie beside `tofu`.
     wrapper = () if command.endswith(" init") else shell.wrapper
-    line, streams = [*wrapper, "sh", "-ec", command], dict.fromkeys(("stdin", "stdout"), terminal)
-    with subprocess.Popen(line, cwd=shell.folder, env=shell.environment, **streams) as process:
+    _run_on_terminal([*wrapper, "sh", "-ec"], command, cwd=shell.folder, env=shell.environment)
+
+
+def type_on(lab, node, command, **values):
+    """Do the same on a node, with values for the command's placeholders. Nodes have no sudo."""
+    shell = ("timeout", "900", "sh", "-ec", 'sudo() { "$@"; }; eval "$1"', "sh")
+    _run_on_terminal(lab.node_command(node.instance_id, shell), fill(command, **values))
+
+
+def _run_on_terminal(shell, command, **options):
+    began, (keyboard, terminal) = time.monotonic(), pty.openpty()
+    os.write(keyboard, b"yes\n")
+    with subprocess.Popen([*shell, command], stdin=terminal, stdout=terminal, **options) as process:
         os.close(terminal)
         with suppress(OSError):  # Linux reports the end of a terminal as EIO
             while shown := os.read(keyboard, 4096):

@@ -8,6 +8,7 @@ from tests.unit.muster.roll.played_cluster import Cluster
 
 from fake_ec2 import Fault, Region, State
 from fake_ec2.testing import RecordingMachines
+from guides import read_recipe
 from muster.aws import Aws as Caller
 from muster.image import remote
 from muster.image import roll as replace
@@ -100,10 +101,14 @@ async def test_no_successor_is_launched_while_a_former_member_has_the_shared_dis
 
 
 async def test_a_canary_is_one_instance_and_the_rest_follows(muster: Any, cluster: Cluster) -> None:
-    said = await muster(*ROLL, "--canary")
+    canary, rest = (
+        each.removeprefix("muster image ").replace("ami-...", NEW).split()
+        for each in read_recipe("reference/replacing-nodes", "With `muster image roll`")
+    )
+    said = await muster(*canary)
     assert (said.code, len(cluster.left)) == (0, 1)
     assert "without --canary" in said.out
-    await muster(*ROLL)
+    assert (await muster(*rest)).code == 0
     assert len(cluster.left) == 3
 
 
