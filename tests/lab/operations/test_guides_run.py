@@ -37,6 +37,7 @@ PAGES = (
 # These begin whole blocks.
 OF_POSTGRESQL = ("SECRET=muster/postgres/db", "sudo -u postgres psql")
 OF_EFS = ("VAULT=", "JOB=")
+OF_UPGRADE = ('aws s3 cp "$PACKAGE"', "muster check db/")
 # What is run elsewhere, by its first words.
 ELSEWHERE = {
     "make demo": "tooling/test_demo.py",
@@ -56,6 +57,7 @@ ELSEWHERE = {
     **dict.fromkeys(OF_POSTGRESQL, "postgresql/test_break_in.py"),
     **dict.fromkeys(("muster data ", "muster logs --cluster"), "terraform/test_tutorial.py"),
     **dict.fromkeys(OF_EFS, "terraform/test_kept_data.py"),
+    **dict.fromkeys((*OF_UPGRADE, "curl --fail --output ~/"), "terraform/test_upgrade_guide.py"),
     "sudo muster token rotate": "operations/test_token_rotation.py",
     "sudo muster join --cluster web": "founding/test_user_data.py, with join.yaml",
 }
@@ -199,14 +201,16 @@ def test_commands_of_the_guides_succeed(web: QuickStart) -> None:
     do_planned_work(web)  # it leaves the fence and the reboots that later commands ask about
     package = newest_package(CHECKOUT)
     bring(lab, first, package, f"/root/{package.name}")
+    lab.run(first, "cp", f"/root/{package.name}", "/root/muster.deb")
     lab.run(first, "sh", "-c", "cat > /root/web.yaml", stdin=blocks("reference/aws-cli", "yaml")[0])
     lab.run(first, "install", "-m", "755", "/dev/stdin", "/root/editor", stdin=EDITOR)
+    whole = OF_POSTGRESQL + OF_EFS + OF_UPGRADE
     typed = [
         (name, command)
         for name in PAGES
         for block in blocks(name, "sh")
         if block not in SETUP
-        for command in ([block] if block.startswith(OF_POSTGRESQL + OF_EFS) else commands(block))
+        for command in ([block] if block.startswith(whole) else commands(block))
     ]
     skipped = set()
     for name, command in typed:
