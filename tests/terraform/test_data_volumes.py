@@ -1,8 +1,10 @@
 """The real AWS provider and data volumes, in a region without machines."""
 
 import asyncio
+import json
 
 import pytest
+from tests.terraform.test_recoverable_data import type_in
 
 from fake_ec2 import testing
 from fake_ec2.model import IMAGES
@@ -11,9 +13,12 @@ from fake_ec2.testing import ca_directory as ca_directory
 from fake_ec2.testing import machines as machines
 from fake_ec2.testing import region as region
 from fake_ec2.testing import timing as timing
+from guides import read_recipe
 from opentofu import Tofu
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1500)]
+
+LIST, DELETE = read_recipe("reference/terraform", "Data volumes")
 
 
 async def test_no_change_deletes_or_detaches_a_data_volume(region, aws, tmp_path):
@@ -62,3 +67,9 @@ async def test_no_change_deletes_or_detaches_a_data_volume(region, aws, tmp_path
     assert set(region.estate.volumes) == {*first, new}
     assert "DetachVolume" not in {call.action for call in region.calls.list()}
     assert (await aws.call("dlm", "get_lifecycle_policies"))["Policies"] == []
+
+    await aws.ec2("create_volume", AvailabilityZone="eu-west-1a", Size=1)  # of no cluster
+    listed = json.loads(await type_in(region, LIST))["Volumes"]
+    assert {each["VolumeId"] for each in listed} == {*first, new}
+    await type_in(region, DELETE, VOLUME=new)
+    assert volumes() == first
