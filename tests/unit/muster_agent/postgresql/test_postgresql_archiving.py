@@ -3,7 +3,7 @@
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import archive
+from muster_agent.postgresql import archive_command
 from postgresql_servers import wait_for
 
 
@@ -13,7 +13,7 @@ def folder(agents):
     members, folder = agents.members, agents.members.root / "archive"
     members.run("mkdir", folder)
     for each in (agents.b, agents.c):
-        (script := each.run / "archive-push.sh").write_text(archive._PUSH)
+        (script := each.run / "archive-push.sh").write_text(archive_command.SCRIPT)
         each.query(f"ALTER SYSTEM SET archive_command = 'sh {script} cp %p {folder}'")
         each.query("ALTER SYSTEM SET archive_mode = on")
         members.stop(each)
