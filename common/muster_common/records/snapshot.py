@@ -96,8 +96,10 @@ class Snapshot:
         return self.records.get(name) or Revision(name)
 
     def list_ahead(self, name: str) -> set[str]:
-        """Return the members that have a newer revision than the CIB."""
-        number = self.get(name).number
+        """Return the members that have a newer revision than the CIB, or its deleted entry."""
+        found = self.get(name)
+        is_deleted = name.startswith(REPLICATION) and not (found.entries or found.is_numbered)
+        number = max(found.number - is_deleted, 0)
         return {node for node, x in self.announced.items() if x.numbers.get(name, 0) > number}
 
     def list_keeping(self, name: str) -> set[str]:
