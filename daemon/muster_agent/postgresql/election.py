@@ -11,6 +11,7 @@ from muster_agent.postgresql import (
     rules,
     scores,
     storage,
+    strays,
     timelines,
     wal,
     wal_end,
@@ -125,9 +126,11 @@ def obstacles(
 def is_out_of_reach(server: Server, source: str, known: dict[str, Position]) -> bool:
     """Return True if this node can never catch up with a holder that admits its sessions."""
     own = known[server.node]
-    with suppress(StepError):
+    with suppress(StepError, OSError):
         if own < known[source]:
             theirs = wal.Source.read(server, source, known[source])
+            if max(strays.find(server, theirs, own.timeline), default=0) > theirs.end.timeline:
+                return True  # after a failed promotion, it streams from no earlier timeline
             has_diverged = rules.has_diverged(own, theirs.end, theirs.history)
             return has_diverged or bool(theirs.missing(own.lsn, own.lsn))
     return False

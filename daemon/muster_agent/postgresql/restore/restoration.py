@@ -110,7 +110,11 @@ def switch_without_primary(server: Server) -> None:
         raise StepError("the primary has stopped meanwhile")
     if find_primary(server, view) or election.positions(server, view, record) is None:
         raise StepError("a node has become the primary meanwhile")
-    _commit(server, plan)
+    try:
+        _commit(server, plan)
+    finally:  # a standby that still streams from a demoted primary has no job
+        with suppress(OSError):
+            server.markers.mark_joining()
 
 
 def find_primary(server: Server, view: View) -> str | None:
@@ -214,7 +218,10 @@ def _commit(server: Server, plan: Plan) -> None:
 
 def _resume(server: Server) -> None:
     """Start the data that the record names. If that fails, Pacemaker recovers the instance."""
-    record = read_outcome(server).record
+    view, pacemaker = read_outcome(server), server.pacemaker
+    record, revision = view.record, view.copies.get(pacemaker.record_name)
+    if is_committed(server, record) and revision.is_numbered:
+        pacemaker.keeper.store(revision)  # a read stores nothing once quorum is lost
     if record is not None and complete(server, record):
         configuration.write_replication(server, voters=record.voters)
         server.markers.forget_database()
