@@ -5,6 +5,7 @@ import time
 import pytest
 from tests.lab.zone_loss.test_postgresql_behind_balancer import SPEC, zoned_kind
 
+import balancer
 from armed import survives
 from muster_bench.commits import committing
 from postgresql import Database, lost_rows
@@ -14,11 +15,11 @@ pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(UNARMED)]
 
 
 @pytest.mark.timeout(900)
-def test_primarys_zone_is_lost_while_all_apis_are_down(cluster, front):
+def test_primarys_zone_is_lost_while_all_apis_are_down(cluster):
     db, lab = Database.of(cluster), cluster.lab
     lost, login = db.primary(), db.login()
     assert survives(cluster, lost) == {node.zone: "yes" for node in db.nodes}
-    with committing(lab, [front.dns_name], login) as commits:
+    with committing(lab, [balancer.find(lab).dns_name], login) as commits:
         commits.wait_for_commits(timeout=120)
         lab.fault("*", service="[!i]*", status=503)  # all but instance metadata
         since = time.time()
