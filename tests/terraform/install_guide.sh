@@ -1,5 +1,5 @@
 # Installs the service of test_install_guide.py. Like a vendor's guide, it has no #!, uses Bash's
-# syntax, and expects somebody to answer. The lab has no mirror, so it first builds a repository.
+# syntax, and expects somebody to answer. It first builds the vendor's repository.
 
 source /etc/os-release
 mkdir -p /opt/vendor/{shop,shop-common}/DEBIAN /opt/vendor/shop/{usr/bin,lib/systemd/system}

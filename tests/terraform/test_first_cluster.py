@@ -1,6 +1,6 @@
 """The manual's commands, word for word, from a built package to a passed drill and a roll.
 
-muster is installed outside the checkout, and the nodes boot without it.
+muster is installed outside the checkout, and the nodes boot Debian's own image.
 """
 
 import os
@@ -10,6 +10,7 @@ import sys
 
 import pytest
 
+import upkeep
 from clusters import Cluster
 from grown import assert_one_cluster
 from muster.init import bundle
@@ -45,14 +46,25 @@ def install(folder, source):
     return folder / "bin"
 
 
+def age_the_holder(lab):
+    cluster, holder = Cluster(lab, settled(lab, timeout=120)), holders(lab)[-1]
+    mark = cluster.mark()
+    upkeep.reconfigure_network(cluster, holder, ADDRESS)
+    upkeep.rotate_logs(cluster, holder)
+    upkeep.upgrade_unattended(cluster, holder)
+    assert cluster.disturbances(mark) == []
+    upkeep.lose_address(cluster, holder, ADDRESS)
+
+
 def test_readme_ends_in_a_passed_drill_and_a_new_image_rolls_with_one_move(tmp_path):
     *creation, drill = block_with("README.md", "muster init nginx")
     assert len(creation) <= 3
     programs = install(tmp_path / "venv", "wheel")
-    with workstation(tmp_path, "first", programs=programs) as (lab, shell):
+    with workstation(tmp_path, "first", extra=["nginx"], programs=programs) as (lab, shell):
         for command in creation:
             type_in(shell, command)
         assert drill_new_cluster(lab, shell, drill) == "unproven"
+        age_the_holder(lab)
 
         old = settled(lab, timeout=120)
         cluster, fenced_before, moves = uuid(lab), fences(lab), len(holders(lab))

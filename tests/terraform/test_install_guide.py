@@ -35,7 +35,7 @@ with socket.socket(type=socket.SOCK_DGRAM if "udp" in port else socket.SOCK_STRE
 
 @pytest.fixture
 def desk(tmp_path):
-    with workstation(tmp_path, "guide", extra=("sudo", "xfsprogs")) as prepared:
+    with workstation(tmp_path, "guide", extra=["xfsprogs"]) as prepared:
         yield prepared
 
 

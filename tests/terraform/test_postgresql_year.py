@@ -2,16 +2,19 @@
 
 The operator types on a workstation, and the application connects to the address. The test enters a
 node only to fill its disk, and to reach the copy there, as Session Manager would. The account
-requires tags, and has its own key.
+requires tags, has its own key, and uses another's VPC. The nodes boot Debian 13's own image.
 """
 
 import json
 import re
+import subprocess
 import time
 from datetime import UTC, datetime
+from functools import cached_property
 
 import pytest
 
+import balancer
 import postgresql
 import scaled
 from fake_ec2 import company
@@ -31,6 +34,11 @@ class Owner:
     def __init__(self, lab, shell):
         self.lab, self.shell = lab, shell
         self.db = postgresql.Database(lab, None, (shell.folder / "db/muster.toml").read_text())
+        self.client_image = lab.prepare(package=None, extra=["postgresql-client"])
+
+    @cached_property
+    def address(self):
+        return balancer.find(self.lab).dns_name
 
     def type(self, command):
         type_in(self.shell, command)
@@ -51,11 +59,13 @@ class Owner:
         main.write_text(main.read_text().replace(old, new))
 
     def psql(self, query, **where):
-        given = {"host": self.db.address, **self.db.login(), **where}
+        given = {"host": self.address, **self.db.login(), **where}
         return ("psql", "-XqAt", " ".join(f"{k}={v}" for k, v in given.items()), "-c", query)
 
-    def sql(self, query):
-        return self.lab.outside(*self.psql(query)).stdout.strip()
+    def sql(self, query, *, check=True, **options):
+        command = self.lab.place_command("bastion", self.psql(query, **options), self.client_image)
+        done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=check, timeout=120)
+        return done.stdout.strip()
 
     def assert_rows(self, commits, *, without):
         """Assert that exactly the rows of one period are gone, which may end with the switch."""
@@ -104,8 +114,8 @@ def fetch_a_table_from_a_copy(owner, moment):
 
 def undo_from_a_workstation_that_is_lost(owner):
     def is_undone():
-        query = owner.psql("select to_regclass('orders') is null", connect_timeout=5)
-        return owner.lab.outside(*query, check=False).stdout.strip() == "t"
+        query = "select to_regclass('orders') is null"
+        return owner.sql(query, check=False, connect_timeout=5) == "t"
 
     owner.type(
         f"{read_recipe('data undo')} --yes 2> progress &"
@@ -119,8 +129,8 @@ def undo_from_a_workstation_that_is_lost(owner):
 @pytest.fixture
 def created(tmp_path):
     init, providers, apply, drill = block_with("docs/quickstart.md", "muster init postgresql")
-    with workstation(tmp_path, "year", extra=postgresql.PACKAGES) as (lab, shell):
-        key = lab.make_strict(shares_vpc=False)  # the application uses the overlay address
+    with workstation(tmp_path, "year", extra=postgresql.PACKAGES, suite="trixie") as (lab, shell):
+        key = lab.make_strict()
         tags = " ".join(f"--tag {name}={value}" for name, value in company.TAGS.items())
         type_in(shell, f"{init} {tags} --kms-key {key} > notes")
         owner = Owner(lab, shell)
@@ -129,7 +139,7 @@ def created(tmp_path):
         owner.type(providers)
         owner.type(apply)
         assert drill_new_cluster(lab, shell, drill) == "kept"
-        with committing(lab, [owner.db.address], owner.db.login()) as commits:
+        with committing(lab, [owner.address], owner.db.login()) as commits:
             yield lab, owner, commits
 
 

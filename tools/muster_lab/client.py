@@ -68,7 +68,12 @@ class Lab:
         return True
 
     def prepare(
-        self, *, package: Path | None, page: Path | None = None, extra: Sequence[str] = ()
+        self,
+        *,
+        package: Path | None,
+        page: Path | None = None,
+        extra: Sequence[str] = (),
+        stock: bool = False,
     ) -> image.Image:
         """Build the missing layers of the image.
 
@@ -76,6 +81,7 @@ class Lab:
             package: the .deb that nodes get, or None for nodes without it.
             page: the .deb with the page for Cockpit, for nodes that are to run Cockpit.
             extra: further Debian packages.
+            stock: start from Debian's own EC2 image, which has no cluster software.
         """
         if reason := requirements.why_not():
             raise MachineError(reason)
@@ -85,6 +91,7 @@ class Lab:
             package=package,
             page=page,
             extra=extra,
+            stock=stock,
             ca_certificate=certificate,
             say=say_on_stderr,
         )

@@ -58,7 +58,7 @@ class VpcState:
 
 
 def vpc_rules(state: VpcState) -> str:
-    """Return the bridge table: a port passes only its EC2 addresses, and no multicast."""
+    """Return the bridge table: a port passes only its EC2 addresses, and no multicast but DHCP."""
     owned = sorted(
         f'"{port}" . {address}'
         for port, addresses in state.addresses.items()
@@ -79,6 +79,8 @@ table bridge vpc {{
 {cuts}
     ether type arp iifname "{ROUTER_PORT}" accept
     ether type arp meta iifname . arp saddr ip @owned accept
+    oifname "{ROUTER_PORT}" ip daddr 255.255.255.255 udp dport 67 accept
+    iifname "{ROUTER_PORT}" ip daddr 255.255.255.255 udp dport 68 accept
     ether daddr & 01:00:00:00:00:00 != 00:00:00:00:00:00 drop
     ether type ip iifname "{ROUTER_PORT}" jump delivery
     ether type ip meta iifname . ip saddr @owned jump delivery

@@ -21,7 +21,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from fake_ec2.ports import MachineError
-from muster_lab import recipe
+from muster_lab import recipe, stock_recipe
 from muster_lab.commands import run_now
 from muster_lab.layout import CACHE
 from muster_lab.recipe import Suite
@@ -79,6 +79,7 @@ def build(
     say: Callable[[str], None],
     page: Path | None = None,
     extra: Sequence[str] = (),
+    stock: bool = False,
     cache: Path = CACHE,
 ) -> Image:
     """Build what is not cached yet and return the image.
@@ -90,6 +91,7 @@ def build(
         say: called with a progress line for each slow step.
         page: the .deb with the page for Cockpit; with it, nodes run Cockpit too.
         extra: further Debian packages, left as `apt-get install` leaves them.
+        stock: start from Debian's own EC2 image, which has no cluster software.
         cache: where layers are kept.
 
     Raises:
@@ -97,19 +99,9 @@ def build(
     """
     cache.mkdir(parents=True, exist_ok=True)
     with _locked(cache / "lock"):
-        base = cache / f"base-{_base_key(suite)}"
-        if not base.exists():
-            say(f"building the node image from Debian {suite.release} (once, about a minute)")
-            _build_base(suite, base)
-        lab_key = _digest(base.name.encode(), *_lab_inputs(ca_certificate))
-        lab = cache / f"lab-{lab_key}"
-        if not lab.exists():
-            say("preparing the image for the lab")
-            with TemporaryDirectory() as sources:
-                apt_sources(suite, Path(sources))
-                given = (recipe.GUEST_FILES, ca_certificate, sources)
-                _build_layer(lab, [base], _lab_script(), [str(each) for each in given])
-        lower = [*_given_layer(), lab, base]
+        base = _ensure_base(suite, cache, say, stock=stock)
+        lab = _ensure_lab_layer(suite, base, ca_certificate, say, stock=stock)
+        lower = [lab, base] if stock else [*_given_layer(), lab, base]
         if names := sorted(set(extra)):
             inputs = (_key(lower[0], cache), _EXTRA_SCRIPT, *names)
             added = cache / f"extra-{_digest(*(each.encode() for each in inputs))}"
@@ -220,11 +212,32 @@ def apt_sources(suite: Suite, folder: Path) -> list[Path]:
     return made
 
 
-def _base_key(suite: Suite) -> str:
-    return _digest("\n".join([suite.name, *suite.packages]).encode())
+def _ensure_base(suite: Suite, cache: Path, say: Callable[[str], None], *, stock: bool) -> Path:
+    packages = stock_recipe.list_packages(suite) if stock else suite.packages
+    key = _digest("\n".join([suite.name, *packages]).encode())
+    if not (base := cache / f"base-{key}").exists():
+        say(f"building the node image from Debian {suite.release} (once, about a minute)")
+        _build_base(suite, packages, base)
+    return base
 
 
-def _build_base(suite: Suite, target: Path) -> None:
+def _ensure_lab_layer(
+    suite: Suite, base: Path, ca_certificate: Path, say: Callable[[str], None], *, stock: bool
+) -> Path:
+    script = _INSTANCE_SCRIPT + (stock_recipe.make_script(suite) if stock else _lab_script())
+    more_files = [stock_recipe.GUEST_FILES] if stock else []
+    inputs = (base.name.encode(), script.encode(), ca_certificate.read_bytes())
+    layer = base.with_name(f"lab-{_digest(*inputs, *_read_files(recipe.GUEST_FILES, *more_files))}")
+    if not layer.exists():
+        say("preparing the image for the lab")
+        with TemporaryDirectory() as sources:
+            apt_sources(suite, Path(sources))
+            given = (recipe.GUEST_FILES, ca_certificate, sources, *more_files)
+            _build_layer(layer, [base], script, [str(each) for each in given])
+    return layer
+
+
+def _build_base(suite: Suite, packages: Sequence[str], target: Path) -> None:
     # The machine's own local settings (mirrors, validity checks) count inside as well.
     settings = sorted((APT_SOURCES / "apt.conf.d").glob("99*"))
     partial = target.with_suffix(".partial")
@@ -236,7 +249,7 @@ def _build_base(suite: Suite, target: Path) -> None:
             "--variant=minbase",
             "--format=directory",
             "--quiet",
-            f"--include={','.join(suite.packages)}",
+            f"--include={','.join(packages)}",
             *(f"--aptopt={each}" for each in settings),
             suite.name,
             str(partial),
@@ -261,22 +274,15 @@ mkdir -p "$ROOT/tmp/lists/partial" "$ROOT/tmp/cache/archives/partial"
 """
 
 
-def _lab_inputs(ca_certificate: Path) -> Iterator[bytes]:
-    yield _lab_script().encode()
-    yield ca_certificate.read_bytes()
-    for each in sorted(recipe.GUEST_FILES.rglob("*")):
-        if each.is_file():
-            yield str(each.relative_to(recipe.GUEST_FILES)).encode()
+def _read_files(*folders: Path) -> Iterator[bytes]:
+    for folder in folders:
+        for each in filter(Path.is_file, sorted(folder.rglob("*"))):
+            yield str(each.relative_to(folder)).encode()
             yield each.read_bytes()
 
 
-def _lab_script() -> str:
-    """Shell that turns Debian into the lab's image.
-
-    $0: guest files, $1: CA certificate, $2: folder with apt's sources.
-    """
-    systemctl = 'systemctl --quiet --root="$ROOT"'
-    return f"""
+# Makes Debian an image that has never booted. $0: guest files, $1: CA certificate.
+_INSTANCE_SCRIPT = f"""
 for path in {" ".join(recipe.REMOVED)}; do rm -rf "$ROOT/$path"; done
 mkdir -p "$ROOT/etc/apt/sources.list.d" "$ROOT/var/cache/apt/archives/partial" \
     "$ROOT/var/lib/apt/lists/partial" "$ROOT/var/log/journal"
@@ -285,6 +291,13 @@ rm -f "$ROOT/var/lib/dbus/machine-id"
 cp -r "$0/." "$ROOT/"
 cp "$1" "$ROOT/usr/local/share/ca-certificates/muster-lab.crt"
 chroot "$ROOT" update-ca-certificates >&2
+"""
+
+
+def _lab_script() -> str:
+    """Shell that finishes the image with the cluster software. $2: folder with apt's sources."""
+    systemctl = 'systemctl --quiet --root="$ROOT"'
+    return f"""\
 for client in {" ".join(recipe.DIVERTED)}; do
     chroot "$ROOT" dpkg-divert --quiet --local --rename --add "$client" >&2
 done

@@ -122,7 +122,8 @@ def _prepare_root(
         **dict.fromkeys(machine.masked, "/dev/null"),
     }
     for unit in ("corosync.service", "pacemaker.service") if machine.stock else ():
-        links[f"multi-user.target.wants/{unit}"] = f"/lib/systemd/system/{unit}"
+        if (image.base / "lib/systemd/system" / unit).exists():
+            links[f"multi-user.target.wants/{unit}"] = f"/lib/systemd/system/{unit}"
     programs = {"/usr/sbin/mount.xfs": volumes.MOUNT_XFS}
     if nfs.has_client(image):
         links |= dict.fromkeys(nfs.MASKED, "/dev/null")

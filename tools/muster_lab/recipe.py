@@ -125,8 +125,8 @@ DISABLED = ("corosync.service", "pacemaker.service")
 # The cluster or a test starts them, so boot must not.
 DISABLED_RESOURCES = ("corosync-qnetd.service", "firewalld.service", "nginx.service")
 
-# The lab has no DHCP server, the interface comes up configured. Without a client cloud-init's first
-# stage hands over to its second at once; with one it waits for an offer, up to a minute.
+# The interface comes up configured. Without a DHCP client, cloud-init's first stage hands over to
+# its second at once.
 DIVERTED = ("/usr/sbin/dhclient", "/usr/sbin/dhcpcd")
 
 # Files that a fresh instance creates for itself, and files that only the build needed.

@@ -17,7 +17,7 @@ from aiohttp import web
 
 from fake_ec2 import Region
 from fake_ec2.model import Timing
-from muster_lab import cleanup, priority
+from muster_lab import cleanup, dhcp, priority
 from muster_lab.commands import UMASK
 from muster_lab.control import Control
 from muster_lab.forward import Forwarder
@@ -75,6 +75,7 @@ async def serve(layout: Layout, image: Image, region_name: str, timing: Timing, 
     runner = web.AppRunner(control.application(), shutdown_timeout=1.0)
     await region.start()
     mount_targets = await MountTargets(layout, region.estate).start()
+    leases = await dhcp.start(region.estate)
     await runner.setup()
     await web.UnixSite(runner, str(layout.control_socket)).start()
     os.write(ready, b"ready\n")
@@ -83,6 +84,7 @@ async def serve(layout: Layout, image: Image, region_name: str, timing: Timing, 
     await stop.wait()
     forwarder.close()
     mount_targets.close()
+    leases.close()
     await runner.cleanup()
     await region.stop()
     await hypervisor.close()

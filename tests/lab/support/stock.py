@@ -1,20 +1,20 @@
-"""A lab whose nodes boot like Debian's own AMI: without muster.
+"""A lab whose nodes boot Debian's own EC2 image, and install all else with apt.
 
-The lab has no apt mirror, so Pacemaker and nginx are installed already, and enabled as apt leaves
-them. The Systems Manager agent is a stand-in in the fake region's S3, signed with a key of the lab.
+The Systems Manager agent is a stand-in in the fake region's S3, signed with a key of the lab.
 """
 
-import os
 import subprocess
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+import apt_mirror
 from lab_plugin import LABS
 from muster_lab.client import Lab
 from muster_lab.image import Image
 from muster_lab.layout import CACHE
+from observe import lab_name
 from signer import Signer
 
 AGENT_BUCKET = "amazon-ssm-eu-west-1"
@@ -43,14 +43,10 @@ def _layer(root: Path, signer: Signer) -> Path:
         {
             "etc/lab-key.asc": signer.public_key(),
             "etc/systemd/system/cloud-final.service.d/lab.conf": trust,
-            "etc/systemd/system/graphical.target.wants/.keep": "",
-            "usr/sbin/modprobe": "#!/bin/sh\n",  # the Filesystem agent looks for it
+            "etc/systemd/system/cloud-init-main.service.d/lab.conf": trust,  # Debian 13
+            "etc/apt/sources.list": apt_mirror.SOURCES,
         },
     )
-    (root / "usr/sbin/modprobe").chmod(0o755)
-    units = root / "etc/systemd/system"
-    (units / "graphical.target.wants/nginx.service").symlink_to("/lib/systemd/system/nginx.service")
-    (units / "chrony.service").symlink_to("/dev/null")  # a container has its host's clock
     return root
 
 
@@ -68,21 +64,21 @@ def _publish_agent(lab: Lab, scratch: Path, signer: Signer) -> None:
 
 
 @contextmanager
-def stock_lab(
-    suffix: str, *, extra: Sequence[str] = (), pace: tuple[float, float] = (2.0, 1.0)
-) -> Iterator[Lab]:
-    """Provide a lab without nodes, like `observe.own_lab`."""
-    lab = Lab(os.environ.get("MUSTER_LAB", "test") + suffix)
+def stock_lab(suffix: str, *, extra: Sequence[str] = (), suite: str | None = None) -> Iterator[Lab]:
+    """Provide a lab without nodes, whose mirror has muster's dependencies and `extra`."""
+    lab = Lab(lab_name(suffix), suite)
     lab.down()
-    built = lab.prepare(package=None, extra=("chrony", "gpgv", "logrotate", *extra))
+    # The stand-in for EFS replaces a program of nfs-common before the first boot, and runs nc.
+    installed = ("netcat-openbsd", "nfs-common") if "nfs-common" in extra else ()
+    built = lab.prepare(package=None, extra=installed, stock=True)
     with TemporaryDirectory(dir=CACHE, prefix="stock-") as folder:
         scratch = Path(folder)
         signer = Signer(scratch / "gnupg")
         layers = (_layer(scratch / "layer", signer), *built.layers)
-        lab.start(Image(layers), stop=pace[0], start=pace[1])
+        lab.start(Image(layers))
         try:
             _publish_agent(lab, scratch, signer)
-            with LABS.watching(lab):
+            with apt_mirror.serving(lab, built, extra), LABS.watching(lab):
                 yield lab
         finally:
             lab.down()

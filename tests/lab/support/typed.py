@@ -11,33 +11,34 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from guides import commands, fenced, fill
+from muster_lab import recipe
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
-from muster_lab.recipe import suite
 from opentofu import Tofu, provider_mirror
 from scaled import aws, denied, members
 from stock import AGENT_BUCKET, AGENT_UNIT, stock_lab
 
 
 @contextmanager
-def workstation(scratch, name, *, extra=(), programs=Path(sys.executable).parent):
+def workstation(scratch, name, *, extra=(), suite=None, programs=Path(sys.executable).parent):
     """Yield a lab without nodes, and a shell with $VPC, credentials, and the package in dist/.
 
     Args:
         scratch: an empty directory.
         name: the end of the lab's name.
-        extra: the Debian packages that nodes are to install; the lab has no apt mirror.
+        extra: the Debian packages that nodes are to install.
+        suite: their Debian release, overriding $MUSTER_SUITE.
         programs: the directory that has `muster`.
     """
     home = scratch / "home"
     (home / "dist").mkdir(parents=True)
-    package = newest_package(CHECKOUT)
+    package = newest_package(CHECKOUT, recipe.suite(suite))
     for each in (package.name, f"{package.name}.sha256"):
         shutil.copy(package.with_name(each), home / "dist")
     path = (programs, os.path.dirname(shutil.which("tofu")), os.defpath)
     environment = {"PATH": ":".join(map(str, path)), "HOME": str(home), **provider_mirror(scratch)}
     shell = Tofu(home, environment | {"AWS_EC2_METADATA_DISABLED": "true"})
-    with stock_lab(name, extra=extra) as lab:
+    with stock_lab(name, extra=extra, suite=suite) as lab:
         shell.use_lab(lab)
         vpc = aws(lab, "ec2 describe-vpcs", "Vpcs[0].VpcId")
         shell.environment |= {"VPC": vpc, "AWS_DEFAULT_REGION": "eu-west-1"}
@@ -53,7 +54,8 @@ def block_with(page, words):
 
 def type_in(shell, command):
     """Run a command on a terminal, whose user answers yes."""
-    command = command.replace("+deb12_", f"+deb{suite().release}_")
+    if any(shell.folder.glob("dist/*+deb13_*")):
+        command = command.replace("+deb12_", "+deb13_")
     # Providers come from the internet, unless they lie beside `tofu`.
     wrapper = () if command.endswith(" init") else shell.wrapper
     _run_on_terminal([*wrapper, "sh", "-ec"], command, cwd=shell.folder, env=shell.environment)

@@ -49,7 +49,7 @@ def test_missing_debian_sources_are_reported(apt: Path) -> None:
 
 def test_a_given_layer_lies_below_the_package_which_follows_its_changes(tmp_path, monkeypatch):
     monkeypatch.setattr(image, "apt_sources", lambda *_: [])
-    monkeypatch.setattr(image, "_build_base", lambda _, target: target.mkdir())
+    monkeypatch.setattr(image, "_build_base", lambda _, __, target: target.mkdir())
     monkeypatch.setattr(image, "_build_layer", lambda target, *_: target.mkdir())
     monkeypatch.delenv("MUSTER_LAYER", raising=False)
     file, given = tmp_path / "file", tmp_path / "given"
