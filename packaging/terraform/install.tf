@@ -87,10 +87,13 @@ locals {
     }
   ]
 
+  # cloud-init writes its files once and syncs none, so an early power cut would leave them empty for good.
+  rewrite_files = "[ -e /usr/sbin/musterd ] || [ -e ${local.install_folder}/started ] || (cd /var/lib/cloud/instance/sem && rm -f config_write_files* config_runcmd)"
+
   # The beginning of these lists in the cloud-config. The spec's file belongs to the group musterd.
   install_steps = merge([
     for settings in local.install_settings : {
-      bootcmd = [["groupadd", "--force", "--system", "musterd"]]
+      bootcmd = [["groupadd", "--force", "--system", "musterd"], ["sh", "-c", local.rewrite_files]]
       write_files = [
         { path = "${local.install_folder}/settings", content = join("", [for name, value in settings : "${name}='${value}'\n"]) },
         { path = "${local.install_folder}/SHA256SUMS", content = join("", [for name, sum in local.checksums : "${sum}  ${name}\n"]) },

@@ -58,7 +58,7 @@ def test_downloader_has_the_syntax_of_rhel_8s_python():
     assert all(isinstance(each, ast.Name | ast.Constant) for each in annotations)
 
 
-def boot(root, *, failing="none", times=0):
+def boot(root, *, failing="none", times=0, provision="provision"):
     """Run install.sh while a step fails so often; return the exit code and the steps."""
     folder, script = root / "var/lib/muster-install", root / "muster-install"
     for each in (folder, root / "bin"):
@@ -70,7 +70,8 @@ def boot(root, *, failing="none", times=0):
         is_silent = name in {"sleep", "sync"}
         (root / "bin" / name).write_text("#!/bin/sh\n" + ("" if is_silent else logged + fails))
         (root / "bin" / name).chmod(0o755)
-    (folder / "provision.sh").write_text("provision")
+    (root / "bin/sync").write_text("#!/bin/sh\nrm -f unsynced\n")
+    (folder / "provision.sh").write_text(provision)
     (folder / "settings").write_text("REGION='r'\nURL='u'\nMOUNT='mount'\n")
     (folder / "SHA256SUMS").write_text("0  muster.deb\n")
     text = (FILES / "install.sh").read_text().replace("left=30", "left=3")
@@ -90,6 +91,30 @@ def test_musterd_starts_after_the_installation_and_the_mount(tmp_path):
 def test_failed_download_runs_nothing_and_is_repeated_at_the_next_boot(tmp_path):
     assert boot(tmp_path, failing="python3", times=3) == (1, ["python3:held"] * 3)
     assert (tmp_path / "muster-install").exists()
+
+
+def test_generated_files_are_synced_while_the_installation_runs(tmp_path):
+    wait = "timeout 5 sh -c 'while [ -e unsynced ]; do :; done'"
+    assert boot(tmp_path, provision=f"touch unsynced; {wait}")[0] == 0
+
+
+@pytest.mark.parametrize("state", ["new", "started", "installed"])
+def test_cloud_init_writes_its_files_again_only_until_they_are_synced(tmp_path, state):
+    done = tmp_path / "var/lib/cloud/instance/sem"
+    done.mkdir(parents=True)
+    modules = {"config_write_files", "config_runcmd", "config_disk_setup"}
+    for name in modules:
+        (done / name).touch()
+    if state == "started":
+        boot(tmp_path, failing="python3", times=3)
+    if state == "installed":
+        (tmp_path / "usr/sbin").mkdir(parents=True)
+        (tmp_path / "usr/sbin/musterd").touch()
+    values = dict(re.findall(r'(\w+) = "(.*)"', (FILES.parent / "install.tf").read_text()))
+    command = values["rewrite_files"].replace("${local.install_folder}", values["install_folder"])
+    subprocess.run(["sh", "-c", command.replace(" /", f" {tmp_path}/")], check=True)
+    left = {each.name for each in done.iterdir()}
+    assert left == ({"config_disk_setup"} if state == "new" else modules)
 
 
 @pytest.mark.parametrize(("times", "has_failed"), [(1, False), (3, True)])

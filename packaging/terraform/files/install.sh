@@ -16,7 +16,15 @@ for unit in $held; do
     mkdir -p "/etc/systemd/system/$unit.d"
     printf '[Unit]\nConditionPathExists=!%s\n' "$0" >"/etc/systemd/system/$unit.d/muster-install.conf"
 done
-sync # cloud-init writes this script and its settings only once
+sync
+touch "$folder/started" # from now on, cloud-init need not write its files again
+
+# Packages' scripts do not sync what they generate, and do not run again if a power cut empties it.
+while kill -0 $$; do
+    sync --file-system /etc /usr /var || true
+    sleep 0.1
+done >/dev/null 2>&1 &
+trap 'kill $! || true' EXIT
 
 attempt() {
     while read -r sum name; do
