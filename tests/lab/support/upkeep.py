@@ -55,4 +55,4 @@ def lose_address(cluster, node, address):
     cluster.run(node, f"ip address flush to {address}")
     wait_until(cluster.lab, lambda: list_restarts() != before, "history has the restart")
     [restart] = (each for each in list_restarts() if each not in before)
-    assert restart["outage"] > 0
+    assert restart["started"][0]["outage"] > 0
