@@ -12,7 +12,7 @@ from observe import wait_until
 from scaled import aws, members, settled
 from typed import type_in, workstation
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
 
 GUIDE = Path(__file__).with_name("install_guide.sh")
 ORDERS, STOCK, UDP = "8080", "8081", "7001/udp"

@@ -134,7 +134,8 @@ def created(tmp_path):
         tags = " ".join(f"--tag {name}={value}" for name, value in company.TAGS.items())
         type_in(shell, f"{init} {tags} --kms-key {key} > notes")
         owner = Owner(lab, shell)
-        owner.type(re.search("aws kms create-grant .*", (shell.folder / "notes").read_text())[0])
+        grant = re.search("aws kms create-grant .*", (shell.folder / "notes").read_text())[0]
+        lab.outside("sh", "-c", grant)  # the host need not have the AWS CLI
         owner.edit("size_gib = 20 ", "size_gib = 1 ")
         owner.type(providers)
         owner.type(apply)

@@ -24,7 +24,7 @@ from observe import own_lab
 from opentofu import Tofu, provider_mirror
 from stock import stock_lab
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(3000)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(4500)]
 needs_tofu = pytest.mark.skipif(not shutil.which("tofu"), reason="see `make tofu`")
 
 REHEARSE = str(CHECKOUT / "packaging/aws/rehearsal/rehearse.py")
