@@ -80,12 +80,21 @@ def _run_on_terminal(shell, command, **options):
     assert process.returncode == 0, command
 
 
+def _assert_cloud_init_succeeded(lab, node):
+    """That of Debian 13 warns of the key `muster`, as packaging/cloud-init/README.md says."""
+    shown = lab.run(node, "cloud-init", "status", "--wait", "--format=json", check=False).stdout
+    result = json.loads(shown[shown.index("{") :])
+    assert (result["status"], result["errors"]) == ("done", [])
+    for warnings in result.get("recoverable_errors", {}).values():
+        assert all("cloud-config failed schema validation" in each for each in warnings), warnings
+
+
 def drill_new_cluster(lab, shell, command):
     """Check the nodes in three zones, type a drill, and return its result for the data."""
     assert len({node.zone for node in members(lab)}) == 3
     for node in (each.instance_id for each in members(lab)):
         lab.run(node, "systemctl", "is-active", AGENT_UNIT)
-        lab.run(node, "cloud-init", "status")
+        _assert_cloud_init_succeeded(lab, node)
         assert lab.run(node, "systemctl", "is-enabled", "musterd").stdout == "enabled\n"
         checks = json.loads(lab.run(node, "muster", "doctor", "--json").stdout)["checks"]
         assert [each for each in checks if each["outcome"] == "warning"] == []
@@ -96,7 +105,7 @@ def drill_new_cluster(lab, shell, command):
     report = json.loads(file.read_text())
     assert (report["verdict"], len(lab.nodes())) == ("passed", 3)
     for node in members(lab):  # the crashed one has booted with muster's settings
-        lab.run(node.instance_id, "cloud-init", "status", "--wait")
+        _assert_cloud_init_succeeded(lab, node.instance_id)
     return report["data"]["result"]
 
 
