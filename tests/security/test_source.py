@@ -55,6 +55,7 @@ ARGUED = {
     'only = ("--force",) if alone else ()',
     'return ("cibadmin", "--upgrade", "--force")',  # ADR 81: pcs would run it on the live CIB
     'FORCE = "--force"',  # in the comments of an export; muster never runs these commands
+    'yield ("property", "set", word, "--force")',  # ADR 94: pcs does not know milliseconds
     '_BESIDE_ONE_ALIKE = "--force"',
     '_UNREACHABLE = ("--skip-offline", "--force")',
     'pcs_cluster.run(host, "stop", name, "--force", timeout=_STOPS)',
