@@ -380,16 +380,17 @@ systemctl() {
         /usr/lib/systemd/systemd-networkd &
     esac
 }
+# networkctl returns early. The new address shows that networkd has done this reconfiguration.
 reconfigure() {
-    until networkctl reconfigure ens5; do sleep 0.1; done
+    echo "Address=$1/24" >>/run/systemd/network/10-a.network
+    until networkctl reload; do sleep 0.1; done
+    until ip address show ens5 | grep -q "$1"; do sleep 0.1; done
 }
 before_start=$2
 . "$3"
-reconfigure
-ip address flush dev ens5
+reconfigure 10.0.0.5
 ip address add 192.168.100.11/32 dev ens5
-reconfigure
-until ip address show ens5 | grep -q 10.0.0.4; do sleep 0.1; done
+reconfigure 10.0.0.6
 ip address show ens5
 """
 
