@@ -10,7 +10,8 @@ from muster_sim.postgresql.life import live
 # 3002: the successor's only voter gets new disks. 4638: a restore loses quorum at its commit.
 # 6591: a failed candidate cannot catch up. 7793: a member that lags finds the record deleted.
 # 9049: a restore on a standby that streams from a demoted primary.
-@pytest.mark.parametrize("seed", [*range(40), 380, 1592, 3002, 4638, 6591, 7793, 9049])
+# 599: a copy fails after a long wait for room.
+@pytest.mark.parametrize("seed", [*range(40), 380, 599, 1592, 3002, 4638, 6591, 7793, 9049])
 def test_life_keeps_the_invariants(seed):
     verdict = live(seed)
     assert not verdict.problem

@@ -103,6 +103,7 @@ class Rebuild:
         self._server, self._publish = server, publish
         self._pacemaker = server.pacemaker
         self._source, self._attempts, self._due = ("", ""), 0, 0.0
+        self._waits = 0  # for a volume; unlike attempts, they cost the primary no checkpoint
         self._outcome = report("copying")
         self._ran_out = False  # of space, in the middle of a copy
         self._was_working = False  # the server, before it was stopped to make room
@@ -137,11 +138,11 @@ class Rebuild:
     def _attempt(self, record: Record, work: Callable[[Record], None]) -> str:
         if (source := (record.primary, record.generation)) != self._source:
             self._source, self._attempts, self._due = source, 0, 0.0
-            self._ran_out = False
+            self._ran_out, self._waits = False, 0
         if self._server.runtime.monotonic() < self._due:
             return self._outcome
         # Successes count too: a copy that is outdated at once must not be repeated without a pause.
-        pause = min(_FIRST_PAUSE * 2 ** min(self._attempts, 10), _LONGEST_PAUSE)
+        pause = _back_off(self._attempts, _LONGEST_PAUSE)
         try:
             work(record)
             self._outcome, self.completed = report("copying"), self.completed + 1
@@ -151,7 +152,9 @@ class Rebuild:
         except (_NoRoomError, storage.LocationError) as failed:
             is_full = isinstance(failed, _NoRoomError)
             message = messages.NO_ROOM if is_full else messages.TABLESPACE_UNUSABLE
-            self._outcome, pause = report("waiting", message, failed), min(pause, _RECHECK)
+            self._due = self._server.runtime.monotonic() + _back_off(self._waits, _RECHECK)
+            self._outcome, self._waits = report("waiting", message, failed), self._waits + 1
+            return self._outcome
         except (StepError, ArchiveError, OSError) as failed:
             detail = f"attempt {self._attempts + 1} failed, the next follows after {pause:.0f} s"
             is_full = "No space left" in str(failed) or getattr(failed, "errno", 0) == errno.ENOSPC
@@ -352,6 +355,10 @@ class Rebuild:
         end = server.state(record.primary).replayed
         wal.complete_rewind(server, wal.Source.read(server, record.primary, end))
         storage.set_generation(server, record.generation)
+
+
+def _back_off(count: int, longest: float) -> float:
+    return min(_FIRST_PAUSE * 2.0 ** min(count, 10), longest)
 
 
 def _short(wanted: Mapping[Path, float]) -> Path | None:

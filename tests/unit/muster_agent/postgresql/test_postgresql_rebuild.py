@@ -343,6 +343,21 @@ def test_pause_grows_with_each_failed_copy(node, monkeypatch):
     assert started[-1] == 999
 
 
+def test_waiting_for_a_volume_does_not_lengthen_the_pause_after_a_failed_copy(node, monkeypatch):
+    started = []
+
+    def fail(*_):
+        started.append(now)
+        raise (storage.LocationError if now < 150 else StepError)("broken")
+
+    monkeypatch.setattr(node.runtime, "monotonic", lambda: now)
+    monkeypatch.setattr(tablespaces, "of_member", fail)
+    attempts = Rebuild(node, lambda _: None)
+    for now in range(200):  # noqa: B007 - the clock reads it
+        attempts.copy(RECORD)
+    assert started == [0, 5, 15, 35, 65, 95, 125, 155, 160, 170, 190]
+
+
 @pytest.mark.long
 def test_another_database_is_not_installed(members):
     members.record = replace(members.record, system_id="8")
