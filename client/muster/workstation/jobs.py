@@ -18,7 +18,6 @@ from muster_api.json_fields import Document, decode, text
 
 PATIENCE = 45.0  # seconds for one step
 OUTAGE = 300.0  # seconds
-_NOT_FOUND = {126, 127}  # exit statuses of the shell
 
 Show = Callable[[str], object]
 
@@ -134,7 +133,7 @@ class Job:
 
     def _step(self, step: str, offset: int, data: str) -> str:
         found = self._await(self._send(step, offset, data))
-        if found.get("ResponseCode") in _NOT_FOUND:
+        if found.get("ResponseCode") in ssm.NOT_FOUND:
             raise _StepError("its muster is too old for this command; upgrade it")
         if text(found, "Status") == "Failed":
             raise _StepError(ssm.errors_of(found) or "muster-operate has failed")

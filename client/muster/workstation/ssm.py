@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from muster.aws import Aws, NoResponseError, RefusedByAwsError
 from muster.client.transport import ANSWER_LIMIT
 from muster.errors import ClientError, UnreachableError
+from muster_api.constants import Exit
 from muster_api.json_fields import Document, decode, flag, part, rows, text
 
 POLICY = "inspect-policy.json"
@@ -26,6 +27,7 @@ PATIENCE = {"status": 45.0, "history": 45.0, "doctor": 75.0}  # seconds for one 
 _HEADER = re.compile(r"muster-inspect 1 (\d{1,3}) ([A-Za-z0-9]{8}) (\d{1,8})")
 ENDED = {"Success", "Failed", "Cancelled", "TimedOut"}
 _TRANSIENT = re.compile(r"Throttl|RequestLimit|Internal|Unavailable|^5\d\d$")  # AWS's error codes
+NOT_FOUND = {126, 127}  # exit statuses of the shell
 LATE = "no answer in time"
 NO_AGENT = (
     "Systems Manager has no connection to it (is amazon-ssm-agent running, and does the role have"
@@ -42,12 +44,14 @@ class Outcome:
         instance_id: the instance that returned it.
         failures: instance id -> why it did not respond.
         refusal: why Systems Manager rejected the request for all nodes.
+        unstarted: the instances that have no muster, or no running musterd.
     """
 
     document: Document | None = None
     instance_id: str = ""
     failures: Mapping[str, str] = field(default_factory=dict)
     refusal: ClientError | None = None
+    unstarted: frozenset[str] = frozenset()
 
 
 @dataclass
@@ -140,6 +144,7 @@ class Inquiry:
         self._pending: list[_Request] = []
         self._answers: dict[str, Document] = {}
         self._failures: dict[str, str] = {}
+        self._unstarted: frozenset[str] = frozenset()
 
     def ask(self, instance_ids: Sequence[str]) -> Outcome:
         """Query the instances in this order, and return the best response."""
@@ -150,7 +155,7 @@ class Inquiry:
             refusal = self._explained(error)
         self._failures |= {one.instance_id: LATE for one in self._pending}
         if not self._answers:
-            return Outcome(failures=self._failures, refusal=refusal)
+            return Outcome(failures=self._failures, refusal=refusal, unstarted=self._unstarted)
         best = max(self._answers, key=lambda name: _quality(self._answers[name]))
         return Outcome(self._answers[best], best, self._failures)
 
@@ -219,6 +224,8 @@ class Inquiry:
         except (binascii.Error, zlib.error):
             document = None
         if document is None:
+            if int(header[1]) in {*NOT_FOUND, Exit.UNREACHABLE}:
+                self._unstarted |= {request.instance_id}
             raise ValueError(errors or f"the answer is not JSON (exit code {header[1]})")
         return document
 

@@ -39,15 +39,15 @@ def for_goal(options: argparse.Namespace, context: Context, *, progress: bool) -
     causes: list[str] = []
     searched = -inf
     while True:
-        status, silence = _query_status(aws, cluster)
+        status, silence, summary = _query_status(aws, cluster)
         why = silence or "; ".join(goals.missing(options.goal, status))
         if not why:
             return status
         if text(status, "phase") == "failed":
             node, reason = text(part(status, "self"), "instance_id"), text(status, "reason")
             raise FailedError(f"{node} failed", why=reason, fix=text(status, "next"))
-        if progress and why != shown:
-            context.say(shown := why)
+        if progress and (summary or why) != shown:
+            context.say(shown := summary or why)
         if time.monotonic() - searched >= LAUNCH_INTERVAL:
             known, causes, searched = causes, _causes(aws, cluster, status), time.monotonic()
             if not options.quiet:
@@ -68,8 +68,8 @@ def _causes(aws: Aws, cluster: str, status: Document) -> list[str]:
     ]
 
 
-def _query_status(aws: Aws, cluster: str) -> tuple[Document, str]:
-    """Return a current status, or why there is none."""
+def _query_status(aws: Aws, cluster: str) -> tuple[Document, str, str]:
+    """Return a current status, or why there is none; and what progress shows instead of that."""
     try:
         running = instances.running(instances.tagged(aws, cluster))
         outcome = ssm.Inquiry(aws, cluster, {"report": "status"}).ask(running)
@@ -78,13 +78,18 @@ def _query_status(aws: Aws, cluster: str) -> tuple[Document, str]:
     except ClientError as error:
         if not ssm.is_transient(error):
             raise
-        return {}, error.what
+        return {}, error.what, ""
     if outcome.document is None:
-        failures = "; ".join(f"{name}: {why}" for name, why in outcome.failures.items())
-        return {}, failures or f"no running instance in {aws.region} has the cluster's tag"
+        # Until the timeout, these errors are a normal part of an installation.
+        expected = dict.fromkeys(outcome.unstarted, "muster is not installed or not started yet")
+        failures, summary = (
+            "; ".join(f"{name}: {why}" for name, why in sorted(each.items()))
+            for each in (outcome.failures, {**outcome.failures, **expected})
+        )
+        return {}, failures or f"no running instance in {aws.region} has the cluster's tag", summary
     if flag(outcome.document, "stale"):
-        return {}, "musterd does not answer on any node"
-    return outcome.document, ""
+        return {}, "musterd does not answer on any node", ""
+    return outcome.document, "", ""
 
 
 def for_reboots(aws: Aws, cluster: str, node: str, timeout: float, context: Context) -> Exit:

@@ -232,3 +232,14 @@ def test_options_that_exclude_each_other_are_wrong_usage(words):
 def test_no_parameter_of_the_document_takes_shell_syntax_or_a_path(name, value):
     with pytest.raises(Exception, match="not valid"):
         script_of(json.loads(DOCUMENT), {name: [value]})
+
+
+@pytest.mark.parametrize(("code", "is_starting"), [(127, True), (5, True), (1, False)])
+async def test_progress_shows_no_errors_of_nodes_that_still_install(web, code, is_starting):
+    (web.folder / "muster").write_text(f"#!/bin/sh\necho its error >&2\nexit {code}\n")
+    _, out, err = await web.muster("wait", "--progress", "--timeout=0.05")
+    assert ("not installed or not started yet" in out, "its error" in out) == (
+        is_starting,
+        not is_starting,
+    )
+    assert "its error" in err
