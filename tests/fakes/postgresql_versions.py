@@ -3,6 +3,7 @@
 import atexit
 import fcntl
 import functools
+import os
 import shutil
 import subprocess
 import tempfile
@@ -29,7 +30,7 @@ VARIANTS = [
     pytest.param(None, id=pytest.HIDDEN_PARAM),
     *(
         pytest.param(major, id=f"pg{major}", marks=[pytest.mark.long, pytest.mark.soak])
-        for major in (OLDEST, "15", NEWEST)
+        for major in (OLDEST, "15", NEWEST, *os.environ.get("MUSTER_POSTGRESQL", "").split())
         if major != _INSTALLED.parent.name
     ),
 ]
