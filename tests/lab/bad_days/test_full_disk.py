@@ -36,10 +36,7 @@ def separate_state(cluster, nodes):
 
 
 def wait_for_alarm(cluster, member, message, node):
-    """Check code and node in one read: a delayed hello can hide the alarm until the next one.
-
-    That race is an expected failure in tests/unit/musterd/status/test_disk_space.py.
-    """
+    """Wait until a member has this finding about the node."""
     cluster.until(
         lambda: f" of {node.hostname} " in finding(cluster.lab, member, message).get("what", ""),
         f"{member.hostname} reports {message.code} of {node.hostname}",
