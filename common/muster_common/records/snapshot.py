@@ -98,7 +98,8 @@ class Snapshot:
     def list_ahead(self, name: str) -> set[str]:
         """Return the members that have a newer revision than the CIB, or its deleted entry."""
         found = self.get(name)
-        is_deleted = name.startswith(REPLICATION) and not (found.entries or found.is_numbered)
+        # A withdrawn switch is deleted on purpose, so no member would bring it back.
+        is_deleted = name != VOLUME_SWITCHES and not (found.entries or found.is_numbered)
         number = max(found.number - is_deleted, 0)
         return {node for node, x in self.announced.items() if x.numbers.get(name, 0) > number}
 

@@ -150,6 +150,15 @@ def test_probe_restores_a_deleted_set_or_entry(a, act, part):
     assert (act("monitor", OLD), a.entries) == (ocf.NOT_RUNNING, [FIRST])
 
 
+def test_member_without_a_copy_leaves_a_deleted_entry_to_one_that_has_it(a, b):
+    b.write(FIRST)
+    b.keeper.read()
+    a.tools.run(live.delete_at(f"//*[@id='{DATA_LEDGER}']/nvpair[1]"))
+    for member in (a, b):
+        member.keeper.read()
+    assert a.entries == [FIRST]
+
+
 def test_entry_that_was_written_into_a_reverted_ledger_is_written_again(a, monkeypatch):
     a.revert_second_entry()
     monkeypatch.setattr(ledger, "write", a.write)
@@ -304,6 +313,16 @@ def test_member_with_an_older_copy_does_not_take_a_repair_for_a_change_of_the_sp
     halfway = a.cluster.file.read_bytes()
     a.keeper.read()
     assert a.cluster.file.read_bytes() == halfway
+
+
+def test_disk_still_starts_after_its_first_restore_was_withdrawn(a, b, act):
+    a.begin_switch()
+    b.keeper.read()
+    a.tools.run(live.delete_at(PENDING.path))
+    for member in (a, b):
+        member.keeper.read()
+    assert act("start", OLD) == ocf.SUCCESS
+    assert not volume_switches.read(a.cib, "data")
 
 
 def test_withdrawn_switch_does_not_return_with_the_member_that_committed_it_alone(a):
