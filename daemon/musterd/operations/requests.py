@@ -14,7 +14,7 @@ from musterd.interfaces.ports import Random
 from musterd.lifecycle import membership_inputs, next_step
 from musterd.operations import fence_verification, maintenance
 from musterd.operations.history import Operations
-from musterd.state import activities, cluster_peers
+from musterd.state import activities
 from musterd.state.node_state import ApplyRequest, FenceTest, NodeState
 
 
@@ -42,7 +42,9 @@ class Requests:
         member = membership_inputs.leaver(state, name)
         running = self.operations.running("leave", member.name)
         # The operation outlives a removal that was cancelled, or that the client then refused.
-        if running is None or member.instance_id not in cluster_peers.leaving_members(state):
+        # So do the survey's marks. A DC is always checked, because the client stops it.
+        marked = {*state.cluster.leaving} - {state.cluster.dc} if state.cluster else set()
+        if running is None or member.name not in marked:
             maintenance.unless_drainable(state, member.name, f"remove {member.name}")
         _, waiting = maintenance.departure(state, member.name)
         detail = sentence(waiting)

@@ -263,6 +263,21 @@ def test_removal_is_checked_again_unless_the_node_is_still_marked():
         taken.leave(seeing(maintained=True), "uid 0", SECOND)
 
 
+def test_cancelled_removal_is_checked_again_before_the_next_survey():
+    taken = requests.Requests(SystemRandom(), lambda: "now")
+    taken.leave(seeing(), "uid 0", SECOND)
+    state = seeing(maintained=True)
+    with refused(pinned.WORK_IN_MAINTENANCE_MODE):
+        taken.leave(replace(state, facts=replace(state.facts, leaving=(SECOND,))), "uid 0", SECOND)
+
+
+def test_repeated_removal_does_not_stop_a_dc_whose_resources_would_keep_running():
+    taken = requests.Requests(SystemRandom(), lambda: "now")
+    taken.leave(seeing(), "uid 0", SECOND)
+    with refused(pinned.WORK_IN_MAINTENANCE_MODE):
+        taken.leave(seeing(maintained=True, leaving=(SECOND,), dc=SECOND), "uid 0", SECOND)
+
+
 def test_an_unmanaged_resource_elsewhere_does_not_stop_a_reboot():
     assert checked(seeing(**holding(unmanaged="web")), Request(Work.REBOOT, THIRD)).target == THIRD
 
