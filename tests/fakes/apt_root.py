@@ -44,6 +44,7 @@ class AptRoot:
         self.write("bin/dpkg", f'#!/bin/sh\nexec /usr/bin/dpkg --root={root} {options} "$@"')
         self.write("bin/dpkg-query", f'#!/bin/sh\nexec /usr/bin/dpkg-query --root={root} "$@"')
         self.write("bin/sleep", "#!/bin/sh\n")
+        self.write("bin/sync", "#!/bin/sh\nexec /bin/sleep 0.1\n")  # paces the patch's loop
         install_patch(root / "bin")
         self._publish()
 

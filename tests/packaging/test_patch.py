@@ -121,6 +121,19 @@ def test_neither_repair_nor_upgrade_may_start_services(apt):
     assert (set(said), len(said) > 1) == ({"offline=1"}, True)
 
 
+def test_generated_files_are_synced_during_repair_and_upgrade(apt):
+    apt.install(apt.build("lib"))
+    apt.install(apt.build("app"), kill_at=1)
+    apt.build("lib", 2)
+    file = apt.root / "unsynced"
+    apt.write("bin/sync", f"#!/bin/sh\nrm -f {file}; /bin/sleep 0.1")
+    apt.write("generate", f"#!/bin/sh\ntouch {file}; while [ -e {file} ]; do /bin/sleep 0.1; done")
+    apt.write("etc/apt/apt.conf.d/wait", f'DPkg::Pre-Invoke:: "timeout 10 {apt.root}/generate";')
+    done = apt.run(["muster-patch"])
+    assert (done.code, apt.packages()) == (0, {"app": 1, "lib": 2})
+    assert "still broken" not in done.err
+
+
 @pytest.mark.parametrize(
     ("manager", "duplicates", "status", "expected"),
     [

@@ -40,9 +40,15 @@ _TIMEOUT = 30.0  # seconds; typically 50 ms
 # Runs outside the helper's sandbox, as root's own command would, and for as long as it takes. $1 is
 # the node, $2 the attribute, $3 its value after a failure, $4 the program, $5 the file that records
 # the boot ($6) in which it ended. Another member may be lost while the program runs.
+# That file must not reach the disk before the program's own. A full sync could hang on NFS.
 SCRIPT = """
-"$4" && printf %s "$6" > "$5" && sync "$5"
+"$4"
 status=$?
+sync --file-system / /boot /etc /usr /var
+if [ $status -eq 0 ]; then
+    printf %s "$6" > "$5" && sync "$5"
+    status=$?
+fi
 if [ $status -eq 0 ]; then
     while crm_mon --one-shot --output-as=xml |
         grep --quiet '<node .* online="false" .* type="member"'; do sleep 5; done

@@ -205,6 +205,7 @@ def test_a_program_that_the_node_did_not_outlive_has_failed(member: FakeMember) 
 STUBS = {
     "crm_mon": "cat members; printf '' > members",
     "sleep": "echo sleep $* >> ran",
+    "sync": '[ "$1" != --file-system ] || [ -e ended ] || touch synced-first',
     "systemctl": "echo systemctl $* >> ran",
     "crm_attribute": "echo crm_attribute $* >> ran",
 }
@@ -235,6 +236,7 @@ def test_unit_reboots_after_the_program_succeeds_if_no_other_node_is_lost(
     assert [line for line in said if "pcsd" not in line] == ran
     succeeded = program == "true"
     assert (done.returncode == 0) == succeeded
+    assert (tmp_path / "synced-first").exists(), "a power cut could keep only the note of its end"
     assert (tmp_path / "ended").exists() == succeeded
 
 
