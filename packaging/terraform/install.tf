@@ -88,7 +88,8 @@ locals {
   ]
 
   # cloud-init writes its files once and syncs none, so an early power cut would leave them empty for good.
-  rewrite_files = "[ -e /usr/sbin/musterd ] || [ -e ${local.install_folder}/started ] || (cd /var/lib/cloud/instance/sem && rm -f config_write_files* config_runcmd)"
+  # The manifest outlives the package: a member from which muster was removed must not install it again.
+  rewrite_files = "[ -e /usr/sbin/musterd ] || [ -e /etc/muster-image.json ] || [ -e ${local.install_folder}/started ] || (cd /var/lib/cloud/instance/sem && rm -f config_write_files* config_runcmd)"
 
   # The beginning of these lists in the cloud-config. The spec's file belongs to the group musterd.
   install_steps = merge([

@@ -98,7 +98,7 @@ def test_generated_files_are_synced_while_the_installation_runs(tmp_path):
     assert boot(tmp_path, provision=f"touch unsynced; {wait}")[0] == 0
 
 
-@pytest.mark.parametrize("state", ["new", "started", "installed"])
+@pytest.mark.parametrize("state", ["new", "started", "installed", "removed"])
 def test_cloud_init_writes_its_files_again_only_until_they_are_synced(tmp_path, state):
     done = tmp_path / "var/lib/cloud/instance/sem"
     done.mkdir(parents=True)
@@ -110,6 +110,9 @@ def test_cloud_init_writes_its_files_again_only_until_they_are_synced(tmp_path, 
     if state == "installed":
         (tmp_path / "usr/sbin").mkdir(parents=True)
         (tmp_path / "usr/sbin/musterd").touch()
+    if state == "removed":  # the installer would stop the services of a running member
+        (tmp_path / "etc").mkdir()
+        (tmp_path / "etc/muster-image.json").touch()
     values = dict(re.findall(r'(\w+) = "(.*)"', (FILES.parent / "install.tf").read_text()))
     command = values["rewrite_files"].replace("${local.install_folder}", values["install_folder"])
     subprocess.run(["sh", "-c", command.replace(" /", f" {tmp_path}/")], check=True)
