@@ -89,7 +89,8 @@ rhel() {
     add_packages awscli2 || add_packages awscli ||
         echo "remark: no package of the AWS command line; the distribution's address agents need it" >&2
     # Kernels of an image may boot on other machines than the one that builds it.
-    if [ "${DRIVERS:-yes}" != no ] && ! [ -e "$drivers" ]; then
+    # Only the manifest shows that an earlier run has finished.
+    if [ "${DRIVERS:-yes}" != no ] && ! { [ -e "$drivers" ] && [ -e "$manifest" ]; }; then
         echo 'add_drivers+=" nvme xen-netfront xen-blkfront ena "' >"$drivers"
         dracut --force --regenerate-all
     fi

@@ -133,13 +133,14 @@ DEBIAN = 'ID=debian\nVERSION_ID="12"\nPRETTY_NAME=Debian\n'
 HA = "rhel-9-for-x86_64-highavailability-rhui-rpms"
 # Name -> what it does after it has logged its arguments.
 PROGRAMS = {
-    **dict.fromkeys(("cloud-init", "curl", "dracut", "firewall-offline-cmd"), ""),
+    **dict.fromkeys(("cloud-init", "curl", "firewall-offline-cmd"), ""),
     **dict.fromkeys(("gpgv", "journalctl", "semanage", "semodule", "systemd-tmpfiles"), ""),
     "apt-get": '[ "$1" != update ] || exit "${UPDATE_STATUS:-0}"',
     "dnf": """case "$*" in
         *repolist*--enabled) echo "$REPOSITORIES";;
         *repolist*--disabled) echo "$DISABLED";;
         esac""",
+    "dracut": 'exit "${DRACUT_STATUS:-0}"',
     "python3.12": '[ -z "$OLD_EXPAT" ] || grep -q "upgrade expat" asked',
     "dpkg-query": """case "$2" in */nginx.service) echo "nginx-common: $2"; exit;;
         */*) exit 1;; esac
@@ -440,6 +441,11 @@ def test_a_second_run_leaves_the_initramfs_and_the_time_source_alone(tmp_path: P
     _, asked, _ = provision(tmp_path, RHEL9)
     assert not [each for each in asked if each.startswith("dracut")]
     assert (tmp_path / "etc/chrony.conf").read_text().count("server") == 1
+
+
+def test_a_second_run_completes_the_initramfs(tmp_path: Path) -> None:
+    assert provision(tmp_path, RHEL9, DRACUT_STATUS="1")[0] == 1
+    assert "dracut --force --regenerate-all" in provision(tmp_path, RHEL9)[1]
 
 
 def test_rhel_without_the_add_on_gets_a_fix(tmp_path: Path) -> None:
