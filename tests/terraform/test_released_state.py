@@ -135,3 +135,8 @@ async def test_state_of_0_5_0_keeps_its_resources(region, tmp_path):
         "module.cluster.aws_iam_role_policy.node": "update",  # it may list the backup jobs
         "module.cluster.aws_security_group.node": "update",  # tags with the snapshots' interval
     }
+
+
+async def test_state_of_0_6_0_keeps_its_resources(region, tmp_path):
+    tofu = load_state_with_efs("0.6.0", "fs-37c99bfaff66db9ff", region, tmp_path)
+    assert await changes(tofu, "-refresh=false") == {}
