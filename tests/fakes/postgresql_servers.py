@@ -124,6 +124,7 @@ class Members:
         config.write_text(
             f"include '{member.data}/postgresql.conf'\ndata_directory = '{member.data}'\n"
             f"hba_file = '{member.data}/pg_hba.conf'\nident_file = '{member.data}/pg_ident.conf'\n"
+            f"unix_socket_directories = '{self.root}'\n"  # the data may be another cluster's
             f"port = {member.options.port}\ninclude_if_exists 'slots.conf'\n"
             "include_if_exists 'replication.conf'\n"
         )
