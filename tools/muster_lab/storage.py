@@ -42,7 +42,8 @@ class Storage:
         with self._lock:
             for point in self._working() if self._powered else ():
                 with LoopMount(self._disks.layout, point) as mount:
-                    self._write_back(mount)
+                    if self._writebacks[mount.device].is_due(time.time()):
+                        self._write_back(mount)
 
     def sync(self) -> None:
         """Write out all changes."""
