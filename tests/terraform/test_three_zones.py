@@ -92,6 +92,14 @@ def test_two_nodes_terminated_at_once_are_replaced(lab, nodes):
     assert_serves(lab, cluster, after)
 
 
+def test_the_roles_allow_all_that_nodes_and_runbook_call(lab, nodes):
+    until_calls(lab, lambda calls: calls[-1].outcome == "ok", action="PutMetricData")
+    assert {call.action for call in lab.calls() if call.outcome in DENIED} == set()
+    stop = ("aws", "ec2", "terminate-instances", "--region", "eu-west-1", "--dry-run")
+    node = nodes[0].instance_id
+    assert "Unauthorized" in lab.run(node, *stop, "--instance-ids", node, check=False).stderr
+
+
 def test_broken_image_stops_after_one_node(lab, tofu, nodes):
     cluster, launched = uuid(lab), len(lab.nodes())
     tofu.variables["image_id"] = lab.broken_image("nginx.service")
@@ -107,14 +115,7 @@ def test_broken_image_stops_after_one_node(lab, tofu, nodes):
 
     wait_until(lab, lambda: list_errors() == ["scaling-roll-stopped"], "only that error stays", 300)
     assert_serves(lab, cluster, after)
-
-
-def test_the_roles_allow_all_that_nodes_and_runbook_call(lab, nodes):
-    until_calls(lab, lambda calls: calls[-1].outcome == "ok", action="PutMetricData")
     assert {call.action for call in lab.calls() if call.outcome in DENIED} == set()
-    stop = ("aws", "ec2", "terminate-instances", "--region", "eu-west-1", "--dry-run")
-    node = nodes[0].instance_id
-    assert "Unauthorized" in lab.run(node, *stop, "--instance-ids", node, check=False).stderr
 
 
 def test_destroy_leaves_nothing(lab, tofu):
