@@ -317,6 +317,10 @@ class Rebuild:
             self._publish(_CHECKING)
             # Without the WAL, it would wait for the archive.
             output(sessions.run_client([*command, "--target=blackhole", "--wal-method=fetch"]))
+        elif not tablespaces.of_member(self._server, record.primary):  # a stream holds only one
+            self._publish(_CHECKING)
+            command += ["--pgdata=-", "--format=tar", "--wal-method=fetch"]
+            output(sessions.run_client(["/bin/sh", "-c", 'exec "$@" >/dev/null', "--", *command]))
 
     def _is_proven(self, record: Record, generation: str) -> bool:
         """Ask the cluster and the primary again. Raises StepError."""

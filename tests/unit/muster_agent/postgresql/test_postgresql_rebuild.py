@@ -175,11 +175,7 @@ def has_own_data(member):
 
 
 @pytest.mark.long
-def test_no_standby_deletes_its_data_while_a_page_of_the_primary_is_damaged(
-    outdated, major, request
-):
-    reason = "before PostgreSQL 15, the primary's pages are not verified before a deletion"
-    request.applymarker(pytest.mark.xfail(major == "13", raises=AssertionError, reason=reason))
+def test_no_standby_deletes_its_data_while_a_page_of_the_primary_is_damaged(outdated):
     a, b, c = outdated.a, outdated.b, outdated.c
     [[table]] = a.query("SELECT pg_relation_filepath('public.old')")
     with (a.data / table).open("r+b") as file:
@@ -399,7 +395,7 @@ def test_tablespaces_are_copied_kept_and_deleted_with_their_data(members, monkey
     members.stop(b)
     shutil.rmtree(b.data)  # as with a new data volume
     members.copy(b)
-    assert any(kept(b)[0].glob("pg_tblspc/*/PG_*/5/*"))
+    assert any(kept(b)[0].glob("pg_tblspc/*/PG_*/[0-9]*/*"))
     assert not replaced.generations(b)
 
 
