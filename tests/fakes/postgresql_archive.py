@@ -7,6 +7,7 @@ import pytest
 from muster_agent.postgresql import configuration, primary, programs, startup
 from muster_agent.postgresql.archive import Archive
 from muster_agent.postgresql.pacemaker import Pacemaker
+from muster_agent.postgresql.rules import format_lsn, parse_lsn
 from postgresql_servers import wait_for
 
 
@@ -51,7 +52,9 @@ def add_archive(agents, monkeypatch):
 
 def await_archive(member):
     """Return once all of a primary's commits are archived."""
-    [[name]] = member.query("SELECT pg_walfile_name(pg_switch_wal())")
+    [[end]] = member.query("SELECT pg_switch_wal()")
+    # An idle server is at a segment's boundary, which PostgreSQL 17 and later assign to the next.
+    [[name]] = member.query(f"SELECT pg_walfile_name('{format_lsn(parse_lsn(end) - 1)}')")
     wait_for((member.data / f"pg_wal/archive_status/{name}.done").exists)
 
 

@@ -30,8 +30,10 @@ from postgresql_servers import wait_for
 class RealServers:
     """`a` is the primary; `b` and `c` stream from it. `servers["a"]` is the agent's `Server`."""
 
-    def __init__(self, agents):
+    def __init__(self, agents, major):
         self._agents, self._batch = agents, None
+        self.pauses_replay = major != "13"
+        self.closed = "starting up" if major == "13" else ModelledServers.closed
 
     def __getitem__(self, name):
         return getattr(self._agents, name)
@@ -87,6 +89,8 @@ class RealServers:
 class ModelledServers(Scene):
     """The same, once the agents have founded the database and Pacemaker has halted."""
 
+    pauses_replay, closed = True, "not yet accepting connections"
+
     def play(self, script):
         def run(_scene):
             self.halt()
@@ -133,9 +137,9 @@ class ModelledServers(Scene):
 
 
 @pytest.fixture(params=["modelled", pytest.param("real", marks=pytest.mark.long)])
-def servers(request, major):  # noqa: ARG001 - pytest must know that parameter beforehand
+def servers(request, major):
     if request.param == "real":
-        return RealServers(request.getfixturevalue("agents"))
+        return RealServers(request.getfixturevalue("agents"), major)
     return ModelledServers()
 
 
@@ -194,7 +198,7 @@ def standby_streams_but_admits_no_session_until_a_batch_ends(servers):
     servers["b"].stop(60)
     servers["b"].start()
     assert servers["b"].is_closed
-    assert refuses(servers, "b", "not yet accepting connections")
+    assert refuses(servers, "b", servers.closed)
     servers.commit("a")
     end = servers["a"].state().position
     servers.wait(
@@ -222,7 +226,7 @@ def former_primary_stays_closed_after_a_crash_in_a_batch_and_can_be_promoted(ser
 def standby_that_recovers_from_a_backends_crash_claims_to_be_ready(servers):
     servers.begin_batch()
     servers.kill_backend("b")
-    servers.wait(lambda: refuses(servers, "b", "not yet accepting connections"))
+    servers.wait(lambda: refuses(servers, "b", servers.closed))
     assert servers["b"].is_ready
     assert not servers["b"].is_closed
 
@@ -320,6 +324,10 @@ def standby_pauses_at_a_higher_limit_and_ends_if_it_is_resumed(servers):
     servers["a"].stop(60)
     servers.raise_limit("a")
     servers["a"].start(as_primary=True)
+    if not servers.pauses_replay:
+        await_end(servers, "b", "is a lower setting")
+        start_in_vain(servers, "b", "is a lower setting")
+        return
     servers.commit("a")
     end = servers["a"].state().position
     servers.wait(lambda: servers["b"].state().position >= end)
