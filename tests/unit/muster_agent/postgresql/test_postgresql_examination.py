@@ -8,11 +8,13 @@ from datetime import UTC, datetime
 
 import pytest
 
+import newer_pgbackrest
 from muster_agent.postgresql.archive import Archive
 from muster_agent.postgresql.pacemaker import SCORE
 from muster_api.constants import Exit
 from postgresql_archive import add_archive, await_archive, damage_page, elect
 from postgresql_restores import Operator
+from postgresql_versions import NEWEST
 
 pytestmark = [pytest.mark.slow, pytest.mark.system, pytest.mark.timeout(1500)]
 
@@ -226,13 +228,15 @@ def test_backup_with_a_lost_page_is_not_restored_as_good(agents, operator, reque
     assert rows in (None, ["7"])
 
 
-def test_archive_that_began_after_a_promotion_is_restored(agents, monkeypatch):
+def test_archive_that_began_after_a_promotion_is_restored(agents, monkeypatch, major):
     """PostgreSQL archives a timeline's history only at the promotion."""
     a, members = agents.a, agents.members
     members.stop(a)
     members.start(a, standby=True)
     a.query("SELECT pg_promote()", timeout=90)
     a.pacemaker.write(replace(agents.record, timeline=2))
+    if major == NEWEST:
+        newer_pgbackrest.use(monkeypatch)
     repository = add_archive(agents, monkeypatch)
     assert not any(repository.glob("**/00000002.history"))
     time.sleep(1)  # a backup's time is in whole seconds

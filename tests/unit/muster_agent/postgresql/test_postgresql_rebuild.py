@@ -498,7 +498,13 @@ def test_standby_with_damaged_files_is_copied_again(members, monkeypatch, lost):
     members.stop(b)
     setting = f"echo shared_preload_libraries = missing >> {b.data}/postgresql.conf"
     members.run("sh", "-c", f"rm -r {b.data}/{lost}" if lost else setting)
-    monkeypatch.setattr(startup, "start", lambda *_, **__: members.start(b))
+
+    def start(*_, **__):
+        members.start(b)
+        if not b.is_running:  # as in Server.start: pg_ctl 18 can report success
+            raise StepError("could not start server")
+
+    monkeypatch.setattr(startup, "start", start)
     monkeypatch.setattr(
         damage, "recent", lambda _: damage.in_log((members.root / "b.log").read_text())
     )
