@@ -16,6 +16,7 @@ from muster_common.host import agent_programs
 from muster_lab.layout import CACHE
 
 OLDEST, NEWEST = "13", "18"
+NEWER = ("16", "17", NEWEST)  # than Debian 12's pgBackRest knows
 _INSTALLED = agent_programs.list_servers(Path("/"))[-1]
 # From SPECS/postgresql.spec of openela-main/postgresql, stream 15. The server requires the client,
 # whose other programs are left out.

@@ -14,7 +14,7 @@ from muster_agent.postgresql import ownership, processes, programs, server, stor
 from muster_common.postgresql_options import Options
 from played_database import PlayedDatabase
 from postgresql_restores import Operator
-from postgresql_versions import NEWEST, OLDEST, VARIANTS
+from postgresql_versions import NEWER, OLDEST, VARIANTS
 
 
 def pytest_collection_modifyitems(items):
@@ -25,9 +25,9 @@ def pytest_collection_modifyitems(items):
         if given.get("servers") == "modelled":
             return given.get("major") is None
         if given.get("major") and "seed" in given:  # one life each; odd seeds have the newer one
-            return given["seed"] == (1 if given["major"] == NEWEST else 0)
-        pair = given.get("major"), given.get("repository")
-        return pair not in ((OLDEST, "trixie"), (NEWEST, "installed"))
+            return given["seed"] == (1 if given["major"] in NEWER else 0)
+        unpaired = {(OLDEST, "trixie"), *((major, "installed") for major in NEWER)}
+        return (given.get("major"), given.get("repository")) not in unpaired
 
     items[:] = filter(is_paired, items)
 

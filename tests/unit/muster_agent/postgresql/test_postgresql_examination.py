@@ -14,7 +14,7 @@ from muster_agent.postgresql.pacemaker import SCORE
 from muster_api.constants import Exit
 from postgresql_archive import add_archive, await_archive, damage_page, elect
 from postgresql_restores import Operator
-from postgresql_versions import NEWEST
+from postgresql_versions import NEWER
 
 pytestmark = [pytest.mark.slow, pytest.mark.system, pytest.mark.timeout(1500)]
 
@@ -235,7 +235,7 @@ def test_archive_that_began_after_a_promotion_is_restored(agents, monkeypatch, m
     members.start(a, standby=True)
     a.query("SELECT pg_promote()", timeout=90)
     a.pacemaker.write(replace(agents.record, timeline=2))
-    if major == NEWEST:
+    if major in NEWER:
         newer_pgbackrest.use(monkeypatch)
     repository = add_archive(agents, monkeypatch)
     assert not any(repository.glob("**/00000002.history"))
