@@ -4,14 +4,18 @@ import time
 
 import pytest
 
+from guides import read_recipe
 from incidents import disturbances_of, served_by, terminate
 from kinds.web import PAIR, spec
 from muster_common.messages.cluster import repairs as messages
 from muster_common.messages.cluster.spreading import SPEC_INHERITED
 from repairs import is_quorate, keeps_waiting, looks, repaired, repairs, reported
 from spec_changes import FILE
+from typed import type_on
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(PAIR)]
+
+UNBLOCK, _, _ = read_recipe("recovery", "Force quorum")
 
 
 def leave_alone(cluster, last):
@@ -43,6 +47,26 @@ def test_only_the_node_that_ran_last_continues_alone(cluster):
     assert lab.node(last.instance_id).state == "stopped"
     lab.start_node(last.instance_id)
     cluster.healthy(150)
+
+
+@pytest.mark.timeout(900)
+def test_node_that_stopped_first_serves_once_quorum_is_forced(cluster):
+    lab = cluster.lab
+    [first] = cluster.others(last := cluster.holder())
+    leave_alone(cluster, last)
+    lab.stop(last.instance_id)
+    lab.start_node(first.instance_id)
+    lab.wait_boot(first.instance_id)
+    lab.fault("StartInstances", code="InsufficientInstanceCapacity", status=500)  # it stays off
+    reported(cluster, messages.PEER_AWAITED.code, [first], 180)
+    assert not is_quorate(lab, first)
+
+    type_on(lab, first, UNBLOCK)
+    served_by(cluster, [first])
+    assert lab.node(last.instance_id).state == "stopped"
+    lab.clear_faults()
+    lab.aws("ec2", "start-instances", "--instance-ids", last.instance_id)
+    cluster.healthy(180)
 
 
 @pytest.mark.destructive

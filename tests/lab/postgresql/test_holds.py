@@ -6,16 +6,19 @@ import time
 import pytest
 
 import postgresql
+from guides import fill, read_recipe
 from kinds.databases import POSTGRESQL, database_kind
 from muster_common.messages import postgresql as messages
 from muster_common.messages.cluster import repairs as of_repairs
 from observe import ids, said, status
 from postgresql import BLOCK_REPLICATION, DIRECTORY, SYSTEM_ID, block_stream, sh
 from repairs import LOOKS, codes, keeps_waiting, looks, repairs
+from typed import type_on
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(POSTGRESQL)]
 
-
+_, CONFIRM, REMOVE = read_recipe("recovery", "Force quorum")
+[ACCEPT] = read_recipe("postgresql", "Accept the loss of data")
 WAIT = 120  # seconds after which a spare may replace a member that cannot be started
 PAIR = database_kind(
     "pg-pair",
@@ -84,15 +87,21 @@ def test_lagging_survivor_is_promoted_only_by_a_person(db):
     survivor = db.others(primary)[0]
     sh(db, survivor, BLOCK_REPLICATION)
     db.psql(primary, "create table late ()")
+    lost = [node.hostname for node in db.others(survivor)]
     db.terminate(*db.others(survivor))
     keeps_waiting(db.until, db.lab, survivor, of_repairs.REPLICA_MAY_BE_BEHIND)
     assert repairs(db.lab, survivor) == []
 
     [commands] = re.findall(r"`([^`]+)`", status(db.lab, survivor.instance_id)["next"])
-    sh(db, survivor, re.sub(r"(confirm [^;]+)", r"\1 --force", commands.replace("sudo ", "")))
+    lost.sort(key=commands.index)
+    steps = [*(fill(CONFIRM, NODE=name) for name in lost), fill(REMOVE, NODE=" ".join(lost))]
+    assert commands.split("; ") == steps
+    for step in steps:
+        type_on(db.lab, survivor, step)
     db.until(lambda: messages.MAY_BE_BEHIND.code in codes(db.lab, survivor), "the agent waits too")
     assert db.promoted() is None
-    sh(db, survivor, advised(db, survivor, messages.MAY_BE_BEHIND))
+    assert advised(db, survivor, messages.MAY_BE_BEHIND) == ACCEPT.removeprefix("sudo ")
+    type_on(db.lab, survivor, ACCEPT)
     assert db.primary() == survivor
     assert db.psql(survivor, "select to_regclass('late')") == ""
 
