@@ -6,6 +6,7 @@ import time
 
 import pytest
 
+from guides import fill, read_recipe
 from incidents import (
     DENIED,
     MUSTERD,
@@ -25,9 +26,11 @@ from muster_demo.cluster import CLUSTER, fences
 from musterd.state.restart_pause import FREE
 from observe import PACES, ids, status
 from repairs import finding, history, reported
+from typed import type_on
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO)]
 
+STOP, CONFIRM, START = read_recipe("recovery", "When EC2 cannot stop a node")
 DEVICE = f"fence-{CLUSTER}"
 NO_DNS = (
     "add table inet nodns; add chain inet nodns out {type filter hook output priority 0;};"
@@ -155,10 +158,21 @@ def crash_unstoppable_holder(cluster, error):
     return holder
 
 
+def stop_manually(cluster, node):
+    def is_stopped():
+        answer = cluster.lab.outside("sh", "-ec", fill(STOP, INSTANCE=node.instance_id))
+        [instance] = json.loads(answer.stdout)["StoppingInstances"]
+        return instance["CurrentState"]["Name"] == "stopped"
+
+    # Otherwise muster may start it between two of these commands.
+    cluster.lab.fault("StartInstances", code="InsufficientInstanceCapacity", status=500)
+    cluster.until(is_stopped, "EC2 answers that it has stopped")
+
+
 @pytest.mark.kind(TRIO13)
 def test_holder_that_nodes_may_not_stop_is_stopped_manually(cluster):
     holder = crash_unstoppable_holder(cluster, DENIED)
-    cluster.lab.stop(holder.instance_id, force=True)
+    stop_manually(cluster, holder)
     served_by(cluster, cluster.others(holder))
     cluster.lab.clear_faults()
     cluster.healthy(150)
@@ -167,11 +181,11 @@ def test_holder_that_nodes_may_not_stop_is_stopped_manually(cluster):
 @pytest.mark.soak
 def test_holder_that_ec2_cannot_stop_is_confirmed_manually(cluster):
     holder = crash_unstoppable_holder(cluster, {"code": "InternalError", "status": 500})
-    cluster.run(cluster.dc(), f"pcs stonith confirm {holder.hostname} --force")
+    type_on(cluster.lab, cluster.dc(), CONFIRM, NODE=holder.hostname)
     served_by(cluster, cluster.others(holder))
     cluster.lab.clear_faults()
     cluster.lab.stop(holder.instance_id, force=True)
-    cluster.lab.start_node(holder.instance_id)
+    cluster.lab.outside("sh", "-ec", fill(START, INSTANCE=holder.instance_id))
     cluster.healthy(150)
 
 
