@@ -6,12 +6,15 @@ import shlex
 import pytest
 
 from clusters import SCALED, Cluster
+from guides import read_recipe
 from muster_cli import SAME, plan, refusal
 from observe import own_lab, spec_as_user_data, status, tags, until
 from spec_changes import FILE
+from typed import type_on
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
 
+DRY_RUN, ADOPT = read_recipe("reference/migrating", "Adopt a running cluster")
 ADDRESS, REGION, PASSWORD = "10.0.0.68", "eu-west-1", "guided-by-hand"
 # Debian's packages leave a stub cluster, which the guide's distribution has not; the profile is
 # what `aws configure` writes (4.3).
@@ -76,13 +79,14 @@ def guided():
 
 def adopt(cluster):
     first = cluster.nodes[0]
-    advice = refusal(cluster, first, "muster adopt --dry-run")
+    advice = refusal(cluster, first, DRY_RUN.removeprefix("sudo "))
     [command] = re.findall(r"`aws (ec2 create-tags .*)`", advice)
     cluster.lab.aws(*shlex.split(command))
     # musterd finds the tag, and another cluster's files: it must not found over them.
     until(cluster.lab, first.instance_id, lambda now: now["phase"] == "failed")
+    type_on(cluster.lab, first, DRY_RUN)
     for node in cluster.nodes:
-        cluster.run(node, "muster adopt")
+        type_on(cluster.lab, node, ADOPT)
     cluster.healthy()
 
 
