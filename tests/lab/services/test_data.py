@@ -10,6 +10,7 @@ from dataclasses import replace
 import pytest
 
 import mariadb
+from guides import fenced, read_section
 from kinds.data import DATA, SPEC
 from muster_bench.commits import Commits
 from muster_cli import SAME, attempt, plan, refusal
@@ -23,6 +24,7 @@ ExecStopPost=sh -c 'hostname >> /srv/notes/log'
 """
 NOTES = '[[resource]]\nid = "notes"\nagent = "systemd:notes"\n'
 NOTES_DATA = 'data = { directory = "/srv/notes", on = "data" }\n'
+[FRESH_START] = fenced(read_section("reference/data", "A fresh start"), "toml")
 STORE, PROPOSED = "/mnt/muster/data", "/root/proposed.toml"
 # A newer image has allocated another id.
 RENUMBER = """
@@ -224,7 +226,9 @@ def test_mistyped_path_never_gives_the_database_the_images_files(cluster):
     node, earlier = holder(cluster), list_fresh_starts(cluster, cluster.dc())
     cluster.run(node, "mariadb app -e 'truncate committed; insert committed (n) values (1), (2)'")
     cluster.defer(cluster.configure, SPEC)
-    backup = f"rm -rf {STORE}/restore {STORE}/new; mkdir {STORE}/restore; cp -a {mariadb.DIRECTORY}"
+    backup = (
+        f"rm -rf {STORE}/restore {STORE}/mysql-2; mkdir {STORE}/restore; cp -a {mariadb.DIRECTORY}"
+    )
     cluster.run(node, "pcs resource disable db --wait")
     cluster.run(node, f"{backup} {STORE}/restore/; pcs resource enable db --wait")
     cluster.settle()
@@ -250,15 +254,15 @@ def test_mistyped_path_never_gives_the_database_the_images_files(cluster):
     assert read_rows() == {1, 2}
     assert list_fresh_starts(cluster, node) == earlier
 
-    label = f"{time.time():.0f}"
-    request = f'fresh_start = {{ "{mariadb.DIRECTORY}" = "{label}" }}\n'
-    printed = apply(cluster, at_path("/new") + request)
+    fresh = SPEC[: SPEC.index("[[resource]]")] + FRESH_START[FRESH_START.index("[[resource]]") :]
+    [label] = tomllib.loads(fresh)["resource"][0]["fresh_start"].values()
+    printed = apply(cluster, fresh)
     print(printed)
-    assert f'fresh start at /new on data ("{label}")' in printed
+    assert f'fresh start at /mysql-2 on data ("{label}")' in printed
     assert read_rows() == set()
     for each in cluster.nodes:
         assert label in list_fresh_starts(cluster, each)[-1]
-    assert_refused(cluster, at_path("/next") + request, messages.FILES_MISSING)
+    assert_refused(cluster, fresh.replace("/mysql-2", "/next"), messages.FILES_MISSING)
 
     apply(cluster, SPEC)
     assert read_rows() == {1, 2, 3}
