@@ -4,6 +4,7 @@ import time
 
 import pytest
 
+from guides import read_recipe
 from kinds.databases import POSTGRESQL
 from muster_common.messages import postgresql as messages
 from observe import said, status
@@ -20,9 +21,11 @@ from replication import (
     outrun,
     reconnect,
 )
+from typed import type_on
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(POSTGRESQL)]
 
+REBUILD = read_recipe("reference/postgresql", "Rebuilding a standby")
 SPACE = "/var/lib/muster-data/space"
 FILLED = (
     "create table {} as select n, repeat('x', 1000) from generate_series(1, {}) n"  # 1.1 kB each
@@ -135,6 +138,17 @@ def test_standby_that_has_lost_files_is_rebuilt(cluster, db, commits):
     db.until(lambda: db.psql(damaged, "select 1", check=False), "its server runs")
     sh(db, damaged, "crm_resource --cleanup --resource db")
     db.assert_recovers(commits)
+
+
+@pytest.mark.soak
+def test_standby_is_rebuilt_manually(cluster, db, commits):
+    standby, began = db.others(db.primary())[0], time.time()
+    cluster.defer(cluster.everywhere, f"rm -rf {DIRECTORY}/data.old")
+    for command in REBUILD:
+        type_on(db.lab, standby, command, NODE=standby.hostname)
+    db.until(lambda: COPIED in journal(db, standby, began), "it copies the database")
+    db.assert_recovers(commits)
+    sh(db, standby, f"cd {DIRECTORY}/data.old; test ! -e postmaster.pid")  # it had stopped
 
 
 @pytest.mark.soak

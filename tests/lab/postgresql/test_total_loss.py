@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+from guides import read_recipe
 from kinds.databases import ARCHIVE, POSTGRESQL, UNARCHIVED
 from muster_common.messages import postgresql as messages
 from observe import said, status
@@ -12,6 +13,7 @@ from repairs import codes
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(POSTGRESQL)]
 
+_, DUMP, _ = read_recipe("postgresql", "Restore beside the database")
 SPACES = "/var/lib/muster-data/spaces"
 
 
@@ -107,9 +109,11 @@ def test_restore_leaves_live_tablespaces_alone_until_it_switches(cluster, db):
     create_tablespace(cluster, db, "early")
     data("snapshot")
     create_tablespace(cluster, db, "late")  # only the WAL knows of it
+    db.psql(primary, "set role app; create table orders as select 'first order' as item", "app")
     moment = sh(db, primary, "sleep 1; date --utc +%FT%T.%6N")
     for table in ("early", "late"):
         db.psql(primary, f"insert into {table} select generate_series(11, 40)", "app")
+    db.psql(primary, "drop table orders", "app")
     db.psql(primary, "vacuum freeze early, late", "app")
     db.psql(primary, "checkpoint")
     checksums = f"find {SPACES}/*/PG_* -type f | sort | xargs md5sum"
@@ -121,6 +125,8 @@ def test_restore_leaves_live_tablespaces_alone_until_it_switches(cluster, db):
         f"runuser -u postgres -- {psql} -qAt app -c '{rows}' -c 'delete from late' -c checkpoint"
     )
     assert sh(db, primary, query) == "10|10"
+    dump = f"cd /root; PGPASSWORD=$(cat) {DUMP}; cat orders.sql"
+    assert "first order" in cluster.run(primary, dump, db.login()["password"])
     data("cleanup")
     assert sh(db, primary, checksums) == live
 
