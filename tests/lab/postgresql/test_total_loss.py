@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from guides import read_recipe
+from guides import fill, read_recipe
 from kinds.databases import ARCHIVE, POSTGRESQL, UNARCHIVED
 from muster_common.messages import postgresql as messages
 from observe import said, status
@@ -125,7 +125,7 @@ def test_restore_leaves_live_tablespaces_alone_until_it_switches(cluster, db):
         f"runuser -u postgres -- {psql} -qAt app -c '{rows}' -c 'delete from late' -c checkpoint"
     )
     assert sh(db, primary, query) == "10|10"
-    dump = f"cd /root; PGPASSWORD=$(cat) {DUMP}; cat orders.sql"
+    dump = f"cd /root; PGPASSWORD=$(cat) {fill(DUMP, PORT=psql.split()[-1])}; cat orders.sql"
     assert "first order" in cluster.run(primary, dump, db.login()["password"])
     data("cleanup")
     assert sh(db, primary, checksums) == live
