@@ -1,21 +1,25 @@
 """A running cluster is upgraded from an older release, with real timers."""
 
 import json
+import subprocess
 from dataclasses import replace
 
 import pytest
 
 from clusters import found
+from guides import fill, read_recipe
 from kinds.web import SERVICE, TRIO, spec
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
 from muster_spec.spec.editions import NEWEST
-from observe import bring, configuration, ids, status
+from observe import configuration, ids, status
 from older_packages import OLDER, older_package
 from spec_changes import push
+from typed import type_on
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
 
+UPLOAD, PRESIGN, DOWNLOAD, INSTALL, STATUS = read_recipe("upgrading", "Upgrade the nodes")
 STARTED = "systemctl show --property=Id,ActiveEnterTimestampMonotonic,MainPID"
 
 
@@ -45,6 +49,14 @@ def test_upgrade_newcomer_and_newest_edition_disturb_nothing_and_a_failover_work
         assert cluster.holder() != holder
 
 
+def publish(lab, package):
+    """Upload a package to a private bucket, and return its URL."""
+    script = f"aws s3 mb s3://$BUCKET >&2; {UPLOAD} >&2; {PRESIGN}"
+    command = ("sh", "-ec", fill(script, BUCKET="packages", PACKAGE=package.name))
+    placed = lab.place_command("bastion", command)
+    return subprocess.check_output(placed, cwd=package.parent, text=True).strip()
+
+
 def upgrade(cluster):
     """Install the package on each node in turn: musterd restarts, and the spec still matches."""
     lab, nodes = cluster.lab, ids(cluster.nodes)
@@ -55,12 +67,13 @@ def upgrade(cluster):
         identities = [(each["uuid"], each["spec_digest"]) for each in known]
         return units, identities, configuration(lab, nodes[0])
 
-    before = state()
-    for node in nodes:
+    before, url = state(), publish(lab, newest_package(CHECKOUT, lab.suite))
+    for node in cluster.nodes:
         daemon = cluster.run(node, f"{STARTED} musterd")
-        bring(lab, node, newest_package(CHECKOUT, lab.suite), "/root/newer.deb")
-        cluster.run(node, "dpkg --install /root/newer.deb")
+        type_on(lab, node, DOWNLOAD, URL=url)
+        type_on(lab, node, INSTALL)
         cluster.healthy()
+        type_on(lab, node, STATUS)
         cluster.run(node, "muster plan")
         assert cluster.run(node, f"{STARTED} musterd") != daemon
     assert state() == before
