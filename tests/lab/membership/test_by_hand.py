@@ -15,7 +15,8 @@ pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.t
 
 [JOIN] = read_recipe("reference/aws-cli", "On running instances")
 WAIT, LEAVE, CHECK = read_recipe("reference/replacing-nodes", "By hand")
-ADDRESS, LAUNCH = "10.0.0.68", {"tags": {"muster:cluster": "web"}, "files": SCALED}
+ADDRESS = "10.0.0.68"
+LAUNCH = {"tags": {"muster:cluster": "web"}, "metadata_tags": False, "files": SCALED}
 
 
 def test_running_instances_form_a_cluster_whose_holder_is_replaced():
