@@ -12,8 +12,10 @@ from pathlib import Path
 import pytest
 from tests.terraform.test_install import resolve_s3_control
 
+import postgresql
 import rehearsed
 import releases
+import scaled
 from fake_ec2.testing import aws as aws
 from fake_ec2.testing import ca_directory as ca_directory
 from fake_ec2.testing import machines as machines
@@ -21,9 +23,12 @@ from fake_ec2.testing import region as region
 from fake_ec2.testing import timing as timing
 from guides import fill, read_recipe
 from muster.init import bundle
+from muster_lab.client import CHECKOUT
+from muster_lab.image import newest_package
 from named_packages import DEB, package_in
+from older_packages import older_package
 from opentofu import Tofu, provider_mirror
-from typed import type_in
+from typed import type_in, workstation
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 
@@ -113,3 +118,25 @@ async def test_new_module_keeps_every_resource_and_starts_a_roll(region, aws, sh
     [bucket] = (name for kind, name in before if kind == "aws_s3_bucket")
     stored = await aws.call("s3", "head_object", Bucket=bucket, Key="muster.deb")
     assert stored["ContentLength"] == len(content)
+
+
+@pytest.mark.lab
+@pytest.mark.soak
+def test_database_gets_the_new_release_without_a_login_a_fence_or_a_lost_row(tmp_path, monkeypatch):
+    def list_builds():
+        files = ("md5sum", "/var/lib/dpkg/info/muster.md5sums")
+        return {lab.run(node.instance_id, *files).stdout for node in db.nodes}
+
+    monkeypatch.setenv("MUSTER_SUITE", "bookworm")  # that of the released package
+    with workstation(tmp_path, "upmod", extra=postgresql.PACKAGES) as (lab, shell):
+        type_in(init_with_last_release(shell, older_package(RELEASE)), APPLY)
+        spec = (shell.folder / "db/muster.toml").read_text()
+        db = postgresql.Database(lab, None, spec, nodes=scaled.settled(lab))
+        before, [old] = (scaled.uuid(lab), scaled.fences(lab)), list_builds()
+        with db.client() as commits:
+            upgrade_module(shell, newest_package(CHECKOUT))
+            db.nodes = scaled.settled(lab, without=db.nodes)
+            db.assert_recovers(commits)
+        assert old not in list_builds()
+        assert (scaled.uuid(lab), scaled.fences(lab), len(lab.nodes())) == (*before, 6)
+        assert scaled.refresh_status(lab, "muster-db") == "Successful"
