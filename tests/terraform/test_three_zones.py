@@ -8,11 +8,13 @@ import pytest
 
 from clusters import Cluster
 from grown import assert_one_cluster
+from guides import fill, read_recipe
 from muster_bench.visits import visited
 from observe import ids, own_lab, status, until_calls, wait_until
 from scaled import (
     DENIED,
     aws,
+    fences,
     holders,
     prepared,
     refresh_status,
@@ -22,6 +24,7 @@ from scaled import (
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3000)]
 
+[REPLACE] = read_recipe("replacing-nodes", "Replace one node")
 ADDRESS = "192.168.100.10"
 LISTS = {
     "autoscaling describe-auto-scaling-groups": "AutoScalingGroups[].AutoScalingGroupName",
@@ -80,6 +83,20 @@ def test_state_has_no_token_and_a_second_plan_is_empty(tofu, nodes):
     assert len({node.zone for node in nodes}) == 3
     assert "mst1_" not in tofu.state()
     assert tofu.changes() == {}
+
+
+def test_holder_is_replaced_on_request_and_stays_until_its_successor_has_joined(lab, nodes):
+    cluster, launched, fenced, old = uuid(lab), len(lab.nodes()), fences(lab), holder(lab)
+    witness = next(each for each in ids(nodes) if each != old.instance_id)
+    lab.outside("sh", "-ec", fill(REPLACE, INSTANCE=old.instance_id))
+
+    def count_online():
+        return sum(bool(each["online"]) for each in status(lab, witness)["nodes"])
+
+    wait_until(lab, lambda: count_online() == 4, "both nodes are members", 600)
+    after = settled(lab, without=[old])
+    assert (len(lab.nodes()), fences(lab)) == (launched + 1, fenced)
+    assert_serves(lab, cluster, after)
 
 
 def test_two_nodes_terminated_at_once_are_replaced(lab, nodes):
