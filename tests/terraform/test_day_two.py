@@ -1,6 +1,6 @@
 """One cluster of the module is changed, patched and backed up without a login. Tests run in order.
 
-The lab enters nodes only to prepare a package repository, and to check results.
+The lab enters nodes only for the steps of a replacement, and to check results.
 """
 
 import json
@@ -9,17 +9,21 @@ import signal
 import subprocess
 import tarfile
 import time
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 import yaml
 
+from guides import read_recipe
 from observe import ids, own_lab, said, status, wait_until
 from opentofu import Tofu
 from spec_changes import FILE
+from typed import type_in, type_on
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1800)]
 
+CHECK, STANDBY, REPLACE, WAIT = read_recipe("reference/replacing-nodes", "With Terraform")
 PAGE = Path(__file__).resolve().parents[2] / "docs/reference/remote-operations.md"
 [WORKFLOW] = re.findall(r"^```yaml\n(.*?)^```$", PAGE.read_text(), re.MULTILINE | re.DOTALL)
 ADDRESS = "10.0.0.100"
@@ -203,8 +207,19 @@ def test_standby_move_maintenance_and_backup(operator):
 
 def test_replacement_from_the_first_template_has_the_new_spec(operator):
     text, old = spec("one", "two", stickiness=200), ids(operator.nodes)
-    operator.tofu.apply("-replace=module.cluster.aws_instance.node[2]")
+    lab, tofu = operator.lab, operator.tofu
+    resources = json.loads(tofu.state())["resources"]
+    [nodes] = (
+        each for each in resources if (each["type"], each["name"]) == ("aws_instance", "node")
+    )
+    first = lab.node(nodes["instances"][0]["attributes"]["id"])
+    type_on(lab, first, CHECK)
+    type_on(lab, first, STANDBY, NODE=first.hostname)
+    type_in(replace(tofu, environment=tofu.environment | {"TF_INPUT": "1"}), REPLACE)
     [new] = set(ids(operator.nodes)) - set(old)
+    assert first.instance_id not in ids(operator.nodes)
+    lab.wait_boot(new)
+    type_on(lab, lab.node(new), WAIT)
 
     def is_member():
         nodes = operator.status()["nodes"]
