@@ -3,14 +3,20 @@
 The nodes run under the role that the module creates.
 """
 
+import json
+from dataclasses import replace
+
 import pytest
 
 import postgresql
 import scaled
+from guides import fill, read_recipe
 from postgresql import OVERLAY
+from typed import type_in
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(3000)]
 
+SNAPSHOT, LIST, WAIT, DESTROY, APPLY = read_recipe("reference/terraform", "Restore from a snapshot")
 PATH, BUCKET = "/var/lib/muster-data", "postgres-archive"
 
 
@@ -87,12 +93,13 @@ def test_role_allows_the_archive_the_backups_and_all_else_that_nodes_call(db):
 def test_destroyed_cluster_returns_from_a_snapshot_of_a_kept_volume(db, tofu):
     count = ("select count(*) from committed", db.login()["dbname"])
     rows, volume = db.psql(db.primary(), *count), data_volume(db, db.primary())
-    tofu.apply("-destroy", "-target=module.cluster")
-    tofu.variables["snapshot_id"] = aws(
-        db, "ec2 create-snapshot", "SnapshotId", f"--volume-id={volume}"
-    )
-    tofu.variables["volume_gib"] = 3
-    apply(db, tofu)
+    shell = replace(tofu, environment=tofu.environment | {"TF_INPUT": "1"})
+    type_in(shell, DESTROY)  # first, because it is also how the nodes are lost
+    made = db.lab.outside("sh", "-ec", fill(SNAPSHOT, VOLUME=volume))
+    snapshot = json.loads(made.stdout)["SnapshotId"]
+    db.lab.outside("sh", "-ec", fill(f"{LIST}; {WAIT}", SNAPSHOT=snapshot))
+    type_in(shell, f"{fill(APPLY, SNAPSHOT=snapshot)} -var volume_gib=3")
+    db.nodes = scaled.settled(db.lab, timeout=2400)
     assert db.psql(db.primary(), *count) == rows
     assert_database_is_on_its_volume(db, db.primary())
     with db.client() as commits:
