@@ -74,6 +74,11 @@ def test_commands_come_from_blocks_and_prose_in_order():
     ]
 
 
+def test_at_most_five_recipes_are_not_run():
+    pages = (page.read_text(encoding="utf-8") for page in ROOT.glob("docs/**/*.md"))
+    assert sum(" ".join(text.split()).count(DISCLAIMER) for text in pages) <= 5
+
+
 def test_restore_of_a_shared_disk_has_the_tutorials_commands():
     tutorial = {command for block in blocks("tutorial", "sh") for command in commands(block)}
     [block] = [each for each in blocks("backups", "sh") if "muster data undo" in each]
