@@ -5,7 +5,7 @@ import pytest
 from muster_common.messages import auto_scaling as messages
 from muster_common.model.scaling_group import HEALTH_CHECK, Lifecycle
 from muster_sim.bad_region import WAIT
-from muster_sim.group import CANNOT_SERVE, HOOK_TIMEOUT, SILENT, GroupRegion
+from muster_sim.group import CANNOT_SERVE, HOOK_TIMEOUT, SILENT, SOUND, GroupRegion
 
 pytestmark = pytest.mark.long
 
@@ -45,6 +45,24 @@ async def test_fenced_node_that_the_group_has_condemned_returns_and_leaves_in_or
     region.group.move(node.instance_id, Lifecycle.TERMINATION_WAIT)
     await region.must(600, lambda: node.terminated and region.is_settled(), "it is replaced")
     assert node.instance_id in region.started_at
+
+
+async def test_node_that_was_in_service_only_between_two_reads_waits_for_its_successor(region):
+    group, move = region.group, region.group.move
+
+    def skip_service(instance_id, lifecycle):
+        if lifecycle is Lifecycle.IN_SERVICE:
+            group.move, group.image, lifecycle = move, SILENT, Lifecycle.TERMINATION_WAIT
+        move(instance_id, lifecycle)
+
+    group.move = skip_service
+    region.terminate(region.nodes[1])
+    await region.must(600, lambda: len(region.nodes) == 5, "its successor is launched")
+    node, group.image = region.nodes[3], SOUND
+    await region.within(100)
+    assert node.instance_id not in region.cluster.marked
+    assert not node.terminated
+    await region.must(900, lambda: node.terminated and region.is_settled(), "it is replaced")
 
 
 @pytest.mark.parametrize(("size", "lost"), [(2, 1), (3, 1), (3, 2)])

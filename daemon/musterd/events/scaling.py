@@ -27,28 +27,42 @@ class GroupRead(Event):
         unchanged = {
             one.instance_id for one in instances if states.get(one.instance_id) is one.lifecycle
         }
+        ready = _ready(state)
         fresh = frozenset(
             one.instance_id
             for one in instances
             if one.lifecycle.is_launching
-            or (one.lifecycle.is_terminating and one.instance_id in before.fresh)
+            or (one.lifecycle.is_terminating and one.instance_id in before.fresh - ready)
         )
         is_new = len(fresh) == len(instances) and (before.is_new or before.group is None)
-        failed = _failed_launches(before, self.group)
+        failed = _failed_launches(before, self.group, ready)
         memory = GroupMemory(self.group, state.now, fresh, is_new, failed_launches=failed)
         passed = min(state.now - before.read_at, _LONGEST_GAP)
         return _with_clocks(evolve(state, scaling=memory), before, unchanged, passed)
 
 
-def _failed_launches(before: GroupMemory, group: ScalingGroup) -> int:
+def _ready(state: NodeState) -> set[str]:
+    """Return the healthy members that were launching; they may have been in service since."""
+    inputs = scaling_inputs.inputs_of(state)
+    return {
+        one.id
+        for one in (inputs.subjects if inputs is not None else ())
+        if one.lifecycle.is_launching and one.is_online
+        if one.fault is None and one.takeover is not Takeover.FAILED
+    }
+
+
+def _failed_launches(before: GroupMemory, group: ScalingGroup, ready: set[str]) -> int:
     """Count the launches that have ended out of service, and that the group will repeat."""
     known = before.group.instances if before.group is not None else ()
     states = {one.instance_id: one.lifecycle for one in group.instances}
     launched = (one.instance_id for one in known if one.lifecycle.is_launching)
-    results = [states.get(one, Lifecycle.TERMINATING) for one in launched]
-    if Lifecycle.IN_SERVICE in results or not group.lacks_instances:
+    results = {one: states.get(one, Lifecycle.TERMINATING) for one in launched}
+    if Lifecycle.IN_SERVICE in results.values() or not group.lacks_instances:
         return 0
-    return before.failed_launches + sum(one.is_terminating for one in results)
+    return before.failed_launches + sum(
+        results[one].is_terminating for one in results.keys() - ready
+    )
 
 
 def _with_clocks(

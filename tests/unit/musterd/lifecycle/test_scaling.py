@@ -373,7 +373,13 @@ def test_member_does_not_leave(hold):
 def test_member_waits_for_its_successor_unless_it_was_never_in_service():
     group = (GOING, SERVING, SERVING, LAUNCHING)
     assert acts(read(four(), *group), A) == {Act.EXTEND}
-    assert Act.DEPART in acts(read(read(four(), LAUNCHING), *group), A)
+    rejected = seeing(four(), takeovers={NAMES[0]: Takeover.FAILED})
+    assert Act.DEPART in acts(read(read(rejected, LAUNCHING), *group), A)
+
+
+def test_healthy_member_may_have_been_in_service_between_two_reads():
+    state = read(read(four(), LAUNCHING), GOING, SERVING, SERVING, LAUNCHING)
+    assert (acts(state, A), state.scaling.failed_launches) == ({Act.EXTEND}, 0)
 
 
 def test_nobody_leaves_a_group_that_is_emptied():
