@@ -103,7 +103,7 @@ class UnintelligibleError(ClientError):
 
 
 class SpecConflictError(ClientError):
-    """The existing spec file contradicts the options of `muster join`."""
+    """The existing spec contradicts the options of `muster join`."""
 
 
 class Interrupted(KeyboardInterrupt):

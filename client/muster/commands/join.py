@@ -10,9 +10,10 @@ from muster.cli.context import Context, require_root
 from muster.cli.progress import Progress
 from muster.cluster import cluster_change
 from muster.commands import wait
+from muster.errors import ClientError, SpecConflictError
 from muster.spec import spec_file
 from muster_api.constants import CLUSTER_NAME, Exit
-from muster_api.json_fields import text
+from muster_api.json_fields import part, text
 from muster_common import join_spec
 
 GRACE = 5.0  # seconds in which musterd may still report a failure of the old spec
@@ -87,6 +88,13 @@ def run(options: argparse.Namespace, context: Context) -> int:
     path = Path(context.spec_file)
     if asked and path.exists():
         spec_file.ensure(path, asked)  # a contradiction is the more useful message
+    elif asked and _contradicts_founding(asked, context):
+        raise SpecConflictError(
+            "a cluster with another spec is being founded; nothing was changed",
+            why="tags or user data have started the founding, and these options would stop it",
+            fix="muster wait, then compare the options with `muster config`. To change the formed"
+            " cluster: sudo muster apply FILE",
+        )
     if not options.no_check:
         _check(path, asked, context)
     if asked:
@@ -99,6 +107,17 @@ def run(options: argparse.Namespace, context: Context) -> int:
     detail = text(operation, "detail")
     context.say(f"joining{': ' + detail if detail else ''}", "  next: muster wait")
     return Exit.OK
+
+
+def _contradicts_founding(asked: spec_file.Table, context: Context) -> bool:
+    """Return True if the founders have decided on a spec that the options would change."""
+    try:
+        if text(context.client.status(), "phase") != "founding":
+            return False
+        decided = dict(part(context.client.config(), "spec"))
+    except ClientError:
+        return False  # the file is also written for a musterd that has not started
+    return bool(decided and spec_file.contradictions(decided, asked))
 
 
 def _check(path: Path, asked: spec_file.Table, context: Context) -> None:

@@ -15,6 +15,7 @@ from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.commands import join
 from muster.spec import spec_file
+from muster_spec.spec.loader import of_tables, public
 
 ASKED = ["join", "--cluster", "web", "--size", "3"]
 ACCEPTED = {
@@ -127,6 +128,38 @@ def test_a_file_that_appears_meanwhile_is_not_replaced(
     assert cli.main(ASKED, context) == 1
     assert path.read_text(encoding="utf-8") == "theirs"
     assert [file.name for file in path.parent.glob(".muster*")] == []
+
+
+def decide_on(musterd, phase, address):
+    spec = of_tables(spec_file.from_options("web", 3, address, None))
+    musterd.status = asdict(founding()) | {"phase": phase}
+    musterd.raw["/v1/config"] = counted({"spec": public(spec)})
+
+
+@pytest.mark.parametrize(
+    "options", [["--address", "10.0.0.68"], ["--size", "5"], ["--cluster", "db"]]
+)
+def test_options_that_would_fail_a_founding_under_way_are_refused(accepting, context, options):
+    decide_on(accepting, "founding", None)
+    assert cli.main([*ASKED, *options], context) == 1
+    assert "next: muster wait" in printed(context.err)
+    assert not Path(context.spec_file).exists()
+    assert "POST /v1/join HTTP/1.1" not in accepting.asked
+
+
+@pytest.mark.parametrize(
+    ("phase", "address"), [("founding", "10.0.0.68"), ("waiting", None), ("failed", None)]
+)
+def test_options_may_repeat_precede_or_repair_a_founding(accepting, context, phase, address):
+    decide_on(accepting, phase, address)
+    assert cli.main([*ASKED, "--address", "10.0.0.68"], context) == 0
+    assert Path(context.spec_file).exists()
+
+
+def test_spec_is_written_while_musterd_does_not_answer(accepting, context):
+    accepting.raw["/v1/status"] = b""
+    assert cli.main(ASKED, context) == 0
+    assert Path(context.spec_file).exists()
 
 
 def test_only_root_joins(
